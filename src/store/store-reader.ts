@@ -9,7 +9,10 @@ import { oldestSemantics } from "./shared/semantics.ts";
 import { costOf } from "./commands/operation-table.ts";
 import { digestOf, isDigestible } from "./tables/digest.ts";
 import type { KeptBatch } from "./engine/history/latest-batches.ts";
-import { claimable, claimedJobs, namedJobs, nothingClaimable, type Claimable } from "./jobs/queues/claim-reads.ts";
+import { claimable, claimedJobs, namedJobs, nothingClaimable, storedQueue } from "./jobs/queues/claim-reads.ts";
+import type { Claimable } from "./jobs/queues/claim-reads.ts";
+import type { QueueView } from "./jobs/queues/next-start.ts";
+import { defaultSettings, newQueue } from "./jobs/storage/record.ts";
 import type { ClaimedJob } from "./jobs/queues/exchange.ts";
 import { isJobLease } from "./jobs/storage/keys.ts";
 import { findJobs, type JobsFound, type JobsWanted } from "./jobs/listing.ts";
@@ -227,6 +230,10 @@ export abstract class StoreReader {
 
   leases(after: string, limit: number): readonly Lease[] {
     return this.hasTables ? this.tables.leases.listed(after, limit) : [];
+  }
+
+  queue(name: string): QueueView {
+    return this.hasTables ? storedQueue(this.tables, name) : { name, settings: defaultSettings, state: newQueue };
   }
 
   claimable(queue: string, now: number): Claimable {

@@ -8,8 +8,8 @@ import { nextPause } from "../../src/support/back-off.ts";
 import { sameValue } from "../../src/support/json-equal.ts";
 import type { ByteString } from "../../src/support/brand.ts";
 import { withoutNewerDefaults } from "../../src/store/jobs/queues/settings-codec.ts";
-import { partsOf, settingsKey, stateKey } from "../../src/store/jobs/storage/keys.ts";
-import { defaultSettings, readQueue, readSettings, type QueueSettings } from "../../src/store/jobs/storage/record.ts";
+import { partsOf } from "../../src/store/jobs/storage/keys.ts";
+import type { QueueSettings } from "../../src/store/jobs/storage/record.ts";
 import { jobPrefixes } from "../../src/store/shared/key-space.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
 import type { Store } from "../../src/store/store.ts";
@@ -17,7 +17,7 @@ import type { HandlerSource } from "../adapters/port.ts";
 import { changesFor, type Declaration, type Declarations } from "../features/jobs/declarations.ts";
 
 export interface HandlersPlatform {
-  readonly store: Pick<Store, "get" | "list" | "claimable" | "takeChangedQueues" | "provenSemantics">;
+  readonly store: Pick<Store, "queue" | "list" | "claimable" | "takeChangedQueues" | "provenSemantics">;
   /** How long declarations stay valid. Infinity for the replica's own Worker, because a deployment restarts the replica. */
   readonly validMs: number;
   /** A change of this number ends their validity at once. */
@@ -39,9 +39,6 @@ interface WaitingQueue {
   readonly startAt: number;
 }
 
-const longer = (pauseMs: number): number =>
-  nextPause(pauseMs, limits.jobs.pushPauseFirstMs, limits.jobs.pushPauseMostMs);
-
 export class HandledQueues {
   readonly #platform: HandlersPlatform;
   readonly #changed: () => void;
@@ -53,9 +50,7 @@ export class HandledQueues {
   #readVersion = 0;
   /** The pause after the last reading, if a Worker did not answer it. Otherwise 0. */
   #silentMs = 0;
-  /** The pause after the last refusal of a job. 0 once a handler has run. */
-  #refusedMs = 0;
-  /** True while a queue may lack its declaration because of such a fault. */
+  /** True while a queue may lack its declaration because of that silence or a refusal. */
   #isIncomplete = false;
   #reading: Promise<void> | null = null;
   #hasLooked = false;
@@ -78,7 +73,7 @@ export class HandledQueues {
     const isChanged = this.#follow();
     if (this.#waiting.size === 0) return [];
     const validMs = this.#validUntil - platform.now();
-    if (validMs <= 0 || this.#readVersion !== platform.codeVersion()) {
+    if (!this.#isValid) {
       // The alarm covers a restart during the reading.
       if (isChanged) platform.alarmIn(limits.jobs.jobTimerPauseMs);
       if (this.#reading === null) platform.afterwards((this.#reading = this.#read()));
@@ -105,17 +100,23 @@ export class HandledQueues {
 
   /** The settings to write before the queue's next claim. Null: none. */
   changesOf(queue: string): Partial<QueueSettings> | null {
-    return this.#changes(queue, this.#settingsOf(queue));
+    return this.#changes(queue, this.#platform.store.queue(queue).settings);
   }
 
-  /** After a refusal, as by a version of the Worker without the handler, the queue waits for new declarations. */
-  delivered(queue: string, isRefused: boolean): void {
-    if (!isRefused) this.#refusedMs = 0;
-    else if (this.#declared.delete(queue)) {
-      this.#refusedMs = longer(this.#refusedMs);
-      this.#isIncomplete = true;
-      this.#validUntil = this.#platform.now() + this.#refusedMs;
-    }
+  /** True if the queue has a handler by valid declarations, and has its declared settings. */
+  isReady(queue: string): boolean {
+    return this.#isValid && this.#declared.has(queue) && this.changesOf(queue) === null;
+  }
+
+  get #isValid(): boolean {
+    return this.#validUntil > this.#platform.now() && this.#readVersion === this.#platform.codeVersion();
+  }
+
+  /** The Worker may have lost the handler, so the queue waits for new declarations. The store backs off (J28). */
+  refused(queue: string): void {
+    if (!this.#declared.delete(queue)) return;
+    this.#isIncomplete = true;
+    this.#validUntil = this.#platform.now() + limits.jobs.pushPauseFirstMs;
   }
 
   #changes(queue: string, stored: QueueSettings | undefined): Partial<QueueSettings> | null {
@@ -135,7 +136,9 @@ export class HandledQueues {
     this.#readVersion = version;
     this.#declared = new Map(byQueue);
     this.#isIncomplete = !isComplete;
-    this.#silentMs = isComplete ? 0 : longer(this.#silentMs);
+    this.#silentMs = isComplete
+      ? 0
+      : nextPause(this.#silentMs, limits.jobs.pushPauseFirstMs, limits.jobs.pushPauseMostMs);
     this.#validUntil = platform.now() + (isComplete ? platform.validMs : this.#silentMs);
     this.#reading = null;
     this.#changed();
@@ -158,19 +161,13 @@ export class HandledQueues {
     if (changed === null) this.#waiting.clear();
     const now = this.#platform.logNow();
     for (const queue of changed ?? this.#allQueues()) {
-      const state = store.get(stateKey(queue));
-      const settings = state === null || readQueue(state.value).waiting === 0 ? null : this.#settingsOf(queue);
-      if (settings?.push !== null) this.#waiting.delete(queue);
+      const { state, settings } = store.queue(queue);
+      if (state.waiting === 0 || settings.push !== null) this.#waiting.delete(queue);
       else this.#waiting.set(queue, { settings, startAt: now + (store.claimable(queue, now).inMs ?? Infinity) });
     }
     const isChanged = this.#hasLooked;
     this.#hasLooked = true;
     return isChanged;
-  }
-
-  #settingsOf(queue: string): QueueSettings {
-    const entry = this.#platform.store.get(settingsKey(queue));
-    return entry === null ? defaultSettings : readSettings(entry.value);
   }
 
   *#allQueues(): Generator<string> {

@@ -106,6 +106,7 @@ export class Invocation {
         mayLeave: () => this.#mayFetch() && this.#handlerCalls < limits.jobs.handlerCalls,
         leave: () => {
           this.#handlerCalls += 1;
+          if (this.#handlerCalls === limits.jobs.handlerCalls) this.#platform.alarmNow();
           // `#hops` leaves out the 2 hops of a client's request. The handler takes one more.
           this.#fetch(() => resolve(this.#hops + 3));
         },

@@ -2,14 +2,14 @@
  * The job worker inside a replica that delivers (pushes) jobs to URLs and handlers. Like any other worker, it claims jobs,
  * renews their leases and reports results through the replicated log. If it fails, handlers report by themselves (SPEC
  * J71, J72), and other leases expire (J9). After a restart it releases the jobs that never reached their handler (J73).
- * The leader claims first. The other replicas claim a little later if jobs are still due.
+ * The leader claims first. The other replicas claim a little later if jobs are still due. Upholds J78 to J80.
  */
 import { limits } from "../../src/support/limits.ts";
 import type { Random } from "../../src/support/random.ts";
-import type { ClientReply, ClientRequest } from "../../src/replica/messages.ts";
+import type { ClientReply, ClientRequest, Consistency } from "../../src/replica/messages.ts";
 import type { JobResult, JobCommand } from "../../src/store/jobs/commands.ts";
 import { recordKey, settingsKey } from "../../src/store/jobs/storage/keys.ts";
-import { defaultSettings, isStopping, readJob, readSettings, type Push } from "../../src/store/jobs/storage/record.ts";
+import { isStopping, readJob, type Push } from "../../src/store/jobs/storage/record.ts";
 import type { Store } from "../../src/store/store.ts";
 import { freshIdentity } from "../http/identity.ts";
 import type { PushedJob } from "../features/jobs/push.ts";
@@ -17,7 +17,12 @@ import type { HandlerSource } from "../adapters/port.ts";
 import { HandledQueues, type HandlersPlatform } from "./handled-queues.ts";
 import { PushStop } from "./push-stop.ts";
 import { SentAttempts, type Attempt, type NotePlatform } from "./sent-attempts.ts";
-import { withoutStacks, type AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
+import {
+  withoutStacks,
+  type AttemptReport,
+  type AttemptUpdate,
+  type JobExchange,
+} from "../../src/store/jobs/queues/job-commands.ts";
 import { mostAttempts } from "../../src/store/jobs/queues/attempts.ts";
 import { pauseAfter } from "../../src/support/back-off.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
@@ -54,27 +59,11 @@ export interface PushPlatform {
   afterwards(work: Promise<unknown>): void;
 }
 
-interface Share {
-  readonly queue: string;
-  readonly max: number;
-}
+type Claim = JobExchange["claim"];
 
-/**
- * How many jobs each due queue may start. The queues share `pushesAtOnce` equally, and may use what other queues leave.
- * A queue gets its share even while requests of other queues hang, so the total can reach `pushesMost`.
- * @param open the queue of each open request.
- */
-export function sharesOf(due: readonly string[], open: readonly string[]): readonly Share[] {
-  const openBy = Map.groupBy(open, (queue) => queue);
-  const share = Math.max(1, Math.floor(limits.jobs.pushesAtOnce / new Set([...due, ...open]).size));
-  const unused = Math.floor((limits.jobs.pushesAtOnce - open.length) / due.length);
-  let left = limits.jobs.pushesMost - open.length;
-  return due.flatMap((queue) => {
-    const max = Math.min(left, Math.max(unused, share - (openBy.get(queue)?.length ?? 0)));
-    if (max <= 0) return [];
-    left -= max;
-    return [{ queue, max }];
-  });
+interface Ended {
+  readonly report: AttemptReport;
+  readonly confirm: (isStored: boolean) => void;
 }
 
 export class Pusher {
@@ -82,7 +71,13 @@ export class Pusher {
   readonly #attempts = new Map<Attempt, PushStop>();
   readonly #handled: HandledQueues | null;
   readonly #sent: SentAttempts | null;
-  #isClaiming = false;
+  /** The attempts whose delivery has ended, and whose reports are not sent yet. */
+  readonly #ended: Ended[] = [];
+  /** The claims on their way with the store's revision at their start, and the running deliveries. */
+  readonly #claims = new Map<Claim, number>();
+  readonly #running = new Set<Attempt>();
+  #turn: Promise<unknown> = Promise.resolve();
+  #renewal: Promise<void> | undefined;
   #beat: { readonly everyMs: number; readonly cancel: () => void } | null = null;
 
   constructor(platform: PushPlatform) {
@@ -97,24 +92,60 @@ export class Pusher {
     return this.#handled?.settled ?? null;
   }
 
-  /** Claims the due jobs, and sets the alarm. Called after each step of the replica while a queue may have a timer. */
+  /** Sends the reports, claims the due jobs, and sets the alarm. Called after each step of the replica. */
   look(): void {
     const platform = this.#platform;
-    if (!this.#isClaiming && !platform.hasLeft()) this.#releaseUnsent();
+    if (!platform.hasLeft()) this.#releaseUnsent();
+    const due = platform.hasLeft() ? [] : this.#dueQueues();
+    const ended = Map.groupBy(this.#ended.splice(0), ({ report }) => report.queue);
+    // The due queues come first, so that a busy queue does not keep its places while others wait at the cap.
+    for (const queue of new Set([...due, ...ended.keys()])) {
+      const reports = ended.get(queue) ?? [];
+      const claim = reports.length === 0 || this.#claimsWithReports(queue) ? this.#reserve(queue) : null;
+      if (reports.length > 0) platform.afterwards(this.#report(reports, claim));
+      else if (claim !== null) platform.afterwards(this.#claimDue(claim));
+    }
+  }
+
+  /** Sets the alarm. @returns the queues that can start a job and have no claim on its way, longest waiting first. */
+  #dueQueues(): readonly string[] {
+    const platform = this.#platform;
     const now = platform.logNow() - (platform.follows() ? limits.store.expiryFallbackMs : 0);
-    const timers = platform.hasLeft() ? [] : (this.#handled?.timers() ?? []);
+    const timers = this.#handled?.timers() ?? [];
     const inMs = Math.min(platform.store.firstTimer("pushTimers"), ...timers.map(([, at]) => at)) - now;
-    if (inMs === Infinity || platform.hasLeft()) return;
     // An alarm is also set while jobs are due, so that pushing continues if the object restarts.
-    platform.alarmIn(inMs > 0 ? inMs : limits.jobs.jobTimerPauseMs);
-    if (inMs > 0 || this.#isClaiming) return;
-    const open = [...this.#attempts.keys()].map(({ queue }) => queue);
+    if (inMs < Infinity) platform.alarmIn(inMs > 0 ? inMs : limits.jobs.jobTimerPauseMs);
+    if (inMs > 0) return [];
     const handled = timers.filter(([, at]) => at <= now).toSorted(([, a], [, b]) => a - b);
     const due = platform.store.dueTimers("pushTimers", now, limits.jobs.pushesMost);
-    const shares = sharesOf([...due, ...handled.map(([queue]) => queue)], open);
-    if (shares.length === 0) return;
-    this.#isClaiming = true;
-    platform.afterwards(this.#claimAll(shares));
+    const claiming = new Set([...this.#claims.keys()].map(({ queue }) => queue));
+    return [...due, ...handled.map(([queue]) => queue)].filter((queue) => !claiming.has(queue));
+  }
+
+  #claimsWithReports(queue: string): boolean {
+    const { store } = this.#platform;
+    if (this.#platform.hasLeft() || this.#platform.follows() || store.provenSemantics < logSemantics.jobRows)
+      return false;
+    const { settings, state } = store.queue(queue);
+    return state.waiting > 0 && (settings.push !== null || this.#handled?.isReady(queue) === true);
+  }
+
+  /** J79: takes places for the queue's next jobs. A queue leaves as many free as it has. @returns null at the cap. */
+  #reserve(queue: string): Claim | null {
+    let [own, free]: [number, number] = [0, limits.jobs.pushesMost];
+    for (const one of [...this.#claims.keys(), ...this.#running]) {
+      const places = "max" in one ? one.max : 1;
+      free -= places;
+      if (one.queue === queue) own += places;
+    }
+    const room = Math.min(Math.ceil((free - own) / 2), limits.jobs.claimedJobs);
+    if (room <= 0) return null;
+    // The store enforces the concurrency. It may have ended an attempt whose delivery still runs.
+    const max = Math.min(room, Math.max(1, (this.#platform.store.queue(queue).settings.concurrency ?? Infinity) - own));
+    const claim = { type: "claim", queue, max, worker: this.#worker, leaseGroup: null } as const;
+    if (this.#handled?.sourceOf(queue)) this.#sent?.cover(queue);
+    this.#claims.set(claim, this.#platform.store.revision);
+    return claim;
   }
 
   get #worker(): string {
@@ -122,48 +153,60 @@ export class Pusher {
   }
 
   #releaseUnsent(): void {
-    for (const attempt of this.#sent?.takeUnsent(this.#worker, this.#attempts.keys()) ?? [])
+    for (const attempt of this.#sent?.takeUnsent(this.#worker, this.#attempts.keys(), this.#claims.values()) ?? [])
       this.#platform.afterwards(
         this.#write({ type: "report", reports: [{ ...attempt, update: { type: "released" } }] }),
       );
   }
 
-  async #claimAll(shares: readonly Share[]): Promise<void> {
-    try {
-      const found = await Promise.all(shares.map(async ({ queue, max }) => this.#claim(queue, max)));
-      if (!found.includes(true)) await this.#pause(limits.log.silenceMinMs);
-    } finally {
-      this.#isClaiming = false;
+  async #claimDue(claim: Claim): Promise<void> {
+    const isDeclared =
+      !this.#handled?.changesOf(claim.queue) || (await this.#writeDeclared(claim.queue, this.#handled));
+    const sentAt = this.#platform.now();
+    const answer = isDeclared ? await this.#write(claim) : null;
+    if (answer?.type !== "claimed" || answer.jobs.length === 0) {
+      // A follower's timer for the queue may be outdated.
+      await this.#catchUp(claim.queue, { type: "linearizable" });
+      await this.#pause(limits.log.silenceMinMs);
     }
+    await this.#start(claim, answer, sentAt);
+  }
+
+  /** J78: reports the attempts of one queue, and claims its next jobs in the same command. */
+  async #report(ended: readonly Ended[], claim: Claim | null): Promise<void> {
+    const whole = { type: "report", reports: ended.map((one) => one.report) } as const;
+    const takesStacks = this.#platform.store.provenSemantics >= logSemantics.jobRulesOf040;
+    const [report, sentAt] = [takesStacks ? whole : (withoutStacks(whole) ?? whole), this.#platform.now()];
+    const answer = await this.#write(claim === null ? report : { type: "exchange", report, claim });
+    for (const { confirm } of ended) confirm(answer !== null);
+    if (claim !== null) await this.#start(claim, answer?.type === "exchanged" ? answer.claimed : null, sentAt);
+    else this.look();
+  }
+
+  /** Delivers the jobs that a claim got, and frees its other places. */
+  async #start(claim: Claim, answer: JobResult | null, sentAt: number): Promise<void> {
+    const [platform, { queue }] = [this.#platform, claim];
+    if (answer?.type === "claimed" && answer.jobs.length > 0) {
+      const { jobs, token, leaseMs, timeoutMs } = answer;
+      const times = { sentAt, receivedAt: platform.now(), leaseMs, timeoutMs };
+      // A follower gets the claim's result before it has applied the claim.
+      await this.#catchUp(queue, { type: "session", atLeast: token });
+      for (const job of jobs) platform.afterwards(this.#attempt({ queue, job, token }, new PushStop(platform, times)));
+      this.#beatEvery(Math.min(leaseMs / 3, limits.jobs.pushBeatMs));
+    }
+    this.#claims.delete(claim);
     this.look();
   }
 
-  /** @returns true if the claim got jobs. */
-  async #claim(queue: string, max: number): Promise<boolean> {
-    const platform = this.#platform;
-    if (this.#handled?.changesOf(queue) && !(await this.#writeDeclared(queue, this.#handled))) return false;
-    if (this.#handled?.sourceOf(queue)) this.#sent?.cover(queue);
-    const sentAt = platform.now();
-    const answer = await this.#write({ type: "claim", queue, max, worker: this.#worker, leaseGroup: null });
-    if (answer?.type !== "claimed") return false;
-    const { jobs, token, leaseMs, timeoutMs } = answer;
-    const times = { sentAt, receivedAt: platform.now(), leaseMs, timeoutMs };
-    // A follower gets the claim's result before it has applied the claim, so this read makes it catch up. If the claim
-    // got no job, the follower's timer for the queue may be outdated, so the read is linearizable.
-    const consistency =
-      jobs.length === 0 ? ({ type: "linearizable" } as const) : ({ type: "session", atLeast: token } as const);
-    await platform.ask({ type: "read", consistency, query: { type: "get", key: settingsKey(queue) } });
-    for (const job of jobs) platform.afterwards(this.#attempt({ queue, job, token }, new PushStop(platform, times)));
-    this.#beatEvery(Math.min(leaseMs / 3, limits.jobs.pushBeatMs));
-    return jobs.length > 0;
+  async #catchUp(queue: string, consistency: Consistency): Promise<boolean> {
+    const query = { type: "get", key: settingsKey(queue) } as const;
+    return (await this.#platform.ask({ type: "read", consistency, query })).type === "result";
   }
 
   /** J45: gives the queue the settings that its handler declares. @returns true if it has them. */
   async #writeDeclared(queue: string, handled: HandledQueues): Promise<boolean> {
     // The changes depend on the stored settings, which this replica may not have applied yet.
-    const query = { type: "get", key: settingsKey(queue) } as const;
-    const reply = await this.#platform.ask({ type: "read", consistency: { type: "linearizable" }, query });
-    if (reply.type !== "result") return false;
+    if (!(await this.#catchUp(queue, { type: "linearizable" }))) return false;
     const changes = handled.changesOf(queue);
     if (changes === null) return true;
     return (await this.#write({ type: "queue", command: { type: "update", queue, changes } })) !== null;
@@ -171,20 +214,36 @@ export class Pusher {
 
   async #attempt(attempt: Attempt, stop: PushStop): Promise<void> {
     this.#attempts.set(attempt, stop);
+    this.#running.add(attempt);
     const reported = Promise.withResolvers<boolean>();
     try {
       const update = stop.reportOf(await this.#deliver(attempt, stop, reported.promise));
-      const report = { type: "report", reports: [{ ...attempt, update }] } as const;
-      const takesStacks = this.#platform.store.provenSemantics >= logSemantics.jobRulesOf040;
-      const answer = await this.#write(takesStacks ? report : (withoutStacks(report) ?? report));
-      reported.resolve(answer !== null);
+      // A command may name each job only once, and has room for only a few large reports.
+      if (this.#ended.some(({ report }) => report.job === attempt.job)) this.look();
+      this.#running.delete(attempt);
+      this.#ended.push({ report: { ...attempt, update }, confirm: reported.resolve });
+      if (JSON.stringify(update).length > limits.jobs.jobInlineBytes) this.look();
+      else if (this.#ended.length === 1) this.#platform.afterwards(this.#nextTurn().then(() => this.look()));
+      await reported.promise;
     } finally {
       reported.resolve(false);
       stop.clearTimer();
+      this.#running.delete(attempt);
       this.#attempts.delete(attempt);
       if (this.#attempts.size === 0) this.#stopBeating();
     }
-    this.look();
+  }
+
+  /** Resolves in a later event than the turn before it. */
+  async #nextTurn(): Promise<unknown> {
+    return (this.#turn = this.#turn.then(async () => this.#pause(0)));
+  }
+
+  /** J80: handlers share this replica's thread, so they start one by one, and a due renewal goes first. */
+  async #begin(attempt: Attempt): Promise<boolean> {
+    if ((await this.#sent?.add(attempt)) === false) return false;
+    await (this.#turn = this.#nextTurn().then(async () => this.#renewal));
+    return true;
   }
 
   /**
@@ -197,9 +256,8 @@ export class Pusher {
     reported: Promise<boolean>,
   ): Promise<AttemptUpdate> {
     const { store, namespace, region } = this.#platform;
-    const [settings, entry] = [settingsKey(queue), recordKey(queue, job)].map((key) => store.get(key)?.value);
+    const [view, entry] = [store.queue(queue), store.get(recordKey(queue, job))?.value];
     const [claimed] = store.claimedJobs(queue, [job], token);
-    const view = { settings: settings === undefined ? defaultSettings : readSettings(settings) };
     const { push } = view.settings;
     const record = entry === undefined ? null : readJob(entry);
     if (claimed === undefined || record === null || isStopping(record)) return { type: "released" };
@@ -214,7 +272,7 @@ export class Pusher {
       leaseMs,
       timeoutMs,
       attemptLimit: mostAttempts(view, record),
-      begin: async () => this.#sent?.add({ queue, job, token }) ?? true,
+      begin: async () => this.#begin({ queue, job, token }),
       reported,
     };
     if (push === null) return this.#deliverToHandler(pushed, signal);
@@ -228,7 +286,7 @@ export class Pusher {
     const [{ handlers }, source] = [this.#platform, this.#handled?.sourceOf(job.queue) ?? null];
     if (handlers === undefined || source === null) return { type: "released" };
     const update = await handlers.deliver(source, job, stop);
-    this.#handled?.delivered(job.queue, update.type === "refused");
+    if (update.type === "refused") this.#handled?.refused(job.queue);
     return update;
   }
 
@@ -241,7 +299,7 @@ export class Pusher {
     const cancel = this.#platform.after(everyMs, () => {
       this.#beat = null;
       this.#beatEvery(everyMs);
-      this.#platform.afterwards(this.#renew());
+      this.#platform.afterwards((this.#renewal = this.#renew()));
     });
     this.#beat = { everyMs, cancel };
   }

@@ -3,15 +3,18 @@
  * replica's claimed jobs never started, so that the `Pusher` can release them (SPEC J73). A lost note releases nothing.
  */
 import type { AttemptReport } from "../../src/store/jobs/queues/job-commands.ts";
-import { partsOf, recordKey, settingsKey } from "../../src/store/jobs/storage/keys.ts";
-import { readJob, readSettings } from "../../src/store/jobs/storage/record.ts";
+import { partsOf, recordKey } from "../../src/store/jobs/storage/keys.ts";
+import { readJob } from "../../src/store/jobs/storage/record.ts";
 import type { Store } from "../../src/store/store.ts";
 import { limits } from "../../src/support/limits.ts";
 
 export type Attempt = Omit<AttemptReport, "update">;
 
 export interface NotePlatform {
-  readonly store: Pick<Store, "get" | "jobs" | "notes" | "loading" | "revision" | "logTime" | "takeChangedQueues">;
+  readonly store: Pick<
+    Store,
+    "get" | "queue" | "jobs" | "notes" | "loading" | "revision" | "logTime" | "takeChangedQueues"
+  >;
   logNow(): number;
   hasLeft(): boolean;
   after(ms: number, then: () => void): () => void;
@@ -34,6 +37,9 @@ export class SentAttempts {
   /** A claim from before the restart may still be on its way. After this log time its deadline has passed. */
   readonly #searchUntil: number;
   #searchedAt = 0;
+  /** The revision of the last change of a queue, and the one up to which claims were searched. */
+  #changedAt = 0;
+  #searchedTo = 0;
   readonly #found: Attempt[] = [];
   readonly #arrived: Attempt[] = [];
   #adding: Promise<boolean> | null = null;
@@ -73,28 +79,29 @@ export class SentAttempts {
   }
 
   /**
-   * The worker's running attempts that were never sent, each only once. Must not be called during a claim.
+   * The worker's running attempts that were never sent, each only once.
    * @param held the attempts that the replica has in memory.
+   * @param claimedAfter for each claim on its way, a revision that is below its token.
    */
-  takeUnsent(worker: string, held: Iterable<Attempt>): readonly Attempt[] {
+  takeUnsent(worker: string, held: Iterable<Attempt>, claimedAfter: Iterable<number> = []): readonly Attempt[] {
     if (this.#searchedAt > this.#searchUntil || this.#store.loading) return [];
     this.#searchedAt = this.#store.logTime;
-    const changed = this.#store.takeChangedQueues("unsent");
-    if (changed?.size === 0) return [];
+    const settled = Math.min(this.#store.revision, ...claimedAfter);
+    if (this.#store.takeChangedQueues("unsent")?.size !== 0) this.#changedAt = this.#store.revision;
+    if (this.#searchedTo >= Math.min(settled, this.#changedAt)) return [];
+    this.#searchedTo = settled;
     const { since, sent } = this.#read();
     const known = [...sent, ...held, ...this.#found];
     const unsent = since
-      .filter(([queue]) => changed?.has(queue) !== false)
       .flatMap(([queue, revision]) => this.#attemptsOf(worker, queue).filter(({ token }) => token > revision))
-      .filter((one) => !isAmong(known, one));
+      .filter((one) => one.token <= settled && !isAmong(known, one));
     this.#found.push(...unsent);
     return unsent;
   }
 
   #attemptsOf(worker: string, queue: string): readonly Attempt[] {
-    const settings = this.#store.get(settingsKey(queue));
     // Pushes to a URL are not noted.
-    if (settings !== null && readSettings(settings.value).push !== null) return [];
+    if (this.#store.queue(queue).settings.push !== null) return [];
     const { jobs } = this.#store.jobs({ queue, which: "running", after: null, limit: limits.jobs.pushesMost });
     return jobs.flatMap(({ key, value }) => {
       const record = readJob(value);

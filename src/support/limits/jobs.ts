@@ -165,13 +165,11 @@ export const jobLimits = {
   pushProbeMs: 4000,
   /** The default `concurrency` of a queue with a URL: the platform opens this many connections for one event. */
   pushConcurrency: 6,
-  /** The open pushes that the queues of one replica share. At most `claimedJobs`. */
-  pushesAtOnce: 32,
   /**
-   * The most open pushes of a replica. Above `pushesAtOnce`, so that a queue gets its share while the pushes of other
-   * queues hang. Each push keeps a job and a result in memory.
+   * The most open pushes of a replica, of which one queue gets half. Each keeps a job's data, checkpoint and result in
+   * memory. At `jobDataBytes` each, that is 48 MiB of an isolate's 128 MB.
    */
-  pushesMost: 128,
+  pushesMost: 256,
   /** The pause of a queue whose URL refuses requests, in ms. It doubles. A short maximum finds a repaired URL soon. */
   pushPauseFirstMs: 1000,
   pushPauseMostMs: 60_000,

@@ -39,6 +39,7 @@ import { registry } from "./services/registry.ts";
 import { renewals } from "./replica/renewals.ts";
 import { plans } from "./jobs/plans.ts";
 import { pushes } from "./jobs/pushes.ts";
+import { pusher } from "./jobs/pusher.ts";
 import { restarts } from "./jobs/restarts.ts";
 import { evidence } from "./jobs/evidence.ts";
 import { queues } from "./jobs/queues.ts";
@@ -87,6 +88,7 @@ export const catalogue: readonly Twin[] = [
   ...evidence,
   ...plans,
   ...pushes,
+  ...pusher,
   ...restarts,
   ...claims,
   ...workflows,

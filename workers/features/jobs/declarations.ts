@@ -99,5 +99,8 @@ export function changesFor(stored: QueueSettings, settings: Partial<QueueSetting
   const changes: Partial<QueueSettings> = { ...Object.fromEntries(dropped), ...settings, declared: settings };
   // Clients of 0.2.0 pause a queue with a `concurrency` of 0.
   const concurrency = stored.concurrency === 0 ? 0 : { ...stored, ...changes }.concurrency;
-  return { ...changes, concurrency: concurrency ?? limits.jobs.pushConcurrency };
+  return {
+    ...changes,
+    concurrency: concurrency ?? (settings.concurrency === null ? null : limits.jobs.pushConcurrency),
+  };
 }

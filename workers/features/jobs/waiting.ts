@@ -5,7 +5,7 @@
  */
 import type { Revision } from "../../../src/support/brand.ts";
 import type { QueueView } from "../../../src/store/jobs/queues/next-start.ts";
-import { waitReasons, type Wait, type WaitsWanted } from "../../../src/store/jobs/waits/wait.ts";
+import { capText, waitReasons, type Wait, type WaitsWanted } from "../../../src/store/jobs/waits/wait.ts";
 import { onName } from "../../../src/tokens/needs.ts";
 import type { RequestContext } from "../../context.ts";
 import { may } from "../../http/permissions/permit.ts";
@@ -100,7 +100,7 @@ function withHandlers(wait: Wait, { byQueue, isComplete }: Declarations): Wait {
   if (!isAboutWorkers(wait)) return wait;
   const { since: _since, stalled: _stalled, ...rest } = wait;
   if (byQueue.has(wait.queue ?? "")) {
-    const message = `The jobs of the queue ${wait.queue} are passed to its handler in turn.`;
+    const message = `The jobs of the queue ${wait.queue} are passed to its handler in turn. ${capText}`;
     return { ...rest, reason: "delivery", message };
   }
   if (wait.reason !== "no-worker") return wait;

@@ -140,7 +140,7 @@ function refused(
   { message, counts, afterMs }: Extract<AttemptUpdate, { readonly type: "refused" }>,
 ): void {
   const isAlone = isRefusedAlone(queue, before, counts);
-  if (!isAlone) backOff(queue, work.now, afterMs, message);
+  if (!isAlone) backOff(work, queue, afterMs, message);
   const record = isAlone || !work.hasRulesOf040 ? before : { ...before, refusedAt: work.at, refusalCounted: counts };
   if (counts || isAlone) failed(work, queue, job, record, { message, retry: true, afterMs });
   else release(work, queue, job, { ...record, errors: withFailure(work, queue, job, record, { message }) });

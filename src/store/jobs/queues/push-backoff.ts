@@ -17,9 +17,14 @@ export interface NextJob {
 }
 
 /** Pauses the queue after a refusal, for longer each time. @param afterMs the URL's `Retry-After`, or null. */
-export function backOff(queue: OpenQueue, now: number, afterMs: number | null, message: string): void {
-  // The push URL may have been removed from the settings since the request was sent.
-  if (queue.settings.push === null) return;
+export function backOff(
+  { now, hasRulesOf050 }: JobWork,
+  queue: OpenQueue,
+  afterMs: number | null,
+  message: string,
+): void {
+  // The push URL may have been removed from the settings since the request was sent. A handler needs none.
+  if (queue.settings.push === null && !(hasRulesOf050 && queue.settings.declared !== null)) return;
   const { until = 0, pauseMs: lastMs = 0 } = queue.state.pushBackoff ?? {};
   // Only a refusal after the pause doubles it. One that arrives during the pause was sent before the pause began.
   const isOpen = until <= now;

@@ -12,7 +12,7 @@ import { groupKey, jobId, recordKey, type JobName } from "../storage/keys.ts";
 import { withLargeFields } from "../storage/large-fields.ts";
 import { hasStarted, newGroup, readGroup, readJob, type JobRecord, type StartRate } from "../storage/record.ts";
 import type { JobTables } from "../storage/tables.ts";
-import { briefly, jobsText, timeText, type Wait } from "./wait.ts";
+import { briefly, capText, jobsText, timeText, type Wait } from "./wait.ts";
 
 export class QueueWaits {
   readonly #tables: JobTables;
@@ -73,10 +73,12 @@ export class QueueWaits {
   }
 
   #refused(): Wait | null {
-    const { name, state } = this.#queue;
+    const { name, settings, state } = this.#queue;
     if (state.pushBackoff === null) return null;
+    // No further try follows if the handler was removed.
+    if (settings.push === null && this.#now > state.pushBackoff.until + limits.jobs.queueStalledMs) return null;
     const [{ until, pauseMs }, error] = [state.pushBackoff, briefly(state.pushBackoff.message)];
-    const message = `The push URL of the queue ${name} refuses jobs. The next try is due at ${timeText(until)}. The last one failed: ${error}`;
+    const message = `The ${settings.push === null ? "Worker" : "push URL"} of the queue ${name} refuses jobs. The next try is due at ${timeText(until)}. The last one failed: ${error}`;
     // The pause doubles with each refusal, so a long one shows that the URL keeps refusing.
     return { reason: "push-refused", ...stalledAfter(pauseMs), until, error, message };
   }
@@ -152,7 +154,7 @@ export class QueueWaits {
   #ofWorkers(): Wait {
     const { name, settings, state } = this.#queue;
     if (settings.push !== null)
-      return { reason: "delivery", message: `The jobs of the queue ${name} are pushed to its URL in turn.` };
+      return { reason: "delivery", message: `The jobs of the queue ${name} are pushed to its URL in turn. ${capText}` };
     // `claimableAt` is 0 if the queue has not changed since version 0.3.0.
     const at = Math.min(state.claimableAt, this.#now);
     const [since, sinceText] = at === 0 ? [{}, " recently"] : [{ since: at }, ` since ${timeText(at)}`];

@@ -37,6 +37,8 @@ export interface WaitsWanted {
 /** A time as the console writes it in UTC, so that the console can replace it with the time in the user's zone. */
 export const timeText = (at: number): string => new Date(at).toISOString().replace(/T(.{8}).*/, " $1 UTC");
 
+export const capText = `Synod delivers at most ${limits.jobs.pushesMost} jobs of a namespace at a time, and half as many of one queue.`;
+
 export const jobsText = (count: number): string => `${count} ${count === 1 ? "job" : "jobs"}`;
 
 /** The first line of an error message, shortened to fit into a sentence. */

@@ -187,7 +187,7 @@ export const queues: readonly Twin[] = [
     rule: "J9",
     wrong: "A request that takes longer than the lease is sent a second time while it runs.",
     file: "workers/objects/pusher.ts",
-    find: "this.#beatEvery(everyMs); this.#platform.afterwards(this.#renew());",
+    find: "this.#beatEvery(everyMs); this.#platform.afterwards((this.#renewal = this.#renew()));",
     replace: "",
     check: "test/unit/workers/features/jobs/pusher.test.ts",
     expected: /\[J9\] a slow request keeps its lease/,

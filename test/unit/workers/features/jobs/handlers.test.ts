@@ -100,7 +100,7 @@ function replicasOf(jobs: Jobs, ...workers: readonly Worker[]) {
       deliver: async () => done("by URL"),
       handlers: {
         store: {
-          get: (key) => store.get(key),
+          queue: (name) => store.queue(name),
           list: (listing) => store.list(listing),
           claimable: (queue, now) => store.claimable(queue, now),
           takeChangedQueues: () => store.takeChangedQueues(follower),
@@ -500,6 +500,47 @@ it("[J73] the handlers of an app of 0.4.0 are noted too, all with one write", as
   await replicasOf(jobs, worker).pass(1000);
   jobs.add({});
   expect([worker.runs, written.mock.calls.length, noteOf(jobs).takeUnsent("push/region-0", [])]).toEqual([3, 1, []]);
+});
+
+it("[J73] a job from before the restart is released while claims are always on their way", () => {
+  const jobs = newJobs();
+  claimedBy(jobs, "another worker");
+  const note = noteOf(jobs);
+  note.cover("q");
+  const [before, late] = [jobs.store.revision, claimedBy(jobs, "push/region-0")];
+  claimedBy(jobs, "push/region-0");
+  expect(note.takeUnsent("push/region-0", [], [before])).toEqual([]);
+  expect(note.takeUnsent("push/region-0", [], [late.token])).toEqual([late]);
+});
+
+it("[J79] a handler with a concurrency of null runs up to the cap", async () => {
+  const [jobs, worker] = [newJobs(), new Worker({ q: { concurrency: null } })];
+  worker.respond = async () => new Promise(() => undefined);
+  jobs.add(...Array.from({ length: 150 }, () => ({})));
+  await replicasOf(jobs, worker).pass(1000);
+  expect(worker.runs).toBe(limits.jobs.pushesMost / 2);
+});
+
+it("[J80] six handlers that each block the thread for 6 s run once each", async () => {
+  const jobs = newJobs();
+  let [runs, blockedMs] = [0, 0];
+  const run: JobsEntrypoint["run"] = async (_call, ask) => {
+    await ask("begin");
+    runs += 1;
+    blockedMs += 6000;
+    return { status: 200, text: "1" };
+  };
+  const names = jobs.add({}, {}, {}, {}, {}, {});
+  await replicasOf(jobs, Object.assign(new Worker({ q: {} }), { run })).pass(0);
+  while (vi.getTimerCount() > 0) {
+    vi.advanceTimersByTime(blockedMs);
+    blockedMs = 0;
+    jobs.now = Date.now();
+    jobs.expire();
+    await vi.advanceTimersByTimeAsync(0);
+    if (blockedMs === 0) await vi.advanceTimersToNextTimerAsync();
+  }
+  expect([runs, ...names.map((job) => jobs.job(job).attempts)]).toEqual([6, 1, 1, 1, 1, 1, 1]);
 });
 
 it("[J72] a replica confirms a reply once the log has its report", async () => {

@@ -26,7 +26,7 @@ function run(jobs: Jobs, seconds: number, respond: (data: unknown) => AttemptUpd
   const [until, sent] = [jobs.now + seconds * 1000, [] as unknown[]];
   while (jobs.now + (jobs.claimableIn ?? Infinity) <= until) {
     jobs.now += jobs.claimableIn ?? 0;
-    const { jobs: claimed, token } = jobs.claim(limits.jobs.pushesAtOnce);
+    const { jobs: claimed, token } = jobs.claim(limits.jobs.claimedJobs);
     for (const job of claimed) {
       sent.push(JSON.parse(jobs.job(job).data ?? "null"));
       jobs.report(job, token, respond(sent.at(-1)));

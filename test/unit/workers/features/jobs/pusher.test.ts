@@ -1,11 +1,12 @@
 /** The pusher of a replica on a real store, in virtual time. `test/runtime/features/jobs/push.test.ts` has its HTTP requests. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { QueueSettings } from "../../../../../src/store/jobs/storage/record.ts";
+import type { Operation } from "../../../../../src/store/shared/command.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { requestTimer } from "../../../../../workers/adapters/timers.ts";
 import { PushStop } from "../../../../../workers/objects/push-stop.ts";
-import { Pusher, sharesOf } from "../../../../../workers/objects/pusher.ts";
+import { Pusher } from "../../../../../workers/objects/pusher.ts";
 import { loadFrom, startTime } from "../../../../support/store/driver.ts";
 import { done, failed, Jobs, released } from "../../../../support/store/job-driver.ts";
 import type { AttemptUpdate } from "../../../../../src/store/jobs/queues/job-commands.ts";
@@ -26,6 +27,7 @@ function replicaOf(jobs: Jobs, follows = false) {
   const open: { readonly job: string; readonly stop: AbortSignal; readonly answer: (update: AttemptUpdate) => void }[] =
     [];
   const faults = { lostAnswers: 0, lateMs: 0, isCutOff: false, hasLeft: false };
+  const writes: Operation[] = [];
   const unknown = { type: "failed", failure: "no-quorum", outcome: "unknown", detail: "" } as const;
   const pusher: Pusher = new Pusher({
     namespace: "default",
@@ -38,6 +40,7 @@ function replicaOf(jobs: Jobs, follows = false) {
     follows: () => follows,
     ask: async (request) => {
       if (request.type !== "write" || faults.isCutOff) return unknown;
+      writes.push(request.operation);
       jobs.now = Date.now();
       const outcome = jobs.one(request.operation, { id: request.id, deadline: jobs.now + limits.store.commandLifeMs });
       if (faults.lateMs > 0) await new Promise((resolve) => void setTimeout(resolve, faults.lateMs));
@@ -62,7 +65,7 @@ function replicaOf(jobs: Jobs, follows = false) {
     jobs.now = Date.now();
     jobs.expire();
   };
-  return { open, faults, pass };
+  return { open, faults, writes, pass };
 }
 
 test("[J9] a slow request keeps its lease, a cancelled one ends, and then no timer is left", async () => {
@@ -86,6 +89,7 @@ test("[J9] a request is closed at the queue's timeout, and the attempt counts", 
   expect(open[0]?.stop.aborted).toBe(false);
   await pass(1);
   expect(open[0]?.stop.aborted).toBe(true);
+  await pass(0);
   expect(jobs.job(job)).toMatchObject({
     state: "dead",
     errors: [{ message: expect.stringMatching(/^timeout/) as unknown }],
@@ -173,30 +177,55 @@ test("[J9] the timer follows delays, limits and settings, also through a snapsho
   }
 });
 
-test("[J9] a queue is pushed while the requests of another one hang", async () => {
-  const jobs = pushed({ concurrency: 100 });
-  jobs.add(...Array.from({ length: 40 }, () => ({})));
-  const { open, pass } = replicaOf(jobs);
-  await pass(1000);
-  expect(open).toHaveLength(limits.jobs.pushesAtOnce);
-  jobs.queue = "other";
-  jobs.set({ push, concurrency: 100 });
-  jobs.add(...Array.from({ length: 40 }, () => ({})));
-  await pass(1000);
-  expect(open).toHaveLength(1.5 * limits.jobs.pushesAtOnce);
-});
-
-const times = (count: number, queue: string): readonly string[] => Array<string>(count).fill(queue);
-const many = (count: number): readonly string[] => Array.from({ length: count }, (_, at) => `q${at}`);
+function fill(jobs: Jobs, queue: string, concurrency: number, count: number): void {
+  jobs.queue = queue;
+  jobs.set({ push, concurrency });
+  jobs.add(...Array.from({ length: count }, () => ({})));
+}
 
 test.each([
-  ["share the room equally", ["a", "b"], [], { a: 16, b: 16 }],
-  ["use what others leave", ["a"], ["b", "c", "a"], { a: 29 }],
-  ["get the rest of their share beyond the room", ["a", "b"], [...times(32, "a"), "b"], { b: 15 }],
-  ["get one request if they are more than the room", ["q0", "a"], many(40), { a: 1 }],
-  ["stop at the highest total", ["a", "b", "c"], many(limits.jobs.pushesMost - 2), { a: 1, b: 1 }],
-])("[J9] queues %s", (_, due, open, expected) => {
-  expect(Object.fromEntries(sharesOf(due, open).map(({ queue, max }) => [queue, max]))).toEqual(expected);
+  [1, 50, 50],
+  [20, 6, 120],
+  [1, 200, limits.jobs.pushesMost / 2],
+  [260, 1, limits.jobs.pushesMost],
+])("[J79] %d busy queues with a concurrency of %d run %d jobs", async (queues, concurrency, running) => {
+  const jobs = new Jobs();
+  for (let at = 0; at < queues; at += 1) fill(jobs, `q${at}`, concurrency, concurrency + 1);
+  const { open, pass } = replicaOf(jobs);
+  await pass(1000);
+  expect(open).toHaveLength(running);
+});
+
+test("[J79] a queue is pushed while the requests of another one hang", async () => {
+  const jobs = new Jobs();
+  const { open, pass } = replicaOf(jobs);
+  fill(jobs, "hanging", 300, 300);
+  await pass(1000);
+  fill(jobs, "other", 50, 50);
+  await pass(1000);
+  expect([open.length, jobs.state.running]).toEqual([limits.jobs.pushesMost / 2 + 50, 50]);
+});
+
+test.each([1, 6, 50])("[J78] one write reports %d jobs and claims the next ones", async (concurrency) => {
+  const jobs = new Jobs();
+  fill(jobs, "busy", concurrency, 3 * concurrency);
+  const { open, writes, pass } = replicaOf(jobs);
+  for (let round = 0; round < 4; round += 1) {
+    for (const { answer } of open.splice(0)) answer(done());
+    await pass(10);
+  }
+  expect([jobs.state.done, writes.length]).toEqual([3 * concurrency, 4]);
+});
+
+test("[J78] the largest results of many jobs fit their commands", async () => {
+  const jobs = new Jobs();
+  fill(jobs, "large", 20, 20);
+  const { open, writes, pass } = replicaOf(jobs);
+  await pass(10);
+  for (const { answer } of open) answer(done("x".repeat(limits.jobs.jobDataBytes - 2)));
+  await pass(10);
+  expect(jobs.state.done).toBe(20);
+  expect(Math.max(...writes.map((one) => JSON.stringify(one).length))).toBeLessThan(limits.log.batchBytes);
 });
 
 test("[J9] a job that is cancelled between its claim and its request is not sent", async () => {

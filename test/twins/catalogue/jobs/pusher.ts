@@ -1,0 +1,51 @@
+/** Wrong variants of the pusher's claims and reports. */
+import type { Twin } from "../../twin.ts";
+
+const inPusher = {
+  area: "pusher",
+  file: "workers/objects/pusher.ts",
+  check: "test/unit/workers/features/jobs/pusher.test.ts",
+} as const;
+const handlers = "test/unit/workers/features/jobs/handlers.test.ts";
+
+export const pusher: readonly Twin[] = [
+  {
+    ...inPusher,
+    name: "pusher-claims-apart-from-reports",
+    rule: "J78",
+    wrong: "Each pushed job of a backlog takes two round trips.",
+    find: "state.waiting > 0 &&",
+    replace: "false &&",
+    expected: /\[J78\] one write reports/,
+  },
+  {
+    ...inPusher,
+    name: "one-queue-takes-all-pushes",
+    rule: "J79",
+    wrong: "The hanging requests of one queue stop all other queues.",
+    find: "Math.ceil((free - own) / 2)",
+    replace: "free",
+    expected: /\[J79\]/,
+  },
+  {
+    ...inPusher,
+    name: "starts-all-handlers-in-one-event",
+    rule: "J80",
+    wrong: "Handlers that compute outlast their lease together, and run twice.",
+    find: "await (this.#turn = this.#nextTurn().then(async () => this.#renewal));",
+    replace: "",
+    check: handlers,
+    expected: /\[J80\] six handlers/,
+  },
+  {
+    ...inPusher,
+    name: "handlers-do-not-back-off",
+    rule: "J28",
+    wrong: "A Worker that refuses its jobs is called every second.",
+    file: "src/store/jobs/queues/push-backoff.ts",
+    find: "hasRulesOf050 && queue.settings.declared !== null",
+    replace: "false",
+    check: handlers,
+    expected: /is retried ever more slowly/,
+  },
+];
