@@ -6,15 +6,15 @@ import { WorkerEntrypoint } from "cloudflare:workers";
 import * as v from "valibot";
 import { nullIf } from "../src/client/error.ts";
 import { Synod } from "../src/client/synod.ts";
-import type { JobFailure } from "../src/client/jobs/failures.ts";
+import { queueOf, type JobFailure } from "../src/client/jobs/failures.ts";
 import { checkHandlers, type JobHandler, type JobHandlers } from "../src/client/jobs/handlers.ts";
-import { runPushed } from "../src/client/jobs/pushed.ts";
+import { misconfigured, runPushed, type Push } from "../src/client/jobs/pushed.ts";
 import { isQueueName } from "../src/store/jobs/storage/keys.ts";
 import type { QueueSettings } from "../src/store/jobs/storage/record.ts";
 import { isDoctorNamespace, probeQueue } from "../src/support/doctor-namespace.ts";
 import { limits } from "../src/support/limits.ts";
 import { coversNamespace } from "../src/tokens/rules.ts";
-import { failureIn, hasFailureBody } from "../src/wire/failed-push.ts";
+import { toStatusReply, type Outcome } from "../src/wire/job-outcome.ts";
 import type { AskReplica, HandlerCall, HandlerReply } from "./adapters/port.ts";
 import { changesIn, settingsSchema } from "./features/jobs/routes/queue-settings.ts";
 import { isNamespace } from "./http/routing/paths.ts";
@@ -73,7 +73,7 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
       const [stop, gone] = [new AbortController(), new AbortController()];
       const stopping = ask();
       stopping.then(
-        () => stop.abort(),
+        (reason) => stop.abort(reason),
         () => gone.abort(),
       );
       const client = (): Synod => {
@@ -82,22 +82,21 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
         const headers = { "cf-ew-via": String(Math.max(0, limits.log.chainInvocations - hops)) };
         return new Synod(binding, { token, namespace, headers, near: { cf } });
       };
-      const request = new Request("https://jobs.invalid/", { method: "POST", body, signal: stop.signal });
-      const response = runPushed(request, {
+      const push = JSON.parse(body) as Push;
+      const app = {
         handlers: serves(namespace) ? handlers : {},
         env,
         synod: client,
-        onFailure: onFailure && ((failure) => onFailure(failure, env)),
-        ...probeIn(namespace, body),
-        replica: {
-          gone: gone.signal,
-          begin: async () => !confirms || (await ask("begin")) === true,
-          report: async (early) => !confirms || (await ask(await replyOf(early))) === true,
-        },
-      });
-      ctx.waitUntil(response);
+        onFailure: onFailure && ((failure: JobFailure) => onFailure(failure, env)),
+        ...probeIn(namespace, queueOf(push)),
+      };
+      const confirm = async (question: "begin" | Outcome): Promise<boolean> =>
+        !confirms || (await ask(question).catch(() => false)) === true;
+      const replica = { stop: stop.signal, gone: gone.signal, begin: async () => confirm("begin"), report: confirm };
+      const outcome = runPushed(push, app, replica).catch(misconfigured);
+      ctx.waitUntil(outcome);
       try {
-        return await replyOf(await response);
+        return confirms ? await outcome : toStatusReply(await outcome);
       } finally {
         // If these RPC stubs are left to the garbage collector, the runtime logs that the user's code has hung.
         for (const stub of [stopping, ask]) (stub as Partial<Disposable>)[Symbol.dispose]?.();
@@ -107,21 +106,11 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
 }
 
 /** For a job of `synod doctor`, replaces the app's functions by a handler that only tries its client. */
-function probeIn(namespace: string, body: string): { handlers?: JobHandlers<unknown>; onFailure?: undefined } {
-  if (!isDoctorNamespace(namespace)) return {};
-  const [queue = ""] = (JSON.parse(body) as { readonly id: string }).id.split(":");
-  if (!queue.startsWith(probeQueue(""))) return {};
+function probeIn(namespace: string, queue: string): { handlers?: JobHandlers<unknown>; onFailure?: undefined } {
+  if (!isDoctorNamespace(namespace) || !queue.startsWith(probeQueue(""))) return {};
   // The app's token need not cover the doctor's namespace.
   const probe: JobHandler = async (_job, _env, synod) => synod.get("probe").catch(nullIf("forbidden"));
   return { handlers: { [queue]: probe }, onFailure: undefined };
-}
-
-/** Cuts the text beyond the limit of a result, so that the replica refuses it before RPC's own limit is reached. */
-async function replyOf(response: Response): Promise<HandlerReply> {
-  const [{ status }, text] = [response, await response.text()];
-  if (!hasFailureBody(response)) return { status, text: text.slice(0, limits.jobs.jobDataBytes + 1) };
-  const { message, stack } = failureIn(text);
-  return { status, text: message, stack };
 }
 
 /** Replaces a plan that JSON cannot express by null, so that only this plan is refused. */

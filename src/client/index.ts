@@ -44,7 +44,8 @@ export type { JobHandler, JobHandlers, QueueHandler } from "./jobs/handlers.ts";
 export type { HasHandlers, JobData, QueueName } from "./jobs/typed-queues.ts";
 export { serve } from "./jobs/serve.ts";
 export type { Served, ServeOptions } from "./jobs/serve.ts";
-export type { Handler, Job, RunningJob, Work, WorkOptions } from "./jobs/work.ts";
+export type { RunningJob } from "./jobs/running-job.ts";
+export type { Handler, Job, Work, WorkOptions } from "./jobs/work.ts";
 export type { Part, Run, RunShown, Step, StepData, Workflow, WorkflowClient } from "./jobs/workflow.ts";
 export type {
   Change,

@@ -9,7 +9,8 @@ import { invalid, nullIf } from "./error.ts";
 import { timeOf, type Interval } from "./interval.ts";
 import type { Unchecked } from "./jobs/typed-queues.ts";
 import { JobsClient } from "./jobs/jobs-client.ts";
-import { Work, type Handler, type RunningJob, type WorkOptions } from "./jobs/work.ts";
+import type { RunningJob } from "./jobs/running-job.ts";
+import { Work, type Handler, type WorkOptions } from "./jobs/work.ts";
 import type {
   LeaseGrantedJson,
   LeaseJson,

@@ -2,6 +2,7 @@
 import { createExecutionContext } from "cloudflare:test";
 import { expect, it } from "vitest";
 import type { Binding, JobHandler } from "../../src/client/index.ts";
+import type { StatusReply } from "../../src/wire/job-outcome.ts";
 import type { JobsEntrypoint } from "../../workers/adapters/port.ts";
 import { entrypointFor } from "../../workers/jobs.ts";
 
@@ -38,7 +39,8 @@ async function statusOf(mail: JobHandler, namespace: string, stopped: () => Prom
   const Jobs = entrypointFor({ mail }, ["shop-*"], synod);
   const entrypoint = new Jobs(createExecutionContext(), {}) as unknown as JobsEntrypoint;
   const body = JSON.stringify({ id: "mail:2-0", token: 3, attempt: 1, data: null, checkpoint: null });
-  return (await entrypoint.run({ namespace, body, hops: 3 }, stopped)).status;
+  // A server of 0.4.0 calls like this.
+  return ((await entrypoint.run({ namespace, body, hops: 3 }, stopped)) as StatusReply).status;
 }
 
 it.each([

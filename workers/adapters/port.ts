@@ -1,4 +1,5 @@
 /** The interface of the transport: the methods of objects that can be called, and the addresses of objects. */
+import type { PushOutcome, StatusReply } from "../../src/wire/job-outcome.ts";
 
 /** The callable methods of all objects. Each takes and returns text. */
 export type Port =
@@ -46,24 +47,16 @@ export interface HandlerCall {
   readonly hops: number;
   /** The location of the calling replica, in the form of `request.cf`. Absent before version 0.5.0. */
   readonly cf?: unknown;
-  /** True if `AskReplica` takes an argument. Absent before version 0.5.0. */
+  /** True if `AskReplica` takes an argument, and the reply may be a `PushOutcome`. Absent before version 0.5.0. */
   readonly confirms?: boolean;
 }
 
-/**
- * The status and body of the response to a push. It is no `Response`, whose stream would keep the call open until a
- * garbage collection. The runtime would then log that the user's code has hung.
- */
-export interface HandlerReply {
-  readonly status: number;
-  readonly text: string;
-  /** The stack of the handler's error, whose message is `text`. */
-  readonly stack?: string | undefined;
-}
+/** A `StatusReply` if the app or the server has version 0.4.0. */
+export type HandlerReply = PushOutcome | StatusReply;
 
 /**
  * What an entrypoint asks of the replica that has called it. Each call rejects if the replica is gone.
- * - Without an argument, it resolves when the attempt must stop.
+ * - Without an argument, it resolves when the attempt must stop: with a `Failure`, if that is the cause.
  * - With `begin`, it returns true once the handler may start (SPEC J73).
  * - With the reply, it returns true once the log has the replica's report (SPEC J72).
  *

@@ -4,6 +4,7 @@
  * another replica starts the job again.
  */
 import type { AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
+import { reportOfStop } from "../features/jobs/push.ts";
 
 interface Clock {
   now(): number;
@@ -27,8 +28,6 @@ export class PushStop {
   readonly #clock: Clock;
   readonly #times: ClaimTimes;
   #renewedAt = -Infinity;
-  /** The failure message, once the timeout has passed or the lease is about to expire. */
-  #failure: string | null = null;
   #cancel = (): void => undefined;
 
   constructor(clock: Clock, times: ClaimTimes) {
@@ -59,11 +58,11 @@ export class PushStop {
     const [timeoutAt, trustedUntil] = [receivedAt + timeoutMs, sentAt + leaseMs * trustedShare];
     this.clearTimer();
     this.#cancel = this.#clock.after(Math.max(0, Math.min(timeoutAt, trustedUntil) - this.#clock.now()), () => {
-      this.#failure =
+      this.#controller.abort(
         timeoutAt <= trustedUntil
           ? "timeout: the attempt ran longer than the queue allows"
-          : "push: the request was closed, because its replica could not renew the lease";
-      this.abort();
+          : "push: the request was closed, because its replica could not renew the lease",
+      );
     });
   }
 
@@ -78,7 +77,6 @@ export class PushStop {
 
   /** The result to report. An abort by the timer yields `released`, which is turned into a failure here. */
   reportOf(update: AttemptUpdate): AttemptUpdate {
-    if (update.type !== "released" || this.#failure === null) return update;
-    return { type: "failed", message: this.#failure, retry: true, afterMs: null };
+    return update.type === "released" ? reportOfStop(this.signal) : update;
   }
 }

@@ -1,20 +1,26 @@
 /**
- * One attempt at a job, from its claim to the report of its end. Upholds SPEC G9.
+ * One attempt at a job, for `work`, `serve` and `jobs`: `run` takes the handler, and returns the outcome. Upholds SPEC G9
+ * and J74.
  *
  * The lease counts from the moment when the claim or the last renewal was sent. The job's signal aborts before the
  * lease can expire. A handler that never reads `job.signal` cannot have stopped early, so its attempt continues until
  * Synod refuses a renewal or report (SPEC J1). The end is reported only after the handler has returned, because the
  * report lets another job take the attempt's place in the queue's concurrency limit (J36).
  */
-import { backOff } from "../transport/attempts.ts";
+import { backOff, type Transport } from "../transport/transport.ts";
 import { invalid, SynodError } from "../error.ts";
 import { jsonOf } from "../json.ts";
 import type { ClaimedJobJson } from "../json-types.ts";
-import { after, checkOnRead, moment, msSince, type Moment } from "../limited.ts";
+import { Store } from "../keys/store.ts";
+import { after, checkOnRead, moment, msSince, pause, type Moment } from "../limited.ts";
 import { checkArgument, is } from "../options.ts";
 import { withEffects, type Effects, type EffectsJson } from "./effects.ts";
-import { isRefusal, type Reported, type WorkerReport } from "./reports.ts";
-import { stackOf } from "./stack.ts";
+import { announce, failureOf, queueOf, type FailureHook } from "./failures.ts";
+import { failedReport, failure, outcomeOf, released, reportText } from "./outcome.ts";
+import { isRefusal } from "./reports.ts";
+import type { RunningJob } from "./running-job.ts";
+import type { WorkerRequests } from "./worker-requests.ts";
+import type { Outcome } from "../../wire/job-outcome.ts";
 
 /** Fractions of the lease. A renewal is due after `renewedShare`. The signal aborts after `trustedShare`. */
 const renewedShare = 1 / 3;
@@ -24,69 +30,49 @@ const trustedShare = 0.8;
  * a failed renewal (G3).
  */
 const startShare = 1 / 5;
-
-interface Failed {
-  readonly message: string;
-  readonly retry: boolean;
-  readonly after: number | undefined;
-  readonly stack: string | undefined;
-}
-
-export type HandlerOutcome = { readonly done: unknown } | { readonly failed: Failed } | { readonly released: true };
-
-/** The report of an attempt that ended with this error. */
-export function failure(error: unknown, mayRetry = true): HandlerOutcome {
-  const { message = error, retry, after: pause } = Object(error) as Readonly<Record<string, unknown>>;
-  const seconds = Number.isFinite(pause) ? Math.ceil(Number(pause)) : undefined;
-  const text = String(message).slice(0, 1000);
-  return { failed: { message: text, retry: mayRetry && retry !== false, after: seconds, stack: stackOf(error) } };
-}
-
-const stackIn = (outcome: HandlerOutcome): string | undefined =>
-  "failed" in outcome ? outcome.failed.stack : undefined;
-
-const withStack = (outcome: HandlerOutcome, stack: string | undefined): HandlerOutcome =>
-  "failed" in outcome ? { failed: { ...outcome.failed, stack } } : outcome;
-
-const released: HandlerOutcome = { released: true };
-const timeoutMessage = "timeout: the attempt ran longer than the queue allows";
+/** Synod counts a timeout from an earlier moment. A stop that comes at most this long before it is the timeout. */
+const timeoutLeadMs = 1000;
 
 /** True if the job belongs to a step of a workflow. Synod gives the data of every such job these fields. */
 const isStepData = (data: unknown): boolean =>
   ["run", "step", "input", "results"].every((name) => Object.hasOwn(Object(data) as object, name));
 
-/** What an attempt needs from the worker that runs it. */
+/** What an attempt needs from the worker or app that runs it. */
 export interface Owner {
-  readonly requests: {
-    /** False if the server may be older than 0.4.0, and would then refuse a report with a stack. */
-    readonly takesStacks: boolean;
-    readonly renew: (report: WorkerReport) => Promise<Reported>;
-    /** @param outcome what the report says. A pushed job may put that into its response instead. */
-    readonly end: (report: WorkerReport, hasEffects: boolean, outcome: HandlerOutcome) => Promise<Reported>;
-  };
+  readonly transport: Transport;
+  readonly requests: WorkerRequests;
   readonly onError: (error: unknown) => void;
-  /** Aborts when the worker takes no further jobs. */
-  readonly stopping: AbortSignal;
-  /** Waits for `ms`. Rejects if the client is closed. */
-  readonly pause: (ms: number) => Promise<void>;
+  readonly onFailure: FailureHook | undefined;
+}
+
+/** What comes with a claim or a push. Times are in seconds. */
+interface Terms {
+  readonly lease: number;
+  /** When the claim was sent. Absent for a pushed job, whose replica stops it before the lease can expire. */
+  readonly sent?: Moment;
+  readonly pushTimeout?: number;
+  readonly attemptLimit?: number | undefined;
 }
 
 export class Attempt {
+  readonly #job: ClaimedJobJson;
   readonly #name: { readonly id: string; readonly token: number };
   readonly #leaseMs: number;
   /** When the claim's response arrived. The queue's timeout counts from here, because a claim may wait for a job. */
   readonly #received = moment();
   readonly #timeoutMs: number;
-  readonly #isStep: boolean;
+  readonly #isPushed: boolean;
   readonly #owner: Owner;
   /** Created when the handler first reads `job.signal`. */
   #controller: AbortController | undefined;
-  /** Set once the attempt is aborted. `update` is reported in place of what the handler returns. */
-  #aborted: { readonly reason: unknown; readonly update: HandlerOutcome } | undefined;
+  /** Set once the attempt is aborted. `outcome` is reported in place of what the handler returns. */
+  #aborted: { readonly reason: unknown; readonly outcome: Outcome } | undefined;
   /** True once Synod has answered a renewal with `cancel`. Synod then waits for the report of the attempt's end. */
   #isToldToStop = false;
   /** True once Synod has refused a write of the handler, which means that the attempt has ended or must stop. */
   #isFenced = false;
+  /** True once the replica of a pushed job has stopped the attempt, or is gone. */
+  #isInterrupted = false;
   #keepsResult = false;
   /** Progress and checkpoint that Synod has not confirmed yet. */
   #news: { readonly progress?: number; readonly checkpoint?: unknown } = {};
@@ -99,21 +85,90 @@ export class Attempt {
   #reported: Moment;
   #renewal: Promise<void> | undefined;
   #stopWatching = (): void => undefined;
-  /** `ending`: the handler has returned. `over`: nothing more is sent. */
+  /** `ending`: the outcome is known. `over`: nothing more is sent. */
   #state: "running" | "ending" | "over" = "running";
+  #isInHandler = false;
+  /** For `onFailure`: what the handler has thrown, or else why the attempt cannot succeed. */
+  #error: unknown;
+  #attemptLimit: number | undefined;
+  #announced: Promise<void> | undefined;
 
-  /** The report of the attempt's end, once Synod has accepted it. */
-  accepted: { readonly outcome: HandlerOutcome; readonly attemptLimit: number | undefined } | undefined;
-
-  /** @param claimed when the claim was sent. */
-  constructor({ id, token, timeout = Infinity, data }: ClaimedJobJson, leaseMs: number, claimed: Moment, owner: Owner) {
-    this.#name = { id, token };
-    this.#leaseMs = leaseMs;
-    this.#timeoutMs = timeout * 1000;
-    this.#isStep = isStepData(data);
-    this.#renewed = claimed;
-    this.#reported = claimed;
+  constructor(job: ClaimedJobJson, { lease, sent, pushTimeout = Infinity, attemptLimit }: Terms, owner: Owner) {
+    this.#job = job;
+    this.#name = { id: job.id, token: job.token };
+    this.#leaseMs = lease * 1000;
+    this.#timeoutMs = Math.min(job.timeout ?? Infinity, pushTimeout) * 1000;
+    this.#isPushed = sent === undefined;
+    this.#renewed = sent ?? this.#received;
+    this.#reported = this.#renewed;
+    this.#attemptLimit = attemptLimit;
     this.#owner = owner;
+  }
+
+  /** Runs the handler. Never rejects. @returns the outcome to report, or undefined if the attempt is lost. */
+  async run(handler: (job: RunningJob) => unknown): Promise<Outcome | undefined> {
+    const cancelTimeout = after(this.#timeoutInMs(), () => this.#timeOut());
+    let outcome: Outcome;
+    this.#isInHandler = true;
+    try {
+      outcome = this.#outcomeOf(await handler(runningJob(this.#job, this.#leaseMs, this, this.#owner.transport)));
+    } catch (error) {
+      this.#error = error;
+      outcome = failure(error);
+    }
+    this.#isInHandler = false;
+    cancelTimeout();
+    if (this.#timeoutInMs() <= 0) this.#timeOut();
+    return this.#settle(outcome);
+  }
+
+  #outcomeOf(returned: unknown): Outcome {
+    try {
+      return outcomeOf(returned, queueOf(this.#job));
+    } catch (error) {
+      this.#owner.onError(error);
+      return failure(error, false);
+    }
+  }
+
+  /** Decides between the handler's own outcome and that of an abort. */
+  async #settle(own: Outcome): Promise<Outcome | undefined> {
+    if (this.#isFenced && !this.#isToldToStop) {
+      // Renew once more, because only the answer to a renewal shows whether Synod still waits for the report.
+      await this.renew();
+      if (!this.#isToldToStop) this.#lose();
+    }
+    const isFinished = this.#isInterrupted && !this.#keeps(own) && (await this.#hasFinished(own));
+    const isKept = isFinished || this.#keeps(own);
+    if (this.#state === "over" && !isKept) return undefined;
+    this.#state = "ending";
+    this.#stopWatching();
+    const outcome = isKept ? own : (this.#aborted?.outcome ?? own);
+    // Send the last checkpoint for the next attempt. Try twice, as a renewal in progress may carry an older one.
+    for (let tries = 0; tries < 2 && outcome.type !== "done" && this.#news.checkpoint !== undefined; tries += 1) {
+      await this.renew();
+    }
+    if (this.#refusal !== undefined) return failure(this.#refusal);
+    // After a timeout, the handler's stack shows where it was interrupted.
+    return outcome.type === "failed" && own.type === "failed" ? { ...outcome, stack: own.stack } : outcome;
+  }
+
+  /**
+   * True for a result that is reported even after a cancel. A workflow step that could not notice the cancel has
+   * finished its work, and the run's clean-up needs its result.
+   */
+  #keeps({ type }: Outcome): boolean {
+    const isStepFinished = this.#isToldToStop && !this.#mayHaveNoticed && isStepData(this.#job.data);
+    return type === "done" && (this.#keepsResult || isStepFinished);
+  }
+
+  /** J71: true if an interrupted handler has run to its end, and Synod has not told the attempt to stop. */
+  async #hasFinished({ type }: Outcome): Promise<boolean> {
+    if (this.#mayHaveNoticed || this.#announced !== undefined || (this.#isToldToStop && type !== "done")) return false;
+    // Only the answer to a new renewal tells a restart from a cancel.
+    await this.#renewal;
+    await this.renew();
+    return this.#state === "running" && !this.#isToldToStop;
   }
 
   get signal(): AbortSignal {
@@ -131,18 +186,17 @@ export class Attempt {
     return Date.now() + Math.min(this.#leftMs(), this.#timeoutInMs());
   }
 
-  /** Why the attempt was aborted. Undefined if it was not. */
-  get abortReason(): unknown {
-    return this.#aborted?.reason;
-  }
-
   /** False if the handler cannot know of an abort. It has then run to its end when it returns or throws. */
-  get mayHaveNoticed(): boolean {
+  get #mayHaveNoticed(): boolean {
     return this.#controller !== undefined || this.#isFenced;
   }
 
-  get lease(): number {
-    return this.#leaseMs / 1000;
+  get hasNews(): boolean {
+    return "progress" in this.#news;
+  }
+
+  get hasEffects(): boolean {
+    return Object.keys(this.#effects).length > 0;
   }
 
   /** The time until a renewal is due, in ms. */
@@ -173,25 +227,32 @@ export class Attempt {
   };
 
   /** Aborts the signal. From now on the handler's return value is reported only if the handler calls `keepResult`. */
-  abort(reason: unknown, update = released): void {
-    this.#aborted ??= { reason, update };
+  abort(reason: unknown, outcome = released): void {
+    if (!this.#isInterrupted) this.#error ??= reason;
+    this.#aborted ??= { reason, outcome };
     this.#controller?.abort(reason);
   }
 
-  /** Aborts the attempt as a renewal that is answered with `cancel` does. For a pushed job, whose replica renews it. */
-  tellToStop(reason: unknown): void {
-    this.#isToldToStop = true;
-    this.abort(reason);
+  /** Aborts a pushed job for its replica. That alone is no failure, because the job may have been cancelled. */
+  interrupt(cause: "stop" | "restart", outcome: Outcome): void {
+    // Some servers abort the request's signal after the response, too.
+    if (!this.#isInHandler) return;
+    this.#isInterrupted = true;
+    this.#isToldToStop ||= cause === "stop";
+    if (cause === "stop" && this.#timeoutInMs() <= timeoutLeadMs) this.#timeOut();
+    const why = cause === "stop" ? "it was cancelled, has timed out or has lost its lease" : "Synod has restarted";
+    this.abort(this.#lost(`the job ${this.#name.id} must stop: ${why}`), outcome);
   }
 
   /** Aborts the attempt because Synod no longer accepts writes with its fencing token. */
   fence(message?: string): void {
     this.#isFenced = true;
+    if (this.#timeoutInMs() <= timeoutLeadMs) this.#timeOut();
     this.abort(this.#lost(message));
   }
 
   /** Gives the attempt up and stops renewing it, because another attempt at the job may have begun. */
-  lose(): void {
+  #lose(): void {
     if (this.#state !== "running") return;
     this.#state = "over";
     this.#stopWatching();
@@ -199,9 +260,9 @@ export class Attempt {
   }
 
   /** Renews the lease until the handler may start. @returns false if the handler must not start. */
-  async confirm(): Promise<boolean> {
+  async confirm(stopping: AbortSignal): Promise<boolean> {
     for (let failures = 0; !this.mayStart; failures += 1) {
-      if (this.#state !== "running" || this.#aborted !== undefined || this.#owner.stopping.aborted) return false;
+      if (this.#state !== "running" || this.#aborted !== undefined || stopping.aborted) return false;
       if (failures > 0 && !(await this.#pause(failures))) return false;
       await this.renew();
     }
@@ -222,12 +283,15 @@ export class Attempt {
     try {
       const { status, code, error, cancel, sent } = await this.#owner.requests.renew({ ...report, timeoutMs });
       if (error !== undefined) this.#owner.onError(this.#refused(error));
-      if (status === 412) return this.lose();
+      if (status === 412) {
+        this.#lose();
+        return this.#announceIfHung();
+      }
       // If the process was paused, the deadline may have passed before its timer could fire.
       this.#abortIfLate();
       if (this.#news === news) this.#news = {};
       this.#reported = sent;
-      this.#isToldToStop ||= cancel === true;
+      this.#isToldToStop = cancel === true;
       if (code === "attempt-lost")
         this.fence(`the job ${this.#name.id} was deleted, or has reached its queue's timeout`);
       else if (this.#isToldToStop) this.abort(new SynodError("closed", `the job ${this.#name.id} was cancelled`));
@@ -235,7 +299,7 @@ export class Attempt {
       this.#watchTime();
     } catch (error) {
       this.#owner.onError(error);
-      if (SynodError.is(error, "closed")) this.lose();
+      if (SynodError.is(error, "closed")) this.#lose();
       if (!isRefusal(error)) return;
       this.#news = {};
       this.#refusal = error;
@@ -244,93 +308,79 @@ export class Attempt {
   }
 
   /**
-   * True for a result that is reported even after a cancel. A workflow step that could not notice the cancel has
-   * finished its work, and the run's clean-up needs its result.
+   * Reports the outcome, and retries for one lease. Never rejects.
+   * @param stopping if given, the retries also continue until it aborts.
+   * @returns the outcome that Synod has accepted, if any.
    */
-  keeps(outcome: HandlerOutcome): boolean {
-    const isStepFinished = this.#isStep && this.#isToldToStop && !this.mayHaveNoticed;
-    return "done" in outcome && (this.#keepsResult || isStepFinished);
-  }
-
-  /**
-   * Reports the end. Never rejects.
-   * @param outcome what the handler returned or threw.
-   * @param isFinished true if the outcome counts although the attempt was aborted.
-   */
-  async end(outcome: HandlerOutcome, isFinished = false): Promise<void> {
-    if (this.#isFenced && !this.#isToldToStop) {
-      // Renew once more, because only the answer to a renewal shows whether Synod still waits for the report.
-      await this.renew();
-      if (!this.#isToldToStop) this.lose();
-    }
-    const isKept = isFinished || this.keeps(outcome);
-    if (this.#state === "over" && !isKept) return;
-    this.#state = "ending";
-    this.#stopWatching();
-    // After a timeout, the handler's stack shows where it was interrupted.
-    const update = isKept ? outcome : withStack(this.#aborted?.update ?? outcome, stackIn(outcome));
-    // Send the last checkpoint for the next attempt. Try twice, as a renewal in progress may carry an older one.
-    for (let renewals = 0; renewals < 2 && !("done" in update) && this.#news.checkpoint !== undefined; renewals += 1) {
-      await this.renew();
-    }
-    try {
-      await this.#report(this.#refusal === undefined ? update : failure(this.#refusal));
-    } catch (error) {
-      this.#owner.onError(error);
-      // If the result is too large or is not JSON, fail the job without a retry: it would return the same result.
-      const isInvalid = !SynodError.is(error) || error.code === "invalid-argument" || [400, 413].includes(error.status);
-      if (isInvalid || isRefusal(error)) {
-        await this.#report(failure(error, !(isInvalid && "done" in update))).catch(this.#owner.onError);
-      }
-    }
-    this.#state = "over";
-  }
-
-  /** Sends the report, and retries until Synod responds. A worker that is stopping gives up after one lease. */
-  async #report(outcome: HandlerOutcome): Promise<void> {
-    const update = this.#owner.requests.takesStacks ? outcome : withStack(outcome, undefined);
-    const effects = "done" in update ? this.#effects : {};
-    if ("done" in update && ["function", "symbol"].includes(typeof update.done)) {
-      // JSON would omit `done`, and Synod would take the report for a renewal.
-      throw invalid("the result is not JSON");
-    }
-    const { id } = this.#name;
-    const report = { id, text: jsonOf({ ...this.#name, ...update, ...effects }) };
-    const { requests, onError, stopping } = this.#owner;
-    for (let failures = 1, began = moment(); ; failures += 1) {
+  async report(outcome: Outcome, stopping?: AbortSignal): Promise<Outcome | undefined> {
+    let next = outcome;
+    for (let failures = 1, began = moment(); this.#state !== "over"; failures += 1) {
       try {
-        const {
-          status,
-          error,
-          attemptLimit,
-          jobs = [],
-        } = await requests.end(report, Object.keys(effects).length > 0, update);
-        if (status === 412) onError(error === undefined ? this.#lost() : this.#refused(error));
-        else this.accepted = { outcome: update, attemptLimit };
-        for (const other of jobs.filter((one) => one.status === 422)) {
-          onError(new SynodError("job-key-reused", `a follow-up job of ${id} was not added: ${other.id} has its key`));
-        }
-        return;
+        return await this.send(next);
       } catch (error) {
-        // During an upgrade, the report may reach an older gateway than the claim did.
-        if (isRefusal(error) && stackIn(update) !== undefined) return this.#report(withStack(update, undefined));
-        if (isRefusal(error)) throw error;
-        onError(error);
-        if ((stopping.aborted && msSince(began) > this.#leaseMs) || !(await this.#pause(failures))) return;
+        this.#owner.onError(error);
+        const isLate = stopping?.aborted !== false && msSince(began) > this.#leaseMs;
+        if (isRefusal(error) && next === outcome) next = failedReport(outcome, error);
+        else if (isRefusal(error) || isLate || !(await this.#pause(failures))) this.#state = "over";
       }
     }
+    return undefined;
+  }
+
+  /** Sends the report once. @returns the outcome, or undefined if the attempt had already ended. */
+  async send(outcome: Outcome): Promise<Outcome | undefined> {
+    const { requests, onError } = this.#owner;
+    const { id } = this.#name;
+    const hasStack = outcome.type === "failed" && outcome.stack !== undefined;
+    if (hasStack && !requests.takesStacks) return this.send({ ...outcome, stack: undefined });
+    const hasEffects = outcome.type === "done" && this.hasEffects;
+    const text = reportText({ ...this.#name, ...(hasEffects && this.#effects) }, outcome);
+    try {
+      const { status, error, attemptLimit, jobs = [] } = await requests.end({ id, text }, hasEffects);
+      this.#state = "over";
+      this.#attemptLimit ??= attemptLimit;
+      for (const other of jobs.filter((one) => one.status === 422)) {
+        onError(new SynodError("job-key-reused", `a follow-up job of ${id} was not added: ${other.id} has its key`));
+      }
+      if (status === 200) return outcome;
+      const reason = error === undefined ? this.#lost() : this.#refused(error);
+      if (outcome.type !== "released") this.#error ??= reason;
+      onError(reason);
+      return undefined;
+    } catch (error) {
+      // During an upgrade, the report may reach an older gateway than the claim did.
+      if (hasStack && isRefusal(error) && error.status === 400) return this.send({ ...outcome, stack: undefined });
+      throw error;
+    }
+  }
+
+  /** J74: tells the user once if the attempt has failed. @param outcome undefined if it is unknown what Synod has stored. */
+  async announce(outcome: Outcome | undefined): Promise<void> {
+    const known = outcome ?? this.#aborted?.outcome;
+    const failed = known?.type === "failed" ? known : undefined;
+    // A job that was cancelled or given back has not failed, although its handler may have thrown.
+    const isLost = outcome === undefined && !SynodError.is(this.#aborted?.reason, "closed");
+    const error = this.#error ?? failed?.message;
+    if (failed !== undefined || (isLost && error !== undefined))
+      this.#announced ??= announce(failureOf(this.#job, error, failed, this.#attemptLimit), this.#owner.onFailure);
+    return this.#announced;
+  }
+
+  /** The handler may never return. One that obeys its signal returns before the timer, and its own error is announced. */
+  #announceIfHung(): void {
+    if (this.#isInHandler) after(0, () => void (this.#isInHandler && this.announce(undefined)));
   }
 
   /** @returns false if the client is closed. */
   async #pause(failures: number): Promise<boolean> {
-    return this.#owner.pause(backOff(failures)).then(
+    return pause(backOff(failures), this.#owner.transport.lifetime, undefined).then(
       () => true,
       () => false,
     );
   }
 
   #leftMs(): number {
-    return this.#leaseMs * trustedShare - msSince(this.#renewed);
+    return this.#isPushed ? Infinity : this.#leaseMs * trustedShare - msSince(this.#renewed);
   }
 
   #timeoutInMs(): number {
@@ -345,21 +395,23 @@ export class Attempt {
   #abortIfLate(): void {
     if (!this.#isWatched) return;
     if (this.#timeoutInMs() <= 0) this.#timeOut();
-    if (this.#leftMs() <= 0) this.lose();
+    if (this.#leftMs() <= 0) this.#lose();
   }
 
   /** Fails the attempt at the queue's timeout by this machine's clock, even if Synod's clock is not there yet. */
   #timeOut(): void {
-    if (this.#aborted !== undefined) return;
-    const text = `the job ${this.#name.id} has reached its queue's timeout of ${this.#timeoutMs / 1000} s`;
-    this.abort(new SynodError("attempt-lost", text), failure(timeoutMessage));
+    const reason = this.#lost(
+      `the job ${this.#name.id} has reached its queue's timeout of ${this.#timeoutMs / 1000} s`,
+    );
+    this.#error ??= reason;
+    this.abort(reason, failure("timeout: the attempt ran longer than the queue allows"));
+    // A platform may end a pushed job's code from now on. A worker waits for its report, which tells what follows.
+    if (this.#isPushed) this.#announceIfHung();
   }
 
   #watchTime(): void {
     this.#stopWatching();
-    if (!this.#isWatched) return;
-    const timers = [after(this.#timeoutInMs(), () => this.#timeOut()), after(this.#leftMs(), () => this.lose())];
-    this.#stopWatching = () => timers.forEach((cancel) => cancel());
+    if (this.#isWatched) this.#stopWatching = after(this.#leftMs(), () => this.#lose());
   }
 
   /** The error for a report that Synod refused within a batch of reports. Synod has then failed the attempt. */
@@ -370,4 +422,22 @@ export class Attempt {
   #lost(message = `another worker may have the job ${this.#name.id}`): SynodError {
     return new SynodError("attempt-lost", message);
   }
+}
+
+/** The object that a handler gets for this attempt. */
+function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, transport: Transport): RunningJob {
+  const store = new Store(transport, {
+    headers: { "if-attempt": `${job.id};${job.token}` },
+    onError: ({ code }) => void (code === "attempt-lost" && attempt.fence()),
+  });
+  const { progress, withResult, keepResult } = attempt;
+  return {
+    ...{ ...job, store, progress, withResult, keepResult, lease: leaseMs / 1000 },
+    get signal() {
+      return attempt.signal;
+    },
+    get deadline() {
+      return attempt.deadline;
+    },
+  };
 }

@@ -1,6 +1,6 @@
 /** Tells the user that an attempt at a job has failed: through the option `onFailure`, or in the log. */
 import type { ClaimedJobJson } from "../json-types.ts";
-import type { HandlerOutcome } from "./attempt.ts";
+import type { Failure } from "../../wire/job-outcome.ts";
 
 /** A failed attempt at a job, as `onFailure` receives it. */
 export interface JobFailure {
@@ -37,28 +37,22 @@ export interface JobFailure {
  */
 export type FailureHook = (failure: JobFailure) => unknown;
 
-/** @param outcome what was reported to Synod. Undefined if no report was accepted. */
+export const queueOf = ({ id }: { readonly id: string }): string => id.slice(0, id.lastIndexOf(":"));
+
+/** @internal @param outcome undefined if it is unknown what Synod has stored. */
 export function failureOf(
   { id, data, attempt }: ClaimedJobJson,
   error: unknown,
-  outcome: HandlerOutcome | undefined,
+  outcome: Failure | undefined,
   attemptLimit: number | undefined,
 ): JobFailure {
   const next = nextAfter(outcome, attempt, attemptLimit);
-  return { error, id, queue: id.slice(0, id.lastIndexOf(":")), data, attempt, attemptLimit, next };
+  return { error, id, queue: queueOf({ id }), data, attempt, attemptLimit, next };
 }
 
-/** The message of a failure. Undefined for other outcomes. */
-export const messageOf = (outcome: HandlerOutcome | undefined): string | undefined =>
-  outcome !== undefined && "failed" in outcome ? outcome.failed.message : undefined;
-
-function nextAfter(
-  outcome: HandlerOutcome | undefined,
-  attempt: number,
-  limit: number | undefined,
-): JobFailure["next"] {
-  if (outcome === undefined || !("failed" in outcome)) return "unknown";
-  if (!outcome.failed.retry) return "dead";
+function nextAfter(outcome: Failure | undefined, attempt: number, limit: number | undefined): JobFailure["next"] {
+  if (outcome === undefined) return "unknown";
+  if (!outcome.retry) return "dead";
   if (limit === undefined) return "unknown";
   return attempt < limit ? "retry" : "dead";
 }

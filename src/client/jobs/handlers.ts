@@ -4,7 +4,7 @@ import { checkArgument, is } from "../options.ts";
 import type { Synod } from "../synod.ts";
 import type { QueueSettings } from "./job-queue.ts";
 import type { Unchecked } from "./typed-queues.ts";
-import type { RunningJob } from "./work.ts";
+import type { RunningJob } from "./running-job.ts";
 
 /**
  * A function that you pass to `serve` or `jobs`, and that runs one attempt at a job. Its return value becomes the job's

@@ -3,11 +3,14 @@ import type { FailureHook } from "./failures.ts";
 import { checkHandlers, type JobHandlers } from "./handlers.ts";
 import type { QueueSettings } from "./job-queue.ts";
 import { transportKey } from "./jobs-client.ts";
-import { misconfigured, runPushedBody } from "./pushed.ts";
+import { misconfigured, runPushed, type Push } from "./pushed.ts";
 import { keysOf, verifiedBody, type Secrets } from "./signature.ts";
 import type { HasHandlers, Unchecked } from "./typed-queues.ts";
 import { invalid } from "../error.ts";
 import type { Synod } from "../synod.ts";
+import { parseJson } from "../../support/json-shape.ts";
+import { failureMediaType } from "../../wire/failed-push.ts";
+import { toStatusReply, type PushOutcome } from "../../wire/job-outcome.ts";
 
 export interface ServeOptions {
   /**
@@ -64,9 +67,12 @@ export function serve<Env = Unchecked, Handlers = Record<string, unknown>>(
     try {
       const { keys, ...rest } = checked(typeof options === "function" ? options(env) : options);
       const body = await verifiedBody(request, keys);
-      return typeof body === "string" ? await runPushedBody(request, body, { handlers, env, ...rest }) : body;
+      if (typeof body !== "string") return body;
+      const push = parseJson(body);
+      if (!isPush(push)) return new Response("the body is not a job that Synod has pushed", { status: 400 });
+      return responseTo(await runPushed(push, { handlers, env, ...rest }, { stop: request.signal }));
     } catch (error) {
-      return misconfigured(error);
+      return responseTo(misconfigured(error));
     }
   };
   const queues = Object.entries<JobHandlers<Env>[string]>(handlers).map(([queue, entry]) => {
@@ -74,6 +80,18 @@ export function serve<Env = Unchecked, Handlers = Record<string, unknown>>(
     return [queue as keyof Handlers & string, settings] as const;
   });
   return Object.assign(respond, { handlers, queues: new Map(queues) });
+}
+
+function isPush(body: unknown): body is Push {
+  const { id, token } = Object(body) as Readonly<Record<string, unknown>>;
+  return typeof id === "string" && id.includes(":") && Number.isInteger(token);
+}
+
+function responseTo(outcome: PushOutcome): Response {
+  const { status, text, stack } = toStatusReply(outcome);
+  if (outcome.type === "done") return new Response(text, { headers: { "content-type": "application/json" } });
+  if (stack === undefined) return new Response(text, { status });
+  return Response.json({ message: text, stack }, { status, headers: { "content-type": failureMediaType } });
 }
 
 function checked(options: ServeOptions) {

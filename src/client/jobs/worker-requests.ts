@@ -35,16 +35,17 @@ export class WorkerRequests {
   readonly #queue: string;
   readonly #claimPath: string;
   readonly #worker: string | undefined;
-  readonly #claimant: Claimant;
+  readonly #claimant: Claimant | undefined;
   /** Renewals have their own requests, so a report of a result that gets no response does not delay them. */
   readonly #renewals = new Reports(async (reports) => this.#sendRenewals(reports));
   readonly #ends = new Reports(async (reports) => this.#sendEnds(reports));
   /** Whether a report may also claim jobs. False once the server has refused that, as versions before 0.3.0 do. */
   #mayClaimWithEnds = true;
-  /** Whether the last claim's response has said that reports may have a stack. */
-  takesStacks = false;
+  /** False if the last claim's response came from a server before 0.4.0, which refuses a report with a stack. */
+  takesStacks = true;
 
-  constructor(transport: Transport, queue: string, worker: string | undefined, claimant: Claimant) {
+  /** A pushed job claims nothing, so it has no `worker` and no `claimant`. */
+  constructor(transport: Transport, queue: string, worker?: string, claimant?: Claimant) {
     this.#transport = transport;
     this.#queue = queue;
     this.#claimPath = `/queues/${segment(queue, "the queue's name")}/claims`;
@@ -85,7 +86,7 @@ export class WorkerRequests {
       cancelLimit();
       // Ends a withdrawal that is under way.
       if (stopping?.aborted === true) connection.abort();
-      this.#claimant.received(max, claim);
+      this.#claimant?.received(max, claim);
     }
   }
 
@@ -121,7 +122,7 @@ export class WorkerRequests {
   }
 
   async #sendEnds(reports: readonly WorkerReport[]): Promise<readonly Reported[]> {
-    const max = this.#mayClaimWithEnds ? this.#claimant.reserve(reports.length) : 0;
+    const max = this.#mayClaimWithEnds ? (this.#claimant?.reserve(reports.length) ?? 0) : 0;
     if (max > 0) {
       let claim: Parameters<Claimant["received"]>[1] = null;
       try {
@@ -132,7 +133,7 @@ export class WorkerRequests {
       } catch (error) {
         if (!SynodError.is(error) || error.status !== 400) throw error;
       } finally {
-        this.#claimant.received(max, claim);
+        this.#claimant?.received(max, claim);
       }
     }
     const { results } = await this.#post(reports, "", { repeatable: "same-effect" });

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import type { JobFailure } from "../../../src/client/index.ts";
 import { runPushed } from "../../../src/client/jobs/pushed.ts";
-import { bodyOf, forever, Queue } from "./scripted-queue.ts";
+import { bodyOf, forever, Queue, sleep } from "./scripted-queue.ts";
 import { broken, refuse, scripted, useVirtualTime, within } from "./scripted-server.ts";
 
 useVirtualTime();
@@ -33,6 +33,35 @@ describe("a handler of a worker", () => {
     queueWithLimit(attempt).work(throwing);
     await vi.advanceTimersByTimeAsync(1);
     expect(console.error).toHaveBeenCalledExactlyOnceWith(line, boom);
+  });
+
+  it("[J74] that hangs is logged once, when Synod has ended the attempt", async () => {
+    const queue = new Queue();
+    queue.renewals = () => ({ results: [{ id: "q:1-0", status: 412, code: "attempt-lost" }] });
+    queue.work(async () => sleep(60_000));
+    for (const ms of [5000, 100_000]) {
+      await vi.advanceTimersByTimeAsync(ms);
+      expect(console.error).toHaveBeenCalledOnce();
+    }
+  });
+
+  it.each([
+    [{ code: "E42" }, '{"code":"E42"}'],
+    [Object.assign(Object.create(null) as object, { code: 1 }), '{"code":1}'],
+    [[{ code: 1 }], '[{"code":1}]'],
+    [{ id: 1n }, "the handler has thrown an object that is not JSON"],
+    [undefined, "undefined"],
+  ])("that throws no Error keeps what it has thrown: %#", async (thrown, message) => {
+    const queue = new Queue();
+    queue.work(vi.fn<() => Promise<void>>().mockRejectedValue(thrown));
+    await vi.advanceTimersByTimeAsync(1);
+    expect(queue.reported).toMatchObject([{ failed: { message } }]);
+  });
+
+  it("that returns a Response gets a warning", async () => {
+    new Queue().work(() => new Response("down", { status: 500 }));
+    await vi.advanceTimersByTimeAsync(1);
+    expect(console.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("returns a Response"));
   });
 
   it("is not logged if there is a hook", async () => {
@@ -66,13 +95,14 @@ describe("a handler of a worker", () => {
 });
 
 describe("a handler of a pushed job", () => {
-  const body = JSON.stringify({ id: "q:1-0", token: 3, attempt: 3, attemptLimit: 3, data: 1, checkpoint: null });
+  const push = { id: "q:1-0", token: 3, attempt: 3, attemptLimit: 3, data: 1, checkpoint: null };
 
   it("gets the same hook, whose error does not change the response", async () => {
     const onFailure = vi.fn<(failure: JobFailure) => void>(throwing);
-    const request = new Request("http://app.test", { method: "POST", body });
     const options = { handlers: { q: throwing }, env: null, synod: () => scripted().client, onFailure };
-    expect(await within(0, runPushed(request, options))).toMatchObject({ status: 500 });
+    expect(await within(0, runPushed(push, options, { stop: new AbortController().signal }))).toMatchObject({
+      type: "failed",
+    });
     expect(onFailure.mock.calls).toMatchObject([[{ error: boom, attempt: 3, attemptLimit: 3, next: "dead" }]]);
     expect(console.error).toHaveBeenCalledWith(expect.stringContaining("attempt 3 of 3"), boom);
   });

@@ -1,8 +1,8 @@
 /** The runner of pushed jobs, against a scripted Synod. `test/processes/pushed-jobs.test.ts` uses a real one. */
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { op, type JobHandler, type RunningJob } from "../../../src/client/index.ts";
-import { runPushed } from "../../../src/client/jobs/pushed.ts";
-import { failureIn, hasFailureBody } from "../../../src/wire/failed-push.ts";
+import { runPushed, type Push } from "../../../src/client/jobs/pushed.ts";
+import { toStatusReply } from "../../../src/wire/job-outcome.ts";
 import { batchOf, refuse, scripted, silent, slow, useVirtualTime, within, type Script } from "./scripted-server.ts";
 
 useVirtualTime();
@@ -16,20 +16,14 @@ const lost = batchOf({ id: name.id, status: 412, code: "attempt-lost" });
 const cancelled = batchOf({ id: name.id, status: 200, cancel: true });
 const followUp = { queue: "next", data: 1 };
 
-function push(handler: JobHandler<unknown, string>, script: Script = accepted, sent: unknown = body) {
+function push(handler: JobHandler<unknown, string>, script: Script = accepted, sent: Push = body) {
   const server = scripted(script);
   const connection = new AbortController();
-  const request = new Request("http://app.test", { method: "POST", body: JSON.stringify(sent) });
-  // Node links a request's signal to the given one only weakly.
-  Object.defineProperty(request, "signal", { value: connection.signal });
   const synod = vi.fn<(namespace: string | undefined) => typeof server.client>(() => server.client);
-  const response = runPushed(request, { handlers: { mail: { handler } }, env: "env", synod });
-  const answer = response.then(async (one) => {
-    const text = await one.clone().text();
-    return `${one.status} ${hasFailureBody(one) ? failureIn(text).message : text}`;
-  });
+  const outcome = runPushed(sent, { handlers: { mail: { handler } }, env: "env", synod }, { stop: connection.signal });
+  const answer = outcome.then(toStatusReply).then(({ status, text }) => `${status} ${text}`);
   const reports = () => server.requests.flatMap((one) => (one.body as { attempts?: unknown[] }).attempts ?? []);
-  return { server, synod, response, answer, reports, close: () => connection.abort() };
+  return { server, synod, answer, reports, close: () => connection.abort() };
 }
 
 const aborted = async ({ signal }: RunningJob): Promise<void> =>
@@ -205,7 +199,3 @@ it.each(["other", "constructor"])(
     expect(await within(0, answer)).toBe(`401 this code has no handler for the queue ${queue}`);
   },
 );
-
-it.each([null, [], { id: "mail" }, { id: [":"], token: 1 }, { id: name.id }])("%j is not a push", async (sent) => {
-  expect(await within(0, push(() => 1, accepted, sent).answer)).toMatch(/^400/);
-});

@@ -11,7 +11,7 @@ beforeEach(() => void vi.spyOn(console, "error").mockReturnValue());
 const name = { id: "mail:2-0", token: 3 };
 const accepted = batchOf({ id: name.id, status: 200 });
 const cancelled = batchOf({ id: name.id, status: 200, cancel: true });
-const disconnected = async (): Promise<never> => Promise.reject(new Error("Network connection lost."));
+const disconnected = async (): Promise<boolean> => false;
 const finishes: JobHandler = async () => sleep(2000).then(() => "sent");
 
 interface Scene {
@@ -25,14 +25,17 @@ interface Scene {
 /** Runs the handler with a lease of 30 s. Its replica restarts after 1 s. */
 async function run(handler: JobHandler, { script = accepted, replica, restarts = true, data = null }: Scene = {}) {
   const [server, gone, onFailure] = [scripted(script), new AbortController(), vi.fn<() => void>()];
-  const body = JSON.stringify({ ...name, attempt: 1, data, checkpoint: null, lease: 30 });
-  const request = new Request("http://app.test", { method: "POST", body });
-  if (replica === null) Object.defineProperty(request, "signal", { value: gone.signal });
+  const push = { ...name, attempt: 1, data, checkpoint: null, lease: 30 };
   // As for a server of 0.4.0, which confirms nothing.
-  const usual = { gone: gone.signal, begin: async () => true, report: async () => true };
+  const usual = {
+    stop: new AbortController().signal,
+    gone: gone.signal,
+    begin: async () => true,
+    report: async () => true,
+  };
   const options = { handlers: { mail: handler }, env: null, synod: () => server.client, onFailure };
   let timersAtEnd: number | undefined;
-  void runPushed(request, { ...options, replica: replica === null ? undefined : { ...usual, ...replica } }).then(
+  void runPushed(push, options, replica === null ? { stop: gone.signal } : { ...usual, ...replica }).then(
     () => (timersAtEnd = vi.getTimerCount()),
   );
   await vi.advanceTimersByTimeAsync(1000);
@@ -92,7 +95,6 @@ it("[J71] a handler renews its lease in the replica's place, until its timeout",
 
 it.each([
   [async () => true, []],
-  [async () => false, [{ done: "sent" }]],
   [disconnected, [{ done: "sent" }]],
 ])("[J72] a handler reports only what its replica has not confirmed: %#", async (report, ends) => {
   expect(await run(finishes, { replica: { report }, restarts: false })).toMatchObject({ ends, renewals: 0 });

@@ -13,6 +13,7 @@ import type { CheckName } from "../../../src/services/model.ts";
 import { jobId } from "../../../src/store/jobs/storage/keys.ts";
 import type { Push } from "../../../src/store/jobs/storage/record.ts";
 import { failureIn, hasFailureBody, type PushFailure } from "../../../src/wire/failed-push.ts";
+import { fromStatusReply } from "../../../src/wire/job-outcome.ts";
 import type { AskReplica, HandlerReply, HandlerSource } from "../../adapters/port.ts";
 import type { RequestContext } from "../../context.ts";
 import { chunksOf } from "../../http/bodies/bodies.ts";
@@ -82,6 +83,10 @@ const misconfigured = (why: string): AttemptUpdate => ({
   counts: false,
   afterMs: null,
 });
+
+/** The reason of a stop is a message if the attempt has failed, as at its timeout. */
+export const reportOfStop = ({ reason }: AbortSignal): AttemptUpdate =>
+  typeof reason === "string" ? { type: "failed", message: reason, retry: true, afterMs: null } : { type: "released" };
 
 /** Statuses that usually affect all jobs. The attempt still counts, so that no single job is retried for ever. */
 const refusingStatuses: ReadonlySet<number> = new Set([403, 408, 425, 429, 503]);
@@ -172,17 +177,17 @@ export async function deliverToHandler(
 ): Promise<AttemptUpdate | "limit"> {
   if (stop.aborted) return { type: "released" };
   const seconds = limits.jobs.pushSecondsMax;
-  const [stopped, givenUp] = [Promise.withResolvers<void>(), Promise.withResolvers<AttemptUpdate>()];
+  const [stopped, givenUp] = [Promise.withResolvers<unknown>(), Promise.withResolvers<AttemptUpdate>()];
   /** Set once the handler was told to stop. It is reported unless the handler still has a result. */
   let interruption: AttemptUpdate | undefined;
   const interrupt = (update: AttemptUpdate, waitMs: number): void => {
     interruption ??= update;
-    stopped.resolve();
+    stopped.resolve(update);
     timers.push(after(waitMs, () => givenUp.resolve(update)));
   };
   const tooLong = failure(`the handler has not ended within ${seconds} s`, true);
   const timers = [after(seconds * 1000, () => interrupt(tooLong, limits.jobs.jobStopAfterTimeoutMs))];
-  const onStop = (): void => interrupt({ type: "released" }, job.leaseMs);
+  const onStop = (): void => interrupt(reportOfStop(stop), job.leaseMs);
   stop.addEventListener("abort", onStop);
   const call = {
     namespace: job.namespace,
@@ -217,7 +222,7 @@ export async function deliverToHandler(
   } finally {
     stop.removeEventListener("abort", onStop);
     for (const cancel of timers) cancel();
-    stopped.resolve();
+    stopped.resolve(undefined);
     // An RPC call stays open until its result is disposed.
     const close = (): void => reply?.[Symbol.dispose]?.();
     if (awaitsReport) reply?.then(close, close);
@@ -226,11 +231,13 @@ export async function deliverToHandler(
 }
 
 /** What the reply of `jobs()` means. A handler's error is stored as a worker would report it. */
-function reportOfHandler({ status, text, stack }: HandlerReply): AttemptUpdate {
-  if (status === 200) return resultOf(text);
-  const message = text.slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
-  if (status === 401) return misconfigured(message);
-  return withStack({ type: "failed", message, retry: status >= 500, afterMs: null }, stack);
+function reportOfHandler(reply: HandlerReply): AttemptUpdate {
+  const outcome = "type" in reply ? reply : fromStatusReply(reply);
+  if (outcome.type === "done") return resultOf(outcome.result);
+  if (outcome.type === "released") return { type: "released" };
+  if (outcome.type === "refused") return misconfigured(outcome.message);
+  const message = outcome.message.slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
+  return withStack({ type: "failed", message, retry: outcome.retry, afterMs: null }, outcome.stack);
 }
 
 /** What the response to a push means for its attempt. */

@@ -1,0 +1,47 @@
+/** Turns what a handler returns or throws into an outcome, and an outcome into a report. */
+import { invalid, SynodError } from "../error.ts";
+import { jsonOf } from "../json.ts";
+import { warnOnce } from "../warning.ts";
+import { stackOf } from "./stack.ts";
+import type { Failure, Outcome } from "../../wire/job-outcome.ts";
+
+export const released: Outcome = { type: "released" };
+
+/** @throws if the value is not JSON. */
+export function outcomeOf(returned: unknown, queue: string): Outcome {
+  const result: string | undefined = jsonOf(returned ?? null);
+  if (result === undefined) throw invalid("the result is not JSON");
+  if (returned instanceof Response)
+    warnOnce(`the handler of ${queue} returns a Response, so its job is done whatever the status. To fail, throw`);
+  return { type: "done", result };
+}
+
+export function failure(error: unknown, mayRetry = true): Failure {
+  const { message = error, retry, after: pause } = Object(error) as Readonly<Record<string, unknown>>;
+  const after = Number.isFinite(pause) ? Math.ceil(Number(pause)) : undefined;
+  const text = textOf(message).slice(0, 1000);
+  return { type: "failed", message: text, retry: mayRetry && retry !== false, after, stack: stackOf(error) };
+}
+
+function textOf(value: unknown): string {
+  try {
+    const hasText = "toString" in Object(value) && !String(value).includes("[object Object]");
+    return hasText || typeof value === "string" ? String(value) : jsonOf(value);
+  } catch {
+    return "the handler has thrown an object that is not JSON";
+  }
+}
+
+/** What replaces an outcome whose report has failed. An invalid result is not retried, as it would be the same again. */
+export function failedReport(outcome: Outcome, error: unknown): Failure {
+  const isInvalid = SynodError.is(error) && [400, 413].includes(error.status);
+  return failure(error, !(isInvalid && outcome.type === "done"));
+}
+
+/** One element of `attempts` in `POST /attempts`. @param fields the job's id, the fencing token, and any effects. */
+export function reportText(fields: object, outcome: Outcome): string {
+  if (outcome.type === "done") return `${jsonOf(fields).slice(0, -1)},"done":${outcome.result}}`;
+  if (outcome.type === "released") return jsonOf({ ...fields, released: true });
+  const { type: _type, ...failed } = outcome;
+  return jsonOf({ ...fields, failed });
+}

@@ -1,0 +1,35 @@
+/** How an attempt at a job ends. An app and its Synod are deployed separately, so these types may only grow. Pure. */
+export interface Failure {
+  readonly type: "failed";
+  readonly message: string;
+  readonly retry: boolean;
+  /** The pause before the retry, in seconds. */
+  readonly after?: number | undefined;
+  readonly stack?: string | undefined;
+}
+
+/** `result` is JSON. `released`: the attempt has stopped unfinished, and does not count. */
+export type Outcome = { readonly type: "done"; readonly result: string } | Failure | { readonly type: "released" };
+
+/** `refused`: the app can run no job of the queue. The job waits, and the attempt does not count (SPEC J28). */
+export type PushOutcome = Outcome | { readonly type: "refused"; readonly message: string };
+
+/** An outcome in the terms of HTTP. Apps and servers of 0.4.0 also use this form for RPC. */
+export interface StatusReply {
+  readonly status: number;
+  readonly text: string;
+  readonly stack?: string | undefined;
+}
+
+export function toStatusReply(outcome: PushOutcome): StatusReply {
+  if (outcome.type === "done") return { status: 200, text: outcome.result };
+  if (outcome.type === "refused") return { status: 401, text: outcome.message };
+  if (outcome.type === "released") return { status: 500, text: "the attempt was told to stop" };
+  return { status: outcome.retry ? 500 : 422, text: outcome.message, stack: outcome.stack };
+}
+
+export function fromStatusReply({ status, text, stack }: StatusReply): PushOutcome {
+  if (status === 200) return { type: "done", result: text };
+  if (status === 401) return { type: "refused", message: text };
+  return { type: "failed", message: text, retry: status >= 500, stack };
+}
