@@ -15,7 +15,7 @@ import { Store } from "../keys/store.ts";
 import { after, checkOnRead, moment, msSince, pause, type Moment } from "../limited.ts";
 import { checkArgument, is } from "../options.ts";
 import { withEffects, type Effects, type EffectsJson } from "./effects.ts";
-import { announce, failureOf, queueOf, type FailureHook } from "./failures.ts";
+import { announce, nextAfter, queueOf, type FailureHook } from "./failures.ts";
 import { failedReport, failure, outcomeOf, released, reportText } from "./outcome.ts";
 import { isRefusal } from "./reports.ts";
 import type { RunningJob } from "./running-job.ts";
@@ -361,9 +361,11 @@ export class Attempt {
     // A job that was cancelled or given back has not failed, although its handler may have thrown.
     const isLost = outcome === undefined && !SynodError.is(this.#aborted?.reason, "closed");
     const error = this.#error ?? failed?.message;
-    if (failed !== undefined || (isLost && error !== undefined))
-      this.#announced ??= announce(failureOf(this.#job, error, failed, this.#attemptLimit), this.#owner.onFailure);
-    return this.#announced;
+    if (failed === undefined && (!isLost || error === undefined)) return this.#announced;
+    const { id, data, attempt } = this.#job;
+    const next = nextAfter(failed?.retry, attempt, this.#attemptLimit);
+    const details = { error, id, queue: queueOf(this.#job), data, attempt, attemptLimit: this.#attemptLimit, next };
+    return (this.#announced ??= announce(details, this.#owner.onFailure));
   }
 
   /** The handler may never return. One that obeys its signal returns before the timer, and its own error is announced. */

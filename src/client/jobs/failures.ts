@@ -1,6 +1,4 @@
 /** Tells the user that an attempt at a job has failed: through the option `onFailure`, or in the log. */
-import type { ClaimedJobJson } from "../json-types.ts";
-import type { Failure } from "../../wire/job-outcome.ts";
 
 /** A failed attempt at a job, as `onFailure` receives it. */
 export interface JobFailure {
@@ -39,21 +37,10 @@ export type FailureHook = (failure: JobFailure) => unknown;
 
 export const queueOf = ({ id }: { readonly id: string }): string => id.slice(0, id.lastIndexOf(":"));
 
-/** @internal @param outcome undefined if it is unknown what Synod has stored. */
-export function failureOf(
-  { id, data, attempt }: ClaimedJobJson,
-  error: unknown,
-  outcome: Failure | undefined,
-  attemptLimit: number | undefined,
-): JobFailure {
-  const next = nextAfter(outcome, attempt, attemptLimit);
-  return { error, id, queue: queueOf({ id }), data, attempt, attemptLimit, next };
-}
-
-function nextAfter(outcome: Failure | undefined, attempt: number, limit: number | undefined): JobFailure["next"] {
-  if (outcome === undefined) return "unknown";
-  if (!outcome.retry) return "dead";
-  if (limit === undefined) return "unknown";
+/** @param retry whether the failure allows a retry. Undefined if it is unknown what Synod has stored. */
+export function nextAfter(retry: boolean | undefined, attempt: number, limit: number | undefined): JobFailure["next"] {
+  if (retry === false) return "dead";
+  if (retry === undefined || limit === undefined) return "unknown";
   return attempt < limit ? "retry" : "dead";
 }
 
