@@ -19,7 +19,7 @@ import { findJobs, type JobsFound, type JobsWanted } from "./jobs/listing.ts";
 import type { Wait, WaitsWanted } from "./jobs/waits/wait.ts";
 import { findWaits } from "./jobs/waits/waits.ts";
 import { wholeNamespace, type TimerList } from "./jobs/storage/order.ts";
-import { rowEvents, withRows } from "./jobs/storage/row-reads.ts";
+import { listedWithRows, rowEvents, withRows } from "./jobs/storage/row-reads.ts";
 import { jobsOfLease } from "./jobs/storage/running.ts";
 import { spanOf, type Listing, type KeyPage, type Unreadable } from "./engine/keys/listing.ts";
 import { findOutline, findWaitLists } from "./engine/keys/outline.ts";
@@ -110,10 +110,7 @@ export abstract class StoreReader {
     if (unreadable !== null) return unreadable;
     if (!this.hasTables) return { type: "page", entries: [], more: false, revision: at };
     const { keys, jobRows } = this.tables;
-    const { prefix, after, limit, maxBytes } = listing;
-    const { rows, more } = jobRows.holds(prefix)
-      ? jobRows.page(prefix, after, limit, maxBytes)
-      : keys.page(spanOf(prefix, after), at, listing);
+    const { rows, more } = listedWithRows(jobRows, keys, listing, at);
     return { type: "page", entries: rows, more, revision: at };
   }
 
@@ -196,7 +193,7 @@ export abstract class StoreReader {
     const chosen = choose(view, at, transaction);
     const refused = check(view, at, chosen, limits.store.transactionResultBytes);
     if (typeof refused === "string") return refused;
-    return { succeeded: chosen.succeeded, responses: withRows(jobRows, chosen, execute(view, at, chosen, null)) };
+    return { succeeded: chosen.succeeded, responses: withRows(jobRows, chosen, execute(view, at, chosen, null), at) };
   }
 
   /** Events from a position on. Empty if the position is in the future. */

@@ -62,8 +62,18 @@ const rowSpaces: ReadonlySet<JobSpace | null> = new Set([
   "job",
 ] as const);
 
-/** True for the records that `jobs/storage/rows.ts` stores without history. */
-export const isRowKey = (key: ByteString): boolean => rowSpaces.has(jobSpaceOf(key));
+const runSpaces: ReadonlySet<JobSpace | null> = new Set([
+  "run-counts",
+  "run",
+  "run-contents",
+  "schedule",
+  "unique-run",
+] as const);
+
+export const isOfRunOrSchedule = (key: ByteString): boolean => runSpaces.has(jobSpaceOf(key));
+
+/** True for the records that `jobs/storage/rows.ts` can store without history. */
+export const isRowKey = (key: ByteString): boolean => rowSpaces.has(jobSpaceOf(key)) || isOfRunOrSchedule(key);
 
 /** The prefix of a lock's holder and waiters: the lock's name, and a zero byte, which names cannot contain. */
 export const lockPrefix = (name: Uint8Array): ByteString => `${lockSpace}${byteString(name)}\0` as ByteString;

@@ -4,7 +4,7 @@
  */
 import { InvariantError } from "../../support/assert.ts";
 import { latestTime } from "../../support/json-shape.ts";
-import { isWaitListKey } from "../shared/key-space.ts";
+import { isOfRunOrSchedule, isWaitListKey } from "../shared/key-space.ts";
 import { logSemantics } from "../shared/semantics.ts";
 import { stagedSql } from "../engine/schema.ts";
 import { SnapshotLoad } from "./snapshot-load.ts";
@@ -37,6 +37,8 @@ function restoredRow(item: SnapshotRow, { begin, elapsedMs }: RunningRestore): S
       // Y3: holders and waiters of locks are dropped, because a lock may have had another holder since the backup.
       return isWaitListKey(item.row.key) ? "ended" : item;
     case "job":
+      // J91: no backup has such a row, and a replica of version 0.4.0 refuses it.
+      if (isOfRunOrSchedule(item.row.key)) return "invalid";
       return item.row.mod > begin.revision ? "invalid" : item;
     // K13: permits keep their times, so those that have returned since the backup do not count again.
     case "rate-limit":

@@ -65,7 +65,7 @@ const rowKinds: readonly RowKind[] = ["lease", "session", "outcome", "rateLimit"
 /** Two key ranges: the states of queues, then all other job rows. The loader needs a queue's state to sort its jobs. */
 const jobSpans = [
   [jobPrefixes["queue-state"], jobPrefixes.group],
-  [jobPrefixes.group, jobPrefixes["run-counts"]],
+  [jobPrefixes.group, jobPrefixes.workflow],
 ] as const;
 /** A page holds four times as many job rows: they load cheaply, and must be sent faster than workers change them. */
 const jobRowWeight = 1 / 4;
@@ -117,7 +117,9 @@ export class Snapshot {
     this.#newest = newest;
     this.#isCurrent = isCurrent;
     this.#others = new SnapshotTables(tables, newest.slot, newest.stamp);
-    this.#jobs = jobSpans.map(([after, until]) => new SnapshotJobRows(tables.jobRows, this.revision, after, until));
+    this.#jobs = jobSpans.map(
+      ([after, until]) => new SnapshotJobRows(tables.jobRows, this.revision, after, until, reader),
+    );
     tables.jobRows.listeners.add(this.#beforeRowChange);
   }
 

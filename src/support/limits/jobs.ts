@@ -21,6 +21,10 @@ export const jobLimits = {
   jobInlineBytes: 1 * KiB,
   /** An error message up to this size is stored in the job's record. */
   jobInlineErrorBytes: 256,
+  /** A record of a run or schedule up to this size is a row. Larger ones are keys, whose reads are bounded in bytes. */
+  runRowBytes: 4 * KiB,
+  /** A replica remembers at least this much of replaced rows of runs, about 3,000 changes, and at most twice as much. */
+  replacedRowCharacters: 512 * KiB,
   /** The jobs that one request adds. */
   jobsPerRequest: 1000,
   /** The jobs that one claim returns, and the size of their data. Together they fit a response of 1 MiB. */

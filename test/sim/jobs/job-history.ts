@@ -21,7 +21,7 @@ import { Store } from "../../../src/store/store.ts";
 import { runKey } from "../../../src/store/jobs/workflows/keys.ts";
 import { runForm, type RunRecord } from "../../../src/store/jobs/workflows/record.ts";
 import { slot, type ByteString } from "../../../src/support/brand.ts";
-import { textOf } from "../../../src/support/bytes.ts";
+import { textOf, utf8 } from "../../../src/support/bytes.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 import { violated } from "../violated.ts";
 import type { ChosenLog } from "../checkers/chosen-log.ts";
@@ -105,14 +105,13 @@ export class JobHistory {
       for (const { entry } of found.events) {
         const { key, value, modRevision: revision } = entry;
         if (key.startsWith("k")) this.writes.push({ key: key.slice(1), value: textOf(value) ?? "", revision });
-        const { queue = "", rest = "" } = partsOf(key) ?? {};
-        if (key === runKey({ workflow: queue, run: rest }))
-          this.#addRun(jobId(queue, rest), runForm.read(value), revision);
-        if (key === scheduleKey("tick")) this.#addPause(scheduleCodec.read(value).paused, store.logTime);
         records.push({ key, mod: revision, value: textOf(value) ?? "" });
       }
-      for (const { key, mod: revision, value } of records) {
+      for (const { key, mod: revision, value } of records.toSorted((a, b) => a.mod - b.mod)) {
         const { queue = "", rest = "" } = partsOf(key) ?? {};
+        if (key === runKey({ workflow: queue, run: rest }))
+          this.#addRun(jobId(queue, rest), runForm.read(utf8(value)), revision);
+        if (key === scheduleKey("tick")) this.#addPause(scheduleCodec.read(utf8(value)).paused, store.logTime);
         if (key === settingsKey("limited")) this.settings.push({ revision, paused: readSettings(value).paused });
         if (key !== recordKey(queue, rest)) continue;
         if (queue === "limited") limited.add(rest);

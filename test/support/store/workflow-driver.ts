@@ -5,8 +5,9 @@ import { storedText } from "../../../src/store/jobs/storage/record.ts";
 import type { NewRun, RunResult, RunCommand } from "../../../src/store/jobs/workflows/commands.ts";
 import { defineCommand } from "../../../src/store/jobs/workflows/commands.ts";
 import { isExtended, workflowText } from "../../../src/store/jobs/workflows/definition.ts";
-import { runKey, stepKey, workflowKey, type RunName } from "../../../src/store/jobs/workflows/keys.ts";
+import { contentsOf, runKey, stepKey, workflowKey, type RunName } from "../../../src/store/jobs/workflows/keys.ts";
 import { runForm, stepForm, type RunRecord, type StepRecord } from "../../../src/store/jobs/workflows/record.ts";
+import type { Entry } from "../../../src/store/shared/entry.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { workflowIn, workflowSchema } from "../../../workers/features/jobs/routes/workflow-json.ts";
 import { done, Jobs } from "./job-driver.ts";
@@ -65,6 +66,13 @@ export class Flows extends Jobs {
   run(name: RunName): RunRecord | null {
     const entry = this.store.get(runKey(name));
     return entry === null ? null : runForm.read(entry.value);
+  }
+
+  /** The records of a run besides its own, both rows and keys. */
+  contents(name: RunName): readonly Entry[] {
+    const page = this.store.list({ prefix: contentsOf(name), limit: 1e7, maxBytes: Infinity });
+    if (page.type !== "page") throw new Error(page.type);
+    return page.entries;
   }
 
   step(name: RunName, step: string): StepRecord {

@@ -3,11 +3,14 @@
  * with its last value (SPEC V1), as a key with history or as a row without history (`rows.ts`).
  */
 import { revision, type ByteString, type LeaseId, type Revision } from "../../../support/brand.ts";
-import type { BytesOrText } from "../../../support/bytes.ts";
+import { utf8Length, type BytesOrText } from "../../../support/bytes.ts";
+import { limits } from "../../../support/limits.ts";
+import { isOfRunOrSchedule } from "../../shared/key-space.ts";
 import type { BatchContext, KeyChanges } from "../../engine/key-changes.ts";
 import type { JobTables } from "./tables.ts";
 import type { JobBudget } from "./budget.ts";
 import { storedText } from "./record.ts";
+import type { JobRow } from "./rows.ts";
 
 interface NewValue {
   /** A function stands for a value that can be read again, and so need not stay in memory. */
@@ -16,6 +19,9 @@ interface NewValue {
 }
 
 const valueOf = ({ value }: NewValue): BytesOrText => (typeof value === "function" ? value() : value);
+
+const isLarge = (value: BytesOrText): boolean =>
+  (typeof value === "string" ? utf8Length(value) : value.length) > limits.jobs.runRowBytes;
 
 export class RecordChanges {
   readonly #tables: JobTables;
@@ -100,6 +106,12 @@ export class RecordChanges {
     const { jobRows, leases } = this.#tables;
     const isCreated = this.#created.has(key);
     const current = isCreated ? null : jobRows.row(key);
+    // J89: a record is either a row or a key, and may change between the two with its size.
+    if (next !== null && isOfRunOrSchedule(key) && isLarge(valueOf(next))) {
+      if (current !== null) this.#setRow(key, current, null);
+      jobRows.noteKey(key);
+      return this.#writeKey(key, next);
+    }
     const earlier = isCreated || current !== null || !jobRows.mayHaveKeys(key) ? null : this.#keys.existing(key);
     if (earlier !== null) {
       // The key is detached directly, so that its lease does not end with it: the lease's jobs may go on as rows.
@@ -107,8 +119,14 @@ export class RecordChanges {
       this.#keys.remove(key, { ...earlier, lease: null }, this.#at, this.#context);
     }
     if (next === null && current === null) return earlier !== null;
-    jobRows.set(key, current, next === null ? null : { key, mod: this.#at, value: storedText(valueOf(next)) });
+    this.#setRow(key, current, next === null ? null : { key, mod: this.#at, value: storedText(valueOf(next)) });
     this.#context.changes.touch(key);
     return true;
+  }
+
+  #setRow(key: ByteString, before: JobRow | null, after: JobRow | null): void {
+    const { jobRows } = this.#tables;
+    if (isOfRunOrSchedule(key)) jobRows.replaced.add(key, this.#at, before);
+    jobRows.set(key, before, after);
   }
 }

@@ -1,13 +1,14 @@
 /**
  * The table `job_rows`: one mutable row for each job, and for the other records that a job's life changes. The rows have
  * no history. Version 0.2.0 stored these records as keys with the same names. Such a key is read until its record changes,
- * and is then replaced by a row (SPEC J26). Reads do not depend on the cache (SPEC L3).
+ * and is then replaced by a row (SPEC J26). The small records of runs and schedules, which were keys up to version 0.4.0,
+ * are converted likewise (J89). Reads do not depend on the cache (SPEC L3).
  */
 import { revision, type ByteString, type Revision } from "../../../support/brand.ts";
 import { byteString, bytesOf, isAscii, prefixEnd, utf8, type BytesOrText } from "../../../support/bytes.ts";
 import { bytesIn, numberIn, textIn, type Sql, type SqlValue } from "../../../support/sql.ts";
 import type { AppliedSemantics } from "../../engine/meta/applied-semantics.ts";
-import { isRowKey, jobSpaceOf } from "../../shared/key-space.ts";
+import { isOfRunOrSchedule, isRowKey, jobSpaceOf } from "../../shared/key-space.ts";
 import type { Entry } from "../../shared/entry.ts";
 import { logSemantics } from "../../shared/semantics.ts";
 import type { KeySpan } from "../../engine/keys/key-spans.ts";
@@ -16,6 +17,7 @@ import { spanOf } from "../../engine/keys/listing.ts";
 import { allOf } from "../../engine/keys/ranges.ts";
 import { wholeEntry } from "./large-fields.ts";
 import { storedText } from "./record.ts";
+import { ReplacedRows } from "./replaced-rows.ts";
 import { hasReferences, withSharedTexts } from "./shared-texts.ts";
 
 export interface JobRow {
@@ -24,6 +26,15 @@ export interface JobRow {
   readonly mod: Revision;
   readonly value: string;
 }
+
+export const entryOfRow = ({ key, mod, value }: JobRow): Entry => ({
+  key,
+  value: utf8(value),
+  createRevision: mod,
+  modRevision: mod,
+  version: 1,
+  lease: null,
+});
 
 export type BeforeRowChange = (row: JobRow) => void;
 
@@ -39,6 +50,7 @@ const newest = revision(Number.MAX_SAFE_INTEGER);
 export class JobRows {
   /** One listener for each open snapshot. */
   readonly listeners = new Set<BeforeRowChange>();
+  readonly replaced = new ReplacedRows();
   readonly #sql: Sql;
   readonly #keys: Keys;
   readonly #semantics: AppliedSemantics;
@@ -49,7 +61,7 @@ export class JobRows {
   /** Rows that were read ahead and not used yet, and how many were used since the last statement. */
   readonly #unused = new Set<ByteString>();
   #used = 0;
-  /** Caches `mayHaveKeys` by prefix. The prefixes get no new keys once rows are in use, so `false` stays correct. */
+  /** Caches `mayHaveKeys` by prefix. Once rows are in use, each new key is reported to `noteKey`. */
   readonly #hasKeys = new Map<string, boolean>();
 
   constructor(sql: Sql, keys: Keys, semantics: AppliedSemantics) {
@@ -63,17 +75,22 @@ export class JobRows {
     return this.#semantics.newest >= logSemantics.jobRows;
   }
 
-  /** True if a change of this key is stored as a row. */
+  /** True if a change of this key is stored as a row, unless it is a large record of a run or schedule. */
   holds(key: ByteString): boolean {
+    if (isOfRunOrSchedule(key)) return this.#semantics.newest >= logSemantics.rulesOf050;
     return isRowKey(key) && this.isInUse;
   }
 
-  /** False if no key of version 0.2.0 has this key's two-byte prefix. Callers then save a lookup among the keys. */
+  /** False if no ordinary key has this key's two-byte prefix. Callers then save a lookup among the keys. */
   mayHaveKeys(key: ByteString): boolean {
     const prefix = key.slice(0, 2) as ByteString;
     const known = this.#hasKeys.get(prefix) ?? this.#keys.first(spanOf(prefix), 1) !== null;
     this.#hasKeys.set(prefix, known);
     return known;
+  }
+
+  noteKey(key: ByteString): void {
+    this.#hasKeys.set(key.slice(0, 2), true);
   }
 
   // --- rows and keys as one ---
@@ -156,7 +173,7 @@ export class JobRows {
 
   #entryOf({ key, mod, value }: JobRow): Entry {
     const whole = wholeEntry((other) => this.value(other), key, value);
-    return { key, value: utf8(whole), createRevision: mod, modRevision: mod, version: 1, lease: null };
+    return entryOfRow({ key, mod, value: whole });
   }
 
   // --- rows ---

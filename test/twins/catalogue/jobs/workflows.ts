@@ -2,8 +2,59 @@
 import type { Twin } from "../../twin.ts";
 
 const shared = { area: "jobs", check: "test/unit/store/jobs/workflows/workflows.test.ts" } as const;
+const ofRows = { area: "jobs", check: "test/unit/store/jobs/storage/run-rows.test.ts" } as const;
 
 export const workflows: readonly Twin[] = [
+  {
+    ...ofRows,
+    name: "stores-runs-as-rows-too-early",
+    rule: "J89",
+    wrong: "Replicas of 0.4.0 and 0.5.0 store the same run differently.",
+    file: "src/store/jobs/storage/rows.ts",
+    find: "if (isOfRunOrSchedule(key)) return this.#semantics.newest >= logSemantics.rulesOf050;",
+    replace: "",
+    expected: /\[J89\] records are keys before/,
+  },
+  {
+    ...ofRows,
+    name: "keeps-the-row-of-a-grown-record",
+    rule: "J89",
+    wrong: "A part with a large result stays open.",
+    file: "src/store/jobs/storage/record-changes.ts",
+    find: "if (current !== null) this.#setRow(key, current, null);",
+    replace: "",
+    expected: /\[J89\] a run continues/,
+  },
+  {
+    ...ofRows,
+    name: "overlooks-the-first-large-record",
+    rule: "J89",
+    wrong: "A large result is missing until the replica restarts.",
+    file: "src/store/jobs/storage/record-changes.ts",
+    find: "jobRows.noteKey(key);",
+    replace: "",
+    expected: /\[J89\] a run continues/,
+  },
+  {
+    ...ofRows,
+    name: "reads-newer-parts-than-steps",
+    rule: "J90",
+    wrong: "A response mixes two states of a run.",
+    file: "src/store/jobs/storage/record-changes.ts",
+    find: "if (isOfRunOrSchedule(key)) jobRows.replaced.add(key, this.#at, before);",
+    replace: "",
+    expected: /\[J90\] a read at a recent/,
+  },
+  {
+    ...ofRows,
+    name: "backs-a-run-up-twice",
+    rule: "J91",
+    wrong: "A backup counts more runs than it has.",
+    file: "src/store/snapshot/snapshot-job-rows.ts",
+    find: "key <= after ? null",
+    replace: "false ? null",
+    expected: /\[J91\] a backup has each/,
+  },
   {
     ...shared,
     name: "takes-a-failed-attempt-for-a-failed-part",

@@ -1,6 +1,5 @@
 /** Tests what a run does while the jobs that it has cancelled still run, and what its clean-up learns about them. */
 import { describe, expect, test } from "vitest";
-import { contentsOf } from "../../../../../src/store/jobs/workflows/keys.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { loadFrom } from "../../../../support/store/driver.ts";
 import { beat, done, failed, released } from "../../../../support/store/job-driver.ts";
@@ -347,7 +346,7 @@ describe("a run", () => {
     flows.end(task, released);
     expect(flows.tasks()).toMatchObject([{ input: 3 }]);
     flows.send({ type: "cancel", ...flows.start() });
-    expect([flows.run(first), flows.store.count(contentsOf(first), 1)]).toEqual([null, 0]);
+    expect([flows.run(first), flows.contents(first).length]).toEqual([null, 0]);
   });
 
   test("[J33] that has lost its key is not retried", () => {

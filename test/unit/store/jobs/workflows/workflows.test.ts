@@ -1,7 +1,7 @@
 /** Tests the runs of workflows in the store. */
 import { describe, expect, test } from "vitest";
 import { recordKey } from "../../../../../src/store/jobs/storage/keys.ts";
-import { contentsOf, uniqueRunKey, workflowKey } from "../../../../../src/store/jobs/workflows/keys.ts";
+import { uniqueRunKey, workflowKey } from "../../../../../src/store/jobs/workflows/keys.ts";
 import { revision } from "../../../../../src/support/brand.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { loadFrom, put } from "../../../../support/store/driver.ts";
@@ -83,7 +83,8 @@ describe("a long list", () => {
     expect(flows.state.waiting).toBe(limits.jobs.openParts);
     expect(flows.work(echo)).toMatchObject({ step: "merge", omitted: ["encode"] });
     expect([flows.run(run)?.state, flows.step(run, "encode").done]).toEqual(["done", length]);
-    expect(flows.sql.all("SELECT max(coalesce(size, length(value))) AS n FROM entries")[0]?.["n"]).toBeLessThan(500);
+    const sizes = "SELECT coalesce(size, length(value)) AS n FROM entries UNION SELECT length(value) FROM job_rows";
+    expect(flows.sql.all(`SELECT max(n) AS n FROM (${sizes})`)[0]?.["n"]).toBeLessThan(500);
   });
 
   test("[J7] shares the limit of open jobs evenly with the other lists of its run", () => {
@@ -274,7 +275,7 @@ describe("a run", () => {
     flows.now += ms;
     const next = flows.start(0);
     flows.work();
-    expect([flows.run(old), flows.store.count(contentsOf(old), 1), flows.run(next)?.state]).toEqual([null, 0, "done"]);
+    expect([flows.run(old), flows.contents(old).length, flows.run(next)?.state]).toEqual([null, 0, "done"]);
     expect(flows.store.get(uniqueRunKey(workflow, "a"))).toBeNull();
     expect(flows.run(flows.start(1, "a"))?.state).toBe("running");
   });
