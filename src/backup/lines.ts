@@ -6,7 +6,7 @@
 import * as v from "valibot";
 import { packOutcome, readOutcome } from "../store/commands/outcome-codec.ts";
 import { inSpace, spaceOf } from "../store/shared/key-space.ts";
-import { isEnding } from "../store/engine/leases/rules.ts";
+import { endOf, isEnding } from "../store/engine/leases/rules.ts";
 import { decodeRows, encodeRow, type SnapshotRow } from "../store/snapshot/snapshot-rows.ts";
 import { assertNever } from "../support/assert.ts";
 import { leaseId, requestId, revision, type ByteString } from "../support/brand.ts";
@@ -47,6 +47,8 @@ const lineSchema = v.variant("type", [
     granted: v.boolean(),
     group: v.exactOptional(name),
     ended: v.exactOptional(v.literal(true)),
+    // Only for the lease of a key with a ttl.
+    expires: v.exactOptional(whole),
   }),
   v.strictObject({ type: v.literal("session"), id: name, next: whole, expires: whole }),
   v.strictObject({
@@ -120,6 +122,7 @@ export function lineOf({ type, row }: SnapshotRow): Line | null {
     }
     case "lease": {
       const { id, ttlMs, granted, group } = row;
+      if (row.ofKey === true) return { type, id, ttlMs, granted, expires: endOf(row) };
       return { type, id, ttlMs, granted, ...(group !== null && { group }), ...(isEnding(row) && { ended: true }) };
     }
     case "session":
@@ -202,10 +205,12 @@ function rowOf(line: Exclude<Line, { type: "decision" }>): SnapshotRow | null {
       return key === null ? null : { type: "job", row: { key, mod: revision(line.modRevision), value: line.value } };
     }
     case "lease": {
-      const { ttlMs, granted, group = null, ended } = line;
-      // The time of the last renewal is a placeholder, because the restore renews every lease.
+      const { ttlMs, granted, group = null, ended, expires } = line;
+      // The time of the last renewal is a placeholder, because the restore renews the lease.
       const term = { renewal: 1, renewedAt: 0, heldUntil: ended === true ? 0 : null };
-      return { type: "lease", row: { id: leaseId(line.id), ttlMs, granted, group, ...term } };
+      // E19: a key with a ttl keeps its time.
+      const kept = expires === undefined ? {} : ({ renewedAt: expires - ttlMs, ofKey: true } as const);
+      return { type: "lease", row: { id: leaseId(line.id), ttlMs, granted, group, ...term, ...kept } };
     }
     case "rate-limit":
       return { type: "rate-limit", row: line };

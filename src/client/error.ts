@@ -122,6 +122,8 @@ const unknownAdd = /\b(operations|then|else|writes)\.\d+\.add: /;
 
 function hintFor(code: unknown, detail: string): string {
   if (code === "unauthorized") return " (option `token`)";
+  if (isUnknownTtl({ code: String(code), message: detail }))
+    return ". The server is too old for a `ttl` in this place: upgrade Synod to 0.5.0 or later";
   const isOldServer = code === "invalid-body" && unknownAdd.test(detail) && detail.includes("not known here");
   return isOldServer ? ". The server is too old for `add`: upgrade Synod to 0.4.0 or later" : "";
 }
@@ -144,3 +146,7 @@ export const nullIf =
     if (SynodError.is(error, code)) return null;
     throw error;
   };
+
+/** True if a server before 0.5.0 has refused the `ttl` of a put or an add. */
+export const isUnknownTtl = ({ code, message }: { readonly code: string; readonly message: string }): boolean =>
+  code === "invalid-body" && /\.(put|add)\.ttl: (?!must be)/.test(message);

@@ -997,6 +997,8 @@ export interface LeaseJson {
   readonly ttl: number;
   /** The seconds until the lease expires, unless it is renewed. */
   readonly remaining: number;
+  /** True if a write with a `ttl` has created the lease. Such a lease ends with its last key. */
+  readonly ofKey?: true;
   /** Up to 10,000 of the keys that are attached to the lease. They are present only if the request has `keys=true`. */
   readonly keys?: readonly {
     readonly key: string;
@@ -1022,6 +1024,8 @@ export interface LeasePageJson {
     readonly ttl: number;
     /** The seconds until the lease expires, unless it is renewed. */
     readonly remaining: number;
+    /** True if a write with a `ttl` has created the lease. Such a lease ends with its last key. */
+    readonly ofKey?: true;
   }[];
   /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;

@@ -12,7 +12,7 @@ import { randomIdentity, type Random } from "../support/random.ts";
 import { fail, type PipelineCall, type PipelineAnswer } from "./pipeline/calls.ts";
 import { callCharacters, PipelineConnection, type PipelineSocket } from "./pipeline/connection.ts";
 import { routeAt } from "./transport/address.ts";
-import { is, knownOptions } from "./options.ts";
+import { is, knownOptions, ttlRule } from "./options.ts";
 
 export { PipelineError } from "./pipeline/calls.ts";
 export type { PipelineAnswer } from "./pipeline/calls.ts";
@@ -146,9 +146,11 @@ export class Pipeline {
       readonly if?: PipelineCondition;
       /** The id of a lease. The key is deleted when that lease expires or is revoked. */
       readonly lease?: string;
+      /** Synod deletes the key after this many whole seconds. The option excludes `lease`. */
+      readonly ttl?: number;
     } = {},
   ): Promise<PipelineAnswer> {
-    const more = knownOptions("put", given, { if: conditionRule, lease: is.string });
+    const more = knownOptions("put", given, { if: conditionRule, lease: is.string, ttl: ttlRule });
     const fields = { ...encodedAs("key", "keyEncoding", key), ...encodedAs("value", "encoding", value), ...more };
     return this.#call(`"put":${JSON.stringify(fields)}`, true);
   }

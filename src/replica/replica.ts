@@ -17,6 +17,7 @@ import { Applier } from "./writes/applier.ts";
 import { AcceptorGroup, type ReplicaIdentity } from "./consensus/acceptor-group.ts";
 import { Barriers } from "./reads/barriers.ts";
 import { BatchReads } from "./reads/batch-reads.ts";
+import { ExpiredReads } from "./reads/expired-reads.ts";
 import { Batches } from "./batches.ts";
 import { CatchUp } from "./sync/catch-up.ts";
 import { commandKey, PendingCommands } from "./writes/pending-commands.ts";
@@ -34,7 +35,7 @@ import { Comparison } from "./sync/comparison.ts";
 import { MissingSlots } from "./sync/missing-slots.ts";
 import { Reloader } from "./sync/reloader.ts";
 import { Peers, type LogSource } from "./sync/peers.ts";
-import { Readers, type Reader } from "./reads/readers.ts";
+import { Readers, type ClientReader, type Reader } from "./reads/readers.ts";
 import { answerPeer, type PeerParts } from "./peer-requests.ts";
 import { setNamedBy, shareLog, Succession } from "./regions/succession.ts";
 import { failed, refusal, regionHasLeft } from "./replies.ts";
@@ -102,7 +103,14 @@ export class Replica {
       this.#versionGate,
       this.#applier,
     );
-    const waits = { barriers: this.#barriers, batchReads: new BatchReads<Reader>(this.#log, this.#queue) };
+    const expiredReads = new ExpiredReads<ClientReader>(store, this.#group.clock, this.#queue, (step, command) =>
+      this.#background.propose(step, this.#versionGate.ending(command)),
+    );
+    const waits = {
+      barriers: this.#barriers,
+      expiredReads,
+      batchReads: new BatchReads<Reader>(this.#log, this.#queue),
+    };
     this.#readers = new Readers(store, this.#applier, waits, this.#leadership, this.#background.expiry, this.#batches);
     this.#watches = new Watches(store);
     this.#claims = new HeldClaims(store);

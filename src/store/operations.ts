@@ -14,6 +14,7 @@ import { isJobLease } from "./jobs/storage/keys.ts";
 import { JobOperations } from "./jobs/operations.ts";
 import { KeyChanges, type BatchContext } from "./engine/key-changes.ts";
 import type { KeyRow } from "./engine/keys/row.ts";
+import { expiredAmong, namedByOperation } from "./engine/leases/expired-keys.ts";
 import { renewalOf } from "./engine/leases/leases.ts";
 import type { Lease } from "./engine/leases/lease.ts";
 import type { StoreTables } from "./tables/tables.ts";
@@ -25,7 +26,7 @@ import { mayWait } from "./tables/recovery.ts";
 import { holdEnd, isEnding, isMassExpiry, isOutdated, mayEnd, mayGetGrace } from "./engine/leases/rules.ts";
 import { refusalByMoves } from "./settings/moves.ts";
 import { keyChangeOf } from "./commands/setting-operations.ts";
-import { prefixRange, type Transaction, type TxnOperation } from "./shared/transaction.ts";
+import { prefixRange, type KeyTtl, type Transaction, type TxnOperation } from "./shared/transaction.ts";
 import { looksAtTooMuch } from "./engine/transactions/transaction-cost.ts";
 import { execute, check, choose, flat, refusedAdd } from "./engine/transactions/execute.ts";
 import type { ChosenBranch, StoreView, BranchExtent } from "./engine/transactions/execute.ts";
@@ -73,9 +74,30 @@ export class Operations {
   }
 
   execute(operation: Exclude<Operation, Of<"restore">>, context: BatchContext): Outcome {
+    if (!this.#endExpired(operation, context)) return this.#refused("busy", context);
     const outcome = this.#refusedByMoves(operation, context) ?? this.#execute(operation, context);
     this.#changes.settle();
     return outcome;
+  }
+
+  /** E16: deletes the expired keys that the operation names. @returns false if there are too many for one command. */
+  #endExpired(operation: Operation, context: BatchContext): boolean {
+    if (this.#tables.leases.ofKeys.firstEnd > context.now) return true;
+    const named = namedByOperation(operation);
+    const find = (): readonly Lease[] => expiredAmong(this.#tables, named, context.revision, context.now);
+    const expired = find();
+    const { author } = context;
+    // The history must not show the command's sender as the one who deleted these keys.
+    context.author = undefined;
+    const haveEnded = expired.every((lease) => {
+      // Deleting one key costs no more than the command's own write, so a full batch does not prevent it.
+      const isOneKey = expired.length === 1 && this.#tables.leases.keysOf(lease.id, 2).length < 2;
+      if (!isOneKey && context.changes.length >= batchChanges) return false;
+      this.#end(lease, context, isOneKey ? {} : { atMost: batchChanges });
+      return !this.#isEnding(lease.id);
+    });
+    context.author = author;
+    return haveEnded && (expired.length === 0 || find().length === 0);
   }
 
   #execute(operation: Exclude<Operation, Of<"restore">>, context: BatchContext): Outcome {
@@ -181,7 +203,7 @@ export class Operations {
     const { key, lease: own, tie, needs } = operation;
     const { leases } = this.#tables;
     const { at, cleared } = write;
-    const lease = own?.id ?? tie ?? null;
+    const lease = own?.id ?? tie ?? this.#leaseForTtl(operation, at, context);
     if (needs?.renew === true && leases.renew(needs.lease, {}, context)) cleared.add(needs.lease);
     if (own !== undefined && leases.renew(own.id, renewalOf(own), context)) cleared.add(own.id);
     const isKept = current !== null && this.#isKept(operation, current, lease);
@@ -193,6 +215,14 @@ export class Operations {
     const { version, createRevision } = this.#changes.put(key, current, value, lease, at, context, waits);
     context.revision = at;
     return { type: "put", revision: at, version, createRevision, renewedOnly: false };
+  }
+
+  #leaseForTtl(
+    { key, ttl }: { readonly key: ByteString; readonly ttl?: KeyTtl },
+    at: Revision,
+    context: BatchContext,
+  ): LeaseId | null {
+    return ttl === undefined ? null : this.#tables.leases.grantToKey(key, ttl, at, context);
   }
 
   #isKept(operation: Of<"put">, current: KeyRow, lease: LeaseId | null): boolean {
@@ -315,7 +345,14 @@ export class Operations {
       return this.#tables.keys.value(step.key, current.modRevision);
     };
     const lease = step.lease === "keep" ? (current?.lease ?? null) : step.lease;
-    this.#changes.put(step.key, current, step.value ?? kept(), lease, at, context);
+    this.#changes.put(
+      step.key,
+      current,
+      step.value ?? kept(),
+      lease ?? this.#leaseForTtl(step, at, context),
+      at,
+      context,
+    );
   }
 
   #view(granted: ReadonlySet<LeaseId>): StoreView {

@@ -25,6 +25,7 @@ import { spanOf, type Listing, type KeyPage, type Unreadable } from "./engine/ke
 import { findOutline, findWaitLists } from "./engine/keys/outline.ts";
 import type { Outline, OutlineWanted, PageWanted, WaitLists } from "./engine/keys/outline.ts";
 import type { PageBounds } from "./engine/keys/keys.ts";
+import { expiredAmong, fewExpiredKeys, type Named } from "./engine/leases/expired-keys.ts";
 import type { Lease } from "./engine/leases/lease.ts";
 import { EventReader, type EventBounds, type EventQuery, type Events } from "./engine/history/events.ts";
 import { entryTimes, type EntryTimes } from "./locks/times.ts";
@@ -276,7 +277,26 @@ export abstract class StoreReader {
 
   /** Leases for which an `expire` command may be proposed: they are overdue by more than the maximum clock skew. */
   dueLeases(now: Instant, limit: number): readonly Lease[] {
-    return this.hasTables ? this.tables.leases.due(now, limit) : [];
+    if (!this.hasTables) return [];
+    const { leases, limits: own } = this.tables;
+    const due = leases.due(now, limit);
+    // Key leases come last, so that many expired keys do not keep a dead holder's lock.
+    return [...due, ...leases.ofKeys.expired(Math.floor(now - own.maxSkewMs), limit - due.length)];
+  }
+
+  /** The log time at which the first key with a ttl expires, or Infinity. */
+  get firstKeyExpiry(): number {
+    return this.hasTables ? this.tables.leases.ofKeys.firstEnd : Infinity;
+  }
+
+  /** E17: some of the key leases that must end before these keys or leases are read. */
+  expiredAmong(named: readonly Named[], now: number): readonly Lease[] {
+    return this.hasTables ? expiredAmong(this.tables, named, this.revision, now) : [];
+  }
+
+  /** True if one batch can delete all keys whose ttl has passed. */
+  hasFewExpiredKeys(now: number): boolean {
+    return !this.hasTables || this.tables.leases.ofKeys.expired(now, fewExpiredKeys + 1).length <= fewExpiredKeys;
   }
 
   /**
@@ -284,7 +304,9 @@ export abstract class StoreReader {
    * table again and corrects it, unless leases are really due and their `expire` is not applied yet.
    */
   nextDue(): number | null {
-    return this.hasTables ? this.tables.leases.nextDue() : null;
+    if (!this.hasTables) return null;
+    const due = Math.min(this.tables.leases.nextDue() ?? Infinity, this.firstKeyExpiry + this.tables.limits.maxSkewMs);
+    return due === Infinity ? null : due;
   }
 
   nextCheckpoint(after: number, exactUpTo: number): number {

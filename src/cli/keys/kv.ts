@@ -1,5 +1,5 @@
 /** `synod kv`: reads, writes and lists keys, and prints their history. Values pass through unchanged. */
-import type { Condition, Entry, Synod } from "../../client/index.ts";
+import type { AddOptions, Condition, Entry, Synod } from "../../client/index.ts";
 import type { EntryJson, KeyPageJson } from "../../client/json-types.ts";
 import { decodeValue, percent } from "../../client/keys/value.ts";
 import { readPages } from "../../client/reads.ts";
@@ -30,7 +30,7 @@ const forms = [
   "delete [KEY] [--if CONDITION] [--prefix PREFIX]",
   `list [PREFIX] [--separator TEXT] [--keys-only] [--limit N] [--revision N] ${consistencyForm}`,
   "history [KEY] [--prefix PREFIX] [--after REVISION] [--previous] [--times]",
-  "add KEY [--by N] [--min N] [--max N] [--lease ID]",
+  "add KEY [--by N] [--min N] [--max N] [--ttl SECONDS] [--lease ID]",
 ];
 
 const flags = {
@@ -39,7 +39,7 @@ const flags = {
     about: "absent, present, or the revision that last changed the key",
     offers: ["absent", "present"],
   },
-  ttl: { value: "SECONDS", about: "delete the key after this time" },
+  ttl: { value: "SECONDS", about: "delete the key after this time; a later add does not extend it" },
   lease: { value: "ID", about: "delete the key when this lease ends" },
   by: { value: "N", about: "the integer to add, which may be negative (1)" },
   min: { value: "N", about: "change nothing if the sum would be lower" },
@@ -105,10 +105,13 @@ async function get(synod: Synod, { values, switches, words: [, key = ""] }: Give
   return 0;
 }
 
+function expiryOf({ ttl, lease }: Given["values"]): Pick<AddOptions, "ttl" | "lease"> {
+  if (ttl !== undefined && lease !== undefined) throw new UsageError("--ttl and --lease exclude each other");
+  return { ttl: readInteger("--ttl", ttl, 1), lease };
+}
+
 async function put(synod: Synod, { values, switches, words: [, key = "", value] }: Given): Promise<number> {
-  if (values.ttl !== undefined && values.lease !== undefined)
-    throw new UsageError("--ttl and --lease exclude each other");
-  const options = { if: conditionIn(values.if), ttl: readInteger("--ttl", values.ttl, 1), lease: values.lease };
+  const options = { if: conditionIn(values.if), ...expiryOf(values) };
   const written = await synod.put(key, value ?? (await readInput("-", limits.requests.valueBytes)), options);
   return switches.has("json") ? printResponse(written) : 0;
 }
@@ -117,7 +120,7 @@ async function add(synod: Synod, { values, switches, words: [, key = ""] }: Give
   const [by = 1, min, max] = (["by", "min", "max"] as const).map((name) =>
     readInteger(`--${name}`, values[name], Number.MIN_SAFE_INTEGER),
   );
-  const value = await synod.add(key, by, { min, max, lease: values.lease });
+  const value = await synod.add(key, by, { min, max, ...expiryOf(values) });
   if (value === null) throw new CommandError(`the key ${key} is unchanged, because the sum would pass --min or --max`);
   print(line(switches.has("json") ? { key, value } : value));
   return 0;

@@ -1,5 +1,5 @@
 /** Copies the keys of a prefix to the destination namespace of `synod move`. Upholds O8. */
-import { op, SynodError, type Entry, type Lock, type Synod, type Written } from "../../client/index.ts";
+import { op, SynodError, type Entry, type Lock, type Synod, type Operation, type Written } from "../../client/index.ts";
 import { decodeValue } from "../../client/keys/value.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { byteString, bytesOf, utf8 } from "../../support/bytes.ts";
@@ -53,6 +53,8 @@ export class Copy {
   #revision = 0;
   /** The source's lease id of each leased key. Leases are granted last, as nobody renews them during the copy. */
   readonly #leases = new Map<string, string>();
+  /** For the leases of keys with a ttl: when they expire, by `performance.now()`. */
+  readonly #expiries = new Map<string, number>();
 
   constructor(ends: Ends, lock: Lock, signal: AbortSignal) {
     this.#ends = ends;
@@ -147,6 +149,11 @@ export class Copy {
     const lease = isNumber(id) ? await sourceClient.leaseInfo(id) : null;
     // The id is compared because, for a token other than root, Synod may return another lease that the token owns.
     if (lease?.id !== id) return false;
+    if (lease.ofKey === true) {
+      // E19: the key gets the rest of its ttl. A granted lease would begin the whole time again.
+      this.#expiries.set(id, performance.now() + lease.remaining * 1000);
+      return true;
+    }
     await client.grantLease({ id, ttl: lease.ttl }).catch(async (error: unknown) => {
       if (!SynodError.is(error, "lease-exists")) throw error;
       await this.#checkUnused(id);
@@ -165,7 +172,7 @@ export class Copy {
     this.#signal.throwIfAborted();
     const there = isNumber(id) ? await client.leaseInfo(id, { keys: true }) : null;
     const own = there?.id === id ? await sourceClient.leaseInfo(id) : null;
-    if (there === null || own === null) return;
+    if (there === null || own === null || own.ofKey === true) return;
     const moved = (await listMoves(source))
       .filter((move) => move.to === to && move.state === "moved")
       .map((move) => byteString(decodeValue(move.prefix, move.prefixEncoding)));
@@ -196,11 +203,18 @@ export class Copy {
     await this.#write([...puts.values()]);
   }
 
+  #put(key: Uint8Array, value: Uint8Array, lease: string | undefined): Operation<unknown> {
+    const expiry = this.#expiries.get(lease ?? "");
+    if (expiry === undefined) return op.put(key, value, { lease });
+    const ttl = Math.ceil((expiry - performance.now()) / 1000);
+    return ttl > 0 ? op.put(key, value, { ttl }) : op.delete(key);
+  }
+
   /** Each batch has an idempotency key, so that a delayed duplicate cannot overwrite a later batch. */
   async #write(changes: readonly SourceChange[]): Promise<void> {
     for await (const batch of inBatches(changes)) {
       const operations = batch.map(({ key, value, lease }) =>
-        value === null ? op.delete(key) : op.put(key, value, { lease }),
+        value === null ? op.delete(key) : this.#put(key, value, lease),
       );
       const results = await this.#lock.batch(operations, { signal: this.#signal });
       const isLate = (at: number): boolean => SynodError.is(results[at], "lease-not-found");

@@ -1,18 +1,46 @@
-/** Writes a key that expires. It gets a lease of its own, which nobody renews. */
-import { SynodError } from "../error.ts";
+/** Writes a key that expires. A server before 0.5.0 refuses the field `ttl`, and gets a lease and a put instead. */
+import { isUnknownTtl, SynodError } from "../error.ts";
 import type { LeaseGrantedJson } from "../json-types.ts";
 import { releaseMs } from "../locks/hold.ts";
 import { exchange } from "../transport/resource.ts";
 import type { Request, Transport } from "../transport/transport.ts";
 
-/** @param write writes the key under the lease, within the time that is left. */
-export async function withLease<Result>(
+interface Writes<Result> {
+  readonly withTtl: () => Promise<Result>;
+  /** Writes the key under the lease, within the time that is left. */
+  readonly withLease: (lease: string, timeoutMs: number) => Promise<Result>;
+}
+
+/** When each client's server last refused a ttl, by `performance.now()`. */
+const refusedAt = new WeakMap<Transport, number>();
+/** After this time the library sends a ttl again, because the server may have been upgraded. */
+const refusalMs = 60_000;
+
+export async function putExpiring<Result>(
   transport: Transport,
   ttl: number,
   limits: Pick<Request, "fence" | "signal">,
-  write: (lease: string, timeoutMs: number) => Promise<Result>,
+  writes: Writes<Result>,
 ): Promise<Result> {
-  const until = performance.now() + transport.timeoutMs;
+  const began = performance.now();
+  try {
+    if (began >= (refusedAt.get(transport) ?? -Infinity) + refusalMs) return await writes.withTtl();
+  } catch (error) {
+    if (!SynodError.is(error) || !isUnknownTtl(error)) throw error;
+    refusedAt.set(transport, performance.now());
+    // During a deployment, a newer gateway may have applied an earlier attempt.
+    if (error.outcome === "unknown") throw error;
+  }
+  return withLease(transport, ttl, limits, writes.withLease, began + transport.timeoutMs);
+}
+
+async function withLease<Result>(
+  transport: Transport,
+  ttl: number,
+  limits: Pick<Request, "fence" | "signal">,
+  write: Writes<Result>["withLease"],
+  until: number,
+): Promise<Result> {
   for (;;) {
     let id: string | undefined;
     try {

@@ -1,7 +1,8 @@
 /** Operations on single keys, alone or in a batch, and their results. Sends nothing. */
 import { invalid, problem, type SynodError } from "../error.ts";
 import type { BatchResultJson } from "../json-types.ts";
-import { callRules, checkArgument, is, knownOptions, type CallbackIndex, type Rule } from "../options.ts";
+import { callRules, checkArgument, is, knownOptions, ttlRule, type CallbackIndex, type Rule } from "../options.ts";
+import { warnOnce } from "../warning.ts";
 import { Entry, keyFields, valueFields, type Bytes } from "./value.ts";
 
 /**
@@ -26,6 +27,15 @@ export interface Deleted {
   readonly revision: number;
 }
 
+export interface Expiring {
+  /**
+   * Synod deletes the key after this many whole seconds. A later `put` of the key replaces this expiry with its own
+   * `ttl`, or removes the expiry if it has no `ttl`. The option is ignored if `lease` is given. Default: the key does
+   * not expire.
+   */
+  readonly ttl?: number | undefined;
+}
+
 export interface PutOptions {
   /** The key is written only if this condition holds. */
   readonly if?: Condition | undefined;
@@ -47,6 +57,11 @@ export interface AddOptions {
    * it has.
    */
   readonly lease?: string | undefined;
+  /**
+   * Synod deletes the counter after this many whole seconds. A counter that already has a ttl or a lease keeps it, so
+   * the time counts from the first `add`. The option is ignored if `lease` is given.
+   */
+  readonly ttl?: number | undefined;
 }
 
 /** The options of an `add` without `min` and `max`. Such an `add` never returns null. */
@@ -71,7 +86,14 @@ export interface Operation<Result> {
 const revisionRule: Rule = ["{ revision }", (value) => is.integer(0)[1]((Object(value) as Partial<Entry>).revision)];
 /** Includes `signal`, which an operation ignores, because callers pass the same options to `op` and to `batch`. */
 export const deleteRules = { ...callRules, if: is.either(is.oneOf("absent", "present"), revisionRule) } as const;
-export const putRules = { ...deleteRules, lease: is.string } as const;
+export const putRules = { ...deleteRules, lease: is.string, ttl: ttlRule } as const;
+
+/** The field of a put or an add that says when its key is deleted. */
+export function expiryFields(call: "put" | "add", { lease, ttl }: Pick<AddOptions, "lease" | "ttl">): object {
+  if (lease === undefined) return ttl === undefined ? {} : { ttl };
+  if (ttl !== undefined) warnOnce(`${call}: ttl is ignored, because lease is given`);
+  return { lease };
+}
 
 const conditionIn = (condition: Condition | undefined): object =>
   condition === undefined
@@ -91,14 +113,16 @@ const writtenIn = settled(({ revision, version }: ResultWith<"version">) => ({ r
 const deletedIn = settled(({ deleted, revision }: ResultWith<"deleted">) => ({ deleted, revision }));
 
 /** @param options validated already. */
-export const putOperation = (key: Bytes, value: Bytes, options: PutOptions): Operation<Written> => ({
+export const putOperation = (key: Bytes, value: Bytes, options: PutOptions & Expiring): Operation<Written> => ({
   isWrite: true,
-  body: { put: { ...keyFields(key), ...valueFields(value), lease: options.lease, ...conditionIn(options.if) } },
+  body: {
+    put: { ...keyFields(key), ...valueFields(value), ...expiryFields("put", options), ...conditionIn(options.if) },
+  },
   resultOf: writtenIn,
 });
 
 const counterRule = is.integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-export const addRules = { ...callRules, min: counterRule, max: counterRule, lease: is.string } as const;
+export const addRules = { ...callRules, min: counterRule, max: counterRule, lease: is.string, ttl: ttlRule } as const;
 
 const sumIn: Operation<number | null>["resultOf"] = (json) => {
   if (!("problem" in json)) return (json as { readonly value: number }).value;
@@ -106,11 +130,16 @@ const sumIn: Operation<number | null>["resultOf"] = (json) => {
 };
 
 /** @param options validated already. @throws {SynodError} `invalid-argument` */
-export function addOperation(key: Bytes, by: number, { min, max, lease }: AddOptions): Operation<number | null> {
+export function addOperation(key: Bytes, by: number, options: AddOptions): Operation<number | null> {
+  const { min, max } = options;
   checkArgument("add: the amount", by, counterRule);
   if (min !== undefined && max !== undefined && min > max)
     throw invalid(`add: min (${min}) must not be above max (${max})`);
-  return { isWrite: true, body: { add: { ...keyFields(key), by, min, max, lease } }, resultOf: sumIn };
+  return {
+    isWrite: true,
+    body: { add: { ...keyFields(key), by, min, max, ...expiryFields("add", options) } },
+    resultOf: sumIn,
+  };
 }
 
 /** Creates the operations for `batch` and `job.withResult`. These functions send no request. */
@@ -128,7 +157,7 @@ export const op = {
     };
   },
   /** Creates an operation that writes one key. */
-  put: (key: Bytes, value: Bytes, given?: PutOptions): Operation<Written> =>
+  put: (key: Bytes, value: Bytes, given?: PutOptions & Expiring): Operation<Written> =>
     putOperation(key, value, knownOptions("op.put", given, putRules)),
   /**
    * Creates an operation that adds `by` to a counter. Its result is the new value, or null if the sum would be below

@@ -4,40 +4,39 @@
  */
 import { traceMethods } from "../call-site.ts";
 import { nullIf, type SynodError } from "../error.ts";
-import { callRules, checkArgument, is, knownOptions, ttlRule, type CallOptions, type Rule } from "../options.ts";
+import { callRules, checkArgument, is, knownOptions, type CallOptions, type Rule } from "../options.ts";
 import { queryOf, readRules, type ReadOptions } from "../reads.ts";
 import type { Untyped } from "../released.ts";
 import { Stream } from "../transport/stream.ts";
 import type { Fence, Transport } from "../transport/transport.ts";
-import { warnOnce } from "../warning.ts";
 import { sendBatch, type WriteOptions } from "./batch.ts";
-import { withLease } from "./expiring.ts";
+import { putExpiring } from "./expiring.ts";
 import { history, type HistoryOptions } from "./history.ts";
 import { getRules, listPages, pageLimit, readRange } from "./listing.ts";
 import type { GetOptions, Listing, PageOptions } from "./listing.ts";
 import { addOperation, addRules, deleteRules, op, putOperation, putRules } from "./operation.ts";
-import type { AddOptions, DeleteOptions, Deleted, Operation, PutOptions, Unbounded, Written } from "./operation.ts";
+import type {
+  AddOptions,
+  DeleteOptions,
+  Deleted,
+  Expiring,
+  Operation,
+  PutOptions,
+  Unbounded,
+  Written,
+} from "./operation.ts";
 import { SingleOperations } from "./single-operations.ts";
 import { transact, type Transaction } from "./transaction.ts";
 import { sendTxn, type TxnResult } from "./txn.ts";
 import { prefixFields, type Bytes, type Entry } from "./value.ts";
 import { Watch, type DeleteChange, type PutChange, type WatchOptions, type Watched } from "./watch.ts";
 
-export type { CallOptions, WriteOptions };
+export type { CallOptions, Expiring, WriteOptions };
 
 /** With this option, a write whose condition does not hold returns null instead of throwing. */
 export interface OrNull {
   /** With `"null"`, the call returns null instead of throwing if the condition `if` does not hold. */
   readonly orElse: "null";
-}
-
-export interface Expiring {
-  /**
-   * Synod deletes the key after this many whole seconds. A later `put` of the key replaces this expiry with its own
-   * `ttl`, or removes the expiry if it has no `ttl`. The option is ignored if `lease` is given. Default: the key does
-   * not expire.
-   */
-  readonly ttl?: number | undefined;
 }
 
 /** The result of `deletePrefix`. */
@@ -55,7 +54,7 @@ export type Results<Operations extends readonly Operation<unknown>[]> = {
 
 const writeRules = { ...callRules, once: is.boolean };
 const singleRules = { ...writeRules, orElse: is.oneOf("null") };
-const singlePutRules = { ...putRules, ttl: ttlRule, ...singleRules };
+const singlePutRules = { ...putRules, ...singleRules };
 const singleDeleteRules = { ...deleteRules, ...singleRules };
 const singleAddRules = { ...addRules, ...writeRules };
 const operationRule: Rule = ["made by op", (value) => "resultOf" in Object(value)];
@@ -101,14 +100,14 @@ export class Store {
   async put(key: Bytes, value: Bytes, given?: object) {
     const options = knownOptions<PutOptions & Expiring & WriteOptions & Partial<OrNull>>("put", given, singlePutRules);
     const { if: condition, ttl, signal } = options;
-    const under = (lease: string | undefined): Operation<Written> => putOperation(key, value, { if: condition, lease });
-    // Build the operation first, so that an invalid key or value throws before a lease is created.
-    const operation = under(options.lease);
-    if (ttl !== undefined && options.lease !== undefined) warnOnce("put: ttl is ignored, because lease is given");
+    const operation = putOperation(key, value, options);
     if (ttl === undefined || options.lease !== undefined) return orNull(this.#single.send(operation, options), options);
-    const write = async (lease: string, timeoutMs: number) =>
-      this.#single.send(under(lease), { ...options, timeoutMs });
-    return orNull(withLease(this.#transport, ttl, { fence: this.#fence, signal }, write), options);
+    const writes = {
+      withTtl: async () => this.#single.send(operation, options),
+      withLease: async (lease: string, timeoutMs: number) =>
+        this.#single.send(putOperation(key, value, { if: condition, lease }), { ...options, timeoutMs }),
+    };
+    return orNull(putExpiring(this.#transport, ttl, { fence: this.#fence, signal }, writes), options);
   }
 
   /**

@@ -5,10 +5,10 @@
 import { callUser, traceMethods } from "../call-site.ts";
 import { invalid, SynodError } from "../error.ts";
 import { limited, pause } from "../limited.ts";
-import { callRules, is, knownOptions, type CallbackIndex } from "../options.ts";
+import { callRules, is, knownOptions, ttlRule, type CallbackIndex } from "../options.ts";
 import { backOff, type Fence, type Transport } from "../transport/transport.ts";
 import { entriesIn } from "./listing.ts";
-import { addOperation, addRules, type AddOptions } from "./operation.ts";
+import { addOperation, addRules, expiryFields, type AddOptions, type Expiring } from "./operation.ts";
 import { Entry, bytesFrom, keyFields, prefixFields, valueFields, type Bytes, type StoredEntryJson } from "./value.ts";
 import { byteString } from "../../support/bytes.ts";
 import { sendTxn } from "./txn.ts";
@@ -93,14 +93,13 @@ export class Transaction {
   put(
     key: Bytes,
     value: Bytes,
-    given: {
+    given: Expiring & {
       /** The id of a lease. The key is deleted when that lease expires or is released. */
       readonly lease?: string | undefined;
     } = {},
   ): void {
-    const { lease } = knownOptions("transaction.put", given, { ...callRules, lease: is.string });
-    const leased = lease === undefined ? {} : { lease };
-    this.#write(key, { put: { ...keyFields(key), ...valueFields(value), ...leased } });
+    const options = knownOptions("transaction.put", given, { ...callRules, lease: is.string, ttl: ttlRule });
+    this.#write(key, { put: { ...keyFields(key), ...valueFields(value), ...expiryFields("put", options) } });
   }
 
   /**

@@ -2,7 +2,7 @@
  * One request that carries several calls. Each call ends as it would alone (SPEC G12). A write moves to another
  * request only if this one has not applied it, and a call that has ended is not applied by a retry (G6).
  */
-import { SynodError } from "../error.ts";
+import { isUnknownTtl, SynodError } from "../error.ts";
 import { emptyOperation, probeHeaders } from "./abandoned-writes.ts";
 import { newIdentity } from "./identity.ts";
 import type { Fence, ReceivedResponse, Repeatable, Request } from "./request.ts";
@@ -207,7 +207,8 @@ export class SharedRequest {
     // Every attempt has had the same invalid field. A proxy's 413 states no outcome, but it has forwarded nothing.
     const isInvalid = code === "invalid-body" || code === "invalid-key";
     const isRefused = outcome !== "unknown" || (status === 413 && this.#attempts === 1);
-    const mayConcernOne = isInvalid || (isRefused && status === 413);
+    // Only an older gateway refuses a ttl. During a deployment, a newer one may have applied an earlier attempt.
+    const mayConcernOne = (isInvalid && (isRefused || !isUnknownTtl(error))) || (isRefused && status === 413);
     const isUnsent = this.#wasLeft && code === "closed" && isRefused;
     if (mayConcernOne || isUnsent || this.#wasDisplaced(error)) return;
     const errorOf = (open: OpenCall): SynodError => {

@@ -106,6 +106,12 @@ export class LogClock {
     return this.#reached.shown;
   }
 
+  /** A time that the clocks of a majority of acceptors have reached by now, or null with too few readings. */
+  earliest(now: Instant): number | null {
+    const bounds = this.#bounds(now);
+    return bounds === null ? null : Math.floor(bounds.earliest);
+  }
+
   /**
    * The stamp for a new batch: this machine's time if it agrees with the acceptors' clocks, else the nearest time that
    * does. Without a majority of clocks, this machine's time.

@@ -10,6 +10,7 @@ import type { Applier } from "../writes/applier.ts";
 import { replyOverQuota, type OverQuota } from "../writes/quota.ts";
 import type { Barriers, Completed } from "./barriers.ts";
 import type { BatchReads } from "./batch-reads.ts";
+import type { ExpiredReads, TimedReader } from "./expired-reads.ts";
 import { RequestPacing } from "../consensus/request-pacing.ts";
 import type { Expiry } from "../timers/expiry.ts";
 import type { JobTimers } from "../jobs/job-timers.ts";
@@ -18,14 +19,22 @@ import type { Failure, ReadRequest } from "../messages.ts";
 import { answer, answerIfSmall } from "./query.ts";
 import type { Step } from "../step.ts";
 
+export interface ClientReader extends TimedReader {
+  readonly type: "client";
+  readonly handle: number;
+  readonly request: ReadRequest | OverQuota;
+}
+
+/** The places in which readers wait. */
+interface Waits {
+  readonly barriers: Barriers<Reader>;
+  readonly batchReads: BatchReads<Reader>;
+  readonly expiredReads: ExpiredReads<ClientReader>;
+}
+
 /** A request that waits for a barrier. */
 export type Reader =
-  | {
-      readonly type: "client";
-      readonly handle: number;
-      readonly request: ReadRequest | OverQuota;
-      readonly until: Instant;
-    }
+  | ClientReader
   /** Finds out which ballots the acceptors have promised. */
   | { readonly type: "locate" }
   /** Brings the state up to date before leases are ended. */
@@ -43,6 +52,7 @@ export class Readers {
   readonly #applier: Applier;
   readonly #barriers: Barriers<Reader>;
   readonly #batchReads: BatchReads<Reader>;
+  readonly #expiredReads: ExpiredReads<ClientReader>;
   readonly #leadership: Leadership;
   readonly #expiry: Expiry;
   readonly #batches: Batches;
@@ -55,7 +65,7 @@ export class Readers {
   constructor(
     store: Store,
     applier: Applier,
-    { barriers, batchReads }: { readonly barriers: Barriers<Reader>; readonly batchReads: BatchReads<Reader> },
+    { barriers, batchReads, expiredReads }: Waits,
     leadership: Leadership,
     expiry: Expiry,
     batches: Batches,
@@ -64,6 +74,7 @@ export class Readers {
     this.#applier = applier;
     this.#barriers = barriers;
     this.#batchReads = batchReads;
+    this.#expiredReads = expiredReads;
     this.#leadership = leadership;
     this.#expiry = expiry;
     this.#batches = batches;
@@ -79,7 +90,7 @@ export class Readers {
     if (this.#store.loading) return this.#fail(step, handle, "catching-up", halfLoaded);
     if (request.type === "read" && !mayBeElsewhere && this.#freshEnough(step.now, request))
       return this.#serve(step, handle, request);
-    if (this.#barriers.readers + this.#batchReads.size >= limits.log.waitingReads) {
+    if (this.#barriers.readers + this.#batchReads.size + this.#expiredReads.size >= limits.log.waitingReads) {
       return this.#fail(step, handle, "overloaded", "too many reads are waiting at this replica");
     }
     const reader = { type: "client", handle, request, until: instant(step.now + limits.log.readMs) } as const;
@@ -139,6 +150,10 @@ export class Readers {
 
   /** Starts a barrier for all waiting readers, if one may start. */
   start(step: Step): void {
+    for (const reader of this.#expiredReads.takeReady(step)) {
+      if (step.now < reader.until) this.#barriers.join(reader);
+      else this.#fail(step, reader.handle, "overloaded", "the expired keys that this read covers are not deleted yet");
+    }
     if (this.#batchReads.isInVain(step.now)) this.#leaveBatches();
     this.#barriers.askOthers(step, this.#store.appliedSlot);
     this.#barriers.askAboutOpenSlots(step, this.#store.appliedSlot);
@@ -181,7 +196,7 @@ export class Readers {
       // L17: this event has read too many bytes, so the reader waits for the next barrier.
       this.#barriers.join(reader);
       step.wakeBy(step.now);
-    } else if (reader.type === "client") this.#serveConfirmed(step, reader.handle, reader.request);
+    } else if (reader.type === "client") this.#serveConfirmed(step, reader);
     else if (reader.type === "expiry") this.#expiry.confirmed();
     else if (reader.type === "timers") reader.timers.confirmed();
   }
@@ -193,9 +208,11 @@ export class Readers {
     this.#endAll(step, clients, "catching-up", farBehind);
   }
 
-  #serveConfirmed(step: Step, handle: number, request: ReadRequest | OverQuota): void {
+  #serveConfirmed(step: Step, reader: ClientReader): void {
+    const { handle, request } = reader;
     if (request.type === "over-quota") return step.reply(handle, replyOverQuota(this.#store, request));
     const { consistency } = request;
+    if (consistency.type === "linearizable" && this.#expiredReads.hold(step, reader, request.query)) return;
     if (consistency.type === "session" && this.#store.revision < consistency.atLeast) {
       const detail = `at-least=${consistency.atLeast}, but the store is at revision ${this.#store.revision}`;
       return this.#fail(step, handle, "revision-in-future", detail);
@@ -243,7 +260,7 @@ export class Readers {
   failEverybody(step: Step, failure: Failure, detail: string): void {
     this.#leaveBatches();
     const everybody = this.#barriers.drop(() => true);
-    this.#endAll(step, [...this.#takeAside(), ...everybody], failure, detail);
+    this.#endAll(step, [...this.#takeAside(), ...this.#expiredReads.takeAll(), ...everybody], failure, detail);
   }
 
   /** Ends reads that have waited too long, and sets the next time to check. */

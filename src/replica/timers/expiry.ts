@@ -108,7 +108,7 @@ export class Expiry {
       room -= this.#store.leaseSize(lease.id, room + 1);
       if (room < 0 && taken.length > 0) break;
       const isOver = lease.heldUntil !== null || lease.graced === true || this.#availability.couldRenew(lease);
-      taken.push(isOver ? this.#ending(lease) : graceOf(lease, passed, hasGrace));
+      taken.push(isOver || lease.ofKey === true ? this.#ending(lease) : graceOf(lease, passed, hasGrace));
       if (room <= 0) break;
     }
     const all =

@@ -4,7 +4,7 @@ import { leaseId, revision, type ByteString, type Revision } from "../../support
 import { isAscii, unpackBytes, utf8 } from "../../support/bytes.ts";
 import { isTuple, isWhole, malformed, packValue, wholeIn, type Malformed } from "../../support/json-shape.ts";
 import { limits } from "../../support/limits.ts";
-import { packTransaction, readTransaction } from "../engine/transactions/transaction-codec.ts";
+import { packTransaction, packTtl, readTransaction, readTtl } from "../engine/transactions/transaction-codec.ts";
 import { costOfTransaction } from "../engine/transactions/transaction-cost.ts";
 import { isPlain } from "../shared/transaction.ts";
 import type { Condition } from "../shared/command.ts";
@@ -26,6 +26,7 @@ export const put: OperationKind<"put"> = {
     condition: fromStart,
     lease: fromStart,
     tie: fromStart,
+    ttl: logSemantics.rulesOf050,
     needs: fromStart,
     keepIfEqual: fromStart,
   },
@@ -64,10 +65,20 @@ export const compact: OperationKind<"compact"> = {
   coalesces: false,
 };
 
-function packPut({ key, value, condition, lease, tie, needs, keepIfEqual }: OperationOf<"put">): readonly unknown[] {
+function packPut({
+  key,
+  value,
+  condition,
+  lease,
+  tie,
+  ttl,
+  needs,
+  keepIfEqual,
+}: OperationOf<"put">): readonly unknown[] {
   const tied = lease === undefined ? (tie ?? 0) : packOwnLease(lease);
   const parts = [key, packValue(value), packCondition(condition), tied, keepIfEqual === true ? 1 : 0];
-  return needs === undefined ? parts : [...parts, packNeeds(needs)];
+  if (needs !== undefined) parts.push(packNeeds(needs));
+  return ttl === undefined ? parts : [...parts, ...packTtl(ttl)];
 }
 
 /**
@@ -95,7 +106,12 @@ class ShortPut implements OperationOf<"put"> {
 const shortText = 256;
 
 function readPut(parts: readonly unknown[]): OperationOf<"put"> | Malformed {
-  if (parts.length < 6 || parts.length > 7) return malformed("put has six or seven parts");
+  if (parts.length === 8 || parts.length === 9) {
+    const [plain, expiring] = [readPut(parts.slice(0, -2)), readTtl(parts.slice(-2))];
+    if (plain.type === "malformed") return plain;
+    return expiring === null || parts[4] !== 0 ? malformed("put ttl") : { ...plain, value: plain.value, ...expiring };
+  }
+  if (parts.length < 6 || parts.length > 7) return malformed("put has six to nine parts");
   const [, key, packed, condition, tie, keep, packedNeeds] = parts;
   if (!isStoredKey(key)) return malformed("put key");
   if (parts.length === 6 && tie === 0 && keep === 0 && typeof packed === "string" && packed.length <= shortText + 1) {

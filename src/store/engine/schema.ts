@@ -1,5 +1,5 @@
 /**
- * The store's tables. Every written row costs money, so no table has a second index, and all data of an applied batch
+ * The store's tables. Every written row costs money, so only one has a second index, and all data of an applied batch
  * is packed into its one row. Called by the store only, which decides when tables are created or dropped.
  */
 import { forgetFormat, migrate, recordFormat, type StoredKind } from "../../support/formats.ts";
@@ -26,6 +26,13 @@ const entryColumns =
 
 /** One row for each name of a rate limit: see `tables/rate-limits.ts`. */
 const rateLimitsTable = ["rate_limits", "id TEXT PRIMARY KEY, expires INTEGER, state TEXT", true] as const;
+
+/** See `leases/key-leases.ts`. The constraint creates an index by time, which follows the table when it is renamed. */
+const keyLeasesTable = [
+  "key_leases",
+  "id TEXT PRIMARY KEY, expires INTEGER, ttl_ms INTEGER, renewal INTEGER, UNIQUE (expires, id)",
+  true,
+] as const;
 
 const tables = [
   // One row per change, never updated. `version` 0 marks a deletion, whose value is NULL. Older rows are history. For a
@@ -63,6 +70,7 @@ const tables = [
   ["stored_outcomes", "id TEXT PRIMARY KEY, deadline INTEGER, fingerprint TEXT, outcome TEXT", true],
   ["sessions", "id TEXT PRIMARY KEY, next INTEGER, expires INTEGER", true],
   rateLimitsTable,
+  keyLeasesTable,
   // Single values, such as the compacted revision. The row `incomplete` exists from the first page of a snapshot to the
   // last, so that an incomplete snapshot is not used as a store.
   ["store_meta", "name TEXT PRIMARY KEY, value TEXT", true],
@@ -89,18 +97,18 @@ const asideOf = (name: string): string => `before_${name}`;
 export function prepareTables(sql: Sql): boolean {
   if (!hasTable(sql, "store_meta")) return false;
   if (!isUpgraded(sql)) migrate(sql, storeKind);
-  addRateLimits(sql);
+  addTable(sql, rateLimitsTable);
+  addTable(sql, keyLeasesTable);
   const isWhole =
     hasTable(sql, "store_meta") && sql.all("SELECT name FROM store_meta WHERE name = 'incomplete'").length === 0;
   return isWhole || putTablesBack(sql);
 }
 
 /**
- * Adds the table of rate limits to a store of 0.3.0, and to the tables of its unfinished snapshot or restore. The format
- * keeps its number, so a region can return to 0.3.0: the table stays empty until the log has newer semantics (L10).
+ * Adds a table to the store of an earlier release, and to the tables of its unfinished snapshot or restore. The format
+ * keeps its number, so a region can be rolled back: the table stays empty until the log has newer semantics (L10).
  */
-function addRateLimits(sql: Sql): void {
-  const [name, columns] = rateLimitsTable;
+function addTable(sql: Sql, [name, columns]: readonly [string, string, true]): void {
   for (const nameOf of [(same: string) => same, asideOf, stagedOf]) {
     if (hasTable(sql, nameOf("store_meta")) && !hasTable(sql, nameOf(name)))
       sql.all(`CREATE TABLE ${nameOf(name)} (${columns}) WITHOUT ROWID`);

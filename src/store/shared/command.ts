@@ -7,7 +7,7 @@ import type { ByteString, LeaseId, LogTime, RequestId, Revision } from "../../su
 import type { Standing } from "../../support/refusal-memory.ts";
 import type { JobResult, JobCommand } from "../jobs/commands.ts";
 import type { MoveRecord } from "../settings/records.ts";
-import type { KeyRange, Transaction, TxnResponse } from "./transaction.ts";
+import type { KeyRange, KeyTtl, Transaction, TxnResponse } from "./transaction.ts";
 import type { RestoreCommand, RestoreResult } from "../restore/command.ts";
 
 /** The value that a lease's keys get when the lease ends, instead of being deleted. */
@@ -73,6 +73,8 @@ type OperationVariant =
       readonly lease?: OwnLease;
       /** Ties the key to an existing lease. Excludes `lease`. */
       readonly tie?: LeaseId;
+      /** Excludes `lease` and `tie`. */
+      readonly ttl?: KeyTtl;
       /** The put is refused unless this lease exists. `renew`: the put also renews it. */
       readonly needs?: NeededLease;
       /** If the value and the lease are the same as before, only the lease is renewed, without a new revision. */

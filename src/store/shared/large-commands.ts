@@ -13,21 +13,26 @@ const semanticsOfSize = (bytes: number): number =>
 
 export const semanticsOfValue = (value: Uint8Array): number => semanticsOfSize(value.length);
 
-/** Also covers `add`, which earlier releases do not know. */
+/** Also covers `add` and `ttl`, which earlier releases do not know. */
 export function semanticsOfTransaction({ success, failure }: Transaction): number {
   let needed: number = oldestSemantics;
   for (const one of [...success, ...failure]) {
     if (one.type === "txn") needed = Math.max(needed, semanticsOfTransaction(one.transaction));
+    else if ("ttl" in one) needed = Math.max(needed, logSemantics.rulesOf050);
     else if (one.type === "add") needed = Math.max(needed, logSemantics.jobRulesOf040);
     else if (one.type === "put" && one.value !== null) needed = Math.max(needed, semanticsOfValue(one.value));
   }
   return needed;
 }
 
+/** In a snapshot's row of a lease, this number in the place of `granted` marks a key lease (SPEC E15). */
+export const keyLeaseMark = 2;
+
 /** The log version that a page of a restore needs. `rows` is unvalidated JSON. A key's row ends with its value. "m" marks a rate limit. */
 export const semanticsOfRows = (rows: readonly unknown[]): number =>
   rows.reduce<number>((needed, row) => {
     if (isList(row) && row[0] === "m") return Math.max(needed, logSemantics.jobRulesOf040);
+    if (isList(row) && row[0] === "l" && row[5] === keyLeaseMark) return Math.max(needed, logSemantics.rulesOf050);
     const packed = isList(row) && row[0] === "k" ? row.at(-1) : null;
     return typeof packed === "string" ? Math.max(needed, semanticsOfSize(unpackedBytes(packed))) : needed;
   }, oldestSemantics);

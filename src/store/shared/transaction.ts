@@ -46,6 +46,13 @@ export interface RangeQuery {
   readonly maxCreate: number;
 }
 
+/** The time to live of a key. The write creates a lease for that key alone (SPEC E15). */
+export interface KeyTtl {
+  readonly ms: number;
+  /** A decimal lease id. The new lease gets an id that belongs to the same API token (SPEC Z5). */
+  readonly ownedLike: LeaseId;
+}
+
 /** Adds to the decimal integer of a key. If it cannot, the whole transaction is refused (SPEC V6, V7). */
 export interface Add {
   readonly type: "add";
@@ -56,6 +63,8 @@ export interface Add {
   readonly max: number | null;
   /** "keep": the key keeps its lease, if it has one. */
   readonly lease: LeaseId | "keep";
+  /** Applies only if the key would otherwise have no lease. So later adds do not extend the life of a counter. */
+  readonly ttl?: KeyTtl;
 }
 
 export type TxnOperation =
@@ -67,6 +76,8 @@ export type TxnOperation =
       readonly value: Uint8Array | null;
       /** Null: no lease. "keep": the lease is kept (`ignore_lease`), and the key must exist. */
       readonly lease: LeaseId | "keep" | null;
+      /** Applies only if the key would otherwise have no lease. */
+      readonly ttl?: KeyTtl;
       /** If true, the response has the key's previous entry. */
       readonly previous: boolean;
     }

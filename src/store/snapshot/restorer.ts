@@ -138,7 +138,10 @@ export function switchIfFinished(tables: StoreTables, batch: Batch, at: Slot, be
 const firstRevision = (current: Revision, backup: BeginRestore, now: LogTime): Revision =>
   revision(Math.max(now * limits.backup.revisionsPerMs, current + 2, backup.revision + 2));
 
-/** Y4: renews all leases, except ended ones (E5). Deletes those that only served locks, whose entries were dropped. */
+/**
+ * Y4: renews all leases, except ended ones (E5) and key leases (E19). Deletes those that only served locks, whose
+ * entries were dropped.
+ */
 function renewLeases({ sql }: StoreTables, at: Slot, now: LogTime): void {
   sql.all(
     `DELETE FROM leases WHERE granted = 0 AND id NOT GLOB ? AND id NOT IN (SELECT lease FROM lease_keys)`,

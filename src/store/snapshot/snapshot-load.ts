@@ -93,7 +93,7 @@ export class SnapshotLoad {
       case "job":
         return this.#jobs.addRow(item.row);
       case "lease":
-        return leases.write([item.row]);
+        return item.row.ofKey === true ? leases.ofKeys.add(item.row) : leases.write([item.row]);
       case "session":
         return sessions.write(item.row);
       case "outcome":

@@ -6,6 +6,7 @@ import { leaseId, logTime, requestId, revision, slot, type Revision, type Slot }
 import { unpackBytes } from "../../support/bytes.ts";
 import { assertNever } from "../../support/assert.ts";
 import { limits } from "../../support/limits.ts";
+import { keyLeaseMark } from "../shared/large-commands.ts";
 import { isLeaseName, isName, isStoredKey, isTtl } from "../shared/stored-names.ts";
 import { decodeChanges } from "../engine/history/changes.ts";
 import type { BatchRow, ChangesPart } from "../engine/history/history.ts";
@@ -61,7 +62,14 @@ export function encodeRow({ type, row }: SnapshotRow): string {
       return JSON.stringify(["j", row.key, row.mod, row.value]);
     case "lease":
       return JSON.stringify([
-        ...["l", row.id, row.ttlMs, row.renewal, row.renewedAt, row.granted ? 1 : 0],
+        ...[
+          "l",
+          row.id,
+          row.ttlMs,
+          row.renewal,
+          row.renewedAt,
+          row.ofKey === true ? keyLeaseMark : Number(row.granted),
+        ],
         ...[row.group, storedHold(row)],
       ]);
     case "session":
@@ -172,11 +180,11 @@ function readLease(parts: readonly unknown[]): SnapshotRow | null {
   if (!isTuple(parts, 8)) return null;
   const [, id, ttlMs, renewal, renewedAt, granted, group, heldUntil] = parts;
   if (!isLeaseName(id) || !isTtl(ttlMs) || !positive(renewal) || !isTime(renewedAt)) return null;
-  if (granted !== 0 && granted !== 1) return null;
+  if (granted !== 0 && granted !== 1 && granted !== keyLeaseMark) return null;
   if ((group !== null && !isName(group)) || (heldUntil !== null && heldUntil !== graceMark && !isTime(heldUntil)))
     return null;
   const row = { id: leaseId(id), ttlMs, renewal, renewedAt, granted: granted === 1, group, ...holdFrom(heldUntil) };
-  return { type: "lease", row };
+  return { type: "lease", row: granted === keyLeaseMark ? { ...row, ofKey: true } : row };
 }
 
 function readSession(parts: readonly unknown[]): SnapshotRow | null {

@@ -22,6 +22,7 @@ const allKeys: KeySpan = { from: "\0" as ByteString, exclusive: false, until: nu
 const rowSizes = {
   leases: "0",
   lease_keys: "0",
+  key_leases: "0",
   job_rows: "length(value)",
   job_order: "length(entries)",
   sessions: "0",

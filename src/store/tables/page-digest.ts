@@ -39,6 +39,8 @@ interface Table {
   readonly valid?: string;
   /** A page has this many times fewer rows, because they may be large. */
   readonly weight?: number;
+  /** The semantics that first fill the table. Older versions refuse a range for it. */
+  readonly since?: number;
 }
 
 /** Replicas may group this table's entries into rows differently, so the entries are hashed instead of the rows. */
@@ -58,18 +60,28 @@ const otherTables: readonly Table[] = [
     weight: 4,
     valid: "fingerprint IS NOT NULL AND deadline >= ?",
   },
-  { name: "rate_limits", primaryKey: ["id"], others: ["expires", "state"], weight: 2, valid: "expires >= ?" },
+  {
+    name: "rate_limits",
+    primaryKey: ["id"],
+    others: ["expires", "state"],
+    weight: 2,
+    valid: "expires >= ?",
+    since: logSemantics.jobRulesOf040,
+  },
+  { name: "key_leases", primaryKey: ["id"], others: ["expires", "ttl_ms", "renewal"], since: logSemantics.rulesOf050 },
 ];
 
 const cursorLengths = [1, ...otherTables.map(({ primaryKey }) => primaryKey.length)];
 
-/** The tables to compare. Version 0.3.0 refuses a range for the last one, which is empty while such a replica takes part. */
+const fewestRanges = 1 + otherTables.filter(({ since }) => since === undefined).length;
+
 const comparedTables = ({ semantics }: StoreTables): readonly Table[] =>
-  semantics.newest >= logSemantics.jobRulesOf040 ? otherTables : otherTables.slice(0, -1);
+  otherTables.filter(({ since = 0 }) => since <= semantics.newest);
 
 /** True if there is one range for each table, with cursors of its primary key. */
 export const fitTables = (ranges: readonly RowRange[]): boolean =>
-  [cursorLengths.length, cursorLengths.length - 1].includes(ranges.length) &&
+  ranges.length >= fewestRanges &&
+  ranges.length <= cursorLengths.length &&
   ranges.every(({ after, upTo }, at) => [after, upTo].every((one) => one === null || one.length === cursorLengths[at]));
 
 /** The ranges with the next `rows` rows of each table. @param cursors `next` of the previous page, or an empty list. */

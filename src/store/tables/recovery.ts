@@ -24,6 +24,7 @@ export const mayWait = (put: Put): boolean =>
   (put.text ?? put.value).length <= waitingBytes &&
   put.lease === undefined &&
   put.tie === undefined &&
+  put.ttl === undefined &&
   put.needs === undefined &&
   // A restart could not restore a setting's row, because the batch contains a `move` or `quota`, not a put.
   !put.key.startsWith(settingSpace);

@@ -3,6 +3,7 @@ import * as v from "valibot";
 import type { Add } from "../../../src/store/shared/transaction.ts";
 import { encodingSchema, invalid, keyFrom, leaseFrom, wholeSchema } from "../../http/bodies/fields.ts";
 import { about, integer, named } from "../../http/bodies/schemas.ts";
+import { ttlField, ttlFrom } from "./ttl.ts";
 
 const counterSchema = wholeSchema(Number.MIN_SAFE_INTEGER);
 
@@ -27,6 +28,9 @@ export const addSchema = named(
       "The id of a lease to which the key is attached. Without this field, the key keeps its current lease",
       v.optional(v.string()),
     ),
+    ttl: ttlField(
+      "The time to live in seconds, after which Synod deletes the counter. A counter that already has a ttl or a lease keeps it. This field excludes `lease`",
+    ),
   }),
 );
 
@@ -40,5 +44,5 @@ export function addFrom(body: v.InferOutput<typeof addSchema>, at: string): Add 
   if (min !== null && max !== null && min > max) throw invalid(at, `min (${min}) must not be above max (${max})`);
   const { stored: key } = keyFrom(body.key, body.keyEncoding, `${at}.key`);
   const lease = body.lease === undefined ? "keep" : leaseFrom(body.lease, `${at}.lease`);
-  return { type: "add", key, by, min, max, lease };
+  return { type: "add", key, by, min, max, lease, ...ttlFrom(body, at) };
 }

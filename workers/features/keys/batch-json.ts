@@ -9,6 +9,7 @@ import { packTransaction } from "../../../src/store/engine/transactions/transact
 import type { Part } from "../../replica-client/batches.ts";
 import { describeCondition } from "../../http/conditions.ts";
 import { addFrom, addSchema, sumField } from "./adds.ts";
+import { describeExpiry, ttlField, ttlFrom } from "./ttl.ts";
 import { deletionFields, entryFields, entryJson, putFields, deletionToJson, putToJson } from "./entries.ts";
 import { keyFields as keyResultFields, nameToJson } from "./entries.ts";
 import { encodingSchema, keyFrom, leaseFrom, valueFrom, wholeSchema } from "../../http/bodies/fields.ts";
@@ -42,6 +43,7 @@ export const operationSchema = named(
           encoding: encodingSchema,
           lease: v.optional(v.string()),
           if: conditionSchema,
+          ttl: ttlField(),
         }),
       ),
       get: v.optional(v.strictObject(keyFields)),
@@ -68,6 +70,7 @@ export function parseOperation(body: v.InferOutput<typeof operationSchema>, at: 
       value: valueFrom(put.value, put.encoding, `${at}.put.value`),
       condition: conditionFrom(put.if),
       ...(put.lease === undefined ? {} : { tie: leaseFrom(put.lease, `${at}.put.lease`) }),
+      ...ttlFrom(put, `${at}.put`),
     } as const;
     return { type: "put", key, operation };
   }
@@ -101,7 +104,7 @@ export function fingerprinted(operation: Write, guard: Fence | null) {
     const condition = JSON.stringify(packTransaction(operation.transaction));
     return { method: "POST", path: "/batch", condition, body: new Uint8Array(0), ...(guard === null ? {} : { guard }) };
   }
-  const tied = operation.type === "put" && operation.tie !== undefined ? ` lease=${operation.tie}` : "";
+  const tied = operation.type === "put" ? describeExpiry(operation) : "";
   return {
     method: operation.type.toUpperCase(),
     path: `/kv/${operation.key}`,

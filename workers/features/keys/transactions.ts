@@ -16,6 +16,7 @@ import type {
   TxnResponse,
 } from "../../../src/store/shared/transaction.ts";
 import { addFrom, addSchema, sumField } from "./adds.ts";
+import { ttlField, ttlFrom } from "./ttl.ts";
 import { entryJson, entrySchema } from "./entries.ts";
 import {
   bytesFrom,
@@ -89,6 +90,7 @@ const putSchema = v.strictObject({
   lease: v.optional(v.string()),
   keepLease: v.optional(v.boolean(), false),
   previous: v.optional(v.boolean(), false),
+  ttl: ttlField(),
 });
 const deleteSchema = v.strictObject({ ...rangeFields, previous: v.optional(v.boolean(), false) });
 
@@ -233,7 +235,7 @@ function putFrom(body: v.InferOutput<typeof putSchema>, at: string): TxnOperatio
   const { stored: key } = keyFrom(body.key, body.keyEncoding, `${at}.key`);
   const value = body.value === undefined ? null : valueFrom(body.value, body.encoding, `${at}.value`);
   const lease = body.lease === undefined ? null : leaseFrom(body.lease, `${at}.lease`);
-  return { type: "put", key, value, lease: keepLease ? "keep" : lease, previous };
+  return { type: "put", key, value, lease: keepLease ? "keep" : lease, previous, ...ttlFrom(body, at) };
 }
 
 function getFrom(body: v.InferOutput<typeof getSchema>, at: string): TxnOperation {

@@ -74,7 +74,9 @@ export class EntryCache {
     if (request.consistency.type !== "linearizable") return false;
     const position = this.#positionOf(replica);
     if (position === null || now - position.since < this.#quietMs) return false;
-    return this.#entryAt(replica, request.query.key, position.revision) !== null;
+    const known = this.#entryAt(replica, request.query.key, position.revision);
+    // E17: a key with a lease may have a ttl, which passes without a new revision. Only a replica can judge that.
+    return known !== null && !hasLease(known);
   }
 
   /**
@@ -83,6 +85,7 @@ export class EntryCache {
    */
   infer(replica: string, request: ClientRequest, confirming: Result): Result | null {
     if (request.type !== "read" || request.query.type !== "get") return null;
+    if (hasLease(this.#entryAt(replica, request.query.key, confirming.revision))) return null;
     return this.#resultAt(replica, request.query.key, confirming.revision, confirming.ageMs);
   }
 
@@ -146,3 +149,5 @@ export class EntryCache {
 const entryOverhead = 256;
 
 const nameOf = (replica: string, key: string): string => `${replica} ${key}`;
+
+const hasLease = (known: Known | null): boolean => (known?.entry?.lease ?? null) !== null;

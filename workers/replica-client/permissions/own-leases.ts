@@ -6,7 +6,7 @@
 import { leaseOfToken } from "../../../src/tokens/lease-owners.ts";
 import type { ClientRequest, ReadRequest, WriteRequest } from "../../../src/replica/messages.ts";
 import type { Operation } from "../../../src/store/shared/command.ts";
-import type { Transaction, TxnOperation } from "../../../src/store/shared/transaction.ts";
+import type { KeyTtl, Transaction, TxnOperation } from "../../../src/store/shared/transaction.ts";
 import type { ByteString, LeaseId } from "../../../src/support/brand.ts";
 import type { RequestContext } from "../../context.ts";
 import { userRange } from "../../../src/store/shared/key-space.ts";
@@ -16,6 +16,8 @@ type Owner = Pick<RequestContext, "principal">;
 /** Maps a lease id to the token's own. Ids from the root token, and Synod's non-numeric ids, stay as they are. */
 export const leaseFor = ({ principal }: Owner, lease: LeaseId): LeaseId =>
   principal.root || !/^\d+$/.test(lease) ? lease : leaseOfToken(principal.number, lease);
+
+const ttlFor = (owner: Owner, { ms, ownedLike }: KeyTtl): KeyTtl => ({ ms, ownedLike: leaseFor(owner, ownedLike) });
 
 /**
  * True if a put of `key` with `lease` attaches a client's key to a client's lease. False if the put names no lease, if
@@ -41,6 +43,7 @@ function inRequest(owner: Owner, request: ReadRequest | WriteRequest): ReadReque
 export function withOwnLeasesOf(owner: Owner, operation: Operation): Operation {
   const { type } = operation;
   if (type === "put" && operation.tie !== undefined) return { ...operation, tie: leaseFor(owner, operation.tie) };
+  if (type === "put" && operation.ttl !== undefined) return { ...operation, ttl: ttlFor(owner, operation.ttl) };
   if (type === "txn") return { ...operation, transaction: withOwnLeasesIn(owner, operation.transaction) };
   const isOnLease = type === "grant" || type === "renew" || type === "revoke";
   return isOnLease ? { ...operation, lease: leaseFor(owner, operation.lease) } : operation;
@@ -50,6 +53,7 @@ export function withOwnLeasesOf(owner: Owner, operation: Operation): Operation {
 export function withOwnLeasesIn(owner: Owner, { compares, success, failure }: Transaction): Transaction {
   const inStep = (step: TxnOperation): TxnOperation => {
     if (step.type === "txn") return { ...step, transaction: withOwnLeasesIn(owner, step.transaction) };
+    if ("ttl" in step) return { ...step, ttl: ttlFor(owner, step.ttl) };
     const isTied = (step.type === "put" || step.type === "add") && isClientsTie(step.key, step.lease);
     return isTied ? { ...step, lease: leaseFor(owner, step.lease as LeaseId) } : step;
   };

@@ -21,6 +21,8 @@ export interface Lease {
   readonly heldUntil: number | null;
   /** True if Synod made the last renewal, as the owner may have been cut off (SPEC E4). Never set with `heldUntil`. */
   readonly graced?: true;
+  /** True for a "key lease": a write with a ttl has created it, and nobody has renewed it (SPEC E15). */
+  readonly ofKey?: true;
 }
 
 export interface LeaseGroup {

@@ -9,13 +9,14 @@ import type { ByteString, Instant, LeaseId, LogTime, Slot } from "../../../suppo
 import { byteString, bytesOf, isAscii } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
 import { bytesIn, numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../../support/sql.ts";
+import { keyLeaseId, KeyLeases } from "./key-leases.ts";
 import { LeaseGroups } from "./lease-groups.ts";
 import type { OwnLease } from "../../shared/command.ts";
 import type { LeaseGroup, Lease } from "./lease.ts";
 import { RecentClaims } from "./recent-claims.ts";
 import { RecentRenewals, type LeaseSource } from "./recent-renewals.ts";
 import { checkpointsOf, endOf, isEnding, nearEndOf } from "./rules.ts";
-import type { KeyRange } from "../../shared/transaction.ts";
+import type { KeyRange, KeyTtl } from "../../shared/transaction.ts";
 
 /** Stored as `heldUntil` for a lease that Synod renewed in place of its owner (`graced`). It is never held, too. */
 export const graceMark = -1;
@@ -52,6 +53,7 @@ const mostRecentClaims = 256;
 type BeforeChange = (kind: "lease", id: string) => void;
 
 export class Leases {
+  readonly ofKeys: KeyLeases;
   readonly #sql: Sql;
   readonly #beforeChange: BeforeChange;
   readonly #maxSkewMs: number;
@@ -74,6 +76,7 @@ export class Leases {
 
   constructor(sql: Sql, maxSkewMs: number, beforeChange: BeforeChange) {
     this.#sql = sql;
+    this.ofKeys = new KeyLeases(sql);
     this.#recent = new RecentClaims(sql);
     this.#renewals = new RecentRenewals(sql);
     this.#beforeChange = beforeChange;
@@ -95,8 +98,8 @@ export class Leases {
   /** The row of a lease, without the changes of the current batch. */
   stored(id: LeaseId): Lease | null {
     if (this.#claimed.has(id)) return null;
-    const recent = this.#recent.get(id);
-    if (recent !== undefined) return recent;
+    const apart = this.#recent.get(id) ?? this.ofKeys.get(id);
+    if (apart !== null) return apart;
     const [row] = this.#sql.all(`SELECT ${columns} FROM leases WHERE id = ?`, id);
     return row === undefined ? null : this.#renewals.merge(leaseIn(row));
   }
@@ -104,7 +107,8 @@ export class Leases {
   /** Grants or renews the lease. @returns true if it was suspect. */
   renew(id: LeaseId, changes: LeaseRenewal, { slot, now }: { readonly slot: Slot; readonly now: LogTime }): boolean {
     const before = this.get(id);
-    const { ttlMs, granted, group } = { ...newLease, ...before, ...changes };
+    // E18: a renewal shows that a key lease has an owner, so it becomes a granted lease.
+    const { ttlMs, granted, group } = { ...newLease, ...before, ...(before?.ofKey && { granted: true }), ...changes };
     const lease = { id, ttlMs, renewal: slot, renewedAt: now, granted, group, heldUntil: null };
     const isPlain = before !== null && (!this.#touched.has(id) || this.#onlyRenewed.has(id)) && isAlike(before, lease);
     this.#set(id, lease);
@@ -119,6 +123,16 @@ export class Leases {
   grantToClaim(id: LeaseId, changes: LeaseRenewal, batch: { readonly slot: Slot; readonly now: LogTime }): void {
     this.#claimed.add(id);
     this.renew(id, changes, batch);
+  }
+
+  /** E15: creates the lease of a key that the revision `at` writes with a ttl. @returns its id. */
+  grantToKey(key: ByteString, ttl: KeyTtl, at: number, batch: { readonly slot: Slot; readonly now: LogTime }): LeaseId {
+    for (let seed = batch.now + at; ; seed += 1) {
+      const id = keyLeaseId(ttl.ownedLike, key, seed);
+      if (this.#touched.has(id) || this.stored(id) !== null) continue;
+      this.ofKeys.add({ ...newLease, id, ttlMs: ttl.ms, renewal: batch.slot, renewedAt: batch.now, heldUntil: null });
+      return id;
+    }
   }
 
   /** E4: renews the lease in place of its owner. */
@@ -138,6 +152,12 @@ export class Leases {
   }
 
   #set(id: LeaseId, lease: Lease | null): void {
+    const ofKey = this.ofKeys.get(id);
+    if (ofKey !== null) {
+      this.#beforeChange("lease", id);
+      this.ofKeys.remove(ofKey);
+      if (lease === null) return;
+    }
     this.#groups?.changed(this.get(id), lease);
     this.#touched.set(id, lease);
     this.#onlyRenewed.delete(id);
@@ -348,14 +368,14 @@ export class Leases {
 
   /** The leases after this id that have not ended, ordered by id. */
   listed(id: string, limit: number): readonly Lease[] {
-    return this.#search(columns, "WHERE id > ? AND held_until IS NOT 0 ORDER BY id LIMIT ? + 0", id, limit).map(
-      leaseIn,
-    );
+    const rows = this.#search(columns, "WHERE id > ? AND held_until IS NOT 0 ORDER BY id LIMIT ? + 0", id, limit);
+    return this.ofKeys.mergedInto(rows.map(leaseIn), id, limit);
   }
 
   /** All leases after this id, ordered by id. Includes ended leases that have keys left. */
   after(id: string, limit: number): readonly Lease[] {
-    return this.#search(columns, "WHERE id > ? ORDER BY id LIMIT ? + 0", id, limit).map(leaseIn);
+    const rows = this.#search(columns, "WHERE id > ? ORDER BY id LIMIT ? + 0", id, limit);
+    return this.ofKeys.mergedInto(rows.map(leaseIn), id, limit);
   }
 
   /** The pairs of lease and key that follow the given pair, ordered by lease and key. */

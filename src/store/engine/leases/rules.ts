@@ -43,9 +43,9 @@ export const checkpointsOf = ({ renewedAt, ttlMs }: Pick<Lease, "renewedAt" | "t
 export const isOutdated = ({ heldUntil }: Lease, { guard }: { readonly guard?: ExpiryGuard }): boolean =>
   heldUntil !== null && guard !== undefined;
 
-/** E4: a lease gets one grace after each renewal by its owner. A suspect lease gets none. */
+/** E4: a lease gets one grace after each renewal by its owner. A suspect lease and a key lease get none. */
 export const mayGetGrace = (lease: Lease, renewal: number): boolean =>
-  lease.renewal === renewal && lease.graced !== true && lease.heldUntil === null;
+  lease.renewal === renewal && lease.graced !== true && lease.heldUntil === null && lease.ofKey !== true;
 
 /** H1: true if so many of a group's leases are missing that their owners are more likely cut off than dead. */
 export const isMassExpiry = ({ leases, missing }: LeaseGroup, { percent, atLeast }: ExpiryGuard): boolean =>

@@ -256,7 +256,7 @@ export function execute(
       case "add": {
         const value = sumOf(view.ranges, step);
         assert(typeof value === "number", "V7 every add was checked before the first change");
-        writer?.put({ type: "put", key: step.key, value: utf8(String(value)), lease: step.lease, previous: false });
+        writer?.put({ ...step, type: "put", value: utf8(String(value)), previous: false });
         return { type: "add", value };
       }
       case "delete": {

@@ -8,11 +8,12 @@ import { unpackBytes } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
 import type { Entry } from "../../shared/entry.ts";
 import { isCount, isInteger, isList, isText, isTuple, isWhole, packValue } from "../../../support/json-shape.ts";
-import { isLeaseName, isRangeEnd, isStoredKey } from "../../shared/stored-names.ts";
+import { isLeaseName, isRangeEnd, isStoredKey, isTtl } from "../../shared/stored-names.ts";
 import { changesKeyTwice, sizeOf } from "../../shared/transaction.ts";
 import type {
   Compare,
   KeyRange,
+  KeyTtl,
   RangeQuery,
   RangeResult,
   SortTarget,
@@ -83,6 +84,19 @@ export function readRangeQuery(value: unknown): RangeQuery | null {
     minCreate,
     maxCreate,
   };
+}
+
+// --- the ttl of a key ---
+
+/** The elements that a ttl appends to the array of its write. */
+export const packTtl = (ttl: KeyTtl | undefined): readonly unknown[] =>
+  ttl === undefined ? [] : [ttl.ms, ttl.ownedLike];
+
+export function readTtl(parts: readonly unknown[]): { readonly ttl?: KeyTtl } | null {
+  if (parts.length === 0) return {};
+  const [ms, ownedLike] = parts;
+  const isValid = parts.length === 2 && isTtl(ms) && isLeaseName(ownedLike) && /^[1-9]\d{18}$/.test(ownedLike);
+  return isValid ? { ttl: { ms, ownedLike } } : null;
 }
 
 // --- transactions ---
@@ -158,11 +172,18 @@ function packOperation(operation: TxnOperation): readonly unknown[] {
     case "put": {
       const { key, value, lease, previous } = operation;
       // No lease has an empty id, so "" means that the lease is kept.
-      return ["p", key, value === null ? null : packValue(value), lease === "keep" ? "" : lease, one(previous)];
+      return [
+        "p",
+        key,
+        value === null ? null : packValue(value),
+        lease === "keep" ? "" : lease,
+        one(previous),
+        ...packTtl(operation.ttl),
+      ];
     }
     case "add": {
       const { key, by, min, max, lease } = operation;
-      return ["a", key, by, min, max, lease === "keep" ? "" : lease];
+      return ["a", key, by, min, max, lease === "keep" ? "" : lease, ...packTtl(operation.ttl)];
     }
     case "delete":
       return ["d", ...packRange(operation.range), one(operation.previous)];
@@ -198,7 +219,8 @@ function readOperation(value: unknown, depth: number): TxnOperation | null {
 }
 
 function readPut(parts: readonly unknown[]): TxnOperation | null {
-  if (!isTuple(parts, 5)) return null;
+  const expiring = readTtl(parts.slice(5));
+  if (parts.length < 5 || expiring === null) return null;
   const [, key, packed, tie, previous] = parts;
   if (!isStoredKey(key) || !flag(previous)) return null;
   const value = typeof packed === "string" ? unpackBytes(packed) : null;
@@ -206,15 +228,16 @@ function readPut(parts: readonly unknown[]): TxnOperation | null {
     return null;
   if (tie !== null && tie !== "" && !isLeaseName(tie)) return null;
   const lease = tie === null ? null : tie === "" ? "keep" : leaseId(tie);
-  return { type: "put", key, value, lease, previous: previous === 1 };
+  return { type: "put", key, value, lease, previous: previous === 1, ...expiring };
 }
 
 function readAdd(parts: readonly unknown[]): TxnOperation | null {
-  if (!isTuple(parts, 6)) return null;
+  const expiring = readTtl(parts.slice(6));
+  if (parts.length < 6 || expiring === null) return null;
   const [, key, by, min, max, tie] = parts;
   if (!isStoredKey(key) || !isInteger(by) || (tie !== "" && !isLeaseName(tie))) return null;
   if ((min !== null && !isInteger(min)) || (max !== null && !isInteger(max))) return null;
-  return { type: "add", key, by, min, max, lease: tie === "" ? "keep" : leaseId(tie) };
+  return { type: "add", key, by, min, max, lease: tie === "" ? "keep" : leaseId(tie), ...expiring };
 }
 
 function readDelete(parts: readonly unknown[]): TxnOperation | null {

@@ -93,8 +93,8 @@ export const expiry: readonly Twin[] = [
     rule: "E1",
     wrong: "Attaching a key renews the lease, although its holder has stopped.",
     file: operations,
-    find: "const lease = own?.id ?? tie ?? null;",
-    replace: `const lease = own?.id ?? tie ?? null;
+    find: "const lease = own?.id ?? tie ?? this.#leaseForTtl(operation, at, context);",
+    replace: `const lease = own?.id ?? tie ?? this.#leaseForTtl(operation, at, context);
     const tied = tie === undefined ? null : leases.get(tie);
     if (tied !== null) leases.renew(tied.id, {}, context);`,
     check: "simulation",

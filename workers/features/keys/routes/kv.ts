@@ -9,8 +9,10 @@ import { fields, named } from "../../../http/bodies/schemas.ts";
 import { answerWith, jsonResponse } from "../../../http/responses/responses.ts";
 import { describeCondition, isKnown, knownTags, tagOf, writeCondition } from "../../../http/conditions.ts";
 import { deletionFields, putFields, deletionToJson, putToJson } from "../entries.ts";
+import { aboutTtl, describeExpiry, ttlOf, type KeyExpiry } from "../ttl.ts";
+import type { Query } from "../../../http/routing/query.ts";
 import { keyIn, leaseIdOf, type NamedKey } from "../../../http/routing/names.ts";
-import { invalidQuery, parsedParameter, textParameter } from "../../../http/routing/parameters.ts";
+import { invalidQuery, parsedParameter, textParameter, wholeParameter } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
@@ -43,6 +45,7 @@ const leaseParameter = parsedParameter(
   ),
   leaseNamed,
 );
+const ttlParameter = wholeParameter("ttl", aboutTtl, limits.store.leaseSecondsMin, limits.store.leaseSecondsMax);
 const pastOrPresent = [revisionParameter, ...consistencyParameters];
 
 const getRoute = route(
@@ -82,7 +85,7 @@ const putRoute = route(
     pathFirst: true,
     about: "write a value, optionally with a condition such as `If-Match`",
     permission: also(needs("path", "keys:write"), { "?lease": needs("own") }),
-    parameters: [leaseParameter],
+    parameters: [leaseParameter, ttlParameter],
     headers: ["If-Match", "If-None-Match", ...writeHeaders],
     precheck: writeCondition,
     body: bytesBody(limits.requests.valueBytes),
@@ -103,7 +106,7 @@ const putRoute = route(
     },
   },
   ({ params, query, checked, body, context }) =>
-    needsOfWrite(context, putOf(params.key, body, checked, query.get(leaseParameter))),
+    needsOfWrite(context, putOf(params.key, body, checked, expiryIn(query))),
 );
 
 const deleteRoute = route(
@@ -147,19 +150,24 @@ const canonicalPath = ({ stored }: NamedKey): string => `/kv/${stored}`;
 async function put(call: Call<typeof putRoute>): Responds<typeof putRoute> {
   const { request, params, query, checked: condition, body: value, context } = call;
   const { key } = params;
-  const tie = query.get(leaseParameter);
-
-  const tied = tie === null ? "" : ` lease=${tie}`;
-  const conditionText = `${describeCondition(condition)}${tied}`;
+  const expiry = expiryIn(query);
+  const conditionText = `${describeCondition(condition)}${describeExpiry(expiry)}`;
   const requested = { method: "PUT", path: canonicalPath(key), condition: conditionText, body: value };
-  const operation = putOf(key, value, condition, tie);
+  const operation = putOf(key, value, condition, expiry);
   const { outcome, headers } = await write(context, request.headers, requested, operation, "put");
   const created = outcome.version === 1;
   return jsonResponse(putToJson(key, outcome), created ? 201 : 200, headers, { etag: tagOf(outcome.revision) });
 }
 
-function putOf({ stored }: NamedKey, value: Uint8Array, condition: Condition, tie: LeaseId | null): Operation {
-  return { type: "put", key: stored, value, condition, ...(tie === null ? {} : { tie }) };
+function putOf({ stored }: NamedKey, value: Uint8Array, condition: Condition, expiry: KeyExpiry): Operation {
+  return { type: "put", key: stored, value, condition, ...expiry };
+}
+
+function expiryIn(query: Query): KeyExpiry {
+  const [tie, seconds] = [query.get(leaseParameter), query.get(ttlParameter)];
+  if (seconds === null) return tie === null ? {} : { tie };
+  if (tie !== null) throw invalidQuery("ttl and lease exclude each other");
+  return { ttl: ttlOf(seconds) };
 }
 
 function leaseNamed(text: string): LeaseId {

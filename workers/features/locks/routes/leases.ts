@@ -50,6 +50,10 @@ const leaseFields = {
   id: v.string(),
   ttl: ttlField,
   remaining: about("The seconds until the lease expires, unless it is renewed", v.number()),
+  ofKey: about(
+    "True if a write with a `ttl` has created the lease. Such a lease ends with its last key",
+    v.optional(v.literal(true)),
+  ),
 };
 const leaseSchema = named(
   "Lease",
@@ -234,7 +238,12 @@ async function revoke({ request, params, context }: Call<typeof revokeRoute>): R
 }
 
 /** `remaining` is measured by the answering replica's clock. An expired lease lives until a log command ends it. */
-const toJson = ({ id, ttlMs, remainingMs }: LeaseState) => ({ id, ttl: ttlMs / 1000, remaining: remainingMs / 1000 });
+const toJson = ({ id, ttlMs, remainingMs, granted }: LeaseState) => ({
+  id,
+  ttl: ttlMs / 1000,
+  remaining: remainingMs / 1000,
+  ...(!granted && { ofKey: true as const }),
+});
 
 async function get({ params, query, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
   const lease = params.id;

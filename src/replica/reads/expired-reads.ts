@@ -1,0 +1,103 @@
+/**
+ * Holds a linearizable read that would see a key after its ttl, and proposes the end of the key's lease. A read never
+ * hides the key by itself, because another replica with a slower clock could show the key again. Upholds E17.
+ */
+import { logTime, requestId, type Instant } from "../../support/brand.ts";
+import { limits } from "../../support/limits.ts";
+import { namedByTransaction, type Named } from "../../store/engine/leases/expired-keys.ts";
+import type { Command } from "../../store/shared/command.ts";
+import { userRange } from "../../store/shared/key-space.ts";
+import { prefixRange, readsThePast } from "../../store/shared/transaction.ts";
+import type { Store } from "../../store/store.ts";
+import type { LogClock } from "../consensus/log-clock.ts";
+import type { Query } from "../messages.ts";
+import type { Step } from "../step.ts";
+import { commandKey, type PendingCommands } from "../writes/pending-commands.ts";
+
+export interface TimedReader {
+  readonly until: Instant;
+  /** The log's time when the read was first held. Keys that expire later do not hold it again. */
+  readonly heldAt?: number;
+}
+
+export class ExpiredReads<Reader extends TimedReader> {
+  readonly #store: Store;
+  readonly #clock: Pick<LogClock, "earliest">;
+  readonly #queue: Pick<PendingCommands, "has">;
+  readonly #propose: (step: Step, command: Command) => void;
+  /** Each reader with the last command that it waits for. */
+  #held: { readonly reader: Reader; readonly last: Command | undefined }[] = [];
+
+  constructor(
+    store: Store,
+    clock: Pick<LogClock, "earliest">,
+    queue: Pick<PendingCommands, "has">,
+    propose: (step: Step, command: Command) => void,
+  ) {
+    this.#store = store;
+    this.#clock = clock;
+    this.#queue = queue;
+    this.#propose = propose;
+  }
+
+  get size(): number {
+    return this.#held.length;
+  }
+
+  /** Called after the reader's barrier. @returns false if the read may be served. */
+  hold(step: Step, reader: Reader, query: Query): boolean {
+    const store = this.#store;
+    if (store.firstKeyExpiry === Infinity) return false;
+    const earliest = this.#clock.earliest(step.now);
+    if (earliest === null) {
+      // A phase 1 has cleared the readings of the acceptors' clocks. The next barrier brings new ones.
+      this.#held.push({ reader, last: undefined });
+      return true;
+    }
+    const now = Math.max(earliest, store.logTime);
+    const heldAt = Math.min(now, reader.heldAt ?? now);
+    if (store.firstKeyExpiry > heldAt) return false;
+    const { examined } = store;
+    const commands = store.expiredAmong(this.#namedBy(query, heldAt), heldAt).map(({ id, renewal }): Command => ({
+      // Concurrent reads share the command. If it comes too early for the leader's clock, the next has another id.
+      id: requestId(`expire/${id}/${store.appliedSlot}`),
+      deadline: logTime(now + limits.store.commandLifeMs),
+      operation: { type: "expire", lease: id, renewal },
+    }));
+    step.examinedByReads += store.examined - examined;
+    if (commands.length === 0) return false;
+    for (const command of commands) this.#propose(step, command);
+    this.#held.push({ reader: { ...reader, heldAt }, last: commands.at(-1) });
+    return true;
+  }
+
+  #namedBy(query: Query, now: number): readonly Named[] {
+    const { type } = query;
+    if (type === "get") return [{ key: query.key, end: null }];
+    if (type === "lease") return [query.lease];
+    if (type === "list" || type === "outline") return query.revision === null ? [prefixRange(query.prefix)] : [];
+    if (type === "range") return query.range.revision === null ? [query.range.range] : [];
+    if (type !== "transaction") return [];
+    const named = namedByTransaction(query.transaction);
+    const isOfClient = named.every((one) => typeof one === "string" || one.key.startsWith(userRange.key));
+    // The library's `transact` goes on to read any other key at the revision of its first read.
+    return isOfClient && !readsThePast(query.transaction) && this.#store.hasFewExpiredKeys(now) ? [userRange] : named;
+  }
+
+  /** Removes and returns the readers whose commands or whose time have ended. They need another barrier. */
+  takeReady(step: Step): readonly Reader[] {
+    if (this.#held.length === 0) return [];
+    const ready: Reader[] = [];
+    this.#held = this.#held.filter(({ reader, last }) => {
+      const waits = last !== undefined && this.#queue.has(commandKey(last)) && step.now < reader.until;
+      if (waits) step.wakeBy(reader.until);
+      else ready.push(reader);
+      return waits;
+    });
+    return ready;
+  }
+
+  takeAll(): readonly Reader[] {
+    return this.#held.splice(0).map(({ reader }) => reader);
+  }
+}

@@ -1,0 +1,91 @@
+/**
+ * The table of key leases. A write with a ttl creates such a lease for its key. There may be millions, so they are
+ * stored apart from the other leases, whose searches read every row. Each statement here uses an index. Upholds E15.
+ */
+import { leaseId, type ByteString, type LeaseId } from "../../../support/brand.ts";
+import { byteString } from "../../../support/bytes.ts";
+import { bytesIn, numberIn, textIn, type Sql, type SqlRow } from "../../../support/sql.ts";
+import type { Lease } from "./lease.ts";
+import { endOf } from "./rules.ts";
+
+const selected = "SELECT id, expires, ttl_ms, renewal FROM key_leases";
+
+export class KeyLeases {
+  readonly #sql: Sql;
+  #firstEnd: number | undefined;
+
+  constructor(sql: Sql) {
+    this.#sql = sql;
+  }
+
+  /** The log time at which the first key lease expires, or Infinity if there is none. */
+  get firstEnd(): number {
+    if (this.#firstEnd !== undefined) return this.#firstEnd;
+    const [row] = this.#sql.all("SELECT expires FROM key_leases ORDER BY expires LIMIT 1");
+    return (this.#firstEnd = row === undefined ? Infinity : numberIn(row, "expires"));
+  }
+
+  get(id: LeaseId): Lease | null {
+    if (!/^\d+$/.test(id) || this.firstEnd === Infinity) return null;
+    const [row] = this.#sql.all(`${selected} WHERE id = ?`, id);
+    return row === undefined ? null : leaseIn(row);
+  }
+
+  add(lease: Lease): void {
+    const statement = "INSERT OR IGNORE INTO key_leases (id, expires, ttl_ms, renewal) VALUES (?, ?, ?, ?)";
+    this.#sql.all(statement, lease.id, endOf(lease), lease.ttlMs, lease.renewal);
+    if (this.#firstEnd !== undefined) this.#firstEnd = Math.min(this.#firstEnd, endOf(lease));
+  }
+
+  remove(lease: Lease): void {
+    this.#sql.all("DELETE FROM key_leases WHERE id = ?", lease.id);
+    if (this.#firstEnd === endOf(lease)) this.#firstEnd = undefined;
+  }
+
+  /** The leases that have expired at this time, the oldest first. */
+  expired(now: number, limit: number): readonly Lease[] {
+    if (this.firstEnd > now) return [];
+    return this.#sql.all(`${selected} WHERE expires <= ? ORDER BY expires, id LIMIT ? + 0`, now, limit).map(leaseIn);
+  }
+
+  /** The keys of the leases that `expired` returns. */
+  expiredKeys(now: number, limit: number): readonly { readonly key: ByteString; readonly lease: Lease }[] {
+    const statement = `SELECT id, expires, ttl_ms, renewal, key FROM key_leases CROSS JOIN lease_keys ON lease = id
+      WHERE expires <= ? ORDER BY expires, id LIMIT ? + 0`;
+    const rows = this.#sql.all(statement, now, limit);
+    return rows.map((row) => ({ key: byteString(bytesIn(row, "key")), lease: leaseIn(row) }));
+  }
+
+  /** Adds the key leases to a page of the other leases. Both are ordered by id, and begin after this id. */
+  mergedInto(others: readonly Lease[], id: string, limit: number): readonly Lease[] {
+    if (this.firstEnd === Infinity) return others;
+    const own = this.#sql.all(`${selected} WHERE id > ? ORDER BY id LIMIT ? + 0`, id, limit).map(leaseIn);
+    // A sort could reorder the others, because SQLite and JavaScript order some characters differently.
+    const merged: Lease[] = [];
+    for (const other of others) {
+      const later = own.findIndex((lease) => lease.id > other.id);
+      merged.push(...own.splice(0, later === -1 ? own.length : later), other);
+    }
+    return [...merged, ...own].slice(0, limit);
+  }
+}
+
+function leaseIn(row: SqlRow): Lease {
+  const ttlMs = numberIn(row, "ttl_ms");
+  const term = { ttlMs, renewal: numberIn(row, "renewal"), renewedAt: numberIn(row, "expires") - ttlMs };
+  return { id: leaseId(textIn(row, "id")), ...term, granted: false, group: null, heldUntil: null, ofKey: true };
+}
+
+/** The bits of a lease's id that do not name its owner (`tokens/lease-owners.ts`). */
+const ownBits = 40n;
+
+/**
+ * An id for the lease of a key, with the same owner as `ownedLike`. The ids are scattered, so that they do not meet the
+ * small ids that clients choose. Outcomes depend on this formula, so it never changes (L3).
+ */
+export function keyLeaseId(ownedLike: LeaseId, key: ByteString, seed: number): LeaseId {
+  let hash = 0;
+  for (let at = 0; at < key.length; at += 1) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
+  const own = BigInt.asUintN(Number(ownBits), BigInt(seed) * 0x9e3779b97fn + BigInt(hash));
+  return leaseId(String(((BigInt(ownedLike) >> ownBits) << ownBits) | own));
+}

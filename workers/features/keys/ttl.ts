@@ -1,0 +1,42 @@
+/** The `ttl` of a put or an add, in every route that takes one (SPEC E15). Pure. */
+import * as v from "valibot";
+import type { KeyTtl } from "../../../src/store/shared/transaction.ts";
+import { leaseId, type LeaseId } from "../../../src/support/brand.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
+import { about } from "../../http/bodies/schemas.ts";
+
+export const aboutTtl = "The time to live in seconds, after which Synod deletes the key. It excludes `lease`";
+
+export const ttlField = (text: string = aboutTtl) =>
+  about(text, v.optional(wholeSchema(limits.store.leaseSecondsMin, limits.store.leaseSecondsMax)));
+
+/** An id of the root token. `own-leases.ts` maps it for other tokens. */
+const ownedLike = leaseId(String(1n << 62n));
+
+export const ttlOf = (seconds: number): KeyTtl => ({ ms: seconds * 1000, ownedLike });
+
+interface Expiring {
+  readonly ttl?: number | undefined;
+  readonly lease?: string | undefined;
+  readonly keepLease?: boolean;
+}
+
+/** @param at the operation's path in the body. @throws {Problem} if the operation also names a lease. */
+export function ttlFrom({ ttl, lease, keepLease }: Expiring, at: string): { readonly ttl?: KeyTtl } {
+  if (ttl === undefined) return {};
+  if (lease !== undefined) throw invalid(at, "takes either a ttl or a lease");
+  if (keepLease === true) throw invalid(at, "takes either a ttl or keepLease");
+  return { ttl: ttlOf(ttl) };
+}
+
+export interface KeyExpiry {
+  readonly tie?: LeaseId;
+  readonly ttl?: KeyTtl;
+}
+
+/** The lease or the ttl of a put, as a part of the text that is hashed to recognize a retry. */
+export function describeExpiry({ tie, ttl }: KeyExpiry): string {
+  if (tie !== undefined) return ` lease=${tie}`;
+  return ttl === undefined ? "" : ` ttl=${ttl.ms}`;
+}
