@@ -8,8 +8,18 @@ export interface Failure {
   readonly stack?: string | undefined;
 }
 
+/** The job runs again in `after` seconds (SPEC J85). The handler's client reports this, and never its replica. */
+export interface Snooze {
+  readonly type: "snoozed";
+  readonly after: number;
+}
+
 /** `result` is JSON. `released`: the attempt has stopped unfinished, and does not count. */
-export type Outcome = { readonly type: "done"; readonly result: string } | Failure | { readonly type: "released" };
+export type Outcome =
+  | { readonly type: "done"; readonly result: string }
+  | Failure
+  | Snooze
+  | { readonly type: "released" };
 
 /** `refused`: the app can run no job of the queue. The job waits, and the attempt does not count (SPEC J28). */
 export type PushOutcome = Outcome | { readonly type: "refused"; readonly message: string };
@@ -23,6 +33,7 @@ export interface StatusReply {
 
 export function toStatusReply(outcome: PushOutcome): StatusReply {
   if (outcome.type === "done") return { status: 200, text: outcome.result };
+  if (outcome.type === "snoozed") return { status: 202, text: "snoozed" };
   if (outcome.type === "refused") return { status: 401, text: outcome.message };
   if (outcome.type === "released") return { status: 500, text: "the attempt was told to stop" };
   return { status: outcome.retry ? 500 : 422, text: outcome.message, stack: outcome.stack };

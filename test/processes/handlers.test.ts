@@ -70,6 +70,13 @@ describe.each(Object.entries(arrangements))("handlers behind %s", (handler, work
     );
   });
 
+  it("[J85] a job snoozes more often than it has attempts, and logs nothing", async () => {
+    const synod = clientOf("shop-polls");
+    const { id } = await synod.enqueue("polling", null);
+    expect(await ended(synod, id)).toMatchObject({ result: "ready", attempts: 1, history: [{ state: "done" }] });
+    expect(logged.filter((line) => line.includes(id))).toEqual([]);
+  });
+
   it("[J64] a declared workflow starts in the first request, and the schedule is stored with it", async () => {
     const synod = clientOf("shop-plans");
     const run = await synod.workflow("once").start();

@@ -67,6 +67,16 @@ describe("a pushed job", { timeout: 120_000 }, () => {
     expect((await synod.queue("next").get()).jobs.waiting).toBe(1);
   });
 
+  it("[J85] snoozes more often than it has attempts, and counts no failure", async () => {
+    const handler = (job: RunningJob): unknown => {
+      job.progress(0, Number(job.checkpoint) + 1);
+      // oxlint-disable-next-line typescript/no-unsafe-call -- `job.snooze` has the type `any`
+      return job.checkpoint === 2 ? "ready" : job.snooze(1);
+    };
+    const { ended } = await app({ poll: { attempts: 1, handler } });
+    expect(await ended("poll", null)).toMatchObject({ result: "ready", attempts: 1, history: [{ state: "done" }] });
+  });
+
   it("[V7] applies an add with its result, and fails the attempt at the add's bound", async () => {
     const handler = (job: RunningJob): void => job.withResult({ writes: [op.add("seats", 1, { max: 1 })] });
     const { synod, ended } = await app({ book: { attempts: 1, handler } });

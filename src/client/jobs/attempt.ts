@@ -16,7 +16,7 @@ import { after, checkOnRead, moment, msSince, pause, type Moment } from "../limi
 import { checkArgument, is } from "../options.ts";
 import { withEffects, type Effects, type EffectsJson } from "./effects.ts";
 import { announce, nextAfter, queueOf, type FailureHook } from "./failures.ts";
-import { failedReport, failure, outcomeOf, released, reportText } from "./outcome.ts";
+import { failedReport, failure, outcomeOf, released, reportText, snoozeOf } from "./outcome.ts";
 import { isRefusal } from "./reports.ts";
 import type { RunningJob } from "./running-job.ts";
 import type { WorkerRequests } from "./worker-requests.ts";
@@ -74,6 +74,7 @@ export class Attempt {
   /** True once the replica of a pushed job has stopped the attempt, or is gone. */
   #isInterrupted = false;
   #keepsResult = false;
+  readonly #snoozes: Outcome[] = [];
   /** Progress and checkpoint that Synod has not confirmed yet. */
   #news: { readonly progress?: number; readonly checkpoint?: unknown } = {};
   /** Why Synod refused the progress or the checkpoint. The attempt fails with this error. */
@@ -123,6 +124,10 @@ export class Attempt {
   }
 
   #outcomeOf(returned: unknown): Outcome {
+    if (this.#snoozes.length > 0) {
+      const mistake = "job.snooze does not pause the handler: write `return job.snooze(seconds)`";
+      return this.#snoozes.find((one) => one === returned) ?? failure(mistake, false);
+    }
     try {
       return outcomeOf(returned, queueOf(this.#job));
     } catch (error) {
@@ -224,6 +229,11 @@ export class Attempt {
   readonly keepResult = (): void => {
     if (this.#state === "ending") throw invalid("job.keepResult must be called before the handler returns");
     this.#keepsResult = true;
+  };
+
+  readonly snooze = (seconds: number): unknown => {
+    this.#snoozes.push(snoozeOf(seconds));
+    return this.#snoozes.at(-1);
   };
 
   /** Aborts the signal. From now on the handler's return value is reported only if the handler calls `keepResult`. */
@@ -350,6 +360,8 @@ export class Attempt {
     } catch (error) {
       // During an upgrade, the report may reach an older gateway than the claim did.
       if (hasStack && isRefusal(error) && error.status === 400) return this.send({ ...outcome, stack: undefined });
+      if (outcome.type === "snoozed" && isRefusal(error) && error.status === 400)
+        return this.send({ ...failure("snoozed: this uses an attempt before Synod 0.5.0"), after: outcome.after });
       throw error;
     }
   }
@@ -432,9 +444,9 @@ function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, tran
     headers: { "if-attempt": `${job.id};${job.token}` },
     onError: ({ code }) => void (code === "attempt-lost" && attempt.fence()),
   });
-  const { progress, withResult, keepResult } = attempt;
+  const { progress, withResult, keepResult, snooze } = attempt;
   return {
-    ...{ ...job, store, progress, withResult, keepResult, lease: leaseMs / 1000 },
+    ...{ ...job, store, progress, withResult, keepResult, snooze, lease: leaseMs / 1000 },
     get signal() {
       return attempt.signal;
     },

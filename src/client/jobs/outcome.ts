@@ -1,9 +1,11 @@
 /** Turns what a handler returns or throws into an outcome, and an outcome into a report. */
 import { invalid, SynodError } from "../error.ts";
 import { jsonOf } from "../json.ts";
+import { checkArgument, is } from "../options.ts";
 import { warnOnce } from "../warning.ts";
 import { stackOf } from "./stack.ts";
-import type { Failure, Outcome } from "../../wire/job-outcome.ts";
+import { jobLimits } from "../../support/limits/jobs.ts";
+import type { Failure, Outcome, Snooze } from "../../wire/job-outcome.ts";
 
 export const released: Outcome = { type: "released" };
 
@@ -14,6 +16,13 @@ export function outcomeOf(returned: unknown, queue: string): Outcome {
   if (returned instanceof Response)
     warnOnce(`the handler of ${queue} returns a Response, so its job is done whatever the status. To fail, throw`);
   return { type: "done", result };
+}
+
+/** A time that has passed is valid, as it may come from `Retry-After`. The shortest pause lets other jobs start. */
+export function snoozeOf(seconds: number): Snooze {
+  const after = typeof seconds === "number" ? Math.max(1, Math.ceil(seconds)) : seconds;
+  checkArgument("job.snooze: the seconds", after, is.number(1, jobLimits.jobDelaySecondsMax));
+  return { type: "snoozed", after };
 }
 
 export function failure(error: unknown, mayRetry = true): Failure {
@@ -42,6 +51,7 @@ export function failedReport(outcome: Outcome, error: unknown): Failure {
 export function reportText(fields: object, outcome: Outcome): string {
   if (outcome.type === "done") return `${jsonOf(fields).slice(0, -1)},"done":${outcome.result}}`;
   if (outcome.type === "released") return jsonOf({ ...fields, released: true });
+  if (outcome.type === "snoozed") return jsonOf({ ...fields, snoozed: outcome.after });
   const { type: _type, ...failed } = outcome;
   return jsonOf({ ...fields, failed });
 }

@@ -109,6 +109,8 @@ async function forReplica(
   { stop, gone }: CallingReplica,
   onError: (error: unknown) => void,
 ): Promise<Outcome> {
+  // J86: a replica takes the response to a snooze for a result, unless the attempt has ended before.
+  if (outcome.type === "snoozed" && !gone?.aborted) return sendFirst(outcome, attempt);
   if (outcome.type !== "done") {
     const fitsResponse = outcome.type === "failed" && outcome.after === undefined;
     // The replica knows why it has stopped the attempt. A release by the handler could hide that the attempt failed.
@@ -119,6 +121,11 @@ async function forReplica(
     return failure(`the result has more than ${jobLimits.jobDataBytes} bytes`, false);
   if (!attempt.hasEffects && !stop.aborted) return outcome;
   // G10: the replica gets the result only after Synod has applied its effects.
+  return sendFirst(outcome, attempt);
+}
+
+/** @returns the outcome if Synod has accepted its report, and otherwise a failure. */
+async function sendFirst(outcome: Outcome, attempt: Attempt): Promise<Outcome> {
   return attempt.send(outcome).then(
     (accepted) => accepted ?? failure("Synod has refused the result of the attempt"),
     (error: unknown) => failedReport(outcome, error),

@@ -1,5 +1,6 @@
 /** The type of the job that every handler gets. `attempt.ts` makes the object. */
 import type { Effects } from "./effects.ts";
+import type { Unchecked } from "./typed-queues.ts";
 import type { Store } from "../keys/store.ts";
 
 /**
@@ -62,4 +63,10 @@ export interface RunningJob<Data = unknown> {
    * has taken effect, for example after a payment. Otherwise an abort discards the result, and the work may run again.
    */
   readonly keepResult: () => void;
+  /**
+   * Write `return job.snooze(seconds)` to run the job again after that time, for example to poll or after a 429. A
+   * snooze uses no attempt, and is no failure. The time is rounded up to whole seconds, from 1 second to 1 year. Every
+   * real job has this function. Its type fits any result type of a handler, and lets a fake job leave it out.
+   */
+  readonly snooze?: Unchecked;
 }

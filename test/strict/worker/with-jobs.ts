@@ -46,6 +46,14 @@ const handlers: JobHandlers<Env> = {
       return job.attempt;
     },
   },
+  polling: {
+    attempts: 1,
+    handler(job): unknown {
+      job.progress(0, Number(job.checkpoint) + 1);
+      // oxlint-disable-next-line typescript/no-unsafe-call -- `job.snooze` has the type `any`
+      return job.checkpoint === 2 ? "ready" : job.snooze(1);
+    },
+  },
   endless: { lease: 20, handler: untilStopped },
   slow: { timeout: 2, attempts: 1, handler: untilStopped },
   keeps: keepsResult,

@@ -9,7 +9,7 @@ interface Body {
 }
 export const bodyOf = ({ body }: Received): Body => body as Body;
 const isEnd = (request: Received): boolean =>
-  bodyOf(request).attempts?.some((one) => "done" in one || "failed" in one || "released" in one) === true;
+  bodyOf(request).attempts?.some((one) => ["done", "failed", "snoozed", "released"].some((end) => end in one)) === true;
 export const sleep = async (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
 export const forever = async (): Promise<never> => new Promise(() => undefined);
 

@@ -234,7 +234,7 @@ export async function deliverToHandler(
 function reportOfHandler(reply: HandlerReply): AttemptUpdate {
   const outcome = "type" in reply ? reply : fromStatusReply(reply);
   if (outcome.type === "done") return resultOf(outcome.result);
-  if (outcome.type === "released") return { type: "released" };
+  if (outcome.type === "released" || outcome.type === "snoozed") return { type: "released" };
   if (outcome.type === "refused") return misconfigured(outcome.message);
   const message = outcome.message.slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
   return withStack({ type: "failed", message, retry: outcome.retry, afterMs: null }, outcome.stack);

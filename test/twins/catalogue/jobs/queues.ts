@@ -236,4 +236,15 @@ export const queues: readonly Twin[] = [
     check: unit("snooze"),
     expected: /\[J85\] a thousand snoozes/,
   },
+  {
+    name: "finishes-a-job-whose-snooze-was-refused",
+    area,
+    rule: "J86",
+    wrong: "A handler responds with 202 although Synod has refused its snooze, so the job is done.",
+    file: "src/client/jobs/pushed.ts",
+    find: 'outcome.type === "snoozed" && !gone?.aborted',
+    replace: "false",
+    check: "test/unit/client/snooze.test.ts",
+    expected: /\[J86\] a push gets 2xx/,
+  },
 ];
