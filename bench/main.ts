@@ -260,7 +260,7 @@ generator shares the cores with what it measures. Ceilings stand in the columns 
     writeFileSync(options.json, `${JSON.stringify({ command, ...circumstances(), options, series, burst })}\n`);
   };
   // The library has its own servers, so that its waiting jobs do not count as memory of the other loads.
-  if (options.only.has("library") || options.only.has("library-decisions")) {
+  if ([...options.only].some((part) => part.startsWith("library"))) {
     await withResources(async (resources) => {
       const measured = await measureLibrary(resources, options);
       series.push(...measured.series);

@@ -22,6 +22,7 @@ export const loads = {
   mixed: "90 % linearizable gets, 10 % puts",
   batch: `${putsPerRequest} puts a request`,
   pipeline: "puts through a pipeline",
+  locks: "free locks, each with its release",
   enqueue: "enqueue",
   putOne: "puts of one key",
   add: "adds to one key",
@@ -31,7 +32,7 @@ export const loads = {
 
 export type Load = keyof typeof loads;
 /** The loads that only a library can send. */
-const onlyLibrary = ["enqueue", "putOne", "add", "limit", "limitReserve"] as const;
+const onlyLibrary = ["locks", "enqueue", "putOne", "add", "limit", "limitReserve"] as const;
 export type OnlyLibrary = (typeof onlyLibrary)[number];
 export const isOnlyLibrary = (load: Load): load is OnlyLibrary => onlyLibrary.some((one) => one === load);
 /** The loads that wrk can send. */

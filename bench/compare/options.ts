@@ -13,7 +13,7 @@ export const help = `Synod beside etcd, BullMQ and the runtime's own limits, on 
   --burst N            the library's puts at once, for its peak memory (100000; with --quick 10000)
   --watchers N         of the fan-out (500)
   --only A,B           of library, decisions, puts, linearizable, local, mixed, batch, fan-out, disk, fairness, tokens,
-                       bridge (these by default), library-decisions (a part of library), watched, probe
+                       bridge (these by default), library-decisions and library-locks (parts of library), watched, probe
   --json FILE          every round, for programs
 
 Needs etcd and wrk. For BullMQ, the part "library" needs redis-server and the npm registry.
@@ -34,7 +34,7 @@ const parts = [
   "bridge",
 ] as const;
 /** These run only if they are named. */
-const extras = ["library-decisions", "watched", "probe"] as const;
+const extras = ["library-decisions", "library-locks", "watched", "probe"] as const;
 const known = [...parts, ...extras];
 
 export type Part = (typeof known)[number];

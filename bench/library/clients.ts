@@ -17,7 +17,7 @@ export type Target =
 export interface Client {
   /** Makes one call. A get fails unless it returns the value that `prepare` has written. */
   call(index: number): Promise<unknown>;
-  /** The writes that the server has applied: decisions, versions of keys, or waiting jobs. Absent for gets. */
+  /** The writes that the server has applied: decisions, versions of keys, or waiting jobs. Absent for gets and locks. */
   applied?(calls: number): Promise<number>;
 }
 
@@ -45,6 +45,11 @@ function synodClient(synod: Library.Synod, load: LibraryLoad, name: string): Cli
       return count;
     };
     return { ...proposer(name, async (id, value) => (await synod.decide(id, value)).yours), applied };
+  }
+  if (load === "locks") {
+    return locker(name, async (lock) => {
+      if (!(await (await synod.lock(lock)).release())) throw new Error("a release was not confirmed");
+    });
   }
   if (load === "puts") {
     return {
@@ -78,6 +83,7 @@ async function etcd3Client(url: string, load: LibraryLoad, name: string): Promis
   const { Etcd3 } = await import("etcd3");
   const etcd = new Etcd3({ hosts: url });
   if (load === "linearizable") return reader(async (key) => etcd.get(key).string());
+  if (load === "locks") return locker(name, async (lock) => (await etcd.lock(lock).acquire()).release());
   if (load === "decisions") {
     const create = async (key: string, value: string): Promise<boolean> =>
       (await etcd.if(key, "Create", "==", 0).then(etcd.put(key).value(value)).else(etcd.get(key)).commit()).succeeded;
@@ -106,6 +112,18 @@ const proposer = (name: string, propose: (id: string, value: string) => Promise<
       throw new Error("a proposal without a rival has lost");
   },
 });
+
+/** Takes and releases a lock in each call. The names are used in turn, and never by two callers at once. */
+function locker(name: string, takeAndRelease: (lock: string) => Promise<void>): Client {
+  const free = [...keys];
+  return {
+    async call(index) {
+      const lock = free.shift() ?? String(index);
+      await takeAndRelease(`${name}-${lock}`);
+      free.push(lock);
+    },
+  };
+}
 
 const reader = (get: (key: string) => Promise<string | null | undefined>): Client => ({
   async call(index) {

@@ -27,7 +27,11 @@ export async function measureLibrary(
 ): Promise<{ readonly series: readonly Series[]; readonly burst?: Burst }> {
   const hasAllLoads = options.only.has("library");
   const { near, distant, patient, etcd3, bullMq } = await startContenders(resources, hasAllLoads);
-  const series = [...(await rates(resources, options, "decisions", [near[1], near[0], etcd3]))];
+  const series: Series[] = [];
+  if (hasAllLoads || options.only.has("library-decisions"))
+    series.push(...(await rates(resources, options, "decisions", [near[1], near[0], etcd3])));
+  if (hasAllLoads || options.only.has("library-locks"))
+    series.push(...(await rates(resources, options, "locks", [near[0], etcd3])));
   if (!hasAllLoads) return { series };
   for (const load of ["puts", "linearizable", "enqueue"] as const) {
     const rival = load === "enqueue" ? bullMq : etcd3;

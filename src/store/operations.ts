@@ -18,7 +18,7 @@ import { expiredAmong, namedByOperation } from "./engine/leases/expired-keys.ts"
 import { renewalOf } from "./engine/leases/leases.ts";
 import type { Lease } from "./engine/leases/lease.ts";
 import type { StoreTables } from "./tables/tables.ts";
-import { WaitListEntries } from "./locks/entries.ts";
+import type { WaitListEntries } from "./locks/entries.ts";
 import { entryKey, fencingTokenOf } from "./locks/wait-list.ts";
 import { resultBytesAt } from "./shared/large-commands.ts";
 import { dueFallbacks, withFallbacks } from "./commands/record-match.ts";
@@ -63,7 +63,7 @@ export class Operations {
 
   constructor(tables: StoreTables) {
     this.#tables = tables;
-    this.#waitLists = new WaitListEntries(tables.ranges);
+    this.#waitLists = tables.waitLists;
     this.#changes = new KeyChanges(tables.keys, tables.leases, this.#waitLists);
     this.#compaction = tables.compaction;
     this.jobs = new JobOperations(tables, this.#changes, {
@@ -480,16 +480,16 @@ export class Operations {
 
   // --- wait lists, history ---
 
-  #join({ waitList, value, lease }: Of<"join">, context: BatchContext): Outcome {
+  #join({ waitList, value, lease, ifFree }: Of<"join">, context: BatchContext): Outcome {
     const { leases } = this.#tables;
     if (this.#isEnding(lease.id)) return this.#refused("busy", context);
     // A lease may also have other keys, and entries in other wait lists.
     const entries = leases.keysWithin(lease.id, prefixRange(waitList)).map((key) => fencingTokenOf(waitList, key));
     const mine = entries.find((token) => token !== null) ?? null;
-    if (mine === null && this.#waitLists.of(waitList, context.revision).length >= limits.store.waitListEntries) {
-      return this.#refused("queue-full", context);
-    }
-    const cleared = leases.renew(lease.id, { ttlMs: lease.ttlMs }, context) ? [lease.id] : [];
+    const { length } = this.#waitLists.of(waitList, context.revision);
+    if (mine === null && length >= limits.store.waitListEntries) return this.#refused("queue-full", context);
+    const grant = length === 0 ? ifFree : undefined;
+    const cleared = leases.renew(lease.id, { ttlMs: (grant ?? lease).ttlMs }, context) ? [lease.id] : [];
     if (mine !== null) {
       this.#touch(cleared, revision(context.revision + 1), context);
       const key = entryKey(waitList, mine);
@@ -499,7 +499,8 @@ export class Operations {
     const key = entryKey(waitList, context.revision);
     this.#changes.put(key, null, value, lease.id, context.revision, context);
     this.#touch(cleared, context.revision, context);
-    return { type: "joined", key, token: context.revision, created: true, revision: context.revision };
+    const joined = { type: "joined", key, token: context.revision, created: true, revision: context.revision } as const;
+    return grant === undefined ? joined : { ...joined, grantedTo: grant.nonce };
   }
 
   #compact(operation: Of<"compact">, context: BatchContext): Outcome {

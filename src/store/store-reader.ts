@@ -28,6 +28,7 @@ import type { PageBounds } from "./engine/keys/keys.ts";
 import { expiredAmong, fewExpiredKeys, type Named } from "./engine/leases/expired-keys.ts";
 import type { Lease } from "./engine/leases/lease.ts";
 import { EventReader, type EventBounds, type EventQuery, type Events } from "./engine/history/events.ts";
+import { currentWaitListPage } from "./locks/current-page.ts";
 import { entryTimes, type EntryTimes } from "./locks/times.ts";
 import type { KnownOutcome } from "./tables/outcomes.ts";
 import type { RestoreState } from "./restore/state.ts";
@@ -128,6 +129,11 @@ export abstract class StoreReader {
   waitLists(wanted: PageWanted): WaitLists | Unreadable {
     const at = wanted.revision ?? this.revision;
     return this.#unreadable(at) ?? findWaitLists(this.tables, wanted, at);
+  }
+
+  /** The first page of `range`, read from the cache of wait lists. Null if that cache cannot answer the query. */
+  waitListPage(query: RangeQuery, bounds: PageBounds): RangeResult | null {
+    return this.hasTables ? currentWaitListPage(this.tables, query, this.revision, bounds) : null;
   }
 
   count(prefix: ByteString, atMost: number): number {

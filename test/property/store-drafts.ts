@@ -289,11 +289,12 @@ const compact = fc.integer({ min: -2, max: 12 }).map((back): Late<Operation> => 
   revision: revision(Math.max(1, state.revision - back)),
 }));
 
-const join = fc.record({ type: fc.constant("join" as const), waitList: queue, value, lease }).map(
-  (operation): Late<Operation> =>
-    () =>
-      operation,
-);
+const join = fc
+  .record({ type: fc.constant("join" as const), waitList: queue, value, lease })
+  .map((operation): Late<Operation> => {
+    const ifFree = { ttlMs: operation.lease.ttlMs + 1, nonce: operation.lease.id };
+    return () => (operation.value.length % 2 === 0 ? { ...operation, ifFree } : operation);
+  });
 
 const part: fc.Arbitrary<Late<Part>> = fc.oneof(
   { weight: 5, arbitrary: put },

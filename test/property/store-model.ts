@@ -395,11 +395,12 @@ export class StoreModel {
 
   // --- queues, history ---
 
-  #enqueue({ waitList: queue, value, lease }: Of<"join">): Outcome {
+  #enqueue({ waitList: queue, value, lease, ifFree }: Of<"join">): Outcome {
     if (this.#ending.has(lease.id)) return this.#refused("busy");
     const mine = this.keysOf(lease.id).find((key) => key.startsWith(queue) && key.length === queue.length + 16);
     const touched = (this.leases.get(lease.id)?.heldUntil ?? null) === null ? [] : this.keysOf(lease.id);
-    this.#renewLease(lease.id, { ttlMs: lease.ttlMs });
+    const grant = [...this.#keys.keys()].some((key) => key.startsWith(queue)) ? undefined : ifFree;
+    this.#renewLease(lease.id, { ttlMs: grant?.ttlMs ?? lease.ttlMs });
     const next = this.past.length;
     const key = mine ?? (`${queue}${next.toString(16).padStart(16, "0")}` as ByteString);
     this.#change((draft) => {
@@ -407,7 +408,14 @@ export class StoreModel {
       for (const one of touched) touch(draft, this.#keys, one);
     });
     const token = revision(this.#keys.get(key)?.created ?? 0);
-    return { type: "joined", key, token, created: mine === undefined, revision: this.revision };
+    return {
+      type: "joined",
+      key,
+      token,
+      created: mine === undefined,
+      revision: this.revision,
+      ...(grant && { grantedTo: grant.nonce }),
+    };
   }
 
   #compact(to: Revision): Outcome {

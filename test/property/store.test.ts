@@ -276,6 +276,7 @@ function kindsOf(outcome: Outcome): readonly string[] {
         ...(outcome.responses ?? []).flatMap(kindsOfResponse),
       ];
     case "joined":
+      if (outcome.grantedTo !== undefined) return ["joined: free"];
       return [outcome.created ? "joined" : "enqueued: again"];
     case "refused":
       return [`refused: ${outcome.why}`];
@@ -303,7 +304,7 @@ function kindsOfResponse(response: TxnResponse): readonly string[] {
 const kinds = [
   ...["put", "put: kept", "deleted", "deleted: nothing", "expired", "expired: nothing", "revoked", "revoked: nothing"],
   ...["txn: success", "txn: failure", "txn: put", "txn: put over", "txn: delete", "txn: delete many", "txn: range"],
-  ...["txn: range cut", "txn: nested", "granted", "renewed", "compacted", "joined", "enqueued: again"],
+  ...["txn: range cut", "txn: nested", "granted", "renewed", "compacted", "joined", "joined: free", "enqueued: again"],
   ...["refused: key-not-found", "refused: lease-not-found", "refused: lease-exists", "refused: lock-lost"],
   ...[
     "suspected",

@@ -113,6 +113,9 @@ export function answerIfSmall(store: Store, query: Query, clock: Instant): Query
 
 function rangePage(store: Store, query: Extract<Query, { readonly type: "range" }>): QueryResult {
   const { range: wanted, place } = query;
+  const bounds = { limit: limits.requests.pageKeys, maxBytes: limits.requests.pageBytes };
+  const waitList = isStart(place) ? store.waitListPage(wanted, bounds) : null;
+  if (waitList !== null) return { type: "range", range: waitList, revision: store.revision };
   const part =
     query.inParts === true ? store.firstPart(wanted.range, wanted.revision, limits.store.rangePartKeys) : null;
   const next = part?.next ?? null;
@@ -121,7 +124,6 @@ function rangePage(store: Store, query: Extract<Query, { readonly type: "range" 
   const count = part?.count ?? store.countWithin(wanted.range, wanted.revision, atMost, limits.store.rangeKeys);
   if (count === null || (next !== null && !inKeyOrder(wanted))) return tooManyKeys(store);
   const shortened = next === null ? wanted : { ...wanted, range: { ...wanted.range, end: next } };
-  const bounds = { limit: limits.requests.pageKeys, maxBytes: limits.requests.pageBytes };
   const range = store.range(shortened, place, bounds, isStart(place) ? count : 0);
   if ("type" in range) return unreadable(range);
   return { type: "range", range, revision: wanted.revision ?? store.revision, ...(next === null ? {} : { next }) };

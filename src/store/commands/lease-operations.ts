@@ -67,8 +67,13 @@ export const expire: OperationKind<"expire"> = {
 export const join: OperationKind<"join"> = {
   tag: "q",
   since: logSemantics.original,
-  fields: { waitList: fromStart, value: semanticsOfValue, lease: fromStart },
-  pack: ({ waitList, value, lease }) => [waitList, packValue(value), [lease.id, lease.ttlMs]],
+  fields: { waitList: fromStart, value: semanticsOfValue, lease: fromStart, ifFree: logSemantics.rulesOf050 },
+  pack: ({ waitList, value, lease, ifFree }) => [
+    waitList,
+    packValue(value),
+    [lease.id, lease.ttlMs],
+    ...(ifFree === undefined ? [] : [ifFree.ttlMs, ifFree.nonce]),
+  ],
   read: readJoin,
   cost: noCost,
   coalesces: true,
@@ -152,15 +157,17 @@ function readExpiryGuard(value: unknown): ExpiryGuard | Malformed {
 }
 
 function readJoin(parts: readonly unknown[]): OperationOf<"join"> | Malformed {
-  if (!isTuple(parts, 4)) return malformed("enqueue has four parts");
-  const [, waitList, packed, tie] = parts;
+  if (!isTuple(parts, 4) && !isTuple(parts, 6)) return malformed("join has four or six parts");
+  const [, waitList, packed, tie, ttlMs, nonce] = parts;
   const value = typeof packed === "string" ? unpackBytes(packed) : null;
   const lease = readTie(tie);
   if ("type" in lease) return lease;
   if (!isStoredKey(waitList) || waitList.length > limits.store.storedKeyBytes - entryDigits)
     return malformed("wait list");
   if (value === null || value.length > limits.requests.valueBytes) return malformed("value");
-  return { type: "join", waitList, value, lease };
+  if (parts.length === 4) return { type: "join", waitList, value, lease };
+  if (!isTtl(ttlMs) || !isName(nonce)) return malformed("join if free");
+  return { type: "join", waitList, value, lease, ifFree: { ttlMs, nonce } };
 }
 
 /** Encodes a put's lease as an array of two elements, or of four if the lease has a group or prefixes. */

@@ -16,7 +16,7 @@ import { isDestination } from "../settings/records.ts";
 import { restoreResults } from "../restore/command.ts";
 import { isOneOf, packResponse, readResponses } from "../engine/transactions/transaction-codec.ts";
 import type { Outcome, Refusal } from "../shared/command.ts";
-import { isStoredKey, isTtl } from "../shared/stored-names.ts";
+import { isName, isStoredKey, isTtl } from "../shared/stored-names.ts";
 import { codecOf, variantCodec, type Codec, type OfType } from "../shared/variants.ts";
 
 export const refusals = [
@@ -89,7 +89,13 @@ const outcomeTable: { readonly [Type in Outcome["type"]]: OutcomeKind<Type> } = 
   joined: {
     tag: "q",
     isSmall: false,
-    pack: (outcome) => [outcome.key, outcome.token, outcome.created ? 1 : 0, outcome.revision],
+    pack: (outcome) => [
+      outcome.key,
+      outcome.token,
+      outcome.created ? 1 : 0,
+      outcome.revision,
+      ...(outcome.grantedTo === undefined ? [] : [outcome.grantedTo]),
+    ],
     read: readJoined,
   },
   jobs: {
@@ -166,10 +172,18 @@ function readTxn(parts: readonly unknown[]): OutcomeOf<"txn"> | null {
 }
 
 function readJoined(parts: readonly unknown[]): OutcomeOf<"joined"> | null {
-  if (!isTuple(parts, 5)) return null;
-  const [, key, token, created, at] = parts;
+  if (!isTuple(parts, 5) && !isTuple(parts, 6)) return null;
+  const [, key, token, created, at, grantedTo] = parts;
   if (!isStoredKey(key) || !isCount(token) || (created !== 0 && created !== 1) || !isCount(at)) return null;
-  return { type: "joined", key, token: revision(token), created: created === 1, revision: revision(at) };
+  const joined = {
+    type: "joined",
+    key,
+    token: revision(token),
+    created: created === 1,
+    revision: revision(at),
+  } as const;
+  if (parts.length === 5) return joined;
+  return isName(grantedTo) ? { ...joined, grantedTo } : null;
 }
 
 function readRefused(parts: readonly unknown[]): OutcomeOf<"refused"> | null {

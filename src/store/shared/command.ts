@@ -117,6 +117,8 @@ type OperationVariant =
       readonly waitList: ByteString;
       readonly value: Uint8Array;
       readonly lease: { readonly id: LeaseId; readonly ttlMs: number };
+      /** If the wait list is empty, the lease gets this ttl instead, and the outcome repeats the nonce (SPEC K20). */
+      readonly ifFree?: { readonly ttlMs: number; readonly nonce: string };
     }
   /**
    * Several operations as one command, with one revision and one outcome (SPEC V5). Either all of `required` are
@@ -253,6 +255,8 @@ export type Outcome =
       readonly token: Revision;
       /** False: the lease already had an entry. */
       readonly created: boolean;
+      /** The nonce of `ifFree`, if the wait list was empty. A retry has another nonce, and so recognises an old outcome. */
+      readonly grantedTo?: string;
       readonly revision: Revision;
     }
   | { readonly type: "jobs"; readonly answer: JobResult; readonly revision: Revision }

@@ -13,6 +13,8 @@ import { LocalNotes } from "../engine/meta/local-notes.ts";
 import { Outcomes, decodeBrief } from "./outcomes.ts";
 import { RateLimits } from "./rate-limits.ts";
 import { Ranges } from "../engine/keys/ranges.ts";
+import { WaitListEntries } from "../locks/entries.ts";
+import { WaitListStarts } from "../locks/starts.ts";
 import { restoreRows } from "./recovery.ts";
 import { Restores } from "../restore/state.ts";
 import { Sessions } from "./sessions.ts";
@@ -24,6 +26,7 @@ export interface StoreTables {
   readonly limits: StoreLimits;
   readonly keys: Keys;
   readonly ranges: Ranges;
+  readonly waitLists: WaitListEntries;
   readonly leases: Leases;
   readonly jobOrder: JobOrder;
   readonly jobRows: JobRows;
@@ -52,13 +55,15 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
   const leases = new Leases(sql, limits.maxSkewMs, beforeChange);
   const keys = new Keys(sql, exists);
   restoreRows(keys, history);
+  const ranges = new Ranges(keys, exists);
   const semantics = new AppliedSemantics(sql, exists);
   const notes = new LocalNotes(sql, exists);
   return {
     sql,
     limits,
     keys,
-    ranges: new Ranges(keys, exists),
+    ranges,
+    waitLists: new WaitListEntries(ranges, new WaitListStarts(keys, notes)),
     leases,
     jobOrder: new JobOrder(sql),
     jobRows: new JobRows(sql, keys, semantics),

@@ -193,18 +193,26 @@ export class PlainStore {
     return { type: "deleted", existed: true, revision: this.revision };
   }
 
-  #enqueue({ waitList: queue, value, lease }: Extract<Operation, { readonly type: "join" }>): Outcome {
+  #enqueue({ waitList: queue, value, lease, ifFree }: Extract<Operation, { readonly type: "join" }>): Outcome {
     const places = [...this.#keys.values()].filter(({ key }) => key.startsWith(queue));
     const mine = places.find((place) => place.lease === lease.id);
     if (mine === undefined && places.length >= this.#limits.waitListEntries) return this.#refused("queue-full");
-    const touched = this.#renew(lease.id, { ttlMs: lease.ttlMs });
+    const grant = places.length === 0 ? ifFree : undefined;
+    const touched = this.#renew(lease.id, { ttlMs: grant?.ttlMs ?? lease.ttlMs });
     const token = mine?.createRevision ?? revision(this.revision + 1);
     const key = `${queue}${token.toString(16).padStart(16, "0")}` as ByteString;
     this.#change(() => {
       if (mine === undefined) this.#write(key, value, lease.id);
       for (const one of touched) this.#touch(one);
     });
-    return { type: "joined", key, token, created: mine === undefined, revision: this.revision };
+    return {
+      type: "joined",
+      key,
+      token,
+      created: mine === undefined,
+      revision: this.revision,
+      ...(grant && { grantedTo: grant.nonce }),
+    };
   }
 
   // --- several as one (V5) ---

@@ -145,6 +145,9 @@ export class OneStore {
         const answered = (one: ClientRequest): boolean => this.before(one, this.asked.length) === "answered";
         return { type: "batch", replies: request.requests.map((one) => (answered(one) ? this.#answer(one) : refused)) };
       }
+      // A gateway asks for the status to learn the semantics, which every reply states.
+      case "status":
+        return refused;
       default:
         throw new Error(`unsupported request: ${request.type}`);
     }

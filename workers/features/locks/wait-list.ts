@@ -1,8 +1,9 @@
 /**
  * Entries in the queue of a lock or election: creates an entry, renews it while it waits, confirms it with a write when
- * it is the first, and removes it. A client is told that it holds the lock only if its entry was the first when that
- * write was applied (SPEC K1). Later only its fencing token proves that. Nothing is stored in the gateway. If a gateway
- * stops, a waiting entry expires after `waitingEntryMs`, and a confirmed one after its time to live.
+ * it is the first, and removes it. In an empty queue, one write creates and confirms the entry (SPEC K20). A client is
+ * told that it holds the lock only if its entry was the first when that write was applied (K1). Later only its fencing
+ * token proves that. Nothing is stored in the gateway. If a gateway stops, a waiting entry expires after
+ * `waitingEntryMs`, and a confirmed one after its time to live.
  */
 import { assert } from "../../../src/support/assert.ts";
 import { leaseId, type ByteString, type LeaseId, type Revision } from "../../../src/support/brand.ts";
@@ -12,7 +13,7 @@ import { randomIdentity } from "../../../src/support/random.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
 import { entryKey, fencingTokenOf } from "../../../src/store/locks/wait-list.ts";
-import { allOf } from "../../../src/store/engine/keys/ranges.ts";
+import { allOf, rangeStart } from "../../../src/store/engine/keys/ranges.ts";
 import { prefixRange, type RangeQuery } from "../../../src/store/shared/transaction.ts";
 import { guardIn } from "../../http/guards.ts";
 import {
@@ -30,6 +31,7 @@ import { decodeEntry, encodeEntry, type EntryValue } from "./entries.ts";
 import { outcomeOf } from "../../http/responses/outcome.ts";
 import { Problem, withOutcome } from "../../http/responses/problems.ts";
 import { cleanUp, ignoreRefusal } from "../../replica-client/clean-ups.ts";
+import { read } from "../../replica-client/reads.ts";
 import { readWhole } from "../../replica-client/whole-ranges.ts";
 import { disconnected, pause, type RequestContext } from "../../context.ts";
 import { writeAs, type Written } from "../../replica-client/writes.ts";
@@ -130,7 +132,7 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
   const until = context.now() + Math.min(wanted.waitMs, leftMs);
   const lease =
     key === null ? leaseOf(wanted.waitList, randomIdentity(context.random)) : await leaseUnder(wanted.waitList, key);
-  if (wanted.waitMs === 0) {
+  if (wanted.waitMs === 0 && (await seemsHeld(context, wanted.waitList))) {
     // A request that does not wait needs no entry if another client is first.
     const [first = null] = (await entriesOf(context, { type: "linearizable" }, wanted.waitList, 1)).entries;
     if (first !== null && first.lease !== lease) return { type: "taken", first };
@@ -139,11 +141,11 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
   const parts = guard === null ? wanted.parts : { ...wanted.parts, guard };
   const identity = await identityOf(wanted.headers, context, parts);
   for (let entries = 0; ; entries += 1) {
-    const token = await enqueue(context, wanted, lease, joinIdentity(identity, entries));
+    const { token, granted } = await enqueue(context, wanted, lease, joinIdentity(identity, entries));
     const left = key === null ? null : stepIdentity(identity, "left", token);
     const waiter = new Waiter(context, wanted, { token, lease, until, left });
     try {
-      return await waiter.wait(leftMs > wanted.waitMs);
+      return granted !== null ? waiter.hold(granted) : await waiter.wait(leftMs > wanted.waitMs);
     } catch (error) {
       if (key === null) void waiter.giveBack();
       if (key === null || !(error instanceof Problem)) throw error;
@@ -153,6 +155,13 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
       if (!(await waiter.wasGivenUp())) throw lost;
     }
   }
+}
+
+/** Asks only the nearest replica, which needs no other region. A stale answer costs time, and changes no result. */
+async function seemsHeld(context: RequestContext, { prefix }: WaitList): Promise<boolean> {
+  const range = { ...allOf(prefixRange(prefix)), limit: 1, keysOnly: true };
+  const query = { type: "range", range, place: rangeStart } as const;
+  return (await read(context, { type: "local", maxAgeMs: null }, query, "range")).result.range.count > 0;
 }
 
 /** The request id that creates an entry. @param entries how many entries the request has had before. */
@@ -187,21 +196,30 @@ export async function withdraw(context: RequestContext, waitList: WaitList, sent
 /** A waiting entry gets a short ttl. If its gateway stops, the entries behind it must wait until it expires. */
 const waitingTtl = ({ ttlMs }: EntryValue): number => Math.min(ttlMs, limits.store.waitingEntryMs);
 
+interface Joined {
+  readonly token: Revision;
+  /** The write, if it has also granted the lock. Null for the stored outcome of an earlier attempt, which may be old. */
+  readonly granted: Written<"joined"> | null;
+}
+
 async function enqueue(
   context: RequestContext,
   { waitList, value, headers }: Wanted,
   lease: LeaseId,
   identity: WriteIdentity,
-): Promise<Revision> {
+): Promise<Joined> {
   const guard = guardIn(headers);
-  const operation = {
+  const join = {
     type: "join",
     waitList: waitList.prefix,
     value: encodeEntry(value),
     lease: { id: lease, ttlMs: waitingTtl(value) },
   } as const;
+  const nonce = randomIdentity(context.random);
+  const operation = { ...join, ifFree: { ttlMs: value.ttlMs, nonce }, downgrade: join };
   try {
-    return (await writeAs(context, { identity, guard, operation }, "joined")).outcome.token;
+    const written = await writeAs(context, { identity, guard, operation }, "joined");
+    return { token: written.outcome.token, granted: written.outcome.grantedTo === nonce ? written : null };
   } catch (error) {
     const isUnknown = error instanceof Problem && error.options.outcome === "unknown";
     // With an idempotency key, the entry is kept for a retry.
@@ -328,13 +346,17 @@ class Waiter {
    * the first, so it never creates a second one.
    */
   async #confirm(): Promise<Acquired> {
-    const { waitList, value, signal } = this.#wanted;
+    const { waitList, value } = this.#wanted;
     const guard = { key: waitList.prefix, token: this.#token };
     const lease = { id: this.#lease, ttlMs: value.ttlMs };
     const operation = { type: "join", waitList: waitList.prefix, value: encodeEntry(value), lease } as const;
-    const { outcome, headers } = await this.#write({ guard, operation }, "joined");
+    return this.hold(await this.#write({ guard, operation }, "joined"));
+  }
+
+  /** Ends the request with the write that has found the entry first, and has given it its full time to live. */
+  hold({ outcome, headers }: Written<"joined">): Acquired {
     assert(outcome.token === this.#token, "K1 a confirmed place keeps its token");
-    if (signal.aborted) throw hungUp();
+    if (this.#wanted.signal.aborted) throw hungUp();
     const leave = this.#hasWaited && idempotencyKey(this.#wanted.headers) === null ? async () => this.giveBack() : null;
     return { type: "first", token: this.#token, headers, leave };
   }

@@ -1,6 +1,7 @@
 /** Decides which requests may share a call to a replica, and in which lane (the queue in `lane.ts`) they wait. */
-import type { ClientRequest } from "../../../src/replica/messages.ts";
+import type { ClientRequest, Query } from "../../../src/replica/messages.ts";
 import { isCoalesced } from "../../../src/store/commands/operation-table.ts";
+import { isWaitListKey } from "../../../src/store/shared/key-space.ts";
 import { queryTable } from "../../../src/wire/query-table.ts";
 import { replicaName, type RequestContext } from "../../context.ts";
 import { replicasOf } from "../current-regions.ts";
@@ -10,11 +11,17 @@ import { Lane, type Kind } from "./lane.ts";
 export function kindOf({ coalesces }: RequestContext, request: ClientRequest): Kind | null {
   if (!coalesces) return null;
   if (request.type === "write") return isCoalesced(request.operation) ? "write" : null;
-  if (request.type !== "read" || !queryTable[request.query.type].coalesces) return null;
+  if (request.type !== "read" || !isShort(request.query)) return null;
   const { consistency } = request;
   if (consistency.type === "linearizable") return "read";
   return consistency.type === "local" && consistency.maxAgeMs === null ? "local" : null;
 }
+
+/** Of all ranges, only the key of a lock's holder is known to be short and cheap to read. */
+const isShort = (query: Query): boolean =>
+  query.type === "range"
+    ? query.range.limit === 1 && query.range.keysOnly && isWaitListKey(query.range.range.key)
+    : queryTable[query.type].coalesces;
 
 /** The leader's region, if this request belongs in a call of both writes and linearizable reads. */
 export function mixingLeader(context: RequestContext, request: ClientRequest): string | null {

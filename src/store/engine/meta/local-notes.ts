@@ -1,6 +1,6 @@
 /**
  * Small values that a replica keeps with its store, but that do not follow from the log. They are in no digest and no
- * snapshot, and loading a snapshot deletes them. Applying a batch must never read them (SPEC L3).
+ * snapshot, and loading a snapshot deletes them. They must never change the result of a batch (SPEC L3).
  */
 import { textIn, type Sql } from "../../../support/sql.ts";
 
@@ -11,6 +11,7 @@ type Name =
   | "digest-cursors"
   | "digest-dispute"
   | "values-moved"
+  | "wait-list-starts"
   | "sent-attempts"
   | "swept-limits";
 

@@ -252,6 +252,7 @@ describe("outcomes", () => {
     { type: "revoked", deletedKeys: 0, revision: revision(3) },
     { type: "compacted", revision: revision(3) },
     { type: "joined", key: oddKey, token: revision(3), created: true, revision: revision(4) },
+    { type: "joined", key: oddKey, token: revision(3), created: true, grantedTo: "n", revision: revision(4) },
     { type: "joined", key: oddKey, token: revision(3), created: false, revision: revision(4) },
     ...refusals.map((why): Outcome => ({
       type: "refused",

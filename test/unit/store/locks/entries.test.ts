@@ -1,7 +1,11 @@
 /** A busy lock, whose deleted entries stay in the history. */
+import fc from "fast-check";
 import { expect, it, vi } from "vitest";
-import { leaseId, type ByteString } from "../../../../src/support/brand.ts";
-import { Driver, put } from "../../../support/store/driver.ts";
+import { leaseId, revision, type ByteString, type Revision } from "../../../../src/support/brand.ts";
+import { allOf, Ranges, rangeStart } from "../../../../src/store/engine/keys/ranges.ts";
+import { entryKey } from "../../../../src/store/locks/wait-list.ts";
+import { prefixRange } from "../../../../src/store/shared/transaction.ts";
+import { Driver, enqueue, put } from "../../../support/store/driver.ts";
 
 const queue = "lbusy\0" as ByteString;
 
@@ -24,4 +28,46 @@ it("[K1] guarded writes and new entries do not read the history of their queue a
   expect(all.mock.calls.filter(([statement]) => statement.includes("RECURSIVE"))).toEqual([]);
   driver.reopen();
   expect(write()).toEqual(["refused", "put", "refused"]);
+});
+
+it("[K21] the cache of wait lists returns the same page as the table", () => {
+  const step = fc.record({
+    action: fc.constantFrom("join", "join", "leave", "restart"),
+    lease: fc.constantFrom("a", "b", "c", "d"),
+    before: fc.option(fc.nat(12)),
+    limit: fc.nat(3),
+    descending: fc.boolean(),
+    keysOnly: fc.boolean(),
+    bounds: fc.record({ limit: fc.integer({ min: 1, max: 4 }), maxBytes: fc.nat(100) }),
+  });
+  const property = fc.property(fc.array(step, { minLength: 20 }), (steps) => {
+    const driver = new Driver();
+    driver.one(enqueue("busy2", "neighbour"));
+    for (const { action, lease, before, limit, descending, keysOnly, bounds } of steps) {
+      if (action === "restart") driver.reopen();
+      else driver.one(action === "join" ? enqueue("busy", lease) : { type: "revoke", lease: leaseId(lease) });
+      const range = before === null ? prefixRange(queue) : { key: queue, end: entryKey(queue, revision(before)) };
+      const query = { ...allOf(range), limit, keysOnly, sort: { target: "key", descending } } as const;
+      expect(driver.store.waitListPage(query, bounds)).toEqual(driver.store.range(query, rangeStart, bounds));
+    }
+  });
+  fc.assert(property, { numRuns: 20 });
+});
+
+it.each([0, 1])("[K21] a store that restarts for each holder skips the former ones, with %i waiting", (waiting) => {
+  const driver = new Driver();
+  const tokens: Revision[] = [];
+  let start: ByteString = queue;
+  for (let holder = 0; holder < 80; holder += 1) {
+    driver.reopen();
+    driver.one(enqueue("busy", `h${holder}`));
+    tokens.push(driver.store.revision);
+    driver.reopen();
+    using each = vi.spyOn(Ranges.prototype, "each");
+    const page = driver.store.waitListPage(allOf(prefixRange(queue)), { limit: 9, maxBytes: 999 });
+    expect(page?.entries.map(({ createRevision }) => createRevision)).toEqual(tokens.slice(-1 - waiting));
+    start = each.mock.calls[0]?.[0].key ?? queue;
+    driver.one({ type: "revoke", lease: leaseId(`h${holder - waiting}`) });
+  }
+  expect(tokens.filter((token) => entryKey(queue, token) < start)).toHaveLength(64);
 });

@@ -2,12 +2,13 @@
  * Native locks with a failure between any two steps. No client holds a lock unknowingly, and no lock is stuck for a
  * TTL.
  */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { ClientRequest } from "../../../../../src/replica/messages.ts";
 import { leaseId, revision } from "../../../../../src/support/brand.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { decodeClientRequest } from "../../../../../src/wire/client-codec.ts";
-import type { RequestContext } from "../../../../../workers/context.ts";
+import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
+import { replicaName, type RequestContext } from "../../../../../workers/context.ts";
 import { proclaim } from "../../../../../workers/features/locks/renewals.ts";
 import { acquire, withdraw, type Wanted } from "../../../../../workers/features/locks/wait-list.ts";
 import { Problem } from "../../../../../workers/http/responses/problems.ts";
@@ -40,6 +41,95 @@ const isOf = (request: ClientRequest, type: string): boolean =>
 /** `join` both creates and confirms an entry. A confirmation has a guard. */
 const confirms = (request: ClientRequest): boolean =>
   isOf(request, "join") && request.type === "write" && request.guard !== undefined;
+
+/** A store whose lock another client holds until the first read, so that a request must confirm its entry. */
+function brieflyHeld(): OneStore {
+  const store = new OneStore();
+  store.do(enqueue("l", "another", { ttlMs: anHour }));
+  const { transport } = store.context;
+  const call: typeof transport.call = async (...sent) => {
+    if (store.asked.length === 1) store.do({ type: "revoke", lease: leaseId("another") });
+    return transport.call(...sent);
+  };
+  Object.assign(store.context, { transport: { call } });
+  return store;
+}
+
+const stepsOf = ({ asked }: OneStore): readonly string[] =>
+  asked.map((one) => (one.type === "read" ? one.consistency.type : one.type));
+const ttlsIn = ({ driver }: OneStore): readonly number[] => driver.store.leases("", 9).map(({ ttlMs }) => ttlMs);
+
+describe("a free lock", () => {
+  it.each([
+    [10_000, ["write"]],
+    [0, ["local", "write"]],
+  ])("[K20] takes one write, which gives it the full ttl, with a wait of %i ms", async (waitMs, steps) => {
+    const store = new OneStore();
+    expect([await outcomeOf(store, wanted({ waitMs })), stepsOf(store), ttlsIn(store)]).toEqual([
+      "first",
+      steps,
+      [anHour],
+    ]);
+  });
+
+  it("[K20] is not granted if another client takes it after the local read", async () => {
+    const store = new OneStore();
+    store.before = (request) => {
+      if (isOf(request, "join")) store.do(enqueue("l", "another", { ttlMs: 5_000 }));
+      return "answered";
+    };
+    expect([await outcomeOf(store, wanted({ waitMs: 0 })), ttlsIn(store)]).toEqual(["taken", [5_000]]);
+  });
+
+  it("[K20] is confirmed for a retry, which renews it or learns of its end", async () => {
+    const [store, request] = [new OneStore(), wanted({ headers: { "idempotency-key": "mine" } })];
+    store.endsLeases = true;
+    const outcomes: string[] = [];
+    for (const hours of [0, 0.75, 0.75, 2]) {
+      store.skip(hours * anHour);
+      outcomes.push(await outcomeOf(store, request));
+    }
+    expect(outcomes).toEqual(["first", "first", "first", "lock-lost"]);
+  });
+
+  it("[K2] is given back if its client has disconnected", async () => {
+    const store = new OneStore();
+    expect(await outcomeOf(store, wanted({ signal: AbortSignal.abort() }))).toBe("lock-held");
+    await store.quiet();
+    expect(placesIn(store)).toBe(0);
+  });
+
+  it("[L10] takes two writes at a replica of 0.4.0", async () => {
+    const store = new OneStore();
+    store.context.memory.semantics.set(replicaName(store.context, "wnam"), logSemantics.jobRulesOf040);
+    expect([await outcomeOf(store, wanted()), stepsOf(store), ttlsIn(store)]).toEqual([
+      "first",
+      ["write", "session", "write"],
+      [anHour],
+    ]);
+  });
+});
+
+it("refuses a held lock without a write, if the request does not wait", async () => {
+  const store = new OneStore();
+  store.do(enqueue("l", "another"));
+  expect([await outcomeOf(store, wanted({ waitMs: 0 })), stepsOf(store)]).toEqual(["taken", ["local", "linearizable"]]);
+});
+
+it("[K21] takes, refuses and awaits a lock without a search through its former entries", async () => {
+  const store = new OneStore();
+  store.do(enqueue("l", "former"));
+  store.do({ type: "revoke", lease: leaseId("former") });
+  const all = vi.spyOn(store.driver.sql, "all");
+  store.endsLeases = true;
+  const brief = { ...wanted({ waitMs: 0 }), value: { ttlMs: 2_000, owner: null, value: null } };
+  const outcomes: string[] = [];
+  for (const request of [brief, brief, wanted({ waitMs: 500 }), wanted()])
+    outcomes.push(await outcomeOf(store, request));
+  expect(outcomes).toEqual(["first", "taken", "taken", "first"]);
+  const starts = all.mock.calls.flatMap(([statement, from]) => (statement.includes("RECURSIVE") ? [from] : []));
+  expect(starts).not.toContainEqual(utf8(queue("l")));
+});
 
 describe("withdrawing a request", () => {
   const request = wanted({ headers: { "idempotency-key": "mine" } });
@@ -118,7 +208,7 @@ describe("taking a lock", () => {
   });
 
   it("[K2] takes no second place when its own is gone before it is confirmed", async () => {
-    const store = new OneStore();
+    const store = brieflyHeld();
     store.before = (request) => {
       if (isOf(request, "join") && store.asked.filter((one) => isOf(one, "join")).length === 2) {
         const [first] = store.driver.store.leases("", 1);
@@ -132,12 +222,12 @@ describe("taking a lock", () => {
   });
 
   it.each([
-    ["it is taken", (request: ClientRequest) => isOf(request, "join") && !confirms(request)],
-    ["it is confirmed", confirms],
+    ["it is taken", (request: ClientRequest) => isOf(request, "join") && !confirms(request), () => new OneStore()],
+    ["it is confirmed", confirms, brieflyHeld],
   ])(
     "[K2] leaves no entry behind when it is unknown whether %s, and no replica is reachable for a while",
-    async (_, fails) => {
-      const store = new OneStore();
+    async (_, fails, open) => {
+      const store = open();
       let lost = 0;
       store.before = (request): Handling => {
         if (lost === 0 && !fails(request)) return "answered";
