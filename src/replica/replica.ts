@@ -16,7 +16,6 @@ import { Admission } from "./writes/admission.ts";
 import { Applier } from "./writes/applier.ts";
 import { AcceptorGroup, type ReplicaIdentity } from "./consensus/acceptor-group.ts";
 import { Barriers } from "./reads/barriers.ts";
-import { BatchReads } from "./reads/batch-reads.ts";
 import { ExpiredReads } from "./reads/expired-reads.ts";
 import { Batches } from "./batches.ts";
 import { CatchUp } from "./sync/catch-up.ts";
@@ -109,7 +108,6 @@ export class Replica {
     const waits = {
       barriers: this.#barriers,
       expiredReads,
-      batchReads: new BatchReads<Reader>(this.#log, this.#queue),
     };
     this.#readers = new Readers(store, this.#applier, waits, this.#leadership, this.#background.expiry, this.#batches);
     this.#watches = new Watches(store);

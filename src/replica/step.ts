@@ -130,8 +130,6 @@ export class Step {
   readonly counted: object[] = [];
   /** True if a message depends on applied rows in a way that `restsOnVotes` cannot detect. */
   restsOnRows = false;
-  /** R8: this step's message has brought a write that the next batch will carry. */
-  hasQueuedWrite = false;
   /** L11: the number of keys that applied batches have examined in this event. The next field counts those of reads. */
   examined = 0;
   examinedByReads = 0;

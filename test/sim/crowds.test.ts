@@ -2,10 +2,8 @@
 import { expect, it } from "vitest";
 import { exercise } from "./exercise.ts";
 
-it("[R1] [R3] [R4] [R5] [R8] hold for concurrent reads that share requests", async () => {
+it("[R1] [R3] [R4] [R5] hold for concurrent reads that share requests", async () => {
   const { counts } = await exercise([1, 3], [], () => ({ crowds: true }));
   expect(counts["read-remembered"]).toBeGreaterThan(30);
-  expect(counts["read-without-barrier"]).toBeGreaterThan(10);
-  expect(counts["read-mixed"]).toBeGreaterThan(10);
   expect(counts["read-inferred"]).toBeGreaterThan(30);
 });

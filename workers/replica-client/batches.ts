@@ -48,7 +48,7 @@ export async function askBatch(
     if (request instanceof Problem) parts[at] = { type: "problem", problem: request };
     else open.push({ at, request, copies: new Copies(), failed: null });
   });
-  // Reads go first. A read that follows a write in a message would wait for it, and return its value (SPEC R8).
+  // Reads go first. At a replica of 0.4.0, a read behind a write would wait for it, and return its value.
   open.sort((a, b) => Number(a.request.type === "write") - Number(b.request.type === "write"));
   const asked: string[] = [];
   while (open.length > 0 && context.now() < until) {

@@ -10,7 +10,6 @@ import type { Decided } from "../../src/wire/decision-value.ts";
 import { EntryCache } from "./memory/entry-cache.ts";
 import { LargeResponses } from "./memory/large-responses.ts";
 import { Leaders } from "./memory/leaders.ts";
-import { MixedCalls } from "./memory/mixed-calls.ts";
 import { Lru } from "../../src/support/lru.ts";
 import { RefusalMemory } from "../../src/support/refusal-memory.ts";
 import type { SharedRequest } from "./watching/open-request.ts";
@@ -61,8 +60,6 @@ export interface ReportedRegions {
 export class Memory {
   readonly entries: EntryCache;
   readonly leaders: Leaders;
-  /** Tracks in which namespaces reads are sent in the same calls as writes. */
-  readonly mixedCalls: MixedCalls;
   /** The regions of the namespaces for which replicas have reported them. */
   readonly regions = new Lru<ReportedRegions>(limits.gateway.rememberedObjects);
   /** Acceptor sets by cluster and namespace. */
@@ -133,12 +130,10 @@ export class Memory {
     quietMs: number = limits.gateway.quietStoreMs,
     several: number = limits.gateway.straightWrites,
     feedFilters: number = limits.watches.feedFilters,
-    mixedCallWrites: number = limits.gateway.mixedCallWrites,
   ) {
     this.feedFilters = feedFilters;
     this.entries = new EntryCache(quietMs);
     this.leaders = new Leaders(several);
-    this.mixedCalls = new MixedCalls(mixedCallWrites);
   }
 }
 

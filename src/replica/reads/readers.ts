@@ -1,6 +1,6 @@
 /**
  * Serves or refuses reads that wait until the store is fresh enough. A barrier ensures that: it asks a majority of
- * acceptors for their last votes. The replica's own tasks wait for barriers here, too. Upholds R1-R4, R8 and F6.
+ * acceptors for their last votes. The replica's own tasks wait for barriers here, too. Upholds R1-R4 and F6.
  */
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
@@ -9,7 +9,6 @@ import { bytesRead, isInBatch, type Batches } from "../batches.ts";
 import type { Applier } from "../writes/applier.ts";
 import { replyOverQuota, type OverQuota } from "../writes/quota.ts";
 import type { Barriers, Completed } from "./barriers.ts";
-import type { BatchReads } from "./batch-reads.ts";
 import type { ExpiredReads, TimedReader } from "./expired-reads.ts";
 import { RequestPacing } from "../consensus/request-pacing.ts";
 import type { Expiry } from "../timers/expiry.ts";
@@ -28,7 +27,6 @@ export interface ClientReader extends TimedReader {
 /** The places in which readers wait. */
 interface Waits {
   readonly barriers: Barriers<Reader>;
-  readonly batchReads: BatchReads<Reader>;
   readonly expiredReads: ExpiredReads<ClientReader>;
 }
 
@@ -51,7 +49,6 @@ export class Readers {
   readonly #store: Store;
   readonly #applier: Applier;
   readonly #barriers: Barriers<Reader>;
-  readonly #batchReads: BatchReads<Reader>;
   readonly #expiredReads: ExpiredReads<ClientReader>;
   readonly #leadership: Leadership;
   readonly #expiry: Expiry;
@@ -65,7 +62,7 @@ export class Readers {
   constructor(
     store: Store,
     applier: Applier,
-    { barriers, batchReads, expiredReads }: Waits,
+    { barriers, expiredReads }: Waits,
     leadership: Leadership,
     expiry: Expiry,
     batches: Batches,
@@ -73,7 +70,6 @@ export class Readers {
     this.#store = store;
     this.#applier = applier;
     this.#barriers = barriers;
-    this.#batchReads = batchReads;
     this.#expiredReads = expiredReads;
     this.#leadership = leadership;
     this.#expiry = expiry;
@@ -90,11 +86,10 @@ export class Readers {
     if (this.#store.loading) return this.#fail(step, handle, "catching-up", halfLoaded);
     if (request.type === "read" && !mayBeElsewhere && this.#freshEnough(step.now, request))
       return this.#serve(step, handle, request);
-    if (this.#barriers.readers + this.#batchReads.size + this.#expiredReads.size >= limits.log.waitingReads) {
+    if (this.#barriers.readers + this.#expiredReads.size >= limits.log.waitingReads) {
       return this.#fail(step, handle, "overloaded", "too many reads are waiting at this replica");
     }
     const reader = { type: "client", handle, request, until: instant(step.now + limits.log.readMs) } as const;
-    if (request.type === "read" && step.hasQueuedWrite && this.#batchReads.hold(reader)) return;
     this.#pacing.requestArrived(step);
     this.#barriers.join(reader);
   }
@@ -154,7 +149,6 @@ export class Readers {
       if (step.now < reader.until) this.#barriers.join(reader);
       else this.#fail(step, reader.handle, "overloaded", "the expired keys that this read covers are not deleted yet");
     }
-    if (this.#batchReads.isInVain(step.now)) this.#leaveBatches();
     this.#barriers.askOthers(step, this.#store.appliedSlot);
     this.#barriers.askAboutOpenSlots(step, this.#store.appliedSlot);
     const { waiting, unanswered } = this.#barriers;
@@ -163,18 +157,13 @@ export class Readers {
     this.#pacing.callSent(step.now);
   }
 
-  #leaveBatches(): void {
-    for (const reader of this.#batchReads.takeAll()) this.#barriers.join(reader);
-  }
-
   /**
-   * Serves all readers whose barrier is met, or whose batch is chosen.
+   * Serves all readers whose barrier is met.
    * @param othersMayHelp false if no peer could supply what this replica lacks. Clients then keep waiting here, because
    * only waiting readers make the replica ask the acceptors.
    */
   finish(step: Step, othersMayHelp: boolean): void {
     if (this.#store.loading) {
-      this.#leaveBatches();
       const clients = this.#barriers.drop((reader) => reader.type === "client");
       return this.#endAll(step, clients, "catching-up", halfLoaded);
     }
@@ -186,7 +175,6 @@ export class Readers {
       this.#expiry.progressed();
       for (const reader of readers) this.#confirmed(step, reader);
     }
-    for (const reader of this.#batchReads.takeConfirmed(this.#applier.confirmedSlot)) this.#confirmed(step, reader);
     if (!othersMayHelp) return;
     this.#sendElsewhere(step);
   }
@@ -234,7 +222,6 @@ export class Readers {
 
   /** Adds all held readers to the next barrier. Called when the acceptor set has become known or has changed. */
   rejoin(): void {
-    this.#leaveBatches();
     for (const reader of this.#takeAside()) this.#barriers.join(reader);
   }
 
@@ -258,7 +245,6 @@ export class Readers {
   }
 
   failEverybody(step: Step, failure: Failure, detail: string): void {
-    this.#leaveBatches();
     const everybody = this.#barriers.drop(() => true);
     this.#endAll(step, [...this.#takeAside(), ...this.#expiredReads.takeAll(), ...everybody], failure, detail);
   }

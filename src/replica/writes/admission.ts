@@ -92,7 +92,6 @@ export class Admission {
       step.reply(handle, failed("overloaded", "not-applied", "too many writes are waiting at this replica"));
       return;
     }
-    step.hasQueuedWrite = true;
     this.#claims.follow(command.operation);
   }
 

@@ -2,7 +2,7 @@
  * Applies chosen values from the log to the store, in order, and records the age of the store's state. Stops
  * permanently at a value that it cannot apply. Upholds L1, L4, L11 and R4.
  */
-import { instant, slot, type Instant, type Slot } from "../../support/brand.ts";
+import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { decodeBatch } from "../../store/commands/batch-codec.ts";
 import type { Command, Outcome } from "../../store/shared/command.ts";
@@ -22,7 +22,6 @@ export class Applier {
   #confirmedAt: Instant | null = null;
   /** Confirmations that began before this time do not count. */
   #since = instant(0);
-  #confirmedSlot = slot(0);
 
   /** @param onApplied called after each batch, before the next one is applied. */
   constructor(store: Store, log: Log, onApplied: (step: Step) => void = () => undefined) {
@@ -34,11 +33,6 @@ export class Applier {
   /** The reason why this replica has stopped applying (L4), or null. */
   get halted(): string | null {
     return this.#halted;
-  }
-
-  /** R8: the last applied slot that this replica sent as the leader, and that votes under its own ballot made chosen. */
-  get confirmedSlot(): Slot {
-    return this.#confirmedSlot;
   }
 
   /** L1: applies the contiguous prefix of the chosen values. @returns true if anything was applied. */
@@ -68,7 +62,6 @@ export class Applier {
     this.#onApplied(step);
     const sentAt = this.#log.applied(next.slot);
     if (sentAt !== null) this.confirm(sentAt);
-    if (sentAt !== null) this.#confirmedSlot = next.slot;
     batch.commands.forEach((command, i) => {
       const outcome = outcomes[i];
       if (outcome !== undefined) onOutcome(command, outcome);

@@ -44,11 +44,6 @@ export const gatewayLimits = {
   slowReplicaCalls: 3,
   slowReplicaMs: 10_000,
   /**
-   * Linearizable reads are sent in the same calls as writes if there are at least this many writes for each call with
-   * reads, on average. The votes on the writes then confirm the reads, which saves a round trip.
-   */
-  mixedCallWrites: 0.75,
-  /**
    * If the leader does not answer a call that went straight to it, the nearest replica is asked too: after four times
    * the usual duration, within these bounds in ms. With the upper bound, the nearest replica still has time to find the
    * leader (`hedgeMs`).

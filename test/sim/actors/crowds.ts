@@ -1,7 +1,6 @@
 /**
  * Sends bursts of simultaneous reads to one gateway. The gateway then answers some from its entry cache, and shares one
- * linearizable read among several clients (SPEC R5). Other reads share a message with a write that changes nothing (R8).
- * All gateways but one also put reads into the calls of other clients' writes.
+ * linearizable read among several clients (SPEC R5). Other reads share a message with a write that changes nothing.
  */
 import { logTime, requestId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -26,7 +25,6 @@ export class Crowds {
   }
 
   start(): void {
-    for (const region of this.#cluster.regions.slice(1)) this.#cluster.gateway(region).mixEagerly();
     this.#later(0);
   }
 

@@ -11,7 +11,6 @@ import type { Decided } from "../../../src/wire/decision-value.ts";
 import { decisionDeadline, inquire } from "../../../workers/features/decisions/decide.ts";
 import { Memory } from "../../../workers/replica-client/memory.ts";
 import { Problem } from "../../../workers/http/responses/problems.ts";
-import { mixingLeader } from "../../../workers/replica-client/stages/choose-lane.ts";
 import { deadlineIn } from "../../../workers/replica-client/stages/deadline.ts";
 import { leaderFor } from "../../../workers/replica-client/stages/replica-order.ts";
 import { askReplicas } from "../../../workers/replica-client/stages.ts";
@@ -37,8 +36,7 @@ const quietMs = 5;
 /** Few clients share a simulated gateway, so two writes count as several. */
 const severalWrites = 2;
 /** For the same reason, one region's gateway starts a feed for a single filter. */
-const memoryIn = (region: string, mixedCallWrites?: number): Memory =>
-  new Memory(quietMs, severalWrites, region === "enam" ? 1 : undefined, mixedCallWrites);
+const memoryIn = (region: string): Memory => new Memory(quietMs, severalWrites, region === "enam" ? 1 : undefined);
 
 /** The platform cancels the work of a request this long after its response. */
 const waitUntilMs = 30_000;
@@ -89,7 +87,6 @@ export class GatewayNode {
   readonly #wires: GatewayWires;
   #memory: Memory;
   #time = new IsolateTime();
-  #mixedCallWrites: number | undefined;
   #counted = { remembered: 0, inferred: 0 };
   #counterMonitor = new CounterMonitor();
   #life = 0;
@@ -119,12 +116,6 @@ export class GatewayNode {
     return this.#life;
   }
 
-  /** Lets any recent write draw the reads into the calls of writes. Call it before the first request. */
-  mixEagerly(): void {
-    this.#mixedCallWrites = 0;
-    this.#memory = memoryIn(this.region, 0);
-  }
-
   restart(): void {
     this.#world.count("gateway-restart", this.region);
     this.endIsolate();
@@ -136,7 +127,7 @@ export class GatewayNode {
     const abandoned = [...this.#waiting];
     this.#waiting.clear();
     for (const hearNothing of abandoned) hearNothing();
-    this.#memory = memoryIn(this.region, this.#mixedCallWrites);
+    this.#memory = memoryIn(this.region);
     this.#time = new IsolateTime();
     this.#counterMonitor = new CounterMonitor();
     this.#counted = { remembered: 0, inferred: 0 };
@@ -146,7 +137,6 @@ export class GatewayNode {
     this.serve(async (context) => {
       const leader = leaderFor(context, request);
       if (leader !== null) this.#world.count("asked-leader", leader);
-      if (request.type === "read" && mixingLeader(context, request) !== null) this.#world.count("read-mixed");
       const { reply, inDoubt } = await askReplicas(context, request);
       // Deadline rejections concern only this attempt and become problems. Other rejections stay outcomes to compare.
       if (reply.type === "outcome" && isDeadlineRejection(reply.outcome)) throw refusal(reply.outcome, inDoubt);

@@ -91,7 +91,6 @@ export class ReplicaInstance {
   #leaving: (() => void)[] = [];
   #wasLoading = false;
   #isInTurn = false;
-  #inquiries = 0;
   #durable = { state: -1, slot: 0 };
   #pusher: Pusher | null = null;
   readonly #counterMonitor = new CounterMonitor();
@@ -130,7 +129,6 @@ export class ReplicaInstance {
       after: (ms, then) => this.#timers.after(ms, () => this.#turn(then)),
       call: (port, to, message, timeoutMs, answer) => {
         const received = port === "acceptor" ? this.#counterMonitor.asks(message) : () => undefined;
-        if (port === "acceptor" && message.includes('"type":"inquire"')) this.#inquiries += 1;
         const counted = this.#invocations.call(port, message);
         if (counted === null) {
           this.#executor.invocation.refused();
@@ -256,19 +254,10 @@ export class ReplicaInstance {
   // --- incoming events ---
 
   client(message: string, answer: Answer): void {
-    const { world, wireVersion } = this.#around;
-    const inquiries = this.#inquiries;
+    const { wireVersion } = this.#around;
     this.#hear(answer, (reply) => {
       this.#invocations.begin(2);
-      this.#executor.client(this.#address, wireVersion.hear(message), (text) => {
-        const hadNoBarrier = inquiries === this.#inquiries && message.includes('"linearizable"');
-        reply(() => {
-          const sent = text();
-          if (hadNoBarrier && sent.includes('"type":"outcome"') && sent.includes('"type":"result"'))
-            world.count("read-without-barrier");
-          return sent;
-        });
-      });
+      this.#executor.client(this.#address, wireVersion.hear(message), (text) => reply(text));
     });
   }
 

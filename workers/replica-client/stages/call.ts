@@ -6,7 +6,6 @@ import { clientMessage, decodeClientReply, withReadHints } from "../../../src/wi
 import { withMayWait } from "../../../src/wire/envelope.ts";
 import { replicaName, type RequestContext } from "../../context.ts";
 import { recordRegions, replicasOf } from "../current-regions.ts";
-import { kindOf } from "./choose-lane.ts";
 import type { EncodedRequest } from "./lane.ts";
 import { cacheReplies } from "./read-cache.ts";
 
@@ -32,7 +31,7 @@ export async function callReplica(
   try {
     if (replies.some(showsWrites)) context.onInitialized?.(context);
     if (decoded.clock !== undefined) context.memory.logLeads.set(context.namespace, decoded.clock - context.now());
-    rememberLeader(context, region, decoded.region, requests, replies, startedAt);
+    rememberLeader(context, region, decoded.region, requests, startedAt);
     cacheReplies(context, region, requests, replies, requestedAt);
   } catch (error) {
     // The replica has answered. An error here must not turn an applied write into a failed one.
@@ -58,24 +57,12 @@ function rememberLeader(
   region: string,
   leader: string | undefined,
   requests: readonly EncodedRequest[],
-  replies: readonly ClientReply[],
   startedAt: number,
 ): void {
-  const { leaders, mixedCalls, unreachable } = context.memory;
+  const { leaders, unreachable } = context.memory;
   const answeredAt = context.now();
   const isNew = leader !== undefined && leaders.record(context.namespace, leader, answeredAt);
   const writes = requests.reduce((sum, { request }) => sum + Number(request.type === "write"), 0);
-  const kind = requests[0] === undefined ? null : kindOf(context, requests[0].request);
-  if (leader !== undefined && (kind === "read" || kind === "write"))
-    mixedCalls.record(context.namespace, {
-      region,
-      leader,
-      reads: requests.length - writes,
-      // Only writes with an outcome count. A failed write returns early, and gets no votes that could confirm reads.
-      writes: replies.reduce((sum, { type }) => sum + Number(type === "outcome"), 0),
-      startedAt,
-      answeredAt,
-    });
   const tookMs = answeredAt - startedAt;
   // A claim for jobs or a lease renewal may wait on purpose, so its duration says nothing about the replica's speed.
   if (requests[0]?.request.type !== "claim" && context.mayWait !== true)

@@ -23,13 +23,6 @@ const isShort = (query: Query): boolean =>
     ? query.range.limit === 1 && query.range.keysOnly && isWaitListKey(query.range.range.key)
     : queryTable[query.type].coalesces;
 
-/** The leader's region, if this request belongs in a call of both writes and linearizable reads. */
-export function mixingLeader(context: RequestContext, request: ClientRequest): string | null {
-  const kind = kindOf(context, request);
-  if (kind !== "read" && kind !== "write") return null;
-  return context.memory.mixedCalls.leaderFor(context.namespace, kind, replicasOf(context)[0] ?? "", context.now());
-}
-
 export function laneOf(context: RequestContext, region: string, kind: Kind): Lane {
   // Requests with another nearest replica are sent separately, because their answers are cached for that replica.
   const [nearest = region] = replicasOf(context);

@@ -11,7 +11,6 @@ import { resumeCleanUps } from "../clean-ups.ts";
 import { replicasOf } from "../current-regions.ts";
 import { failureOf, isFinal, isOpen } from "../refusals.ts";
 import { anyRead, isMarkedWrite, withoutWaiting } from "../renewing.ts";
-import { mixingLeader } from "./choose-lane.ts";
 import { cachedReply } from "./read-cache.ts";
 import { avoid, inOrder, leaderFor } from "./replica-order.ts";
 import type { FailedReply, SendToAny, SendToOne, Settled } from "./stage.ts";
@@ -79,8 +78,6 @@ class ReplicaAttempts {
   /** The regions of the namespace from which `#untried` was computed. */
   #replicas: readonly string[];
   #untried: string[];
-  /** The region to which this read was sent in one call with writes. Null otherwise, and once `hedge` has run. */
-  #mixedIn: string | null;
 
   /** @param leader the result of `leaderFor`. @param order the regions in the order in which they are tried. */
   constructor(
@@ -97,9 +94,7 @@ class ReplicaAttempts {
     this.#until = until;
     this.#replicas = replicasOf(context);
     this.#untried = order;
-    const mixing = request.type === "read" && leader === null ? mixingLeader(context, request) : null;
-    this.#mixedIn = mixing === order[0] ? mixing : null;
-    this.#hedgeDelays = hedgeDelaysOf(context, request, leader !== null, this.#mixedIn !== null);
+    this.#hedgeDelays = hedgeDelaysOf(context, request, leader !== null);
   }
 
   get areOpen(): boolean {
@@ -120,29 +115,18 @@ class ReplicaAttempts {
   firstAnswer(): Promise<Settled | null> {
     const hedgeAfterMs = waitMsOf(this.#request) + (this.#hedgeDelays.shift() ?? limits.gateway.hedgeAgainMs);
     const leftMs = this.#until - this.#context.now();
-    const isLast = this.#untried.length === 0 && this.#mixedIn === null;
+    const isLast = this.#untried.length === 0;
     return firstOf(this.#context, this.#open.values(), isLast ? leftMs : Math.min(hedgeAfterMs, leftMs));
   }
 
   /** Sends a further copy, because no replica has answered in time. */
   hedge(): void {
-    const mixedIn = this.#mixedIn;
-    this.#mixedIn = null;
-    if (mixedIn !== null && this.#context.now() < this.#until) {
-      // The read is held up by slow writes in its call. It is sent to the same replica again, now without writes.
-      const both = [...this.#open.values(), this.#send(mixedIn)];
-      this.outlast(both);
-      this.#open.set(mixedIn, Promise.race(both));
-      this.#hedgeDelays.push(limits.gateway.hedgeMs - limits.gateway.quietStoreMs);
-      return;
-    }
     // A silent replica is asked last for a while. Its answer is still accepted, because it may only be slow.
     for (const region of this.#open.keys()) avoid(this.#context, region);
     this.sendNext();
   }
 
   close({ region, reply }: Settled): void {
-    this.#mixedIn = null;
     this.#open.delete(region);
     if (reply !== null && !isOpen(reply)) this.copies.settled();
   }
@@ -161,10 +145,10 @@ class ReplicaAttempts {
    * Keeps this request alive with a timer until its copies are answered. A copy in another request's call has no I/O of
    * its own, and the runtime cancels a request without pending I/O as hung, despite `afterwards`.
    */
-  outlast(copies: readonly Promise<Settled>[] = [...this.#open.values()]): void {
-    if (copies.length === 0 || !this.#context.coalesces) return;
+  outlast(): void {
+    if (!this.areOpen || !this.#context.coalesces) return;
     const cancel = this.#context.after(limits.gateway.sharedCallMs, () => undefined);
-    void Promise.allSettled(copies).then(cancel);
+    void Promise.allSettled(this.#open.values()).then(cancel);
   }
 
   async #send(region: string): Promise<Settled> {
@@ -172,9 +156,7 @@ class ReplicaAttempts {
   }
 }
 
-function hedgeDelaysOf(context: RequestContext, request: ClientRequest, toLeader: boolean, isMixed: boolean): number[] {
-  // A read must not wait long for the writes in its call.
-  if (isMixed) return [limits.gateway.quietStoreMs];
+function hedgeDelaysOf(context: RequestContext, request: ClientRequest, toLeader: boolean): number[] {
   // If the leader has failed, the nearest replica needs enough time to detect that and take over.
   const nearestMs =
     request.type === "read" && request.consistency.type === "local"

@@ -11,7 +11,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { encodeClientBody } from "../../../src/wire/client-codec.ts";
 import type { RequestContext } from "../../context.ts";
 import { callReplica } from "./call.ts";
-import { kindOf, laneOf, mixingLeader } from "./choose-lane.ts";
+import { kindOf, laneOf } from "./choose-lane.ts";
 import { PendingRequest, type EncodedRequest, type Lane } from "./lane.ts";
 import { inferredReply, partitionReads } from "./read-cache.ts";
 import type { SendToOne } from "./stage.ts";
@@ -25,8 +25,7 @@ export const coalesce: SendToOne = (context, request, until, region) => {
   const encoded = { request, body };
   if (kind === null || body.length > limits.gateway.coalescedBytes)
     return sendAlone(context, region, encoded, timeoutMs);
-  const isMixed = kind === "read" && mixingLeader(context, request) === region;
-  const work = joinLane(context, region, laneOf(context, region, isMixed ? "write" : kind), encoded, timeoutMs);
+  const work = joinLane(context, region, laneOf(context, region, kind), encoded, timeoutMs);
   // Keeps the call running if this client disconnects. Other requests may depend on the call, and the runtime logs a
   // warning for each answer to a cancelled request.
   context.afterwards(work);
@@ -124,7 +123,7 @@ async function sendWaiting(
   const requests: readonly EncodedRequest[] = own === null ? toSend : [...toSend, own];
   const coalesced = requests.length + toInfer.length;
   const ended = lane.begin(context.now(), timeoutMs, coalesced);
-  const replies = await callWithWriteFirst(context, region, requests, timeoutMs);
+  const replies = await callReplica(context, region, requests, timeoutMs);
   settleAll(toSend, replies, coalesced);
   const confirming = replies.find((reply) => reply.type === "result") ?? replies.at(-1) ?? null;
   const unanswered = toInfer.filter((pending) => {
@@ -146,17 +145,3 @@ async function sendWaiting(
 function settleAll(sent: readonly PendingRequest[], replies: readonly ClientReply[], coalesced: number): void {
   sent.forEach((pending, at) => pending.settle({ reply: replies[at] ?? null, coalesced }));
 }
-
-/** Like `callReplica`, but moves a write to the front: a write's quorum confirms only the reads after it (SPEC R8). */
-function callWithWriteFirst(
-  context: RequestContext,
-  region: string,
-  requests: readonly EncodedRequest[],
-  timeoutMs: number,
-): Promise<readonly ClientReply[]> {
-  const at = requests.findIndex(({ request }) => request.type === "write");
-  if (at <= 0) return callReplica(context, region, requests, timeoutMs);
-  return callReplica(context, region, rotated(requests, at), timeoutMs).then((replies) => rotated(replies, -at));
-}
-
-const rotated = <Item>(items: readonly Item[], by: number): Item[] => [...items.slice(by), ...items.slice(0, by)];

@@ -10,7 +10,7 @@ interface LaneReply {
   readonly coalesced: number;
 }
 
-/** "read" is for linearizable reads, which may also join a lane of writes. "local" is for reads of stale data. */
+/** "read" is for linearizable reads. "local" is for reads of stale data. */
 export type Kind = "write" | "read" | "local";
 
 export interface EncodedRequest {

@@ -49,17 +49,6 @@ export const reads: readonly Twin[] = [
     expected: /\[R7\] \[M20\]/,
   },
   {
-    name: "reads-beside-a-write-at-once",
-    area,
-    rule: "R8",
-    wrong: "A deposed leader serves the read from its old state, and only the write finds the new leader.",
-    file: "src/replica/reads/batch-reads.ts",
-    find: "this.#held.push({ reader, from })",
-    replace: "this.#held.push({ reader, from: 0 })",
-    check: "crowd simulation",
-    expected: /\[R1\]/,
-  },
-  {
     name: "trusts-its-own-leadership",
     area,
     rule: "T3",
