@@ -11,13 +11,15 @@ import { resumeCleanUps } from "../clean-ups.ts";
 import { replicasOf } from "../current-regions.ts";
 import { failureOf, isFinal, isOpen } from "../refusals.ts";
 import { anyRead, isMarkedWrite, withoutWaiting } from "../renewing.ts";
+import { unwrapped } from "./lone-request.ts";
 import { cachedReply } from "./read-cache.ts";
 import { avoid, inOrder, leaderFor } from "./replica-order.ts";
 import type { FailedReply, SendToAny, SendToOne, Settled } from "./stage.ts";
 
 export const chooseReplica =
   (next: SendToOne): SendToAny =>
-  async (context, request, latest) => {
+  async (context, message, latest) => {
+    const { request, send, asReply } = unwrapped(context, message, next);
     const arrivedAt = context.now();
     const until = Math.min(latest, arrivedAt + waitMsOf(request) + limits.gateway.gatewayMs);
     if (isMarkedWrite(context, request) && context.memory.leaders.current(context.namespace, arrivedAt) === null)
@@ -26,9 +28,9 @@ export const chooseReplica =
     const order = inOrder(context, leader);
     const [first = ""] = order;
     const cached = cachedReply(context, first, request, arrivedAt);
-    if (cached !== null) return { region: first, reply: cached, inDoubt: false };
+    if (cached !== null) return { region: first, reply: asReply(cached), inDoubt: false };
 
-    const attempts = new ReplicaAttempts(next, context, request, until, leader, order);
+    const attempts = new ReplicaAttempts(send, context, request, until, leader, order);
     let failure: FailedReply | null = null;
     attempts.sendNext();
     while (attempts.areOpen) {

@@ -49,6 +49,17 @@ export const reads: readonly Twin[] = [
     expected: /\[R7\] \[M20\]/,
   },
   {
+    name: "sends-a-lone-operation-as-a-batch",
+    area,
+    rule: "R9",
+    wrong: "Each operation of a Worker costs a call of a replica.",
+    file: "workers/replica-client/stages/lone-request.ts",
+    find: "message.requests.length === 1",
+    replace: "message.requests.length === 0",
+    check: "test/unit/workers/replica-client/batches.test.ts",
+    expected: /\[R9\]/,
+  },
+  {
     name: "trusts-its-own-leadership",
     area,
     rule: "T3",

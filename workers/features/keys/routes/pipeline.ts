@@ -209,7 +209,8 @@ export class Pipeline implements Conversation {
     let parts: readonly Part[] = [];
     let results: readonly object[];
     try {
-      const context = this.#context;
+      // A pipeline paces its own calls. In a shared call, a lone request would wait a second time.
+      const context = { ...this.#context, coalesces: false };
       const refusals =
         context.access && coalesced.map(({ parsed }) => refusalOf(context, needsOfParsed(context, parsed)));
       parts = await askBatch(context, await this.#requestsOf(coalesced), refusals ?? []);
