@@ -483,10 +483,11 @@ export class Operations {
   #join({ waitList, value, lease, ifFree }: Of<"join">, context: BatchContext): Outcome {
     const { leases } = this.#tables;
     if (this.#isEnding(lease.id)) return this.#refused("busy", context);
-    // A lease may also have other keys, and entries in other wait lists.
-    const entries = leases.keysWithin(lease.id, prefixRange(waitList)).map((key) => fencingTokenOf(waitList, key));
-    const mine = entries.find((token) => token !== null) ?? null;
     const { length } = this.#waitLists.of(waitList, context.revision);
+    // A lease may also have other keys, and entries in other wait lists.
+    const own = length === 0 ? [] : leases.keysWithin(lease.id, prefixRange(waitList));
+    const entries = own.map((key) => fencingTokenOf(waitList, key));
+    const mine = entries.find((token) => token !== null) ?? null;
     if (mine === null && length >= limits.store.waitListEntries) return this.#refused("queue-full", context);
     const grant = length === 0 ? ifFree : undefined;
     const cleared = leases.renew(lease.id, { ttlMs: (grant ?? lease).ttlMs }, context) ? [lease.id] : [];
