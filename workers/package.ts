@@ -2,14 +2,13 @@
  * The module `synod/worker`: Synod in a user's own Worker. The class names are part of every deployment's storage and
  * must never change. The types for users are in `scripts/package/worker.d.ts`.
  */
-import type { JobHandlers } from "../src/client/jobs/handlers.ts";
+// This import comes first, because the package makes all code after it removable (`scripts/package/bundles.ts`).
+import { jobs, ownSynod } from "./jobs.ts";
 import { withDeployment } from "../src/client/transport/binding.ts";
-import { noteHandlers } from "./adapters/handler-sources.ts";
 import type { Bindings } from "./bindings.ts";
 import { complete, type Given } from "./defaults.ts";
 import gateway from "./gateway.ts";
 import { answerProblem, problemOf } from "./http/responses/problems.ts";
-import { entrypointFor, type JobsClass, type JobsOptions } from "./jobs.ts";
 import { Acceptor as AcceptorObject } from "./objects/acceptor.ts";
 import { Checker as CheckerObject } from "./objects/checker.ts";
 import { Clock as ClockObject } from "./objects/clock.ts";
@@ -91,17 +90,5 @@ export function local(
   return withDeployment(env, { fetch: async (url, init) => respond(new Request(url, init), env, ctx, withoutToken) });
 }
 
-/** Makes the entrypoint that runs these handlers. The main module must export it as `Jobs`. */
-export function jobs<Env, Handlers extends JobHandlers<Env>>(
-  handlers: Handlers & JobHandlers<Env>,
-  { namespaces, synod, onFailure, ...plans }: JobsOptions<Env> = {},
-): JobsClass<Env, Handlers> {
-  if (synod === undefined) noteHandlers();
-  return entrypointFor<Env, Handlers>(
-    handlers,
-    namespaces,
-    synod ?? ((env, ctx) => ({ binding: local(env as Given, ctx) })),
-    onFailure,
-    plans,
-  );
-}
+ownSynod.access = (env, ctx) => ({ binding: local(env as Given, ctx) });
+export { jobs };

@@ -1164,6 +1164,8 @@ export interface ListedQueueJson {
     readonly headerNames: readonly string[];
     /** The time in seconds that the URL has to respond. */
     readonly timeout: number;
+    /** True if only a response with the header `Synod-Outcome` can end a job. */
+    readonly strict?: boolean;
     /** The number of secrets with which Synod signs each request. Absent if Synod does not sign the requests. */
     readonly secrets?: number;
   };
@@ -1532,6 +1534,8 @@ export interface PushJson {
   readonly secret?: string | readonly string[] | null;
   /** The number of stored secrets. Reading the queue returns this number instead of `secret`. Include the number when you write the settings, and Synod keeps the stored secrets. A new URL does not keep them, so then send `secret`. */
   readonly secrets?: number;
+  /** If true, only a response with the header `Synod-Outcome` can end a job. `serve` sets that header from version 0.5.0 on. After any other response, such as a proxy's page, the queue backs off. By default `false`. */
+  readonly strict?: boolean;
   /** The time in seconds that the URL has to respond, up to 600. By default `60`. */
   readonly timeout?: number;
 }
@@ -1582,6 +1586,8 @@ export interface QueueJson {
     readonly headerNames: readonly string[];
     /** The time in seconds that the URL has to respond. */
     readonly timeout: number;
+    /** True if only a response with the header `Synod-Outcome` can end a job. */
+    readonly strict?: boolean;
     /** The number of secrets with which Synod signs each request. Absent if Synod does not sign the requests. */
     readonly secrets?: number;
   };

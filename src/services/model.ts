@@ -50,7 +50,7 @@ export type Probe = Omit<Active, "check" | "name" | "notes"> & {
     | { readonly kind: "command"; readonly args: readonly string[] }
   );
 
-interface HttpTarget {
+export interface HttpTarget {
   readonly kind: "http";
   readonly url: string;
   readonly method: string;

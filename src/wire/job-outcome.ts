@@ -24,6 +24,9 @@ export type Outcome =
 /** `refused`: the app can run no job of the queue. The job waits, and the attempt does not count (SPEC J28). */
 export type PushOutcome = Outcome | { readonly type: "refused"; readonly message: string };
 
+/** Marks a body `{ message, stack }`. The stack is in the body, because proxies refuse long headers. */
+export const failureMediaType = "application/vnd.synod.failure+json";
+
 /** An outcome in the terms of HTTP. Apps and servers of 0.4.0 also use this form for RPC. */
 export interface StatusReply {
   readonly status: number;

@@ -76,6 +76,18 @@ describe("the package", () => {
     }
   });
 
+  it("leaves the server out of an app that imports only jobs", async () => {
+    const stdin = { contents: 'export { jobs } from "synod/worker";', resolveDir: project };
+    const { outputFiles } = await build({
+      stdin,
+      bundle: true,
+      write: false,
+      format: "esm",
+      external: ["cloudflare:*"],
+    });
+    expect(outputFiles[0]?.contents.length).toBeLessThan(500_000);
+  });
+
   it("installs nothing else", () => {
     const names = readdirSync(join(project, "node_modules")).filter((name) => !name.startsWith("."));
     expect(names).toEqual(["synod"]);

@@ -1,10 +1,9 @@
 /** `serve` behind a URL on loopback, with a real Synod that signs and pushes the jobs. */
 import { once } from "node:events";
-import { createServer } from "node:http";
-import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { op, serve, Synod, type JobHandlers, type RunningJob, type StepData } from "../../src/client/index.ts";
-import { served, servedSynod, type Served } from "../support/served.ts";
+import { servedFetch } from "../support/processes/fetch-server.ts";
+import { servedSynod, type Served } from "../support/served.ts";
 
 const secretOf = (letter: string): string => `whsec_${btoa(letter.repeat(32))}`;
 const [secret, newer] = [secretOf("a"), secretOf("b")];
@@ -24,17 +23,8 @@ async function app(handlers: JobHandlers) {
   const clientFor = (namespace: string | undefined): Synod => new Synod(server.url, { namespace });
   const synod = clientFor(`pushed-${count}`);
   let handle = serve(handlers, { secret, synod: clientFor });
-  const http = await served(
-    createServer((incoming, outgoing) => {
-      const connection = new AbortController();
-      outgoing.on("close", () => connection.abort());
-      void text(incoming).then(async (body) => {
-        const init = { method: String(incoming.method), headers: incoming.headers as Record<string, string>, body };
-        const response = await handle(new Request(http.url, { ...init, signal: connection.signal }));
-        outgoing.writeHead(response.status, Object.fromEntries(response.headers)).end(await response.text());
-      });
-    }),
-  );
+  const pages: Response[] = [];
+  const http = await servedFetch(async (request) => pages.shift() ?? handle(request));
   onTestFinished(http.stop);
   for (const [name, settings] of handle.queues) {
     await synod.queue(name).update({ ...settings, push: { url: http.url, secret } });
@@ -42,6 +32,8 @@ async function app(handlers: JobHandlers) {
   return {
     synod,
     url: http.url,
+    /** What a proxy responds to the next requests. */
+    pages,
     deploy: (next: JobHandlers, own = secret) => void (handle = serve(next, { secret: own, synod: clientFor })),
     ended: async (queue: string, data: unknown) => synod.job((await synod.enqueue(queue, data)).id, { wait: 60 }),
     refusal: async (queue: string) => (await synod.queue(queue).get()).pushBackoff?.message,
@@ -95,6 +87,25 @@ describe("a pushed job", { timeout: 120_000 }, () => {
     const history = [{ stack: expect.stringMatching(/^Error: no mailbox\n +at .*pushed-jobs\.test\.ts/) as unknown }];
     expect(await ended("mail", { retry: false })).toMatchObject({ state: "dead", attempts: 1, errors, history });
     expect(await ended("mail", {})).toMatchObject({ state: "dead", attempts: 2 });
+  });
+
+  it.each([200, 404])("[J75] of a strict queue outlasts a proxy's page with the status %i", async (status) => {
+    const { synod, url, pages, ended } = await app({ mail: { attempts: 1, handler: () => "sent" } });
+    await synod.queue("mail").update({ push: { url, strict: true } });
+    expect(await synod.queue("mail").update({ push: { url, timeout: 90 } })).toMatchObject({ push: { strict: true } });
+    pages.push(new Response("maintenance", { status }));
+    expect(await ended("mail", null)).toMatchObject({ state: "done", result: "sent" });
+    expect((await synod.queue("mail").update({ push: { url, strict: false } })).push).not.toHaveProperty("strict");
+  });
+
+  it("causes a warning only if the settings beside its handler are not stored", async () => {
+    const warn = vi.spyOn(console, "warn").mockReturnValue();
+    const entry = { concurrency: 1, backoff: { delay: 2 }, rate: null, handler: () => null };
+    const { synod, ended } = await app({ stored: entry, other: entry });
+    await ended("stored", null);
+    await synod.queue("other").update({ concurrency: 6 });
+    await ended("other", null);
+    await expect.poll(() => warn.mock.calls).toEqual([[expect.stringContaining("not store the settings of other")]]);
   });
 
   it("sees its signal abort when it is cancelled", async () => {

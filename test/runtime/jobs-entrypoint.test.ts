@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import type { Binding, JobHandler } from "../../src/client/index.ts";
 import type { StatusReply } from "../../src/wire/job-outcome.ts";
 import type { JobsEntrypoint } from "../../workers/adapters/port.ts";
-import { entrypointFor } from "../../workers/jobs.ts";
+import { jobs } from "../../workers/jobs.ts";
 
 const handler = (): null => null;
 /** The bodies that handlers' clients have sent. */
@@ -28,15 +28,15 @@ it.each([
   [{ mail: { handler, timeout: 601 } }, "timeout must be at most 600"],
   [{ mail: { handler, backoff: { delay: 9, max: 1 } } }, "jobs: the queue mail: backoff.max"],
 ])("refuses the handlers %j", (handlers, message) => {
-  expect(() => entrypointFor(handlers as never, undefined, synod)).toThrow(message);
+  expect(() => jobs(handlers as never, { synod })).toThrow(message);
 });
 
 it.each([["default"], [["Shop"]], [["*-shop"]], [["_system"]], [[]]])("refuses the namespaces %j", (namespaces) => {
-  expect(() => entrypointFor({}, namespaces as never, synod)).toThrow("jobs: namespaces must be a list");
+  expect(() => jobs({}, { namespaces: namespaces as never, synod })).toThrow("jobs: namespaces must be a list");
 });
 
 async function statusOf(mail: JobHandler, namespace: string, stopped: () => Promise<void>): Promise<number> {
-  const Jobs = entrypointFor({ mail }, ["shop-*"], synod);
+  const Jobs = jobs({ mail }, { namespaces: ["shop-*"], synod });
   const entrypoint = new Jobs(createExecutionContext(), {}) as unknown as JobsEntrypoint;
   const body = JSON.stringify({ id: "mail:2-0", token: 3, attempt: 1, data: null, checkpoint: null });
   // A server of 0.4.0 calls like this.

@@ -1,16 +1,16 @@
 /** The handlers of pushed jobs as a `fetch` handler behind a URL. Runs only signed requests (SPEC G11). */
-import type { FailureHook } from "./failures.ts";
+import { queueOf, type FailureHook } from "./failures.ts";
 import { checkHandlers, type JobHandlers } from "./handlers.ts";
 import type { QueueSettings } from "./job-queue.ts";
 import { transportKey } from "./jobs-client.ts";
 import { misconfigured, runPushed, type Push } from "./pushed.ts";
 import { keysOf, verifiedBody, type Secrets } from "./signature.ts";
 import type { HasHandlers, Unchecked } from "./typed-queues.ts";
-import { invalid } from "../error.ts";
+import { invalid, nullIf } from "../error.ts";
 import type { Synod } from "../synod.ts";
+import { warnOnce } from "../warning.ts";
 import { parseJson } from "../../support/json-shape.ts";
-import { failureMediaType } from "../../wire/failed-push.ts";
-import { toStatusReply, type PushOutcome } from "../../wire/job-outcome.ts";
+import { failureMediaType, toStatusReply, type PushOutcome } from "../../wire/job-outcome.ts";
 
 export interface ServeOptions {
   /**
@@ -59,6 +59,11 @@ export function serve<Env = Unchecked, Handlers = Record<string, unknown>>(
 ): Served<Env, Handlers> {
   checkHandlers("serve", handlers);
   if (typeof options !== "function") checked(options);
+  const queues = Object.entries<JobHandlers<Env>[string]>(handlers).map(([queue, entry]) => {
+    const { handler: _handler, ...settings } = typeof entry === "function" ? { handler: entry } : entry;
+    return [queue as keyof Handlers & string, settings] as const;
+  });
+  const unchecked = new Map<string, QueueSettings>(queues.filter(([, one]) => Object.keys(one).length > 0));
   const respond = async (request: Request, given?: Env): Promise<Response> => {
     const headers = { allow: "OPTIONS, POST" };
     if (request.method === "OPTIONS") return new Response(null, { status: 204, headers });
@@ -70,15 +75,15 @@ export function serve<Env = Unchecked, Handlers = Record<string, unknown>>(
       if (typeof body !== "string") return body;
       const push = parseJson(body);
       if (!isPush(push)) return new Response("the body is not a job that Synod has pushed", { status: 400 });
-      return responseTo(await runPushed(push, { handlers, env, ...rest }, { stop: request.signal }));
+      const queue = queueOf(push);
+      const settings = unchecked.get(queue);
+      unchecked.delete(queue);
+      if (settings !== undefined) warnIfNotStored(rest.synod(push.namespace), queue, settings).catch(() => undefined);
+      return responseTo(request, await runPushed(push, { handlers, env, ...rest }, { stop: request.signal }));
     } catch (error) {
-      return responseTo(misconfigured(error));
+      return responseTo(request, misconfigured(error));
     }
   };
-  const queues = Object.entries<JobHandlers<Env>[string]>(handlers).map(([queue, entry]) => {
-    const { handler: _handler, ...settings } = typeof entry === "function" ? { handler: entry } : entry;
-    return [queue as keyof Handlers & string, settings] as const;
-  });
   return Object.assign(respond, { handlers, queues: new Map(queues) });
 }
 
@@ -87,12 +92,30 @@ function isPush(body: unknown): body is Push {
   return typeof id === "string" && id.includes(":") && Number.isInteger(token);
 }
 
-function responseTo(outcome: PushOutcome): Response {
+function responseTo(request: Request, outcome: PushOutcome): Response {
   const { status, text, stack } = toStatusReply(outcome);
-  if (outcome.type === "done") return new Response(text, { headers: { "content-type": "application/json" } });
-  if (stack === undefined) return new Response(text, { status });
-  return Response.json({ message: text, stack }, { status, headers: { "content-type": failureMediaType } });
+  // In a queue without `push.strict`, a 503 would cost the job an attempt.
+  if (outcome.type === "refused")
+    return new Response(text, { status: request.headers.has("synod-strict") ? 503 : status });
+  const headers = new Headers({ "synod-outcome": outcome.type });
+  if (outcome.type === "done") headers.set("content-type", "application/json");
+  if (stack !== undefined) headers.set("content-type", failureMediaType);
+  return new Response(stack === undefined ? text : JSON.stringify({ message: text, stack }), { status, headers });
 }
+
+/** `serve` stores no settings, because the app's API token need not be allowed to manage queues. */
+async function warnIfNotStored(synod: Synod, queue: string, settings: QueueSettings): Promise<void> {
+  const stored = await synod.queue(queue).get().catch(nullIf("forbidden"));
+  if (includes(stored, settings)) return;
+  const fault = stored === null ? "cannot check them without jobs:read" : "the queue has others";
+  warnOnce(`serve does not store the settings of ${queue}, and ${fault}: pass them to synod.queue(name).update`);
+}
+
+/** Synod replaces a null or missing member by its default. */
+const includes = (stored: unknown, given: unknown): boolean =>
+  typeof given === "object" || given === undefined
+    ? Object.entries(given ?? {}).every(([name, value]) => includes(Reflect.get(Object(stored) as object, name), value))
+    : stored === given || given === Infinity;
 
 function checked(options: ServeOptions) {
   const { secret, synod, onFailure } = Object(options) as ServeOptions;

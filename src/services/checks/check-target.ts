@@ -7,7 +7,7 @@
  */
 import ipaddr from "ipaddr.js";
 import { limits } from "../../support/limits.ts";
-import type { CheckDefinition, Probe } from "../model.ts";
+import type { CheckDefinition, HttpTarget, Probe } from "../model.ts";
 
 export interface Allowed {
   /** SYNOD_CHECK_PRIVATE: checks may connect to loopback and private networks. */
@@ -19,7 +19,7 @@ export interface Allowed {
   readonly allowAddresses: boolean;
 }
 
-type Http = Extract<CheckDefinition, { readonly kind: "http" }>;
+type Http = HttpTarget & { readonly timeoutMs: number };
 type Tcp = Extract<CheckDefinition, { readonly kind: "tcp" }>;
 
 const methods: readonly string[] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
@@ -68,11 +68,11 @@ const howToAllow =
   "`npm start` and `npm run cluster` allow it with --checks private, and a deployment with SYNOD_CHECK_PRIVATE";
 
 /** @returns why this check must not be run, or null. Always null for a check that makes no connection. */
-export const checkTarget = (definition: CheckDefinition, allowed: Allowed): string | null =>
+export const checkTarget = (definition: CheckDefinition | Http, allowed: Allowed): string | null =>
   targetFault(definition) ?? unreachable(definition, allowed);
 
 /** @returns why the check is malformed, so that no deployment could run it. Null if it is well-formed. */
-export function targetFault(definition: CheckDefinition): string | null {
+export function targetFault(definition: CheckDefinition | Http): string | null {
   if (definition.kind === "http") return timing(definition) ?? httpFault(definition);
   return definition.kind === "tcp" ? (timing(definition) ?? hostFault(tcpHost(definition))) : null;
 }
@@ -81,7 +81,7 @@ export function targetFault(definition: CheckDefinition): string | null {
 const smtpPort = 25;
 
 /** @returns why this deployment does not connect to the target of a well-formed check. */
-export function unreachable(target: CheckDefinition | Probe, allowed: Allowed): string | null {
+export function unreachable(target: CheckDefinition | Probe | Http, allowed: Allowed): string | null {
   const host = hostOf(target);
   if (host === null) return null;
   const isAddress = ipaddr.isValid(host);
@@ -100,7 +100,7 @@ export function isForbidden(definition: CheckDefinition): boolean {
 }
 
 /** The target's host, without the brackets of IPv6. Null if the check is not of a kind that Synod runs. */
-function hostOf(target: CheckDefinition | Probe): string | null {
+function hostOf(target: CheckDefinition | Probe | Http): string | null {
   if (target.kind !== "http" && target.kind !== "tcp") return null;
   const hostname = target.kind === "http" ? parse(target.url)?.hostname : tcpHost(target);
   return hostname?.replace(/^\[|\]$/g, "") ?? null;

@@ -27,8 +27,10 @@ export function useApp(source: (typeof sources)[number]): App {
   beforeAll(async () => {
     const serviceBindings = { SYNOD: "app", SYNOD_JOBS: { name: "app", entrypoint: "Jobs" } };
     const isSeparate = source === "SYNOD_JOBS";
+    const worker = await workerOf("app", entry, isSeparate);
     const app = {
-      ...(await workerOf("app", entry, isSeparate)),
+      ...worker,
+      bindings: { ...worker.bindings, SYNOD_CHECK_PRIVATE: "true", SYNOD_CHECK_ADDRESSES: "true" },
       durableObjects,
       ...(isSeparate && { serviceBindings }),
     };

@@ -3,6 +3,7 @@ import { Synod, type Binding, type JobHandlers, type RunningJob } from "../../..
 import type { ObjectAddress } from "../../../workers/adapters/port.ts";
 import type { Given } from "../../../workers/defaults.ts";
 import { Acceptor as SynodAcceptor, jobs, local, Replica as SynodReplica, under } from "../../../workers/package.ts";
+import { failingHandlers } from "../../support/failing-handlers.ts";
 
 export { Checker, Clock } from "../../../workers/package.ts";
 
@@ -45,6 +46,9 @@ async function restart({ REPLICA, ACCEPTOR }: Env, namespace: string): Promise<n
 /** The ids of the jobs, once for each time that a handler has begun, has run to its end, or was announced as failed. */
 const seen = { started: [] as string[], finished: [] as string[], failed: [] as string[] };
 
+/** The errors that `onFailure` got, by queue. */
+const errors: Record<string, string[]> = {};
+
 /** A queue whose jobs last as many ms as their data says. A job that waits for its lease outlasts the test. */
 const lasting = (work: (job: RunningJob<number>) => Promise<void>): JobHandlers<Env>[string] => ({
   attempts: 1,
@@ -59,6 +63,7 @@ const lasting = (work: (job: RunningJob<number>) => Promise<void>): JobHandlers<
 });
 
 const handlers: JobHandlers<Env> = {
+  ...failingHandlers,
   ignores: lasting(async (job) => scheduler.wait(job.data)),
   obeys: lasting(async (job) => scheduler.wait(job.data, { signal: job.signal })),
   counts: lasting(async (job) => {
@@ -73,7 +78,10 @@ let broken = "";
 
 export const Jobs = jobs<Env, typeof handlers>(handlers, {
   namespaces: ["shop-*"],
-  onFailure: ({ id }) => seen.failed.push(id),
+  onFailure({ id, queue, error }) {
+    seen.failed.push(id);
+    (errors[queue] ??= []).push(String(error));
+  },
   ...(isSeparate && {
     synod: (env: Env) => ({ binding: env.SYNOD, token: broken === "token" ? "wrong" : env.SYNOD_TOKEN }),
   }),
@@ -95,6 +103,7 @@ export default {
     if (action === "first-called") return Response.json(firstCalled[name] ?? null);
     if (action === "restart") return Response.json(await restart(env, name));
     if (action === "break") return Response.json((broken = name));
+    if (action === "errors") return Response.json(errors[name] ?? []);
     if (action === "seen") return Response.json(seen);
     if (action === "visit") {
       const near = searchParams.has("near") ? request : undefined;

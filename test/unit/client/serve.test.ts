@@ -16,9 +16,24 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-function signed({ secrets = [secret], ageSeconds = 0, body = job, headers = {} } = {}): Request {
+interface Signing {
+  readonly secrets?: readonly string[];
+  readonly ageSeconds?: number;
+  /** What is signed. */
+  readonly content?: string;
+  readonly body?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+function signed({
+  secrets = [secret],
+  ageSeconds = 0,
+  content = job,
+  body = content,
+  headers = {},
+}: Signing = {}): Request {
   const at = new Date(Date.now() - ageSeconds * 1000);
-  const signature = secrets.map((one) => new Webhook(one).sign("job_1", at, job)).join(" ");
+  const signature = secrets.map((one) => new Webhook(one).sign("job_1", at, content)).join(" ");
   const timestamp = String(Math.floor(at.getTime() / 1000));
   const all = { "webhook-id": "job_1", "webhook-timestamp": timestamp, "webhook-signature": signature, ...headers };
   return new Request(url, { method: "POST", body, headers: all });
@@ -102,4 +117,16 @@ it("answers the probe and runs a job in Hono, with the secret from env", async (
   const app = new Hono<{ Bindings: Env }>().all("/jobs", async (c) => served(c.req.raw, c.env));
   expect((await app.fetch(new Request(url, { method: "OPTIONS" }), {})).status).toBe(204);
   expect(await (await app.fetch(signed(), { SECRET: secret })).json()).toBe(secret.length);
+});
+
+it.each([null, [], { id: "mail" }, { id: [":"], token: 1 }, { id: "mail:2-0" }])("%j is not a push", async (sent) => {
+  expect(await answerTo(signed({ content: JSON.stringify(sent) }))).toMatch(/^400/);
+});
+
+it.each([
+  [{}, 401],
+  [{ "synod-strict": "true" }, 503],
+])("[J75] a missing handler gets an unmarked status that costs no attempt: %j", async (headers, status) => {
+  const response = await serve({}, { secret, synod })(signed({ headers }));
+  expect([response.status, response.headers.has("synod-outcome")]).toEqual([status, false]);
 });

@@ -6,14 +6,13 @@ import { utf8Length } from "../../../src/support/bytes.ts";
 import { clippedStack } from "../../../src/support/clipped-stack.ts";
 import { hidden } from "../../../src/support/hidden-values.ts";
 import { keepDigits } from "../../../src/support/json-numbers.ts";
+import { parseJson } from "../../../src/support/json-shape.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { checkTarget, type Allowed } from "../../../src/services/checks/check-target.ts";
 import { sameZoneFault } from "../../../src/services/checks/same-zone.ts";
-import type { CheckName } from "../../../src/services/model.ts";
 import { jobId } from "../../../src/store/jobs/storage/keys.ts";
 import type { Push } from "../../../src/store/jobs/storage/record.ts";
-import { failureIn, hasFailureBody, type PushFailure } from "../../../src/wire/failed-push.ts";
-import { fromStatusReply } from "../../../src/wire/job-outcome.ts";
+import { failureMediaType, fromStatusReply } from "../../../src/wire/job-outcome.ts";
 import type { AskReplica, HandlerReply, HandlerSource } from "../../adapters/port.ts";
 import type { RequestContext } from "../../context.ts";
 import { chunksOf } from "../../http/bodies/bodies.ts";
@@ -24,24 +23,9 @@ import type { FoundJob } from "./jobs.ts";
 import { signatureHeaders } from "./push-signature.ts";
 import type { AttemptUpdate } from "../../../src/store/jobs/queues/job-commands.ts";
 
-/** `checkTarget` takes a whole health check but validates only its HTTP request. These fields fill in the rest. */
-const asCheck = {
-  kind: "http",
-  method: "POST",
-  body: "",
-  check: "push" as CheckName,
-  name: "",
-  notes: "",
-  intervalMs: 0,
-  timeoutMs: 0,
-  successBeforePassing: 1,
-  failuresBeforeCritical: 1,
-  deregisterAfterMs: null,
-} as const;
-
 /** @returns why this deployment does not call the URL, or null. */
 export const pushFault = ({ url, headers }: Push, allowed: Allowed): string | null =>
-  checkTarget({ ...asCheck, url, headers }, allowed);
+  checkTarget({ kind: "http", method: "POST", url, headers, body: "", timeoutMs: 0 }, allowed);
 
 const userAgent = { "user-agent": "synod-push" };
 
@@ -65,24 +49,15 @@ const whySilent = (error: unknown, timeout: AbortSignal, timeoutMs: number): str
 
 const messageOf = (why: string): string => `push: ${why}`.slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
 
-/** Adds the stack that a handler has sent to the report of a failure. */
-const withStack = (update: AttemptUpdate, stack: string | undefined): AttemptUpdate =>
-  update.type === "failed" && stack ? { ...update, stack: clippedStack(stack) } : update;
+const failure = (why: string, retry: boolean, afterMs: number | null = null) =>
+  ({ type: "failed", message: messageOf(why), retry, afterMs }) as const;
 
-const failure = (why: string, retry: boolean): AttemptUpdate => ({
-  type: "failed",
-  message: messageOf(why),
-  retry,
-  afterMs: null,
-});
+const stackField = (stack: unknown) =>
+  typeof stack === "string" && stack !== "" ? { stack: clippedStack(stack) } : {};
 
-/** The report for refused headers or a refused URL. These affect all jobs, so the attempt does not count (SPEC J29). */
-const misconfigured = (why: string): AttemptUpdate => ({
-  type: "refused",
-  message: messageOf(why),
-  counts: false,
-  afterMs: null,
-});
+/** The report for a fault that affects all jobs, so that the queue backs off (SPEC J28). */
+const refusal = (why: string, counts = false, afterMs: number | null = null) =>
+  ({ type: "refused", message: messageOf(why), counts, afterMs }) as const;
 
 /** The reason of a stop is a message if the attempt has failed, as at its timeout. */
 export const reportOfStop = ({ reason }: AbortSignal): AttemptUpdate =>
@@ -136,7 +111,7 @@ export async function deliver(
 ): Promise<AttemptUpdate> {
   // The configuration may have changed since the URL was set.
   const fault = pushFault(push, allowed);
-  if (fault !== null) return misconfigured(fault);
+  if (fault !== null) return refusal(fault);
   // The timer of `AbortSignal.timeout` cannot be cleared, and would keep the object awake.
   const timeout = new AbortController();
   const cancel = after(push.timeoutMs, () => timeout.abort());
@@ -144,13 +119,14 @@ export async function deliver(
     const headers = new Headers({ ...userAgent, "content-type": "application/json" });
     for (const [name, value] of Object.entries(push.headers)) headers.set(name, value);
     headers.set("synod-attempt", `${jobId(job.queue, job.job)};${job.record.token}`);
+    if (push.strict) headers.set("synod-strict", "true");
     const [body, signal] = [bodyOf(job, push.timeoutMs), AbortSignal.any([stop, timeout.signal])];
     if (push.secrets !== undefined) {
       const signed = await signatureHeaders(push.secrets, { id: webhookIdOf(job), nowMs: Date.now(), body });
       for (const [name, value] of Object.entries(signed)) headers.set(name, value);
     }
     const response = await fetch(push.url, { method: "POST", headers, body, redirect: "manual", signal });
-    return withoutQuery(await reportOf(response), push);
+    return withoutQuery(await reportOf(response, push.strict), push);
   } catch (error) {
     if (stop.aborted) return { type: "released" };
     return withoutQuery(failure(whySilent(error, timeout.signal, push.timeoutMs), true), push);
@@ -235,25 +211,29 @@ function reportOfHandler(reply: HandlerReply): AttemptUpdate {
   const outcome = "type" in reply ? reply : fromStatusReply(reply);
   if (outcome.type === "done") return resultOf(outcome.result);
   if (outcome.type === "released" || outcome.type === "snoozed") return { type: "released" };
-  if (outcome.type === "refused") return misconfigured(outcome.message);
+  if (outcome.type === "refused") return refusal(outcome.message);
   const message = outcome.message.slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
-  return withStack({ type: "failed", message, retry: outcome.retry, afterMs: null }, outcome.stack);
+  return { type: "failed", message, retry: outcome.retry, afterMs: null, ...stackField(outcome.stack) };
 }
 
 /** What the response to a push means for its attempt. */
-export async function reportOf(response: Response): Promise<AttemptUpdate> {
+export async function reportOf(response: Response, isStrict = false): Promise<AttemptUpdate> {
   const { ok, status, headers } = response;
-  const isFailure = hasFailureBody(response);
+  const isFailure = !ok && headers.get("content-type")?.toLowerCase().startsWith(failureMediaType);
   const text = await beginningOf(response, ok || isFailure ? limits.jobs.jobDataBytes : limits.jobs.jobErrorCharacters);
-  if (ok) return resultOf(text);
-  const refusal = sameZoneFault(status, text);
+  const isUnmarked = isStrict && !headers.has("synod-outcome");
+  if (ok && !isUnmarked) return resultOf(text);
+  const fault = sameZoneFault(status, text);
   // Cloudflare refused the request before it reached the target, so the job is not at fault.
-  if (refusal !== null) return misconfigured(refusal);
-  const { message, stack }: PushFailure = isFailure ? failureIn(text) : { message: text };
-  const why = `HTTP ${status} ${message}`.trim();
-  if (status === 401 || status === 407) return misconfigured(why);
-  if (!refusingStatuses.has(status)) return withStack(failure(why, status < 400 || status >= 500), stack);
-  return { type: "refused", message: messageOf(why), counts: true, afterMs: pauseIn(headers) };
+  if (fault !== null) return refusal(fault);
+  const { message, stack } = Object(isFailure && parseJson(text)) as Readonly<Record<string, unknown>>;
+  const why = `HTTP ${status} ${typeof message === "string" ? message : text}`.trim();
+  // J75: a proxy also sends a server error if the handler has crashed or is slow, so that attempt counts.
+  if (isUnmarked) return refusal(`no handler has responded: ${why}`, status >= 500 && status !== 503, pauseIn(headers));
+  if (status === 401 || status === 407) return refusal(why);
+  if (refusingStatuses.has(status)) return refusal(why, true, pauseIn(headers));
+  const afterMs = status === 502 || status === 504 ? pauseIn(headers) : null;
+  return { ...failure(why, status < 400 || status >= 500, afterMs), ...stackField(stack) };
 }
 
 /** Reads the beginning of the response's body as text. Stops once the text is longer than `bytes`. */

@@ -137,6 +137,7 @@ export const queueSettings: SettingsOf<QueueSettings> = {
       headers: setting(jobRows, isHeaders),
       timeoutMs: setting(jobRows, wholeIn(1, limits.jobs.pushSecondsMax * 1000)),
       secrets: setting(jobRulesOf040, isSecrets),
+      strict: setting(logSemantics.rulesOf050, isBoolean),
     }),
   ),
   paused: setting(jobRows, isBoolean),

@@ -165,6 +165,8 @@ export interface Push {
   readonly timeoutMs: number;
   /** Each of them signs every push (SPEC J47). Absent: pushes are not signed. */
   readonly secrets?: readonly string[];
+  /** Only a response that is marked as an outcome can end a job (SPEC J75). */
+  readonly strict?: boolean;
 }
 
 export interface QueueSettings {

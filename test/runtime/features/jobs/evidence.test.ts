@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import type { ClaimJson, JobJson, QueueJson } from "../../../../src/client/json-types.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { failureMediaType } from "../../../../src/wire/failed-push.ts";
+import { failureMediaType } from "../../../../src/wire/job-outcome.ts";
 import { reportOf } from "../../../../workers/features/jobs/push.ts";
 import { freshNamespace, get, jsonIn, postJson, send } from "../../api.ts";
 

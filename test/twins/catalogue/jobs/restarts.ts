@@ -52,17 +52,6 @@ export const restarts: readonly Twin[] = [
     expected: /\[J73\] a handler does not start/,
   },
   {
-    ...inHandler,
-    file: "src/client/jobs/attempt.ts",
-    check: "test/unit/client/background-failures.test.ts",
-    name: "waits-for-a-hung-handler",
-    rule: "J74",
-    wrong: "A job dies without a log line, because its handler never returns.",
-    find: "return this.#announceIfHung();",
-    replace: "return;",
-    expected: /\[J74\] that hangs/,
-  },
-  {
     ...inReplica,
     file: "workers/features/jobs/push.ts",
     name: "confirms-a-report-before-the-log",

@@ -5,7 +5,7 @@ import { defaultSettings } from "../../../../src/store/jobs/storage/record.ts";
 import type { Backoff, QueueSettings, StartRate } from "../../../../src/store/jobs/storage/record.ts";
 import { invalid, wholeSchema } from "../../../http/bodies/fields.ts";
 import { about, fields, integer, named, seconds, type FieldsJson } from "../../../http/bodies/schemas.ts";
-import { pushResponseSchema, pushSchema, pushToJson } from "./push-settings.ts";
+import { pushResponseSchema, pushSchema, pushToJson } from "./push-json.ts";
 
 const durationSchema = (least: number) => wholeSchema(least, limits.jobs.jobDelaySecondsMax);
 
