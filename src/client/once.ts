@@ -1,22 +1,20 @@
 /**
- * `synod.once`: one caller computes a result, and all others get it (SPEC G20, G21). The caller that holds the lock
+ * `synod.once`: one caller computes a result, and all others get it (SPEC G20 to G24). The caller that holds the lock
  * `KEY:once` runs the work, and stores the result with a fenced write. The others wait for that lock and watch the key, so
- * they all get the result together.
- *
- * The key's lease deletes the result, but an outage can extend a lease (E4). So the value also states until when it is
- * fresh. The lock's holder compares its clock with Synod's, so that a wrong clock does not make the work run again.
+ * they all get the result together. Each read brings Synod's time, which decides whether the result is fresh.
  */
 import { utf8Length } from "../support/bytes.ts";
-import { requestLimits } from "../support/limits/requests.ts";
-import { callUser } from "./call-site.ts";
+import { callUser, causeOf } from "./call-site.ts";
 import { SynodError } from "./error.ts";
-import { CorrectedClock } from "./interval.ts";
-import { jsonOf } from "./json.ts";
+import { timeOf } from "./interval.ts";
+import { op } from "./keys/operation.ts";
+import { SingleOperations } from "./keys/single-operations.ts";
 import type { Store } from "./keys/store.ts";
-import type { Entry } from "./keys/value.ts";
-import { limited, onEnd, withResolvers } from "./limited.ts";
+import { limited, moment, msSince, onEnd, pause } from "./limited.ts";
 import type { Lock } from "./locks/held-lock.ts";
 import { takeLock } from "./locks/wait-list.ts";
+import { freshIn, textOf, type Stored } from "./once/stored.ts";
+import { Turns } from "./once/turns.ts";
 import { callRules, checkArgument, is, knownOptions, ttlRule, type CallOptions, type Rule } from "./options.ts";
 import { isInWorker } from "./transport/runtime.ts";
 import type { Transport } from "./transport/transport.ts";
@@ -34,6 +32,15 @@ export interface OnceOptions extends CallOptions {
   readonly lockTtl?: number | undefined;
 }
 
+/** The options of `once` for a result that states its own lifetime. */
+export interface OnceResultOptions<Result> extends Omit<OnceOptions, "ttl"> {
+  /**
+   * How long callers get the stored result after `work` has finished, in whole seconds. A function computes that time
+   * from the result, as `(token) => token.expires_in - 60` does. Its value is rounded down, and must be at least 1.
+   */
+  readonly ttl: number | ((result: Result) => number);
+}
+
 /**
  * The function that computes the result of `once`. Stop the work when the function's `signal` aborts, because the
  * result can then no longer be stored. That happens if you abort the call, or if the call loses its lock, for example
@@ -46,101 +53,148 @@ const keyRule: Rule = [
   "a string of 1 to 507 bytes",
   (value) => typeof value === "string" && value !== "" && utf8Length(value) <= 507,
 ];
-const onceRules = { ...callRules, ttl: ttlRule, lockTtl: ttlRule };
+const onceRules = {
+  ...callRules,
+  ttl: is.either(ttlRule, ["a function", (value) => typeof value === "function"]),
+  lockTtl: ttlRule,
+};
 
-/** The value of the key. */
-interface Stored {
-  /** In ms since 1970. */
-  readonly freshUntil: number;
-  readonly result?: unknown;
-}
+/** G22: a call with a signal stays in the wait list for this many seconds. */
+const listedSeconds = 1;
+/** Afterwards it asks for the lock at intervals that grow with its age, because each request is a write. */
+const intervalMs = (waitedMs: number): number => Math.min(Math.max(waitedMs / 8, 1_000), 5_000) * (0.5 + Math.random());
+
+type Waiting = Omit<OnceOptions, "ttl">;
 
 export class Once {
   readonly #transport: Transport;
   readonly #store: Store;
-  /** For each key, the end of this client's call that waits for the lock or holds it. Empty in a Worker (G14). */
-  readonly #calls = new Map<string, Promise<void>>();
-  readonly #clock: CorrectedClock;
+  readonly #reads: SingleOperations;
+  readonly #turns: Turns;
 
   constructor(transport: Transport, store: Store) {
     this.#transport = transport;
     this.#store = store;
-    this.#clock = new CorrectedClock(transport);
+    this.#reads = new SingleOperations(transport, undefined);
+    this.#turns = new Turns(transport.lifetime);
   }
 
-  async call<Result>(key: string, given: OnceOptions, work: OnceWork<Result>): Promise<Result> {
+  async call<Result>(key: string, given: OnceResultOptions<Result>, work: OnceWork<Result>): Promise<Result> {
     checkArgument("once: the key", key, keyRule);
     const options = knownOptions("once", given, onceRules, "ttl");
     checkArgument("once: the work", work, is.function);
-    const { signal } = options;
+    const turns = isInWorker() ? null : this.#turns;
     for (;;) {
-      const fresh = freshIn(await this.#store.get(key, { signal }), this.#clock.latest());
-      if (fresh !== null) return fresh.result as Result;
-      const earlier = this.#calls.get(key);
-      if (earlier === undefined) break;
-      // Only one call of this client joins the wait list, so that a thousand calls need no thousand connections.
-      await this.#until(signal, async () => earlier);
-    }
-    const { promise, resolve } = withResolvers<void>();
-    if (!isInWorker()) this.#calls.set(key, promise);
-    try {
-      return (await this.#refresh(key, options, work)) as Result;
-    } finally {
-      this.#calls.delete(key);
-      resolve();
+      const asked = moment();
+      const { stored, now } = await this.#read(key, options.signal, false);
+      if (stored !== null) return stored.result as Result;
+      if ((await turns?.take(key, options.signal)) === false) continue;
+      let found: Stored | null = null;
+      try {
+        const got = await this.#lockOrResult(key, options, () => now + msSince(asked));
+        found = "freshUntil" in got ? got : await this.#refresh(key, got, options, work);
+        return found.result as Result;
+      } finally {
+        turns?.end(key, found !== null);
+      }
     }
   }
 
-  async #refresh(key: string, options: OnceOptions, work: OnceWork<unknown>): Promise<unknown> {
-    const { ttl, signal } = options;
-    const lock = await this.#lockOrResult(key, options);
-    if ("freshUntil" in lock) return lock.result;
+  /** Reads Synod's time, and the result if it is fresh then. */
+  async #read(
+    key: string,
+    signal: AbortSignal | undefined,
+    holdsLock: boolean,
+  ): Promise<{ readonly stored: Stored | null; readonly now: number }> {
+    let stated = 0;
+    const onHeaders = (headers?: Headers): void => void (stated = Number(headers?.get("synod-time")));
+    const entry = await this.#reads.send(op.get(key), { signal, onHeaders });
+    // Servers before 0.5.0 state no time, and limit the requests for it. So only the lock's holder asks.
+    const now = stated || (holdsLock ? await this.#askForTime(signal) : Date.now());
+    return { stored: freshIn(entry, now), now };
+  }
+
+  async #askForTime(signal: AbortSignal | undefined): Promise<number> {
+    const time = await timeOf(this.#transport, signal, ["rate-limited", "clock-unsynchronised"]).catch(() => null);
+    return time === null ? Date.now() : Math.round((time.earliest + time.latest) / 2);
+  }
+
+  async #refresh<Result>(
+    key: string,
+    lock: Lock,
+    options: OnceResultOptions<Result>,
+    work: OnceWork<Result>,
+  ): Promise<Stored> {
+    const { signal } = options;
     try {
-      await this.#clock.check(signal);
       // The previous holder may have stored its result after this call's first read.
-      const stored = freshIn(await this.#store.get(key, { signal }), this.#clock.now());
-      if (stored !== null) return stored.result;
+      const { stored } = await this.#read(key, signal, true);
+      if (stored !== null) return stored;
       // The work gets the lock's signal. If the caller gives up, the release below aborts that signal.
-      const run = async (): Promise<unknown> =>
+      const run = async (): Promise<Result> =>
         this.#until(lock.signal, async () => callUser(async () => work(lock.signal)));
       const result = await this.#until(signal, run);
-      const ended = performance.now();
-      // The ttl counts from the end of the work, so a slow check may use only half of it.
-      const halfTtl = { lifetime: this.#transport.lifetime, signal, ms: (ttl * 1000) / 2, late: () => undefined };
-      await limited(halfTtl, async (own) => this.#clock.check(own)).catch(() => undefined);
-      const ageMs = Math.round(performance.now() - ended);
-      const text = textOf(key, { freshUntil: this.#clock.now() - ageMs + ttl * 1000, result });
-      await lock.put(key, text, { ttl, signal });
-      // This caller gets the same value as the others, such as a string in the place of a `Date`.
-      return (JSON.parse(text) as Stored).result;
+      return await this.#save(key, lock, options, result).catch((error: unknown) => {
+        throw SynodError.is(error) && error !== signal?.reason ? withResult(error, result) : error;
+      });
     } finally {
       await lock.release();
     }
   }
 
-  /** Waits until this call holds the lock, or another one has stored a fresh result. */
-  async #lockOrResult(key: string, { lockTtl, signal }: OnceOptions): Promise<Lock | Stored> {
+  async #save<Result>(key: string, lock: Lock, options: OnceResultOptions<Result>, result: Result): Promise<Stored> {
+    const { signal } = options;
+    const ttl = typeof options.ttl === "function" ? Math.floor(options.ttl(result)) : options.ttl;
+    checkArgument("once: the ttl of the result", ttl, ttlRule);
+    const { now } = await this.#read(key, signal, true);
+    const text = textOf(key, { freshUntil: now + ttl * 1000, result });
+    await lock.put(key, text, { ttl, signal });
+    // This caller gets the same value as the others, such as a string in the place of a `Date`.
+    return JSON.parse(text) as Stored;
+  }
+
+  /**
+   * Waits until this call holds the lock, or another one has stored a fresh result.
+   * @param latest an upper bound of Synod's time. If it is too late, the call finds the result when it gets the lock.
+   */
+  async #lockOrResult(key: string, options: Waiting, latest: () => number): Promise<Lock | Stored> {
+    const { signal } = options;
     signal?.throwIfAborted();
     const waiting = new AbortController();
     const stopListening = onEnd(this.#transport.lifetime, signal, (reason) => waiting.abort(reason));
     let stored = null as Stored | null;
     const watch = async (): Promise<void> => {
       for await (const change of this.#store.watch({ key }, { initial: true, relist: true, signal: waiting.signal })) {
-        stored = freshIn(change.type === "put" ? change.entry : null, this.#clock.latest());
+        stored = freshIn(change.type === "put" ? change.entry : null, latest());
         if (stored !== null) return waiting.abort();
       }
     };
     // If the watch fails, the call still finds the result when it gets the lock.
     watch().catch(() => undefined);
     try {
-      const options = { ttl: lockTtl, wait: Infinity, signal: waiting.signal };
-      return await takeLock(this.#transport, `${key}:once`, options, true);
+      return await this.#lock(key, options, waiting.signal);
     } catch (error) {
       if (stored === null) throw error;
       return stored;
     } finally {
       stopListening();
       waiting.abort();
+    }
+  }
+
+  /**
+   * G22: a signal is usually a timeout. If such calls stayed in the wait list, the oldest would always get the work, with
+   * no time left for it. So they leave the list to newer calls, and then take the lock only if it is free.
+   */
+  async #lock(key: string, options: Waiting, signal: AbortSignal): Promise<Lock> {
+    const began = performance.now();
+    for (let wait = options.signal ? listedSeconds : Infinity; ; wait = 0) {
+      try {
+        return await takeLock(this.#transport, `${key}:once`, { ttl: options.lockTtl, wait, signal }, true);
+      } catch (error) {
+        if (!SynodError.is(error, "lock-held") && !this.#transport.mayRetry(error)) throw error;
+      }
+      await pause(intervalMs(performance.now() - began), this.#transport.lifetime, signal);
     }
   }
 
@@ -153,41 +207,9 @@ export class Once {
   }
 }
 
-/**
- * @param now a caller without the lock passes the latest possible time. If that time is too late, the caller only takes
- * the lock, corrects its clock and reads again.
- * @returns the entry's value if it is fresh.
- */
-function freshIn(entry: Entry | null, now: number): Stored | null {
-  const stored = entry === null ? null : storedIn(entry);
-  return stored !== null && now < stored.freshUntil ? stored : null;
-}
-
-/** @throws {SynodError} `invalid-value` */
-function storedIn(entry: Entry): Stored {
-  try {
-    const stored = entry.json<Stored>();
-    if (typeof stored.freshUntil === "number") return stored;
-  } catch {
-    // The error below has the remedy for a value that is not JSON, too.
-  }
-  const message = `once: the key ${entry.key} has a value that once has not stored. Delete it, or use another key`;
-  throw new SynodError("invalid-value", message, { outcome: "not-applied" });
-}
-
-/** @returns the JSON of `stored`. @throws {SynodError} `invalid-value` */
-function textOf(key: string, stored: Stored): string {
-  const refused = (why: string, cause?: unknown): SynodError =>
-    new SynodError("invalid-value", `once: the result for ${key} ${why}`, { outcome: "not-applied", cause });
-  const type = typeof stored.result;
-  if (type === "function" || type === "symbol") throw refused(`is not JSON: it is a ${type}`);
-  let text: string;
-  try {
-    text = jsonOf(stored);
-  } catch (cause) {
-    throw refused(`is not JSON: ${(cause as Error).message}`, cause);
-  }
-  const bytes = utf8Length(text);
-  if (bytes <= requestLimits.valueBytes) return text;
-  throw refused(`needs ${bytes} bytes as JSON, and a value may have ${requestLimits.valueBytes}`);
+/** G24: the member is not enumerable, because errors are logged and results are often secrets. */
+function withResult(error: SynodError, result: unknown): SynodError {
+  const { code, status, retryable, outcome, cause, details } = error;
+  const more = Object.defineProperty({ ...details }, "result", { value: result });
+  return new SynodError(code, causeOf(error), { status, retryable, outcome, cause, details: more });
 }

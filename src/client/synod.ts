@@ -25,7 +25,7 @@ import { electionInfo, leadersOf, lockInfo, removeEntry } from "./locks/inspecti
 import type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
 import { holdLease, type Lease } from "./locks/lease.ts";
 import { defaultTtl, waitListPath, stand, takeLock, type LockOptions, type StandOptions } from "./locks/wait-list.ts";
-import { Once, type OnceOptions, type OnceWork } from "./once.ts";
+import { Once, type OnceResultOptions, type OnceWork } from "./once.ts";
 import { callRules, checkArgument, is, knownOptions, orDigits, ttlRule, type CallOptions } from "./options.ts";
 import { Limiter } from "./rate-limits/limiter.ts";
 import type { LimitOptions, LimitResult, PeekLimitOptions, RefundLimitOptions } from "./rate-limits/options.ts";
@@ -148,7 +148,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * Computes a result once, and shares it with all callers that use the same `key`. If a result is stored under `key`
    * and has not expired, the call returns that result. Otherwise only one caller runs `work`, and the other callers in
    * all regions wait for the result. If `work` throws or its caller crashes, one of the waiting callers runs its own
-   * `work`. To discard a result early, call `synod.delete(key)`.
+   * `work`. To discard a result early, call `synod.delete(key)`. If the result of `work` cannot be stored, the
+   * `SynodError` has it in `details.result`.
    * @returns The result of `work`, converted to JSON and back, so a `Date` becomes a string. The result may be
    * `undefined`.
    * @throws The error that `work` has thrown. Only the caller that ran `work` gets this error.
@@ -157,7 +158,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * @throws {SynodError} `invalid-value` if the result is too large, or cannot be converted to JSON.
    * @throws {SynodError} `invalid-value` if the key has a value that `once` did not store, such as a value from `put`.
    */
-  async once<Result>(key: string, options: OnceOptions, work: OnceWork<Result>): Promise<Result> {
+  async once<Result>(key: string, options: OnceResultOptions<Result>, work: OnceWork<Result>): Promise<Result> {
     return this.#once.call(key, options, work);
   }
 

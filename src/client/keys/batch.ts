@@ -20,7 +20,12 @@ export interface WriteOptions extends CallOptions {
   readonly once?: boolean | undefined;
 }
 
-export type BatchOptions = WriteOptions & TimedReadOptions & Pick<Request, "waitedMs">;
+export type BatchOptions = WriteOptions &
+  TimedReadOptions &
+  Pick<Request, "waitedMs"> & {
+    /** Gets the headers of each response that has results. */
+    readonly onHeaders?: (headers?: Headers) => void;
+  };
 
 /** The revision that a result shows, if any. */
 export const revisionIn = (json: BatchResultJson): unknown =>
@@ -40,7 +45,8 @@ export async function sendBatch(
   const isWrite = operations.some((one) => one.isWrite);
   const repeatable = isWrite ? (once ? "once" : "never") : "reads";
   let results: readonly unknown[] = [];
-  const accept = ({ json, status }: ReceivedResponse): void => {
+  const accept = ({ json, status, headers }: ReceivedResponse): void => {
+    options.onHeaders?.(headers);
     const received = (json as BatchResultsJson).results;
     if (received.length !== operations.length) throw transport.foreign({ status });
     results = operations.map((one, at) =>

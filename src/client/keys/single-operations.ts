@@ -44,7 +44,8 @@ export class SingleOperations {
       return result as Result;
     };
     if (options.timeoutMs !== undefined || !mayShare(fields) || (!isWrite && this.#largeKeys.has(key))) return alone(0);
-    const resultOf = (json: BatchResultJson): Result | SynodError | typeof sendAlone => {
+    const resultOf = (json: BatchResultJson, _: boolean, headers?: Headers): Result | SynodError | typeof sendAlone => {
+      options.onHeaders?.(headers);
       this.#transport.recognise(revisionIn(json));
       const result = operation.resultOf(json);
       if (isWrite) return result;

@@ -29,7 +29,7 @@ export interface Call<Result = unknown> {
   readonly body: string;
   readonly signal: AbortSignal | undefined;
   /** Reads the call's element of the response. @param isRetry whether the request was sent more than once. */
-  readonly resultOf: (json: never, isRetry: boolean) => Result | SynodError | typeof sendAlone;
+  readonly resultOf: (json: never, isRetry: boolean, headers?: Headers) => Result | SynodError | typeof sendAlone;
   /** Sends the call in a request of its own. @param waitedMs the part of its timeout that has passed. */
   readonly alone: (waitedMs: number) => Promise<Result>;
 }
@@ -173,7 +173,7 @@ export class SharedRequest {
   }
 
   /** Ends each call that has a final result. @throws {SynodError} if a call needs another attempt. */
-  #accept(calls: readonly OpenCall[], { json, status }: ReceivedResponse): void {
+  #accept(calls: readonly OpenCall[], { json, status, headers }: ReceivedResponse): void {
     const { results } = json as { readonly results?: readonly never[] };
     if (results?.length !== calls.length) throw this.#transport.foreign({ status });
     const isRepeated = this.#route.repeatable !== "never";
@@ -181,7 +181,7 @@ export class SharedRequest {
     const errors: SynodError[] = [];
     calls.forEach((open, at) => {
       if (!this.#open.has(open)) return;
-      const result = open.call.resultOf(results[at] as never, this.#attempts > 1);
+      const result = open.call.resultOf(results[at] as never, this.#attempts > 1, headers);
       this.#errors.delete(open);
       if (result === sendAlone) return this.#sendAlone(open);
       if (!SynodError.is(result)) return void ended.push([open, result]);

@@ -1,5 +1,4 @@
 /** `synod.once`. The simulator checks it under faults. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Synod, SynodError } from "../../../src/client/index.ts";
 import { createFixture } from "./fixture.ts";
@@ -16,28 +15,6 @@ async function begin(synod: Synod, signal?: AbortSignal) {
   const result = synod.once("k", { ...options, lockTtl: 600, signal }, work).catch((error: unknown) => error);
   return { signal: await started.promise, end, result };
 }
-
-/** A client whose clocks stand still until the test moves them. `time` responds to `/time` in the place of Synod. */
-async function createClockFixture() {
-  const clock = { trueMs: Date.now(), offMs: 0, sleptMs: 0 };
-  const time = vi.fn((t1: string | null): Response | Promise<Response> =>
-    Response.json({ t1, t2: clock.trueMs, t3: clock.trueMs, tick_ms: 0, radius_ms: 0 }),
-  );
-  const send = async (url: string, init: RequestInit) =>
-    url.includes("/time?") ? time(new URL(url).searchParams.get("t1")) : fetch(url, init);
-  const { client, other } = await createFixture({ fetch: send });
-  const steadyOffMs = Math.ceil(performance.now()) - clock.trueMs;
-  const steady = vi.spyOn(performance, "now").mockImplementation(() => clock.trueMs + steadyOffMs - clock.sleptMs);
-  const wall = vi.spyOn(Date, "now").mockImplementation(() => clock.trueMs + clock.offMs);
-  onTestFinished(() => [steady, wall].forEach((one) => one.mockRestore()));
-  /** For how many ms the stored result is fresh by the true time. */
-  const freshMs = async (): Promise<number> =>
-    Number((await other.get("k"))?.json<{ freshUntil: number }>().freshUntil) - clock.trueMs;
-  return { client, clock, time, freshMs };
-}
-
-const unsynchronised = (): Response =>
-  Response.json({ code: "clock-unsynchronised", status: 503, detail: "no time", retryable: true }, { status: 503 });
 
 describe("once", () => {
   it("[G20] gives the waiters the result without a turn at the lock, and leaves no entry behind", async () => {
@@ -99,227 +76,25 @@ describe("once", () => {
     expect(await other.once("b", options, never)).toBe("wrong");
   });
 
-  it("does without Synod's time, and does not ask for it at each refresh", async () => {
-    const { proxy, namespace } = await createFixture();
+  it.each([true, false])("[G20] a server before 0.5.0 is asked for its time (it responds: %s)", async (responds) => {
     const refusal = { code: "rate-limited", status: 429, detail: "too many time requests", retryable: true };
-    const refuse = vi.fn(() => Response.json(refusal, { status: 429 }));
-    const send = async (url: string, init: RequestInit) => (url.includes("/time?") ? refuse() : fetch(url, init));
-    const client = new Synod(proxy.url, { namespace, fetch: send });
-    onTestFinished(() => client.close());
-    const now = vi.spyOn(performance, "now").mockReturnValue(performance.now());
-    const wall = vi.spyOn(Date, "now").mockReturnValue(Date.now());
-    onTestFinished(() => [now, wall].forEach((one) => one.mockRestore()));
-    for (const key of ["a", "b"]) expect(await client.once(key, options, () => key)).toBe(key);
-    expect(refuse).toHaveBeenCalledOnce();
-  });
-
-  it.each([-60_000, 60_000])("[G20] corrects a clock that is set by %i ms during the work", async (offMs) => {
-    const { client, clock, freshMs } = await createClockFixture();
-    const first = await begin(client);
-    clock.offMs = offMs;
-    first.end.resolve("first");
-    expect([await first.result, await freshMs()]).toEqual(["first", 600_000]);
-  });
-
-  it("[G20] asks for the time again after a minute, and keeps its correction if it gets none", async () => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    clock.offMs = 3_600_000;
-    await client.once("a", options, () => 1);
-    clock.trueMs += 60_000;
-    time.mockImplementationOnce(unsynchronised);
-    await client.once("k", options, () => 2);
-    expect(await freshMs()).toBe(600_000);
-    expect(time).toHaveBeenCalledTimes(2);
-  });
-
-  it.each([-3_600_000, 3_600_000])("[G20] drops its correction by %i ms when the clock is set", async (offMs) => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    clock.offMs = offMs;
-    await client.once("a", options, () => 1);
-    clock.offMs = 0;
-    time.mockImplementation(unsynchronised);
-    expect(await client.once("a", options, never)).toBe(1);
-    await client.once("k", options, () => 2);
-    expect(await freshMs()).toBe(600_000);
-  });
-
-  it.each([
-    { offMs: 3_600_000, stepMs: 2_000, expectedMs: 602_000 },
-    { offMs: 3_600_000, stepMs: -2_000, expectedMs: 600_000 },
-    { offMs: 3_600_000, stepMs: -3_602_000, expectedMs: 598_000 },
-    { offMs: -3_600_000, stepMs: 2_000, expectedMs: 600_000 },
-    { offMs: -3_600_000, stepMs: -2_000, expectedMs: 598_000 },
-    { offMs: -3_600_000, stepMs: 3_602_000, expectedMs: 602_000 },
-  ])("[G20] without a time, only shrinks its correction of $offMs ms after a jump of $stepMs ms", async (row) => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    clock.offMs = row.offMs;
-    await client.once("a", options, () => 1);
-    clock.offMs += row.stepMs;
-    time.mockImplementation(unsynchronised);
-    await client.once("k", options, () => 2);
-    expect(await freshMs()).toBe(row.expectedMs);
-  });
-
-  it("[G20] keeps its correction while another call asks for the time", async () => {
-    const { client, clock, time } = await createClockFixture();
-    clock.offMs = -3_600_000;
-    await client.once("a", options, () => 1);
-    await client.put("k", `{"freshUntil":${clock.trueMs - 1},"result":"old"}`);
-    clock.offMs += 2_000;
-    const [asked, response] = [Promise.withResolvers<void>(), Promise.withResolvers<Response>()];
-    time.mockImplementationOnce(async () => (asked.resolve(), response.promise));
-    const slow = client.once("b", options, () => 2);
-    await asked.promise;
-    const result = await client.once("k", options, () => "new");
-    response.resolve(unsynchronised());
-    expect([result, await slow]).toEqual(["new", 2]);
-  });
-
-  it("[G20] does not return a stale result after its clock was set right", async () => {
-    const { client, clock } = await createClockFixture();
-    clock.offMs = 3_600_000;
-    await client.once("a", options, () => 1);
-    await client.put("k", `{"freshUntil":${clock.trueMs - 1},"result":"old"}`);
-    clock.offMs = 0;
-    expect(await client.once("k", options, () => "new")).toBe("new");
-  });
-
-  it("[G20] stores the right end if its clock is set right while it asks for the time after the work", async () => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    clock.offMs = 3_600_000;
-    const first = await begin(client);
-    clock.trueMs += 60_000;
-    time.mockImplementationOnce((t1) => ((clock.offMs = 0), time(t1)));
-    first.end.resolve("first");
-    expect([await first.result, await freshMs()]).toEqual(["first", 600_000]);
-  });
-
-  it("[G20] counts the ttl from the end of the work, also if the request for the time is slow", async () => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    const first = await begin(client);
-    clock.trueMs += 60_000;
-    time.mockImplementationOnce(() => ((clock.trueMs += 4_000), unsynchronised()));
-    first.end.resolve("first");
-    expect([await first.result, await freshMs()]).toEqual(["first", 596_000]);
-  });
-
-  it.each([
-    [999, 1],
-    [1000, 2],
-  ])("[G20] after a step of its clock by %i ms, has asked for the time %i times", async (stepMs, requests) => {
-    const { client, clock, time } = await createClockFixture();
-    await client.once("a", options, () => 1);
-    clock.offMs = stepMs;
-    await client.once("k", options, () => 2);
-    expect(time).toHaveBeenCalledTimes(requests);
-  });
-
-  it("[G20] corrects a clock that is set while it asks for the time before the work", async () => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    time.mockImplementationOnce((t1) => ((clock.offMs = 60_000), time(t1)));
-    await client.once("k", { ...options, lockTtl: 600 }, () => 1);
-    expect(await freshMs()).toBe(600_000);
-  });
-
-  it("[G20] does not lengthen the ttl if its clock is set back while it asks for the time after the work", async () => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    const first = await begin(client);
-    clock.trueMs += 60_000;
-    time.mockImplementationOnce((t1) => ((clock.offMs = -60_000), time(t1)));
-    first.end.resolve("first");
-    expect([await first.result, await freshMs()]).toEqual(["first", 600_000]);
-  });
-
-  it.each([
-    { offMs: -3_600_000, stepMs: 1_800_000 },
-    { offMs: 3_600_000, stepMs: -7_200_000 },
-  ])("[G20] stores the right end if a clock $offMs ms off jumps by $stepMs ms during the last request", async (row) => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    clock.offMs = row.offMs;
-    const first = await begin(client);
-    clock.trueMs += 60_000;
-    time.mockImplementationOnce((t1) => ((clock.offMs += row.stepMs), time(t1)));
-    first.end.resolve("first");
-    expect([await first.result, await freshMs()]).toEqual(["first", 600_000]);
-  });
-
-  it.each([
-    { offMs: -3_600_000, stepMs: 0 },
-    { offMs: 3_600_000, stepMs: -3_600_000 },
-  ])("[G20] returns no stale result after a sleep, if a clock $offMs ms off was set by $stepMs ms", async (row) => {
-    const { client, clock } = await createClockFixture();
-    clock.offMs = row.offMs;
-    await client.once("a", options, () => 1);
-    clock.offMs += row.stepMs;
-    clock.trueMs += 7_200_000;
-    clock.sleptMs += 7_200_000;
-    await client.put("k", `{"freshUntil":${clock.trueMs - 1},"result":"old"}`);
-    expect(await client.once("k", options, () => "new")).toBe("new");
-  });
-
-  it("[G20] a corrected clock that is ahead reads a fresh result without taking the lock", async () => {
-    const { client, clock } = await createClockFixture();
-    clock.offMs = 3_600_000;
-    await client.once("k", options, () => 1);
-    await client.lock("k:once", { ttl: 600 });
-    expect(await client.once("k", { ...options, signal: AbortSignal.timeout(20_000) }, never)).toBe(1);
-  });
-
-  it("[G20] stores its result although the request for the time after the work hangs", async () => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    const work = (): number => {
-      clock.trueMs += 60_000;
-      time.mockImplementation(async () => new Promise(() => undefined));
-      return 1;
+    const send = async (url: string, init: RequestInit): Promise<Response> => {
+      if (!responds && url.includes("/time?")) return Response.json(refusal, { status: 429 });
+      const { body, status, headers } = await fetch(url, init);
+      return new Response(body, { status, headers: [...headers].filter(([name]) => name !== "synod-time") });
     };
-    const timer = vi.spyOn(globalThis, "setTimeout");
-    onTestFinished(() => timer.mockRestore());
-    expect(await client.once("k", { ttl: 7, lockTtl: 600 }, work)).toBe(1);
-    expect(timer.mock.calls.map(([, ms]) => ms)).toContain(3_500);
-    expect(await freshMs()).toBe(7_000);
-  });
-
-  it("stops at once if it is aborted while it asks for the time after the work", async () => {
-    const { client, clock, time } = await createClockFixture();
-    const [caller, asked] = [new AbortController(), Promise.withResolvers<void>()];
-    const first = await begin(client, caller.signal);
-    clock.trueMs += 60_000;
-    time.mockImplementation(async () => (asked.resolve(), new Promise(() => undefined)));
-    first.end.resolve("first");
-    await asked.promise;
-    caller.abort("gone");
-    // Without the abort, the request would run until the client's timeout of 15 s.
-    expect(await Promise.race([first.result, sleep(10_000, "still waiting", { ref: false })])).toBe("gone");
-  });
-
-  it("rounds a correction that has shrunk by a fraction of a millisecond", async () => {
-    const { client, clock, freshMs } = await createClockFixture();
-    clock.offMs = 3_600_000;
-    await client.once("k", options, () => (clock.sleptMs -= 0.25));
-    expect(await freshMs()).toBe(600_000);
+    const { client, other } = await createFixture({ fetch: send });
+    const realNow = Date.now;
+    const clock = vi.spyOn(Date, "now").mockImplementation(() => realNow() - (responds ? 3_600_000 : 0));
+    onTestFinished(() => clock.mockRestore());
+    await client.once("k", options, () => 1);
+    expect([await other.once("k", options, never), await client.once("k", options, never)]).toEqual([1, 1]);
   });
 
   it("stores freshUntil in whole milliseconds", async () => {
     const { client, other } = await createFixture();
     await client.once("k", options, () => 1);
     expect((await other.get("k"))?.text()).toMatch(/^\{"freshUntil":\d+,/);
-  });
-
-  it("does not hold the lock until Synod's clock is synchronised", async () => {
-    const { client, time } = await createClockFixture();
-    time.mockImplementationOnce(unsynchronised);
-    expect(await client.once("k", options, () => 1)).toBe(1);
-    expect(time).toHaveBeenCalledOnce();
-  });
-
-  it("[G20] corrects its clock after a call that was aborted while it asked for the time", async () => {
-    const { client, clock, time, freshMs } = await createClockFixture();
-    const caller = new AbortController();
-    clock.offMs = 3_600_000;
-    time.mockImplementationOnce(() => (caller.abort("gone"), unsynchronised()));
-    await expect(client.once("k", { ...options, signal: caller.signal }, never)).rejects.toBe("gone");
-    await client.once("k", options, () => 1);
-    expect(await freshMs()).toBe(600_000);
   });
 
   it("takes the lock for lockTtl seconds", async () => {
@@ -387,13 +162,14 @@ describe("once", () => {
   });
 
   it("ends waiting and working calls with their signals", async () => {
-    const { client, other } = await createFixture();
+    const send = vi.fn(async (url: string, init: RequestInit) => fetch(url, init));
+    const { client: other, other: client } = await createFixture({ fetch: send });
     const [working, waiters] = [new AbortController(), new AbortController()];
     const first = await begin(client, working.signal);
     const calls = [client, other].map(async (one) =>
       one.once("k", { ...options, signal: waiters.signal }, never).catch((error: unknown) => error),
     );
-    await until(async () => (await waiting(other)) === 1);
+    await until(async () => send.mock.calls.some(([url]) => url.includes("/locks/")));
     waiters.abort("waited");
     expect(await Promise.all(calls)).toEqual(["waited", "waited"]);
     working.abort("worked");

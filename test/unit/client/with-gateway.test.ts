@@ -1,34 +1,13 @@
 /** The library against the gateway's routes and one store, all on the same virtual time. */
 import { afterAll, describe, expect, it, vi } from "vitest";
-import { Synod, type SynodOptions } from "../../../src/client/index.ts";
-import { requestTimer } from "../../../workers/adapters/timers.ts";
-import { digestAtOnce, responseTo } from "../../support/gateway/http.ts";
-import { OneStore } from "../../support/gateway/one-store.ts";
+import type { Synod } from "../../../src/client/index.ts";
+import { digestAtOnce } from "../../support/gateway/http.ts";
+import { deployment, pause, type Network } from "./deployment.ts";
 import { problemOf, useVirtualTime, within } from "./scripted-server.ts";
 
 useVirtualTime();
 afterAll(digestAtOnce());
 
-type Network = (request: Request, send: () => Promise<Response>) => Promise<Response>;
-
-function deployment(): (network?: Network, options?: SynodOptions) => Synod {
-  const store = new OneStore();
-  vi.setSystemTime(store.now);
-  const catchUp = (): void => store.skip(Date.now() - store.now);
-  store.endsLeases = true;
-  store.before = () => (catchUp(), "answered");
-  store.pass = async (ms) => pause(ms).then(catchUp);
-  const context = { ...store.context, now: () => Date.now(), clock: () => Date.now(), after: requestTimer };
-  return (network = async (_, send) => send(), options = {}) => {
-    const fetch = async (url: string, init: RequestInit): Promise<Response> => {
-      const request = new Request(url, init);
-      return network(request, async () => responseTo(context, request));
-    };
-    return new Synod({ fetch }, options);
-  };
-}
-
-const pause = async (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
 const isRetry = ({ headers }: Request): boolean => headers.has("synod-waited");
 
 describe("a client that waits for longer than one request", () => {

@@ -1,6 +1,5 @@
 /** Programs that call `once` for one key, with work that may fail, and one that breaks its lock. They check G20 and G21. */
 import { Synod } from "../../../../src/client/index.ts";
-import { Problem, problemDocument } from "../../../../workers/http/responses/problems.ts";
 import { violated } from "../../violated.ts";
 import { gaveUp } from "../client-process.ts";
 import type { Program, Stage, Workload } from "../stage.ts";
@@ -10,17 +9,9 @@ const ttl = 3;
 /** The most by which two clocks of the cluster differ. */
 const skewMs = 500;
 
-/**
- * A simulated gateway stamps `/time` with the real clock, so no client may get that time. `once` does not retry after
- * `rate-limited`. It would retry after a proxy's 403 (G8), and hold the lock for its whole timeout without working.
- */
-const refusedTime = (): Response =>
-  Response.json(problemDocument(new Problem("rate-limited", "too many time requests"), "GET"), { status: 429 });
-
 /** @param watches false for a client behind a proxy that refuses watches. */
 function clientOf({ link }: Program, watches: boolean): Synod {
   const fetch = async (url: string, init: RequestInit): Promise<Response> => {
-    if (url.includes("/time?")) return refusedTime();
     return watches || !url.includes("/watch?") ? link.fetch(url, init) : new Response(null, { status: 403 });
   };
   return new Synod("http://synod", { share: true, fetch });
@@ -29,15 +20,12 @@ function clientOf({ link }: Program, watches: boolean): Synod {
 export function once(stage: Stage): Workload {
   const { truth, world } = stage;
   const holder = (revision?: number): string | undefined => truth.keys("lresult:once\0", revision)[0]?.key;
-  /** For the mark of each run of the work: its program, the lock's holder at its start, and the time of its end. */
-  const runs = new Map<string, { readonly program: Program; readonly holder: string | undefined; endedAt: number }>();
+  /** For the mark of each run of the work: the lock's holder at its start, and the time of its end. */
+  const runs = new Map<string, { readonly holder: string | undefined; endedAt: number }>();
   /** For each stored result: the revision that has deleted or replaced it. */
   const storedUntil = new Map<string, number>();
   const clients = new Map<Program, Synod>();
   const storedAt = new Map<string, number>();
-  /** A caller may misjudge a result's age if its clock is wrong, or that of the program that stored the result. */
-  const areClocksRight = (mark: string, caller: Program | undefined): boolean =>
-    [runs.get(mark)?.program, caller].every((one) => (one?.process.clockSetAt ?? -Infinity) === -Infinity);
   const isFresh = (mark: string): boolean => world.now < (runs.get(mark)?.endedAt ?? 0) + ttl * 1000 - skewMs;
 
   truth.listeners.push(({ key, mark, before, revision }) => {
@@ -49,8 +37,7 @@ export function once(stage: Stage): Workload {
     }
     if (holder(revision) === undefined || holder(revision) !== runs.get(mark)?.holder)
       violated("G21", `${mark} was stored after its caller had lost the lock`);
-    if (before !== null && isFresh(before) && areClocksRight(before, runs.get(mark)?.program))
-      violated("G20", `${mark} has replaced the fresh result ${before}`);
+    if (before !== null && isFresh(before)) violated("G20", `${mark} has replaced the fresh result ${before}`);
     storedUntil.set(mark, Infinity);
     storedAt.set(mark, world.now);
   });
@@ -65,7 +52,7 @@ export function once(stage: Stage): Workload {
     let own: string | undefined;
     const work = async (): Promise<string> => {
       if (own !== undefined) violated("G20", `one call has run its work again after ${own}`);
-      const [mark, run] = [program.mark(), { program, holder: holder(), endedAt: Infinity }];
+      const [mark, run] = [program.mark(), { holder: holder(), endedAt: Infinity }];
       own = mark;
       runs.set(mark, run);
       // A careless program does not look at the signal.
@@ -74,13 +61,14 @@ export function once(stage: Stage): Workload {
       if (rng.chance(0.2)) throw gaveUp;
       return mark;
     };
-    const result = await program.attempt("once", async () => synod.once("result", { ttl, lockTtl: 5 }, work));
+    // A call with a signal waits for the lock in another way (G22).
+    const signal = rng.chance(0.3) ? new AbortController().signal : undefined;
+    const result = await program.attempt("once", async () => synod.once("result", { ttl, lockTtl: 5, signal }, work));
     if (result === gaveUp && own === undefined) violated("G21", "a caller got the error of another caller's work");
     if (result instanceof Error) return world.count(result === gaveUp ? "work-failed" : "once-failed");
     if ((storedUntil.get(result) ?? 0) <= from) violated("G20", `${result} was not stored at any time during its call`);
     const isStale = began > (storedAt.get(result) ?? 0) + ttl * 1000 + skewMs;
-    if (isStale && areClocksRight(result, program))
-      violated("G20", `${result} was no longer fresh when its call began`);
+    if (isStale) violated("G20", `${result} was no longer fresh when its call began`);
     world.count(result === own ? "result-computed" : "result-shared");
   }
 

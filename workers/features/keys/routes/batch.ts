@@ -59,6 +59,7 @@ const batchRoute = route(
       200: {
         about: "The result of each operation, in the order of the request",
         json: named("BatchResults", fields({ results: v.array(batchResultSchema) })),
+        headers: ["Synod-Time"],
       },
     },
     problems: [...readCodes, ...writeCodes, "invalid-key"],
@@ -104,7 +105,10 @@ async function executeBatch(call: Call<typeof batchRoute>): Responds<typeof batc
   );
   const parts = await askBatch(context, requests, refusals);
   const results = parts.map((part, index) => toJson(part, operations[index], consistency));
-  return jsonResponse({ results }, 200, { "cache-control": "no-store" });
+  return jsonResponse({ results }, 200, {
+    "cache-control": "no-store",
+    "synod-time": String(Math.floor(context.clock())),
+  });
 }
 
 function consistencyFor(query: Query, operations: readonly ParsedOperation[]): Consistency {

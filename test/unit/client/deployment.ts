@@ -1,0 +1,28 @@
+/** Clients of the gateway's routes and one store, all on the same virtual time. */
+import { vi } from "vitest";
+import { Synod, type SynodOptions } from "../../../src/client/index.ts";
+import { requestTimer } from "../../../workers/adapters/timers.ts";
+import { responseTo } from "../../support/gateway/http.ts";
+import { OneStore } from "../../support/gateway/one-store.ts";
+
+export type Network = (request: Request, send: () => Promise<Response>) => Promise<Response>;
+
+/** @param aheadMs how far the gateway's clock is ahead of the clients'. */
+export function deployment(aheadMs = 0): (network?: Network, options?: SynodOptions) => Synod {
+  const store = new OneStore();
+  vi.setSystemTime(store.now);
+  const catchUp = (): void => store.skip(Date.now() - store.now);
+  store.endsLeases = true;
+  store.before = () => (catchUp(), "answered");
+  store.pass = async (ms) => pause(ms).then(catchUp);
+  const context = { ...store.context, now: () => Date.now(), clock: () => Date.now() + aheadMs, after: requestTimer };
+  return (network = async (_, send) => send(), options = {}) => {
+    const fetch = async (url: string, init: RequestInit): Promise<Response> => {
+      const request = new Request(url, init);
+      return network(request, async () => responseTo(context, request));
+    };
+    return new Synod({ fetch }, options);
+  };
+}
+
+export const pause = async (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));

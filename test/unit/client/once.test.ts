@@ -1,0 +1,91 @@
+/** `once` in virtual time: clocks, timeouts, and work that fails. */
+import { inspect } from "node:util";
+import { afterAll, expect, it, vi } from "vitest";
+import type { SynodError } from "../../../src/client/index.ts";
+import { digestAtOnce } from "../../support/gateway/http.ts";
+import { deployment, pause } from "./deployment.ts";
+import { useVirtualTime, within } from "./scripted-server.ts";
+
+useVirtualTime();
+afterAll(digestAtOnce());
+
+/** `AbortSignal.timeout` in virtual time. */
+function timeout(ms: number): AbortSignal {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort("timeout"), ms);
+  return controller.signal;
+}
+
+it.each([-3_600_000, 3_600_000])("[G20] the ttl runs from the work's end, by a server %i ms ahead", async (ms) => {
+  const synod = deployment(ms)(undefined, { share: true });
+  const work = async () => pause(5_000).then(() => ({ seconds: 30.5 }));
+  await within(5_000, synod.once("k", { ttl: ({ seconds }) => seconds }, work));
+  // The key outlives its ttl, as that of an older client does after an outage.
+  await synod.put("k", (await synod.get("k"))?.text() ?? "");
+  const callTwice = async () => Promise.all([1, 2].map(async () => synod.once("k", { ttl: 60 }, () => "new")));
+  await vi.advanceTimersByTimeAsync(29_000);
+  expect(await within(1_000, callTwice())).toEqual([{ seconds: 30.5 }, { seconds: 30.5 }]);
+  expect(await within(1_000, callTwice())).toEqual(["new", "new"]);
+});
+
+it.each([1, 30])("[G22] callers with timeouts recover from one slow run (%i clients)", async (count) => {
+  const client = deployment();
+  const clients = Array.from({ length: count }, () => client());
+  let runs = 0;
+  const work = async (): Promise<string> => pause((runs += 1) === 1 ? 600_000 : 2_000).then(() => "rates");
+  const calls: unknown[] = [];
+  for (let at = 0; at < 30; at += 1) {
+    calls.push(clients[at % count]?.once("k", { ttl: 300, signal: timeout(10_000) }, work).catch(String));
+    await vi.advanceTimersByTimeAsync(900);
+  }
+  expect([await within(20_000, Promise.all(calls.slice(3))), runs]).toEqual([Array(27).fill("rates"), 2]);
+});
+
+it("[G22] a caller that has left the wait list takes over, also after an outage", async () => {
+  const client = deployment();
+  const holder = await client().lock("k:once", { ttl: 600 });
+  let isDown = false;
+  const synod = client(async (_, send) => (isDown ? Promise.reject(new Error("reset")) : send()));
+  const call = synod.once("k", { ttl: 60, signal: timeout(600_000) }, () => "late");
+  expect(await within(5_000, call)).toBe("pending");
+  isDown = true;
+  await holder.release();
+  expect(await within(40_000, call)).toBe("pending");
+  isDown = false;
+  expect(await within(15_000, call)).toBe("late");
+});
+
+it("[G23] 60 callers whose work fails read twice each, and get their own errors", async () => {
+  let reads = 0;
+  const synod = deployment()(async ({ url }, send) => ((reads += Number(url.endsWith("/batch"))), send()));
+  const errors = Array.from({ length: 60 }, (_, at) => new Error(`failure ${at}`));
+  const calls = errors.map(async (error) =>
+    synod.once("k", { ttl: 60 }, async () => Promise.reject(error)).catch((thrown: unknown) => thrown),
+  );
+  expect([await within(10_000, Promise.all(calls)), reads]).toEqual([errors, 120]);
+});
+
+it.each(["network", "lock-lost", "invalid-value", "invalid-argument"])(
+  "[G24] %s carries the result, but does not print it",
+  async (code) => {
+    let isDown = false;
+    const synod = deployment()(async (_, send) => (isDown ? Promise.reject(new Error("reset")) : send()));
+    const result = {
+      token: "secret",
+      seconds: code === "invalid-argument" ? NaN : 60,
+      id: code === "invalid-value" ? 1n : 1,
+    };
+    const work = async (): Promise<typeof result> => {
+      if (code === "lock-lost") await synod.breakLock("k:once");
+      isDown = code === "network";
+      return result;
+    };
+    const error = (await within(
+      60_000,
+      synod.once("k", { ttl: ({ seconds }) => seconds, lockTtl: 600 }, work),
+    )) as SynodError;
+    expect(error.code).toMatch(code === "network" ? /network|deadline/ : code);
+    expect(error.details["result"]).toBe(result);
+    expect(inspect(error) + JSON.stringify(error)).not.toContain("secret");
+  },
+);
