@@ -58,6 +58,7 @@ export class Limiter {
     if (known?.allowed !== false) permits?.noteUse(demand.cost);
     if (known !== null) return known;
     const began = performance.now();
+    const counted = ifUnreachable === "allow" ? this.#memory.floods.begin(name, demand, began) : null;
     try {
       if (permits === null && timeout === undefined) return await this.#request(name, demand, undefined, signal);
       const ms = Math.min((timeout ?? Infinity) * 1000, this.#transport.timeoutMs);
@@ -74,9 +75,12 @@ export class Limiter {
       const refusal = this.#memory.refusals.find(name, demand, performance.now(), began);
       if (mayRefuse && refusal !== null) return resultOf(refusal);
       if (ifUnreachable === "throw") throw error;
-      if (ifUnreachable === "allow") warnOfFailure("limit allows calls without permits (ifUnreachable)", error);
-      const waitMs = ifUnreachable === "allow" || demand.cost === 0 ? 0 : 1000;
+      const allows = counted !== null && !counted.isFlooding();
+      if (allows) warnOfFailure("limit allows calls without permits (ifUnreachable)", error);
+      const waitMs = allows || demand.cost === 0 ? 0 : 1000;
       return { ...resultOf({ remaining: 0, retryAfterMs: waitMs, resetAfterMs: waitMs }), error };
+    } finally {
+      counted?.end();
     }
   }
 

@@ -9,6 +9,7 @@ import { msSince, type Moment } from "../limited.ts";
 import { isInWorker } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
 import { warnOnce } from "../warning.ts";
+import { Floods } from "./floods.ts";
 
 /** Permits of one response. They may be handed out for `lifeMs` after the moment before their request. */
 interface Lot {
@@ -88,6 +89,7 @@ export class Reserve {
 
 export class LimitMemory {
   readonly refusals = new RefusalMemory();
+  readonly floods = new Floods();
   /** By name, and then by `limit` and `per`. */
   readonly #reserves = new Lru<Lru<Reserve>>(rateLimitLimits.rememberedNames);
   /** The `per` of each name's last call, in seconds. */

@@ -26,7 +26,8 @@ export interface LimitOptions extends PeekLimitOptions {
   /**
    * What the call does if Synod is still unreachable or unavailable after `timeout` seconds. `"throw"` throws the
    * error, `"allow"` returns `allowed: true`, and `"refuse"` returns `allowed: false`. A call is refused in any case
-   * if Synod has refused a like call of this client meanwhile. Default: `"throw"`.
+   * if Synod has meanwhile refused another call of this client for the limit, or if the client floods the limit.
+   * Default: `"throw"`.
    */
   readonly ifUnreachable?: "throw" | "allow" | "refuse" | undefined;
   /**

@@ -14,6 +14,8 @@ export const rateLimitLimits = {
   reserveMaxMs: 60_000,
   /** A gateway or a client repeats a refusal from memory for at most this long, so that a reset reaches it. */
   refusalMs: 60_000,
+  /** This many overlapping calls beyond a limit are a flood. Fewer fit into one request, and do not keep a client busy. */
+  floodCalls: 256,
   /** The names for which a gateway or a client keeps refusals or reserves, and a replica caches rows. */
   rememberedNames: 10_000,
   /** The least log time between two passes that delete idle names. Names are often idle after a minute. */

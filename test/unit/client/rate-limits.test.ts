@@ -235,10 +235,16 @@ describe("while Synod cannot be reached", () => {
     const fetch: Server["fetch"] = async (url, init) => (server.requests === 0 ? server : silent).fetch(url, init);
     const synod = new Synod({ fetch }, { share: true });
     const options = { limit: 5, per, timeout: 1, ifUnreachable: "allow" } as const;
-    const [answered, waiting] = [many(256, synod, options), many(300, synod, options)];
+    const [answered, waiting] = [many(256, synod, options), many(4, synod, options)];
     expect(await answered).toBe(5);
     await vi.advanceTimersByTimeAsync(1_000);
     expect(await waiting).toBe(0);
+  });
+
+  it("[K16] a flood without any response gets only the limit, and a later burst is allowed", async () => {
+    const synod = new Synod(silent, { share: true });
+    const options = { ...five, timeout: 0.01, ifUnreachable: "allow" } as const;
+    expect([await many(261, synod, options), await many(260, synod, options)]).toEqual([5, 260]);
   });
 
   it("[K16] logs once a minute that it allows calls without permits", async () => {
