@@ -10,7 +10,7 @@ import { limits } from "../support/limits.ts";
 import { unshared, type MemoryShare } from "../support/memory-budget.ts";
 import type { Sql } from "../support/sql.ts";
 import type { Batch, Outcome } from "./shared/command.ts";
-import { oldestSemantics, SEMANTICS } from "./shared/semantics.ts";
+import { logSemantics, oldestSemantics, SEMANTICS } from "./shared/semantics.ts";
 import { ChangeLog, mostTouched, type TouchedKeys } from "./engine/history/change-log.ts";
 import { startOf, type EventBounds, type EventQuery } from "./engine/history/events.ts";
 import { RecentKeys } from "./engine/history/recent-keys.ts";
@@ -127,6 +127,8 @@ export class Store extends StoreReader {
     const { now, revision: first } = this.#beginBatch(at, batch);
     const { keys, leases, sessions, outcomes, history, semantics } = this.tables;
     semantics.note(batch.semantics);
+    const isSmall = encoded.length <= this.#limits.pendingCommandCharacters;
+    this.tables.pending.beginBatch(now, isSmall && semantics.newest >= logSemantics.rulesOf050);
     const changes = new ChangeLog((part, rows) => history.insertPart({ slot: at, part, rows }));
     const context: BatchContext = {
       slot: at,
@@ -146,7 +148,13 @@ export class Store extends StoreReader {
     const position = { slot: at, stamp: now, before, revision: context.revision };
     const mostDelayed = this.#memory.isExceeded("delayedRows") ? 0 : this.#limits.unwrittenRows;
     keys.endBatch({ slot: slot(at - 1), revision: before }, position, encoded.length, mostDelayed);
-    appendBatch(this.tables, position, { outcomes: outcomes.takeAdded(), changes: changes.end(), value: encoded });
+    const pending = this.tables.pending.endBatch(at);
+    appendBatch(this.tables, position, {
+      outcomes: outcomes.takeAdded(),
+      changes: changes.end(),
+      value: encoded,
+      pending,
+    });
     this.#touch(changes.touched);
     this.#recentKeys.add({ before: first, revision: context.revision, stamp: now }, changes.touched);
     outcomes.forget(now);
@@ -236,6 +244,7 @@ export class Store extends StoreReader {
    * may rely on the slots that this replica has durably applied (L5). May be called again to start over.
    */
   beginLoad(): void {
+    this.tables.pending.flush();
     if (!this.loading) setTablesAside(this.#sql);
     this.hasTables = false;
     createTables(this.#sql);

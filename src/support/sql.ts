@@ -36,3 +36,11 @@ export function bytesIn(row: SqlRow, column: string): Uint8Array {
 
 export const hasTable = (sql: Sql, name: string): boolean =>
   sql.all("SELECT name FROM sqlite_master WHERE type = 'table' AND name = ?", name).length > 0;
+
+/** Compares by code points, as SQLite does. JavaScript's `<` compares UTF-16 units. */
+export function compareText(a: string, b: string): number {
+  const shorter = Math.min(a.length, b.length);
+  let at = 0;
+  while (at < shorter && a.charCodeAt(at) === b.charCodeAt(at)) at += 1;
+  return at === shorter ? a.length - b.length : (a.codePointAt(at) ?? 0) - (b.codePointAt(at) ?? 0);
+}

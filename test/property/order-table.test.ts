@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { OrderTable } from "../../src/store/jobs/storage/order-table.ts";
+import { PendingRows } from "../../src/store/engine/pending/pending-rows.ts";
 import { createTables } from "../../src/store/engine/schema.ts";
 import { NodeSql } from "../support/node-sql.ts";
 
@@ -31,7 +32,7 @@ it("[L3] reads the same entries, however it has divided and cached them", () => 
       // Rows from before format 6.
       for (const at of single) sql.all("INSERT INTO plain VALUES ('', 1, ?)", numbered(at));
       sql.all("INSERT INTO job_order SELECT 'q', 0, grp, rank, name, NULL FROM plain");
-      let table = new OrderTable(sql);
+      let table = new OrderTable(new PendingRows(sql, true));
       for (const { group, rank, names, exists, after, limit, next } of steps) {
         const list = ["q", 0, group] as const;
         for (const name of names) {
@@ -48,7 +49,7 @@ it("[L3] reads the same entries, however it has divided and cached them", () => 
         expect(JSON.stringify(table.first(list, after.rank, limit))).toBe(plain(">=", ""));
         expect(JSON.stringify(table.after(list, after, limit))).toBe(plain(">", after.name));
         if (next === "flush" || next === "restart") table.flush();
-        if (next === "restart") table = new OrderTable(sql);
+        if (next === "restart") table = new OrderTable(new PendingRows(sql, true));
         if (next === "other lists") for (let at = 0; at < 512; at += 1) table.first(["other", at, ""], 0, 1);
       }
       const { group = "", after = { rank: 0, name: "" } } = steps[0] ?? {};

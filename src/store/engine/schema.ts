@@ -4,7 +4,7 @@
  */
 import { forgetFormat, migrate, recordFormat, type StoredKind } from "../../support/formats.ts";
 import { LongTexts } from "../../support/long-texts.ts";
-import { hasTable, type Sql } from "../../support/sql.ts";
+import { hasTable, textIn, type Sql } from "../../support/sql.ts";
 import { largeValuesApart } from "./migrations/0002-large-values-apart.ts";
 import { orderOfJobs } from "./migrations/0003-order-of-jobs.ts";
 import { noOlderVersions, refuseFirstVersion } from "./migrations/0005-no-older-versions.ts";
@@ -41,10 +41,10 @@ const tables = [
   ["large_values", "id INTEGER PRIMARY KEY, value BLOB", false],
   // One row per applied batch. `stamp` is log time after it. `before` and `revision` are the store's revisions before
   // and after it. `changes` has the format of `changes.ts`. `outcomes` are the short-lived outcomes of its commands,
-  // and `value` is the batch as chosen. Both are NULL after a snapshot.
+  // and `value` is the batch as chosen. Both are NULL after a snapshot. `pending`: see `pending/pending-rows.ts`.
   [
     "batches",
-    "slot INTEGER PRIMARY KEY, stamp INTEGER, before INTEGER, revision INTEGER, outcomes TEXT, changes TEXT, value TEXT",
+    "slot INTEGER PRIMARY KEY, stamp INTEGER, before INTEGER, revision INTEGER, outcomes TEXT, changes TEXT, value TEXT, pending TEXT",
     false,
   ],
   // Changes that do not fit the batch's row, because a lease may end with very many keys.
@@ -99,6 +99,7 @@ export function prepareTables(sql: Sql): boolean {
   if (!isUpgraded(sql)) migrate(sql, storeKind);
   addTable(sql, rateLimitsTable);
   addTable(sql, keyLeasesTable);
+  addPendingColumn(sql);
   const isWhole =
     hasTable(sql, "store_meta") && sql.all("SELECT name FROM store_meta WHERE name = 'incomplete'").length === 0;
   return isWhole || putTablesBack(sql);
@@ -113,6 +114,13 @@ function addTable(sql: Sql, [name, columns]: readonly [string, string, true]): v
     if (hasTable(sql, nameOf("store_meta")) && !hasTable(sql, nameOf(name)))
       sql.all(`CREATE TABLE ${nameOf(name)} (${columns}) WITHOUT ROWID`);
   }
+}
+
+/** Version 0.4.0 ignores this column, which stays NULL until the store has format 9 (L28). */
+function addPendingColumn(sql: Sql): void {
+  const lacking = "SELECT name FROM sqlite_master WHERE name IN (?, ?, ?) AND instr(sql, 'pending') = 0";
+  for (const row of sql.all(lacking, "batches", asideOf("batches"), stagedOf("batches")))
+    sql.all(`ALTER TABLE ${textIn(row, "name")} ADD COLUMN pending TEXT`);
 }
 
 export function createTables(sql: Sql): void {

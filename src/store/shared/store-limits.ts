@@ -11,6 +11,7 @@ export interface StoreLimits {
   readonly unchangedBatchMs: number;
   readonly keptSlots: number;
   readonly unwrittenRows: number;
+  readonly pendingCommandCharacters: number;
   readonly clearedBatchesPerApply: number;
   readonly clearedOutcomesPerApply: number;
   readonly snapshotPageRows: number;

@@ -126,6 +126,7 @@ export function switchIfFinished(tables: StoreTables, batch: Batch, at: Slot, be
   staged.clearedDeletions.flush();
   staged.restores.change({ last: { id: running.begin.id, time: now, revision: first } });
   renewLeases(staged, at, now);
+  tables.pending.flush();
   useStagedTables(tables.sql, Math.max(tables.history.firstKeptSlot, at - limits.backup.batchesKeptByRestore));
   return { revision: first, now };
 }

@@ -14,6 +14,7 @@ import type { BatchContent, Clearing } from "../engine/history/history.ts";
 /** Stores the row of an applied batch, and deletes some old rows. */
 export function appendBatch(tables: StoreTables, position: BatchPosition, content: BatchContent): void {
   clean(tables, position, (clearing) => tables.history.append(position, content, clearing));
+  tables.pending.clearedBefore(tables.history.firstKeptSlot);
 }
 
 /** @param position the position of the newest batch. @returns the number of batches and key rows that were deleted. */
@@ -58,6 +59,7 @@ export function reclaim(tables: StoreTables, keptMs: number): boolean {
   const { history, compaction, outcomes, sessions, rateLimits } = tables;
   const { newest } = history;
   if (newest === null) return false;
+  tables.pending.pause();
   // Y12: during a restore, batches that change no key go early, too, because they carry the backup's pages.
   const isRestoring = tables.restores.state.running !== null;
   const isUnused = (batch: BatchPosition): boolean =>

@@ -107,6 +107,8 @@ export function rangesAfter(tables: StoreTables, cursors: readonly RowCursor[], 
 
 /** Hashes the store's position and the first `rows` rows of each range. The store must have applied a batch. */
 export function pageDigest(tables: StoreTables, ranges: readonly RowRange[], rows: number): PageDigest {
+  // The comparison checks the tables themselves, and reads them in the order of their primary keys.
+  tables.pending.flush();
   const hash = new Hash();
   const { history, compaction, semantics } = tables;
   const { slot = 0, revision = 0, stamp = 0 } = history.newest ?? {};

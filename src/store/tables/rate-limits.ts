@@ -8,8 +8,9 @@ import type { LogTime, Revision } from "../../support/brand.ts";
 import { parseJson } from "../../support/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { Lru } from "../../support/lru.ts";
-import { textIn, type Sql, type SqlRow } from "../../support/sql.ts";
+import { textIn, type SqlRow } from "../../support/sql.ts";
 import type { LocalNotes } from "../engine/meta/local-notes.ts";
+import type { PendingRows } from "../engine/pending/pending-rows.ts";
 import { idleAt, packRateLimit, readRateLimit, standingOf, withEntry, withoutNewest } from "../rate-limits/permits.ts";
 import type { RateLimit } from "../rate-limits/permits.ts";
 import type { Operation, Outcome } from "../shared/command.ts";
@@ -24,7 +25,7 @@ interface Position {
 }
 
 export class RateLimits {
-  readonly #sql: Sql;
+  readonly #sql: PendingRows;
   readonly #notes: LocalNotes;
   readonly #beforeChange: BeforeChange;
   readonly #sweeper: Sweeper;
@@ -36,14 +37,22 @@ export class RateLimits {
   #any: boolean;
   #hasSwept = false;
 
-  constructor(sql: Sql, own: StoreLimits, exists: boolean, notes: LocalNotes, beforeChange: BeforeChange) {
+  constructor(sql: PendingRows, own: StoreLimits, exists: boolean, notes: LocalNotes, beforeChange: BeforeChange) {
     this.#sql = sql;
     this.#notes = notes;
     this.#beforeChange = beforeChange;
     const beforeDelete = (id: string): void => beforeChange("rateLimit", id);
     const { sweepRoundMs } = limits.rateLimits;
-    this.#sweeper = new Sweeper(sql, "rate_limits", "expires", own.clearedOutcomesPerApply, beforeDelete, sweepRoundMs);
-    this.#any = exists && sql.all("SELECT 1 AS one FROM rate_limits LIMIT 1").length > 0;
+    // Deleting an idle row from the table does not affect a pending row of the same name.
+    this.#sweeper = new Sweeper(
+      sql.unmerged,
+      "rate_limits",
+      "expires",
+      own.clearedOutcomesPerApply,
+      beforeDelete,
+      sweepRoundMs,
+    );
+    this.#any = exists && sql.rateLimits.size + sql.unmerged.all("SELECT 1 AS one FROM rate_limits LIMIT 1").length > 0;
   }
 
   /** K11, K12: takes `cost` permits and up to `extra` more, or none. */
@@ -98,6 +107,7 @@ export class RateLimits {
   /** Deletes some idle rows. @returns true if there may be more. */
   sweep(now: LogTime, written = 0): boolean {
     if (!this.#any) return false;
+    if (this.#sql.rateLimits.size > 0) this.#sweeper.expectRows();
     if (this.#hasSwept) return this.#sweeper.sweep(now, written);
     // A replica that wakes for single calls would check the same first rows each time. So it notes its first step.
     this.#hasSwept = true;
@@ -110,22 +120,23 @@ export class RateLimits {
   write(row: RateLimit): void {
     this.#beforeChange("rateLimit", row.id);
     const state = JSON.stringify(packRateLimit(row).slice(1));
-    const statement = "INSERT OR REPLACE INTO rate_limits (id, expires, state) VALUES (?, ?, ?)";
     // As in the other tables, `expires` is the last log time at which the row counts.
-    this.#sql.all(statement, row.id, idleAt(row) - 1, state);
+    this.#sql.rateLimits.put([[row.id, idleAt(row) - 1, state]]);
     this.#cache.set(row.id, row);
     this.#any = true;
   }
 
   #delete(name: string): void {
     this.#beforeChange("rateLimit", name);
-    this.#sql.all("DELETE FROM rate_limits WHERE id = ?", name);
+    this.#sql.rateLimits.delete([[name]]);
     this.#cache.delete(name);
   }
 
   /** The row of a name, even if it is idle. */
   stored(id: string): RateLimit | null {
-    const [row] = this.#any ? this.#sql.all("SELECT id, state FROM rate_limits WHERE id = ?", id) : [];
+    const pending = this.#sql.rateLimits.find([id]);
+    if (pending !== undefined) return pending && rateLimitIn({ id, state: pending[2] });
+    const [row] = this.#any ? this.#sql.unmerged.all("SELECT id, state FROM rate_limits WHERE id = ?", id) : [];
     return row === undefined ? null : rateLimitIn(row);
   }
 

@@ -39,6 +39,11 @@ export class Sweeper {
     this.#limit = limit;
   }
 
+  /** Notes that some rows are not in the table yet. Their expiry is unknown, so the next round is not postponed. */
+  expectRows(): void {
+    this.#earliest = 0;
+  }
+
   /**
    * Checks the next rows, and deletes the expired ones. @returns true if the round has not ended.
    * @param inserted how many rows this batch has added. Twice as many are checked, to outpace the table's growth.
@@ -47,7 +52,6 @@ export class Sweeper {
     if (this.position === null) {
       if (now < this.#nextRound) return false;
       this.position = "";
-      this.#earliest = Infinity;
     }
     const looked = Math.max(this.#limit, 2 * inserted);
     const rows = this.#sql.all(this.#select, this.position, looked);
@@ -63,6 +67,7 @@ export class Sweeper {
     if (rows.length === looked) return true;
     this.position = null;
     this.#nextRound = Math.max(now + this.#roundMs, Math.min(this.#earliest, now + 24 * this.#roundMs));
+    this.#earliest = Infinity;
     return false;
   }
 }

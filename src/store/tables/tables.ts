@@ -11,6 +11,7 @@ import { Keys } from "../engine/keys/keys.ts";
 import { Leases } from "../engine/leases/leases.ts";
 import { LocalNotes } from "../engine/meta/local-notes.ts";
 import { Outcomes, decodeBrief } from "./outcomes.ts";
+import { PendingRows } from "../engine/pending/pending-rows.ts";
 import { RateLimits } from "./rate-limits.ts";
 import { Ranges } from "../engine/keys/ranges.ts";
 import { WaitListEntries } from "../locks/entries.ts";
@@ -22,7 +23,9 @@ import { NamespaceSettings } from "../settings/settings.ts";
 import type { StoreLimits } from "../shared/store-limits.ts";
 
 export interface StoreTables {
+  /** Flushes the pending rows before a statement that needs them. */
   readonly sql: Sql;
+  readonly pending: PendingRows;
   readonly limits: StoreLimits;
   readonly keys: Keys;
   readonly ranges: Ranges;
@@ -46,30 +49,32 @@ export interface StoreTables {
 
 /** @param exists false for a store without tables, which was never written. */
 export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): StoreTables {
+  const pending = new PendingRows(sql, exists);
   const history = new History(sql, limits, exists);
   const snapshots = new Set<BeforeChange>();
   const beforeChange: BeforeChange = (kind, id) => snapshots.forEach((keep) => keep(kind, id));
   const outcomes = new Outcomes(sql, limits, exists, beforeChange);
   const recent = history.newest === null ? [] : history.recentOutcomes(history.newest.stamp);
   for (const one of recent.flatMap(decodeBrief)) outcomes.restore(one);
-  const leases = new Leases(sql, limits.maxSkewMs, beforeChange);
+  const leases = new Leases(pending, limits.maxSkewMs, beforeChange);
   const keys = new Keys(sql, exists);
   restoreRows(keys, history);
   const ranges = new Ranges(keys, exists);
   const semantics = new AppliedSemantics(sql, exists);
   const notes = new LocalNotes(sql, exists);
   return {
-    sql,
+    sql: pending,
+    pending,
     limits,
     keys,
     ranges,
     waitLists: new WaitListEntries(ranges, new WaitListStarts(keys, notes)),
     leases,
-    jobOrder: new JobOrder(sql),
-    jobRows: new JobRows(sql, keys, semantics),
+    jobOrder: new JobOrder(pending),
+    jobRows: new JobRows(pending, keys, semantics),
     sessions: new Sessions(sql, limits, exists, beforeChange),
     outcomes,
-    rateLimits: new RateLimits(sql, limits, exists, notes, beforeChange),
+    rateLimits: new RateLimits(pending, limits, exists, notes, beforeChange),
     history,
     compaction: new Compaction(sql, exists, limits.clearedBatchesPerApply),
     clearedDeletions: new ClearedDeletions(sql, exists),

@@ -116,6 +116,18 @@ export const storeLimits = {
   /** When no batch arrives for `restMs`, the delayed rows are written, a few at a time and `restGapMs` apart. */
   restMs: 1_000,
   restGapMs: 50,
+  /**
+   * A batch with longer commands, or longer changes, writes its rows directly instead of storing them as pending rows
+   * (SPEC L31). Its commands already share most rows.
+   */
+  pendingCommandCharacters: 4 * KiB,
+  pendingBatchCharacters: 32 * KiB,
+  /** Pending rows are flushed at these limits, which bound the memory, and the work of a restart and of a read. */
+  pendingBatches: 64,
+  pendingRows: 512,
+  pendingCharacters: 256 * KiB,
+  /** Flushed changes stay in the rows of their batches. This limits them to about 60 MiB for an hour of history. */
+  pendingCharactersPerMinute: 1024 * KiB,
   /** The old batches that are removed with each new one: more than one, so that clearing keeps up. */
   clearedBatchesPerApply: 4,
   /** The expired outcomes or sessions that are removed with each batch. */

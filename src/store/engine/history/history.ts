@@ -45,6 +45,8 @@ export interface BatchContent {
   readonly changes: string | null;
   readonly outcomes: string | null;
   readonly value: string;
+  /** See `pending/pending-rows.ts`. */
+  readonly pending: string | null;
 }
 
 export interface Clearing {
@@ -61,9 +63,9 @@ export interface SweepProgress {
 /** An expired batch is deleted, instead of overwritten, once it exceeds the history's limits by this percentage. */
 const overduePercent = 10;
 
-const columns = "slot, stamp, before, revision, outcomes, changes, value";
-const insertBatch = `INSERT OR REPLACE INTO batches (${columns}) VALUES (?, ?, ?, ?, ?, ?, ?)`;
-const overwriteBatch = `UPDATE batches SET (${columns}) = (?, ?, ?, ?, ?, ?, ?) WHERE slot = ?`;
+const columns = "slot, stamp, before, revision, outcomes, changes, value, pending";
+const insertBatch = `INSERT OR REPLACE INTO batches (${columns}) VALUES (?, ?, ?, ?, ?, ?, ?, ?)`;
+const overwriteBatch = `UPDATE batches SET (${columns}) = (?, ?, ?, ?, ?, ?, ?, ?) WHERE slot = ?`;
 const selectPositions = "SELECT slot, stamp, before, revision FROM batches";
 
 export class History {
@@ -117,9 +119,9 @@ export class History {
   }
 
   /** Adds a batch, and clears old ones. That depends only on the log, so all replicas clear the same batches. */
-  append(position: BatchPosition, { outcomes, changes, value }: BatchContent, clearing: Clearing): void {
+  append(position: BatchPosition, { outcomes, changes, value, pending }: BatchContent, clearing: Clearing): void {
     const packed = this.#longValues.pack(position.slot, value);
-    const row = [position.slot, position.stamp, position.before, position.revision, outcomes, changes, packed];
+    const row = [position.slot, position.stamp, position.before, position.revision, outcomes, changes, packed, pending];
     this.#newest = position;
     this.#latest.add({ slot: position.slot, value });
     const oldest = this.#oldest;
@@ -136,7 +138,7 @@ export class History {
 
   /** Inserts a row from a snapshot. It lacks the encoded batch, and its outcomes arrive as rows of their own. */
   insert(row: BatchRow): void {
-    this.#sql.all(insertBatch, row.slot, row.stamp, row.before, row.revision, null, row.changes, null);
+    this.#sql.all(insertBatch, row.slot, row.stamp, row.before, row.revision, null, row.changes, null, null);
   }
 
   insertPart({ slot: at, part, rows }: ChangesPart): void {

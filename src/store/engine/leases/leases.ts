@@ -6,15 +6,17 @@
  */
 import { leaseId } from "../../../support/brand.ts";
 import type { ByteString, Instant, LeaseId, LogTime, Slot } from "../../../support/brand.ts";
-import { byteString, bytesOf, isAscii } from "../../../support/bytes.ts";
+import { byteString, bytesOf } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
-import { bytesIn, numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../../support/sql.ts";
+import { bytesIn, numberIn, textIn, type SqlRow, type SqlValue } from "../../../support/sql.ts";
 import { keyLeaseId, KeyLeases } from "./key-leases.ts";
 import { LeaseGroups } from "./lease-groups.ts";
 import type { OwnLease } from "../../shared/command.ts";
 import type { LeaseGroup, Lease } from "./lease.ts";
 import { RecentClaims } from "./recent-claims.ts";
-import { RecentRenewals, type LeaseSource } from "./recent-renewals.ts";
+import type { PendingRows } from "../pending/pending-rows.ts";
+import { leaseColumns as columns, pendingLease, type LeaseSource } from "./lease-rows.ts";
+import { RecentRenewals } from "./recent-renewals.ts";
 import { checkpointsOf, endOf, isEnding, nearEndOf } from "./rules.ts";
 import type { KeyRange, KeyTtl } from "../../shared/transaction.ts";
 
@@ -35,7 +37,6 @@ export interface LeaseTie {
   readonly key: ByteString;
 }
 
-const columns = "id, ttl_ms, renewal, renewed_at, granted, herd, held_until";
 /** The same as `endOf` in `rules.ts`. */
 const end = "max(renewed_at + ttl_ms, coalesce(held_until, 0))";
 /** The next time at which the lease's owner must be able to renew, as in `checkpointsOf`. See `nextCheckpoint`. */
@@ -44,8 +45,8 @@ const hasCheckpoint = "WHERE held_until IS NULL AND renewed_at + ttl_ms * 13 / 1
 /** The same as `nearEndOf` in `rules.ts`. */
 const nearEnd = `${end} - min(ttl_ms * 3 / 5, ${limits.renewals.nearEndMs})`;
 
-/** The rows per statement. The platform allows 100 bound values, and a row has seven. */
-const rowsAtOnce = 14;
+/** A lease that ends with this many keys releases them with one statement, which flushes the pending rows. */
+const manyKeys = 32;
 /** Limits the leases in `RecentClaims`, because each batch with a claim of jobs rewrites all of them. */
 const mostRecentClaims = 256;
 
@@ -54,7 +55,7 @@ type BeforeChange = (kind: "lease", id: string) => void;
 
 export class Leases {
   readonly ofKeys: KeyLeases;
-  readonly #sql: Sql;
+  readonly #sql: PendingRows;
   readonly #beforeChange: BeforeChange;
   readonly #maxSkewMs: number;
   /** Changes of the current batch that are not in the table yet. Null for a lease that has ended. */
@@ -74,7 +75,7 @@ export class Leases {
   /** The last result of `nextNearEnd`, lowered by later renewals, and when the table was read for it. */
   #nextNearEnd = { readAt: -Infinity, at: 0 };
 
-  constructor(sql: Sql, maxSkewMs: number, beforeChange: BeforeChange) {
+  constructor(sql: PendingRows, maxSkewMs: number, beforeChange: BeforeChange) {
     this.#sql = sql;
     this.ofKeys = new KeyLeases(sql);
     this.#recent = new RecentClaims(sql);
@@ -100,7 +101,9 @@ export class Leases {
     if (this.#claimed.has(id)) return null;
     const apart = this.#recent.get(id) ?? this.ofKeys.get(id);
     if (apart !== null) return apart;
-    const [row] = this.#sql.all(`SELECT ${columns} FROM leases WHERE id = ?`, id);
+    const pending = pendingLease(this.#sql, id);
+    if (pending === null) return null;
+    const row = pending ?? this.#sql.unmerged.all(`SELECT ${columns} FROM leases WHERE id = ?`, id)[0];
     return row === undefined ? null : this.#renewals.merge(leaseIn(row));
   }
 
@@ -180,26 +183,17 @@ export class Leases {
   }
 
   attach(id: LeaseId, ...keys: readonly ByteString[]): void {
-    for (const some of inStatements(keys)) {
-      const rows = some.map(() => "(?, CAST(? AS BLOB))").join();
-      this.#sql.all(
-        `INSERT OR IGNORE INTO lease_keys (lease, key) VALUES ${rows}`,
-        ...some.flatMap((key) => [id, key]),
-      );
-    }
+    this.#sql.leaseKeys.put(keys.map((key) => [id, key]));
   }
 
   detach(id: LeaseId, ...keys: readonly ByteString[]): void {
-    for (const some of inStatements(keys)) {
-      const list = some.map(() => "CAST(? AS BLOB)").join();
-      this.#sql.all(`DELETE FROM lease_keys WHERE lease = ? AND key IN (${list})`, id, ...some);
-    }
+    this.#sql.leaseKeys.delete(keys.map((key) => [id, key]));
   }
 
   /** Ends a lease without keys, unless it was granted. */
   endIfUnused(id: LeaseId): void {
     if (this.get(id)?.granted === true) return;
-    const left = this.#sql.all("SELECT 1 AS one FROM lease_keys WHERE lease = ? LIMIT 1", id);
+    const left = this.keysOf(id, 1);
     if (left.length === 0) this.#set(id, null);
   }
 
@@ -209,35 +203,44 @@ export class Leases {
 
   /** One page of a lease's keys, in order. A lease may have very many. */
   keysOf(id: LeaseId, limit: number, after: ByteString | null = null): readonly ByteString[] {
-    const rows =
-      after === null
-        ? this.#sql.all("SELECT key FROM lease_keys WHERE lease = ? ORDER BY key LIMIT ? + 0", id, limit)
-        : this.#sql.all(
-            "SELECT key FROM lease_keys WHERE lease = ? AND key > ? ORDER BY key LIMIT ? + 0",
-            id,
-            bytesOf(after),
-            limit,
-          );
-    return rows.map((row) => byteString(bytesIn(row, "key")));
+    return after === null
+      ? this.#keysWhere(id, limit, () => true, "1")
+      : this.#keysWhere(id, limit, (key) => key > after, "key > ?", bytesOf(after));
+  }
+
+  /** @param matches the same as `condition`, for pending rows. */
+  #keysWhere(
+    id: LeaseId,
+    limit: number,
+    matches: (key: ByteString) => boolean,
+    condition: string,
+    ...bindings: readonly SqlValue[]
+  ): readonly ByteString[] {
+    const scan = this.#sql.leaseKeys.scan(([lease, key]) => lease === id && matches(key), limit);
+    const statement = `SELECT key FROM lease_keys WHERE lease = ? AND ${condition} ORDER BY key LIMIT ? + 0`;
+    const stored = this.#sql.unmerged.all(statement, id, ...bindings, limit === Infinity ? -1 : scan.rowsToRead);
+    return scan.merge(stored.map((row) => [id, byteString(bytesIn(row, "key"))] as const)).map(([, key]) => key);
   }
 
   /** The lease's keys in a range, which must have an end. */
   keysWithin(id: LeaseId, { key, end }: KeyRange): readonly ByteString[] {
     if (end === null) return [];
-    const statement = "SELECT key FROM lease_keys WHERE lease = ? AND key >= ? AND key < ? ORDER BY key";
-    return this.#sql.all(statement, id, bytesOf(key), bytesOf(end)).map((row) => byteString(bytesIn(row, "key")));
+    const isInRange = (one: ByteString): boolean => one >= key && one < end;
+    return this.#keysWhere(id, Infinity, isInRange, "key >= ? AND key < ?", bytesOf(key), bytesOf(end));
   }
 
   /** True if each of the lease's keys has one of these prefixes. */
   isWithin(id: LeaseId, prefixes: readonly ByteString[]): boolean {
     const begins = prefixes.map(() => "substr(key, 1, ?) = ?").join(" OR ");
-    const outside = `SELECT 1 AS one FROM lease_keys WHERE lease = ? AND NOT (${begins}) LIMIT 1`;
+    const isOutside = (key: ByteString): boolean => !prefixes.some((prefix) => key.startsWith(prefix));
     const bindings = prefixes.flatMap((prefix) => [prefix.length, bytesOf(prefix)]);
-    return this.#sql.all(outside, id, ...bindings).length === 0;
+    return this.#keysWhere(id, 1, isOutside, `NOT (${begins})`, ...bindings).length === 0;
   }
 
   end(id: LeaseId): void {
-    this.#sql.all("DELETE FROM lease_keys WHERE lease = ?", id);
+    const keys = this.#sql.isCollecting ? this.keysOf(id, manyKeys) : null;
+    if (keys !== null && keys.length < manyKeys) this.detach(id, ...keys);
+    else this.#sql.all("DELETE FROM lease_keys WHERE lease = ?", id);
     this.#set(id, null);
   }
 
@@ -275,10 +278,7 @@ export class Leases {
     this.#recent.flush();
     this.#renewals.flush();
     this.write(written);
-    for (let at = 0; at < ended.length; at += rowsAtOnce) {
-      const some = ended.slice(at, at + rowsAtOnce);
-      this.#sql.all(`DELETE FROM leases WHERE id IN (${some.map(() => "?").join()})`, ...some);
-    }
+    this.#sql.leases.delete(ended.map((id) => [id]));
     this.#claimed.clear();
     this.#touched.clear();
     this.#onlyRenewed.clear();
@@ -299,7 +299,7 @@ export class Leases {
   /** @param bindings the SQL parameters of `results`, followed by those of `rest`. */
   #search(results: string, rest: string, ...bindings: readonly SqlValue[]): readonly SqlRow[] {
     const [table, first] = this.table;
-    return this.#sql.all(
+    return this.#sql.unmerged.all(
       `WITH merged AS (SELECT * FROM ${table}) SELECT ${results} FROM merged ${rest}`,
       ...first,
       ...bindings,
@@ -313,17 +313,12 @@ export class Leases {
   }
 
   write(leases: readonly Lease[]): void {
-    for (let at = 0; at < leases.length; at += rowsAtOnce) {
-      const some = leases.slice(at, at + rowsAtOnce);
-      this.#sql.all(
-        `INSERT OR REPLACE INTO leases (id, ttl_ms, renewal, renewed_at, granted, herd, held_until)
-         VALUES ${some.map(() => "(?, ?, ?, ?, ?, ?, ?)").join()}`,
-        ...some.flatMap((lease) => {
-          const { id, ttlMs, renewal, renewedAt, granted, group } = lease;
-          return [id, ttlMs, renewal, renewedAt, granted ? 1 : 0, group, storedHold(lease)];
-        }),
-      );
-    }
+    this.#sql.leases.put(
+      leases.map((lease) => {
+        const { id, ttlMs, renewal, renewedAt, granted, group } = lease;
+        return [id, ttlMs, renewal, renewedAt, granted ? 1 : 0, group, storedHold(lease)];
+      }),
+    );
   }
 
   /** A lower bound of the time at which the next lease is due, on a correct clock. Null if there is no lease. */
@@ -368,14 +363,19 @@ export class Leases {
 
   /** The leases after this id that have not ended, ordered by id. */
   listed(id: string, limit: number): readonly Lease[] {
-    const rows = this.#search(columns, "WHERE id > ? AND held_until IS NOT 0 ORDER BY id LIMIT ? + 0", id, limit);
-    return this.ofKeys.mergedInto(rows.map(leaseIn), id, limit);
+    return this.#page("id > ? AND held_until IS NOT 0", id, limit);
   }
 
   /** All leases after this id, ordered by id. Includes ended leases that have keys left. */
   after(id: string, limit: number): readonly Lease[] {
-    const rows = this.#search(columns, "WHERE id > ? ORDER BY id LIMIT ? + 0", id, limit);
-    return this.ofKeys.mergedInto(rows.map(leaseIn), id, limit);
+    return this.#page("id > ?", id, limit);
+  }
+
+  #page(condition: string, after: string, limit: number): readonly Lease[] {
+    // With pending rows, SQLite might sort all leases for each page.
+    this.#sql.flush();
+    const rows = this.#search(columns, `WHERE ${condition} ORDER BY id LIMIT ? + 0`, after, limit);
+    return this.ofKeys.mergedInto(rows.map(leaseIn), after, limit);
   }
 
   /** The pairs of lease and key that follow the given pair, ordered by lease and key. */
@@ -399,12 +399,6 @@ export class Leases {
 /** Whether the rows of two states of a lease differ only in the last renewal. */
 const isAlike = (a: Lease, b: Lease): boolean =>
   a.ttlMs === b.ttlMs && a.granted === b.granted && a.group === b.group && storedHold(a) === storedHold(b);
-
-/** The platform allows 100 bound values per statement. It binds text faster than bytes. */
-function* inStatements(keys: readonly ByteString[]): Generator<readonly SqlValue[], void> {
-  for (let at = 0; at < keys.length; at += 25)
-    yield keys.slice(at, at + 25).map((key) => (isAscii(key) ? key : bytesOf(key)));
-}
 
 function leaseIn(row: SqlRow): Lease {
   return {

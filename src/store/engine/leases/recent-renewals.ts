@@ -5,43 +5,47 @@
  */
 import { utf8Length } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
-import { numberIn, textIn, type Sql, type SqlValue } from "../../../support/sql.ts";
+import { numberIn, textIn } from "../../../support/sql.ts";
+import type { PendingRows } from "../pending/pending-rows.ts";
+import { leaseRows, pendingLease, type LeaseSource } from "./lease-rows.ts";
 import type { Lease } from "./lease.ts";
 
 type Entry = readonly [id: string, renewal: number, renewedAt: number];
 
-/** What follows `FROM` in a statement, with the values of its parameters. */
-export type LeaseSource = readonly [from: string, bindings: readonly SqlValue[]];
-
 const entriesOf = (json: string): string =>
   `SELECT value ->> 0 AS lease, value ->> 1 AS slot, value ->> 2 AS at FROM json_each(${json})`;
 
-/** E11: skips outdated entries. They stay in the shared row after their lease's own row was written or deleted. */
-const validEntries = `SELECT lease, slot, at FROM (${entriesOf("(SELECT value FROM store_meta WHERE name = 'renewals')")})
-  CROSS JOIN leases ON id = lease WHERE slot > renewal`;
+const storedEntries = `SELECT lease, slot, at, renewal FROM (${entriesOf("(SELECT value FROM store_meta WHERE name = 'renewals')")})
+  LEFT JOIN leases ON id = lease`;
 
 /** SQLite builds an index on the materialized entries. Without it, each lease would be compared with each entry. */
-const merged = `(WITH recent AS MATERIALIZED (${entriesOf("?")})
+const merged = (leases: string): string => `(WITH recent AS MATERIALIZED (${entriesOf("?")})
   SELECT id, ttl_ms, coalesce(slot, renewal) AS renewal, coalesce(at, renewed_at) AS renewed_at, granted, herd, held_until
-  FROM leases LEFT JOIN recent ON lease = +id)`;
+  FROM ${leases} LEFT JOIN recent ON lease = +id)`;
 
 /** An upper bound: 37 bytes cover two integers of 16 digits, brackets and commas. */
 const bytesOfEntry = (id: string): number => utf8Length(JSON.stringify(id)) + 37;
 
 export class RecentRenewals {
-  readonly #sql: Sql;
+  readonly #sql: PendingRows;
   #loaded: Map<string, Entry> | null = null;
   #bytes = 0;
   #hasNew = false;
 
-  constructor(sql: Sql) {
+  constructor(sql: PendingRows) {
     this.#sql = sql;
   }
 
   get #entries(): Map<string, Entry> {
     if (this.#loaded !== null) return this.#loaded;
-    const entries = this.#sql
-      .all(validEntries)
+    const entries = this.#sql.unmerged
+      .all(storedEntries)
+      // E11: skips outdated entries. They stay in the shared row after their lease's own row was written or deleted.
+      .filter((row) => {
+        const pending = pendingLease(this.#sql, textIn(row, "lease"));
+        const renewal = (pending === undefined ? row : pending)?.["renewal"];
+        return typeof renewal === "number" && numberIn(row, "slot") > renewal;
+      })
       .map((row): Entry => [textIn(row, "lease"), numberIn(row, "slot"), numberIn(row, "at")]);
     this.#bytes = entries.reduce((sum, [id]) => sum + bytesOfEntry(id), 0);
     return (this.#loaded = new Map(entries.map((entry) => [entry[0], entry])));
@@ -51,9 +55,10 @@ export class RecentRenewals {
     return JSON.stringify([...this.#entries.values()]);
   }
 
-  /** The SQL source of all leases: the table `leases`, with the recent renewals applied. */
+  /** The SQL source of all leases: their rows, with the recent renewals applied. */
   get table(): LeaseSource {
-    return this.#entries.size === 0 ? ["leases", []] : [merged, [this.#text]];
+    const [rows, bindings] = leaseRows(this.#sql);
+    return this.#entries.size === 0 ? [rows, bindings] : [merged(rows), [this.#text, ...bindings]];
   }
 
   /** Applies the recent renewal, if there is one, to a lease that was read from the table. */

@@ -3,7 +3,8 @@
  * rows however many jobs it moves. A row's primary key is a lower bound of its entries, and the next row's key is their
  * upper bound. Replicas may divide a list differently. Reads depend only on the entries (SPEC L3).
  */
-import { numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../../support/sql.ts";
+import { compareText, numberIn, textIn, type SqlRow } from "../../../support/sql.ts";
+import type { PendingRows } from "../../engine/pending/pending-rows.ts";
 
 export type OrderList = readonly [queue: string, list: number, group: string];
 
@@ -30,16 +31,14 @@ interface Chunk {
 const chunkEntries = 64;
 /** The number of chunks in the cache, which limits it to a few megabytes. */
 const cachedChunks = 512;
-/** The platform allows 100 bound values per statement. */
-const rowsPerInsert = 16;
 const rowsPerScan = 128;
 
 const start: Placed = { rank: 0, name: "" };
 const inList = "queue = ? AND list = ? AND grp = ?";
 const selectAround = `SELECT * FROM (SELECT rank, name, entries, 1 AS holds FROM job_order
-    WHERE ${inList} AND (rank, name) <= (?, ?) ORDER BY rank DESC, name DESC LIMIT 1)
+    WHERE ${inList} AND (rank, name) <= (?, ?) ORDER BY rank DESC, name DESC LIMIT ? + 0)
   UNION ALL SELECT * FROM (SELECT rank, name, NULL, 0 FROM job_order
-    WHERE ${inList} AND (rank, name) > (?, ?) ORDER BY rank, name LIMIT 1)`;
+    WHERE ${inList} AND (rank, name) > (?, ?) ORDER BY rank, name LIMIT ? + 0)`;
 const selectLastBefore = `SELECT rank, name, entries FROM job_order
   WHERE ${inList} AND (rank, name) < (?, ?) ORDER BY rank DESC, name DESC LIMIT 1`;
 const primaryKey = "queue, list, grp, rank, name";
@@ -52,13 +51,13 @@ const selectAfter = `SELECT ${primaryKey}, entries FROM job_order WHERE (${prima
 const keyOf = (list: OrderList): string => (list[2] === "" ? list[0] : `${list[0]} ${list[2]}`);
 
 export class OrderTable {
-  readonly #sql: Sql;
+  readonly #sql: PendingRows;
   /** The cached chunks, by list number and `keyOf`, in order. Their bounds always match the table's rows. */
   #chunks: Map<string, Chunk[]>[] = [];
   #cached = 0;
   readonly #changed = new Set<Chunk>();
 
-  constructor(sql: Sql) {
+  constructor(sql: PendingRows) {
     this.#sql = sql;
   }
 
@@ -152,20 +151,34 @@ export class OrderTable {
   }
 
   #load(list: OrderList, { rank, name }: Placed): Chunk {
-    const rows = this.#sql.all(selectAround, ...list, rank, name, ...list, rank, name);
-    const [own, next] = [1, 0].map((holds) => rows.find((row) => row["holds"] === holds));
-    const until = next === undefined ? null : placedIn(next);
-    return own === undefined
-      ? { list, from: start, until, entries: [], hasRow: false }
-      : { list, from: placedIn(own), until, entries: entriesIn(own), hasRow: true };
+    const { jobOrder, unmerged } = this.#sql;
+    const at: ListEntry = [...list, rank, name];
+    const isInList = (key: ListEntry): boolean => key[1] === list[1] && key[0] === list[0] && key[2] === list[2];
+    const upTo = jobOrder.scan((key) => isInList(key) && compareEntries(key, at) <= 0, 1, "DESC");
+    const after = jobOrder.scan((key) => isInList(key) && compareEntries(key, at) > 0, 1);
+    const rows = unmerged.all(selectAround, ...at, upTo.rowsToRead, ...at, after.rowsToRead);
+    const stored = (holds: number): readonly (readonly [...ListEntry, string | null])[] =>
+      rows
+        .filter((row) => row["holds"] === holds)
+        .map((row) => [
+          ...list,
+          numberIn(row, "rank"),
+          textIn(row, "name"),
+          row["entries"] === null ? null : textIn(row, "entries"),
+        ]);
+    const [own] = upTo.merge(stored(1));
+    const [next] = after.merge(stored(0));
+    const until = next === undefined ? null : { rank: next[3], name: next[4] };
+    if (own === undefined) return { list, from: start, until, entries: [], hasRow: false };
+    const from = { rank: own[3], name: own[4] };
+    return { list, from, until, entries: entriesIn({ ...from, entries: own[5] }), hasRow: true };
   }
 
   /** Deletes the row of an empty chunk. Its range then belongs to the chunk before it. */
   #drop(chunk: Chunk): void {
     const { list, from, until } = chunk;
     this.#changed.delete(chunk);
-    if (chunk.hasRow)
-      this.#sql.all(`DELETE FROM job_order WHERE ${inList} AND rank = ? AND name = ?`, ...list, from.rank, from.name);
+    if (chunk.hasRow) this.#sql.jobOrder.delete([[...list, from.rank, from.name]]);
     chunk.hasRow = false;
     if (compare(from, start) === 0) return;
     const known = this.#cachedOf(list);
@@ -181,11 +194,7 @@ export class OrderTable {
     for (const chunk of this.#changed) if (chunk.entries.length === 0) this.#drop(chunk);
     const rows = [...this.#changed].flatMap((chunk) => this.#divided(chunk)).map(rowOf);
     this.#changed.clear();
-    for (let at = 0; at < rows.length; at += rowsPerInsert) {
-      const some = rows.slice(at, at + rowsPerInsert);
-      const values = some.map(() => "(?, ?, ?, ?, ?, ?)").join();
-      this.#sql.all(`INSERT OR REPLACE INTO job_order (${primaryKey}, entries) VALUES ${values}`, ...some.flat());
-    }
+    this.#sql.jobOrder.put(rows);
   }
 
   /** Divides a long chunk into even parts. The last chunk is cut into full parts, as lists mostly grow at the end. */
@@ -210,7 +219,7 @@ export class OrderTable {
 }
 
 /** The table row of a chunk. Its entries are one flat JSON array: rank, name, rank, name and so on. */
-const rowOf = ({ list, from, entries }: Chunk): readonly SqlValue[] => {
+const rowOf = ({ list, from, entries }: Chunk): readonly [...ListEntry, entries: string] => {
   const flat: (number | string)[] = [];
   for (const { rank, name } of entries) flat.push(rank, name);
   return [...list, from.rank, from.name, JSON.stringify(flat)];
@@ -251,11 +260,3 @@ const compare = (a: Placed, b: Placed): number => a.rank - b.rank || compareText
 
 export const compareEntries = (a: ListEntry, b: ListEntry): number =>
   compareText(a[0], b[0]) || a[1] - b[1] || compareText(a[2], b[2]) || a[3] - b[3] || compareText(a[4], b[4]);
-
-/** Compares by code points, as SQLite does. JavaScript's `<` compares UTF-16 units. */
-function compareText(a: string, b: string): number {
-  const shorter = Math.min(a.length, b.length);
-  let at = 0;
-  while (at < shorter && a.charCodeAt(at) === b.charCodeAt(at)) at += 1;
-  return at === shorter ? a.length - b.length : (a.codePointAt(at) ?? 0) - (b.codePointAt(at) ?? 0);
-}

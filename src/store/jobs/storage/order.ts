@@ -2,7 +2,7 @@
  * The "order": sorted lists of jobs, of groups with ready jobs, of workflow runs and of timers. All entries can be
  * derived from the records, so a snapshot does not contain them.
  */
-import type { Sql } from "../../../support/sql.ts";
+import type { PendingRows } from "../../engine/pending/pending-rows.ts";
 import type { JobName } from "./keys.ts";
 import { OrderTable, type ListEntry, type Placed } from "./order-table.ts";
 import type { GroupState, JobRecord, JobState, QueueState } from "./record.ts";
@@ -122,7 +122,7 @@ export class JobOrder {
   /** Caches the earliest time in each list of timers, because a replica asks for it after every event. */
   #firstTimers: Partial<Record<TimerList, number>> = {};
 
-  constructor(sql: Sql) {
+  constructor(sql: PendingRows) {
     this.#table = new OrderTable(sql);
   }
 

@@ -5,8 +5,9 @@
  * are converted likewise (J89). Reads do not depend on the cache (SPEC L3).
  */
 import { revision, type ByteString, type Revision } from "../../../support/brand.ts";
-import { byteString, bytesOf, isAscii, prefixEnd, utf8, type BytesOrText } from "../../../support/bytes.ts";
-import { bytesIn, numberIn, textIn, type Sql, type SqlValue } from "../../../support/sql.ts";
+import { byteString, bytesOf, prefixEnd, utf8, type BytesOrText } from "../../../support/bytes.ts";
+import { bytesIn, numberIn, textIn } from "../../../support/sql.ts";
+import type { PendingRows } from "../../engine/pending/pending-rows.ts";
 import type { AppliedSemantics } from "../../engine/meta/applied-semantics.ts";
 import { isOfRunOrSchedule, isRowKey, jobSpaceOf } from "../../shared/key-space.ts";
 import type { Entry } from "../../shared/entry.ts";
@@ -42,16 +43,13 @@ export type BeforeRowChange = (row: JobRow) => void;
 const cachedCharacters = 2 * 1024 * 1024;
 const entryCharacters = 128;
 const mostReadAhead = 128;
-/** The platform allows 100 bound values per statement. */
-const rowsPerInsert = 33;
-const rowsPerDelete = 100;
 const newest = revision(Number.MAX_SAFE_INTEGER);
 
 export class JobRows {
   /** One listener for each open snapshot. */
   readonly listeners = new Set<BeforeRowChange>();
   readonly replaced = new ReplacedRows();
-  readonly #sql: Sql;
+  readonly #sql: PendingRows;
   readonly #keys: Keys;
   readonly #semantics: AppliedSemantics;
   /** Null: there is no such row. */
@@ -64,7 +62,7 @@ export class JobRows {
   /** Caches `mayHaveKeys` by prefix. Once rows are in use, each new key is reported to `noteKey`. */
   readonly #hasKeys = new Map<string, boolean>();
 
-  constructor(sql: Sql, keys: Keys, semantics: AppliedSemantics) {
+  constructor(sql: PendingRows, keys: Keys, semantics: AppliedSemantics) {
     this.#sql = sql;
     this.#keys = keys;
     this.#semantics = semantics;
@@ -126,9 +124,15 @@ export class JobRows {
     const span = spanOf(prefix, after);
     if (!this.holds(prefix)) return this.#keysIn(span, limit);
     this.flush();
-    const own = this.#sql
-      .all(`SELECT key FROM job_rows WHERE ${inSpan(span)} ORDER BY key LIMIT ? + 0`, ...boundsOf(span), limit)
-      .map((row) => byteString(bytesIn(row, "key")));
+    const scan = this.#sql.jobRows.scan(([key]) => isInSpan(span, key), limit);
+    const stored = this.#sql.unmerged
+      .all(
+        `SELECT key FROM job_rows WHERE ${inSpan(span)} ORDER BY key LIMIT ? + 0`,
+        ...boundsOf(span),
+        scan.rowsToRead,
+      )
+      .map((row) => [byteString(bytesIn(row, "key"))] as const);
+    const own = scan.merge(stored).map(([key]) => key);
     if (!this.mayHaveKeys(prefix)) return own;
     // The search ends at the last row found, so that it does not pass over all deleted keys of the span.
     const earlier = this.#keysIn({ ...span, until: own[limit - 1] ?? span.until }, limit);
@@ -217,36 +221,28 @@ export class JobRows {
   /** Writes each changed row once, however often it has changed. */
   flush(): void {
     if (this.#changed.size === 0) return;
-    const written: SqlValue[] = [];
-    const deleted: SqlValue[] = [];
+    const written: (readonly [ByteString, Revision, string])[] = [];
+    const deleted: (readonly [ByteString])[] = [];
     for (const key of this.#changed) {
       const row = this.#cache.get(key);
-      // The platform binds text faster than bytes.
-      const bound = isAscii(key) ? key : bytesOf(key);
-      if (row) written.push(bound, row.mod, row.value);
-      else deleted.push(bound);
+      if (row) written.push([key, row.mod, row.value]);
+      else deleted.push([key]);
     }
     this.#changed.clear();
-    for (let at = 0; at < written.length; at += 3 * rowsPerInsert) {
-      const some = written.slice(at, at + 3 * rowsPerInsert);
-      const values = Array(some.length / 3).fill("(CAST(? AS BLOB), ?, ?)");
-      this.#sql.all(`INSERT OR REPLACE INTO job_rows (key, mod, value) VALUES ${values.join()}`, ...some);
-    }
-    for (let at = 0; at < deleted.length; at += rowsPerDelete) {
-      const some = deleted.slice(at, at + rowsPerDelete);
-      this.#sql.all(`DELETE FROM job_rows WHERE key IN (${some.map(() => "CAST(? AS BLOB)").join()})`, ...some);
-    }
+    this.#sql.jobRows.put(written);
+    this.#sql.jobRows.delete(deleted);
   }
 
   /** @param ofJobs the prefix if the span has the jobs of one queue. The platform returns their names faster as text. */
   #select(span: KeySpan, limit: number, ofJobs: ByteString | null = null): readonly JobRow[] {
     const first = ofJobs === null ? "key" : `CAST(substr(key, ${ofJobs.length + 1}) AS TEXT) AS name`;
     const statement = `SELECT ${first}, mod, value FROM job_rows WHERE ${inSpan(span)} ORDER BY key LIMIT ? + 0`;
-    return this.#sql.all(statement, ...boundsOf(span), limit).map((row) => ({
-      key: ofJobs === null ? byteString(bytesIn(row, "key")) : ((ofJobs + textIn(row, "name")) as ByteString),
-      mod: revision(numberIn(row, "mod")),
-      value: textIn(row, "value"),
-    }));
+    const scan = this.#sql.jobRows.scan(([key]) => isInSpan(span, key), limit);
+    const stored = this.#sql.unmerged.all(statement, ...boundsOf(span), scan.rowsToRead).map((row) => {
+      const key = ofJobs === null ? byteString(bytesIn(row, "key")) : ((ofJobs + textIn(row, "name")) as ByteString);
+      return [key, revision(numberIn(row, "mod")), textIn(row, "value")] as const;
+    });
+    return scan.merge(stored).map(([key, mod, value]) => ({ key, mod, value }));
   }
 
   #remember(key: ByteString, row: JobRow | null): void {
@@ -269,5 +265,7 @@ const keysOnly = { ...allOf({ key: "" as ByteString, end: null }), skip: 0, keys
 
 const inSpan = ({ exclusive, until }: KeySpan): string =>
   `key ${exclusive ? ">" : ">="} ?${until === null ? "" : " AND key < ?"}`;
+const isInSpan = ({ from, exclusive, until }: KeySpan, key: ByteString): boolean =>
+  (exclusive ? key > from : key >= from) && (until === null || key < until);
 const boundsOf = ({ from, until }: KeySpan): readonly Uint8Array[] =>
   (until === null ? [from] : [from, until]).map(bytesOf);

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { Operation } from "../../../../../src/store/shared/command.ts";
 import { SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
+import { PendingRows } from "../../../../../src/store/engine/pending/pending-rows.ts";
 import { Leases } from "../../../../../src/store/engine/leases/leases.ts";
 import { storeKind } from "../../../../../src/store/engine/schema.ts";
 import { instant, leaseId, logTime, slot } from "../../../../../src/support/brand.ts";
@@ -106,7 +107,7 @@ it.for(Object.entries(rewrites))("[E11] an old entry does not count for a lease 
 
 it("[E11] a lease that becomes granted writes its own row", () => {
   const driver = renewed();
-  const leases = new Leases(driver.sql, 0, () => undefined);
+  const leases = new Leases(new PendingRows(driver.sql, true), 0, () => undefined);
   leases.renew(leaseId("b"), { granted: true }, { slot: slot(3), now: logTime(driver.now) });
   leases.flush();
   expect(leases.get(leaseId("b"))).toMatchObject({ granted: true, renewal: 3 });
