@@ -11,6 +11,7 @@ import { startJobs } from "./jobs.ts";
 import { Keys } from "./keys.ts";
 import { Load } from "./load.ts";
 import { startLocks } from "./locks.ts";
+import { startRuns } from "./runs.ts";
 import { services } from "./services.ts";
 
 export interface Scenario {
@@ -20,19 +21,16 @@ export interface Scenario {
   readonly steps: (operator: Operator) => Promise<void>;
 }
 
-/**
- * The releases with an older storage format, and how each shows that it refuses the data of the current version, in the
- * status of its replica or in its log.
- */
+const newerFormat = /the store has storage format \d+, written by Synod/;
+
+/** How each release shows that it refuses the data of the current version, in the status of its replica or in its log. */
 const refusals = {
   // It knows no formats. Its replica fails at each call, and the local runtime does not print the error.
   "0.1.0": /"reachable":false/,
-  "0.2.0": /the store has storage format \d+, written by Synod/,
-} as const satisfies Partial<Record<Release, RegExp>>;
-
-export type OlderFormat = keyof typeof refusals;
-
-export const hasOlderFormat = (release: Release): release is OlderFormat => release in refusals;
+  "0.2.0": newerFormat,
+  "0.3.0": newerFormat,
+  "0.4.0": newerFormat,
+} as const satisfies Record<Release, RegExp>;
 
 export class Operator {
   readonly #deployment: Deployment;
@@ -140,8 +138,16 @@ export class Operator {
     await this.#continue();
   }
 
+  /** Waits until each replica has applied the current semantics, which raises the format of its store. */
+  async expectNewSemantics(): Promise<void> {
+    await this.#caller.until("a command of the current version is accepted", async () => {
+      return (await this.#caller.once(regions[0], "POST /limits/probe/refund", {})).status < 300;
+    });
+    await this.expectAnswers(...regions);
+  }
+
   /** Starts a release on newer data. Its replica must refuse the data, and must answer no request. */
-  async rollBack(release: OlderFormat, ...targets: readonly Region[]): Promise<void> {
+  async rollBack(release: Release, ...targets: readonly Region[]): Promise<void> {
     const mark = this.#deployment.log.length;
     for (const region of targets) await this.start(region, release);
     if (targets.length === 1) await this.#continue();
@@ -234,6 +240,7 @@ export class Operator {
     if (this.#hasJobs) return;
     this.#hasJobs = true;
     this.#load.add(await startJobs(this.#caller));
+    this.#load.add(await startRuns(this.#caller));
     await this.#continue();
   }
 

@@ -1,7 +1,7 @@
 /** What operators do with versions. Each scenario ends with the current version in all regions. */
 import { includes, released, type Release } from "../released/versions.ts";
 import { regions } from "./deployment.ts";
-import { hasOlderFormat, type OlderFormat, type Operator, type Scenario } from "./operator.ts";
+import type { Operator, Scenario } from "./operator.ts";
 
 /** The first and the last statement of the migration of a replica. */
 const migrationStatements = ["^ALTER TABLE", "INTO formats"];
@@ -11,6 +11,15 @@ type StepsByName = Readonly<Record<string, Scenario["steps"]>>;
 const upgrades = (from: Release): StepsByName => ({
   "leader-first": async (operator) => operator.deploy("current", ...(await operator.leaderFirst())),
   "leader-last": async (operator) => operator.deploy("current", ...(await operator.leaderFirst()).toReversed()),
+  async rollback(operator) {
+    await operator.deploy("current", ...regions);
+    await operator.expectNewSemantics();
+    const [leader] = await operator.leaderFirst();
+    await operator.rollBack(from, leader);
+    await operator.deploy("current", leader);
+    await operator.rollBack(from, ...regions);
+    await upgradeAtOnce(operator);
+  },
   async "snapshot-for-release"(operator) {
     const [leader, second, third] = await operator.leaderFirst();
     await operator.deploy("current", leader, second);
@@ -21,15 +30,7 @@ const upgrades = (from: Release): StepsByName => ({
 });
 
 /** The current version migrates the data of the release, which then refuses it. */
-const withMigration = (from: OlderFormat): StepsByName => ({
-  async rollback(operator) {
-    await operator.deploy("current", ...regions);
-    const [leader] = await operator.leaderFirst();
-    await operator.rollBack(from, leader);
-    await operator.deploy("current", leader);
-    await operator.rollBack(from, ...regions);
-    await upgradeAtOnce(operator);
-  },
+const withMigration = (from: Release): StepsByName => ({
   async "kill-during-migration"(operator) {
     const [leader, ...others] = await operator.leaderFirst();
     for (const statement of migrationStatements) await operator.killDuringMigration(leader, statement);
@@ -47,16 +48,16 @@ const withMigration = (from: OlderFormat): StepsByName => ({
   },
 });
 
-/** The release has the current storage format, so it opens the data of the current version. */
+/** The store keeps the format of the release until every region is upgraded. */
 const withoutMigration = (from: Release): StepsByName => ({
-  // The log has newer semantics by now, so the release refuses the store or stops. It must damage nothing.
-  async rollback(operator) {
-    await operator.deploy("current", ...regions);
+  // The release continues from the rows that the current version wrote, and the reverse, without a snapshot.
+  async "rollback-of-majority"(operator) {
     const [leader, second, third] = await operator.leaderFirst();
-    await operator.start(leader, from);
-    await operator.wake(leader);
-    await operator.expectAnswers(second, third);
-    await operator.deploy("current", leader);
+    await operator.deploy("current", leader, second);
+    await operator.deploy(from, leader, second);
+    await operator.deploy("current", leader, second, third);
+    await operator.expectNewSemantics();
+    await upgradeAtOnce(operator);
   },
   // Until the last region is upgraded, the release goes on. Then the current version loads its snapshot.
   async "upgrade-rollback-upgrade"(operator) {
@@ -70,7 +71,7 @@ const withoutMigration = (from: Release): StepsByName => ({
 });
 
 function ofRelease(from: Release): readonly Scenario[] {
-  const all = { ...upgrades(from), ...(hasOlderFormat(from) ? withMigration(from) : withoutMigration(from)) };
+  const all = { ...upgrades(from), ...(includes(from, "0.3.0") ? withoutMigration(from) : withMigration(from)) };
   return Object.entries(all).map(([name, steps]) => ({
     name: `${from}/${name}`,
     from,

@@ -41,6 +41,7 @@ import { plans } from "./jobs/plans.ts";
 import { pushes } from "./jobs/pushes.ts";
 import { pusher } from "./jobs/pusher.ts";
 import { restarts } from "./jobs/restarts.ts";
+import { pendingRows } from "./store/pending-rows.ts";
 import { evidence } from "./jobs/evidence.ts";
 import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
@@ -85,6 +86,7 @@ export const catalogue: readonly Twin[] = [
   ...backups,
   ...jobs,
   ...queues,
+  ...pendingRows,
   ...evidence,
   ...plans,
   ...pushes,
