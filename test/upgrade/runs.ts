@@ -14,15 +14,22 @@ export async function startRuns(caller: Caller): Promise<Workload> {
   const work = async (): Promise<void> => {
     const attempts = open.map((job) => {
       const data = memberOf(job, "data");
-      const done = textIn(data, "step") === "first" ? memberOf(data, "input") : memberOf(memberOf(data, "results"), "first");
+      const done =
+        textIn(data, "step") === "first" ? memberOf(data, "input") : memberOf(memberOf(data, "results"), "first");
       return { id: textIn(job, "id"), token: numberIn(job, "token"), done };
     });
     if (attempts.length > 0) expectStatus(await caller.write("POST /attempts", { attempts }), "ending steps", 200);
-    open = listIn(expectStatus(await caller.send("POST /queues/steps/claims", { max: 4 }), "a claim", 200).json, "jobs");
+    open = listIn(
+      expectStatus(await caller.send("POST /queues/steps/claims", { max: 4 }), "a claim", 200).json,
+      "jobs",
+    );
   };
 
   const round = async (): Promise<void> => {
-    const reply = await caller.send("POST /workflows/pair/runs", { key: String(started.length), input: started.length });
+    const reply = await caller.send("POST /workflows/pair/runs", {
+      key: String(started.length),
+      input: started.length,
+    });
     started.push(textIn(expectStatus(reply, "starting a run", 200, 201).json, "id"));
     await work();
   };
@@ -35,10 +42,12 @@ export async function startRuns(caller: Caller): Promise<Workload> {
         await work();
         return false;
       });
-      if (memberOf(run, "result") !== input) throw new Violation(`the run ${id} is ${JSON.stringify(run)}`);
+      if (memberOf(memberOf(memberOf(run, "steps"), "second"), "result") !== input)
+        throw new Violation(`the run ${id} is ${JSON.stringify(run)}`);
     }
     const counts = memberOf((await caller.send("GET /queues/steps")).json, "jobs");
-    if (numberIn(counts, "done") !== 2 * started.length) throw new Violation(`${started.length} runs: ${JSON.stringify(counts)}`);
+    if (numberIn(counts, "done") !== 2 * started.length)
+      throw new Violation(`${started.length} runs: ${JSON.stringify(counts)}`);
     return `${started.length} runs`;
   };
 

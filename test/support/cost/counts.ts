@@ -47,7 +47,7 @@ export const rowsReadIn = (counts: Counts): number => sum(counts, ([what]) => wh
 export const workerRequestsIn = (counts: Counts): number => counts["worker"] ?? 0;
 /** Slots of the log: the rows of batches that one replica of `replicas` has inserted or overwritten. */
 export const slotsIn = (counts: Counts, replicas: number): number =>
-  sum(counts, ([, , table, verb]) => table === "batches" && verb !== "DELETE") / replicas;
+  sum(counts, ([, , table, verb]) => table === "batches" && verb !== "DELETE" && verb !== "MARK") / replicas;
 
 /** Rows written by object kind and table, greatest first. */
 export function rowsByTable(counts: Counts): readonly (readonly [table: string, rows: number])[] {

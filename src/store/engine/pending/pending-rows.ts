@@ -9,7 +9,7 @@ import { numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../..
 import { PendingTable, type StoredChanges } from "./pending-table.ts";
 import type { Cells } from "./table-writes.ts";
 
-type Table<Key extends Cells, Others extends Cells> = PendingTable<Key, readonly [...Key, ...Others]>;
+type Table<Key extends Cells, Others extends Cells[number][]> = PendingTable<Key, readonly [...Key, ...Others]>;
 
 const selectPending = `SELECT slot, pending FROM batches
   WHERE slot > coalesce((SELECT slot FROM batches WHERE pending IS NULL ORDER BY slot DESC LIMIT 1), 0) ORDER BY slot`;
@@ -23,7 +23,7 @@ export class PendingRows implements Sql {
     readonly [queue: string, list: number, group: string, rank: number, name: string],
     [entries: string]
   >;
-  readonly leases: Table<readonly [id: string], Cells>;
+  readonly leases: Table<readonly [id: string], Cells[number][]>;
   readonly leaseKeys: Table<readonly [lease: string, key: ByteString], []>;
   readonly rateLimits: Table<readonly [id: string], [expires: number, state: string]>;
   /** The tables without the pending rows, for readers that merge these themselves. */

@@ -55,7 +55,8 @@ function verbAndTable(statement: string): readonly [verb: string, table: string]
   const [verb = ""] = /^\s*\w+/.exec(statement) ?? [];
   const [, table = "?"] =
     /\b(?:INTO|UPDATE|FROM|TABLE(?: IF (?:NOT )?EXISTS)?)\s+"?(\w+)/i.exec(statement.replaceAll(/\s+/g, " ")) ?? [];
-  const found = [verb.trim().toUpperCase(), table] as const;
+  // A flush of pending rows marks a batch, and adds no slot.
+  const found = [statement.includes("SET pending") ? "MARK" : verb.trim().toUpperCase(), table] as const;
   statements.set(statement, found);
   return found;
 }

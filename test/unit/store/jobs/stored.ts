@@ -8,7 +8,9 @@ import type { AttemptUpdate } from "../../../../src/store/jobs/queues/job-comman
 /** The number of current keys in a space. */
 export const keysIn = ({ store }: Jobs, space: JobSpace): number => store.count(jobPrefixes[space], 1e6);
 
-export function rowsIn({ sql }: Jobs, space: JobSpace): number {
+export function rowsIn({ sql, store }: Jobs, space: JobSpace): number {
+  // A digest flushes the pending rows.
+  store.digest();
   const statement = "SELECT count(*) AS n FROM job_rows WHERE substr(key, 1, 2) = CAST(? AS BLOB)";
   return Number(sql.all(statement, jobPrefixes[space])[0]?.["n"]);
 }

@@ -1,5 +1,6 @@
 /** The leases of claims that share a row behave like those in the table. */
 import { describe, expect, it } from "vitest";
+import { PendingRows } from "../../../../../src/store/engine/pending/pending-rows.ts";
 import { leaseOfClaim } from "../../../../../src/store/jobs/storage/keys.ts";
 import { instant, revision } from "../../../../../src/support/brand.ts";
 import { expire, startTime } from "../../../../support/store/driver.ts";
@@ -15,7 +16,7 @@ function claimed(claims: number) {
   return { jobs, names };
 }
 
-const inTable = ({ sql }: Jobs): number => sql.all("SELECT id FROM leases").length;
+const inTable = ({ sql }: Jobs): number => new PendingRows(sql, true).all("SELECT id FROM leases").length;
 const leaseOf = (token: number) => leaseOfClaim("encode", revision(token));
 const late = startTime + 60_000;
 

@@ -7,7 +7,18 @@ import type { Operation, Outcome } from "../../../../../src/store/shared/command
 import type { StoreLimits } from "../../../../../src/store/shared/store-limits.ts";
 import { Store } from "../../../../../src/store/store.ts";
 import { instant, leaseId } from "../../../../../src/support/brand.ts";
-import { Driver, enqueue, expire, grant, loadFrom, put, remove, renew, revoke, smallLimits } from "../../../../support/store/driver.ts";
+import {
+  Driver,
+  enqueue,
+  expire,
+  grant,
+  loadFrom,
+  put,
+  remove,
+  renew,
+  revoke,
+  smallLimits,
+} from "../../../../support/store/driver.ts";
 import { beat, done, failed, newJob, released } from "../../../../support/store/job-driver.ts";
 import { Flows, queue, workflow } from "../../../../support/store/workflow-driver.ts";
 import { backUp, commandsOf, restoring } from "../../restore/driver.ts";
@@ -43,7 +54,11 @@ class Pair extends Flows {
 
 const frequentReads = (store: Store, now: number): string =>
   JSON.stringify([
-    names.map((name) => [store.lease(leaseId(name)), store.leaseKeys(leaseId(name), 2), store.rateLimits.get(name, now)]),
+    names.map((name) => [
+      store.lease(leaseId(name)),
+      store.leaseKeys(leaseId(name), 2),
+      store.rateLimits.get(name, now),
+    ]),
     store.dueLeases(instant(now + 100_000), 5),
     store.nextCheckpoint(now, Infinity),
     store.claimable(queue, now),
@@ -67,9 +82,15 @@ function play(seed: number, limits: Partial<StoreLimits>, steps: number): Pair["
   const jobs = (command: JobCommand): Operation => ({ type: "jobs", command });
   const pair = new Pair(limits).define({ first: { queue }, second: { queue, after: ["first"] } });
   const add = (length: number): Operation =>
-    jobs({ type: "add", queue, jobs: Array.from({ length }, () => newJob({ group: pick("", "", "g"), delayMs: pick(0, 0, 300) })) });
+    jobs({
+      type: "add",
+      queue,
+      jobs: Array.from({ length }, () => newJob({ group: pick("", "", "g"), delayMs: pick(0, 0, 300) })),
+    });
   const report = (): Operation => {
-    const reports = pair.attempts.splice(0, 8).map((one) => ({ ...one, queue, update: pick(done(), done(), failed(), released, beat) }));
+    const reports = pair.attempts
+      .splice(0, 8)
+      .map((one) => ({ ...one, queue, update: pick(done(), done(), failed(), released, beat) }));
     return reports.length === 0 ? add(1) : jobs({ type: "report", reports });
   };
   const operation = (): Operation =>
@@ -138,4 +159,6 @@ function compare(seed: number, steps: number): void {
 
 it("[L28] [L29] gives the same results with fewer rows, across restarts, snapshots and backups", () => compare(0, 150));
 
-it.for([1, 2, 3, 4, 5, 6, 7, 8])("[L28] [L29] gives the same results with seed %i", { tags: "long" }, (seed) => compare(seed, 400));
+it.for([1, 2, 3, 4, 5, 6, 7, 8])("[L28] [L29] gives the same results with seed %i", { tags: "long" }, (seed) =>
+  compare(seed, 400),
+);

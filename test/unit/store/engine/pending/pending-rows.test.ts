@@ -1,6 +1,7 @@
 import { expect, it, vi } from "vitest";
+import { PendingRows } from "../../../../../src/store/engine/pending/pending-rows.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
-import { instant, leaseId } from "../../../../../src/support/brand.ts";
+import { instant, leaseId, logTime } from "../../../../../src/support/brand.ts";
 import { NewerFormat, readableFormat } from "../../../../../src/support/formats.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { enqueue, grant, put, renew, revoke, smallLimits } from "../../../../support/store/driver.ts";
@@ -79,12 +80,20 @@ it("[L29] a page is full although its first rows are deleted", () => {
   expect(jobs.store.leaseKeys(leaseId("l"), 1)).toHaveLength(1);
 });
 
-it.for(["\ud800", "\ufffd", "a\0b", "a\nb", "12"])("[L29] reads the lease %j as its table would", (id) => {
+it.for(["\ufffd", "a\0b", "a\nb", "12"])("[L29] reads the lease %j as its table would", (id) => {
   const [found, expected] = [new Jobs(), direct()].map((jobs) => {
     jobs.upgrade().one(grant(id));
-    return [jobs.one(renew("\ud801")), jobs.store.dueLeases(instant(jobs.now + 100_000), 9)];
+    return [jobs.one(renew(id)), jobs.store.dueLeases(instant(jobs.now + 100_000), 9)];
   });
   expect(found).toEqual(expected);
+});
+
+it("[L29] text that SQLite would change is written directly", () => {
+  const jobs = new Jobs().upgrade();
+  const pending = new PendingRows(jobs.sql, true);
+  pending.beginBatch(logTime(jobs.now), true);
+  pending.rateLimits.put([["\ud800", 1, "[]"]]);
+  expect(count(jobs, "rate_limits")).toBe(1);
 });
 
 it.for(["INTO job_order", "INTO leases", "UPDATE batches"])("[L30] loses nothing if a flush stops at %s", (text) => {
@@ -142,7 +151,8 @@ it("[L31] a large batch writes directly", () => {
 
 it("[L31] a flood stores a limited amount of changes in a minute", () => {
   const jobs = new Jobs().upgrade();
-  for (let batch = 0; batch < 400; batch += 1) jobs.add(...Array.from({ length: 10 }, () => ({ data: "x".repeat(200) })));
+  for (let batch = 0; batch < 400; batch += 1)
+    jobs.add(...Array.from({ length: 10 }, () => ({ data: "x".repeat(200) })));
   const [row] = jobs.sql.all("SELECT sum(length(pending)) AS n FROM batches");
   expect(Number(row?.["n"]) / limits.store.pendingCharactersPerMinute).toBeCloseTo(1, 1);
   jobs.now += 60_000;

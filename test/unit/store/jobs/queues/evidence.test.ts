@@ -178,7 +178,9 @@ describe("the counters of a queue", () => {
   });
 
   it("[J61] cost no row", () => {
-    const [now, before] = [new Jobs().upgrade(), before040()].map((jobs) => jobs.rowsWritten(() => busy(jobs)));
+    const [now, before] = [new Jobs().upgrade(logSemantics.jobRulesOf040), before040()].map((jobs) =>
+      jobs.rowsWritten(() => busy(jobs)),
+    );
     expect(now).toBe(before);
   });
 
