@@ -4,17 +4,18 @@
  */
 import { leaseId, type ByteString, type LeaseId } from "../../../support/brand.ts";
 import { byteString } from "../../../support/bytes.ts";
-import { bytesIn, numberIn, textIn, type Sql, type SqlRow } from "../../../support/sql.ts";
+import { bytesIn, numberIn, textIn, type SqlRow } from "../../../support/sql.ts";
+import type { PendingRows } from "../pending/pending-rows.ts";
 import type { Lease } from "./lease.ts";
 import { endOf } from "./rules.ts";
 
 const selected = "SELECT id, expires, ttl_ms, renewal FROM key_leases";
 
 export class KeyLeases {
-  readonly #sql: Sql;
+  readonly #sql: PendingRows;
   #firstEnd: number | undefined;
 
-  constructor(sql: Sql) {
+  constructor(sql: PendingRows) {
     this.#sql = sql;
   }
 
@@ -52,7 +53,11 @@ export class KeyLeases {
   expiredKeys(now: number, limit: number): readonly { readonly key: ByteString; readonly lease: Lease }[] {
     const statement = `SELECT id, expires, ttl_ms, renewal, key FROM key_leases CROSS JOIN lease_keys ON lease = id
       WHERE expires <= ? ORDER BY expires, id LIMIT ? + 0`;
-    const rows = this.#sql.all(statement, now, limit);
+    // L29: pending rows mostly belong to newer leases, and then need no flush.
+    const changed = new Set(this.#sql.leaseKeys.changes.map(({ key: [lease] }) => lease));
+    const expired = changed.size === 0 ? [] : this.expired(now, limit);
+    if (expired.length === limit || expired.some(({ id }) => changed.has(id))) this.#sql.flush();
+    const rows = this.#sql.unmerged.all(statement, now, limit);
     return rows.map((row) => ({ key: byteString(bytesIn(row, "key")), lease: leaseIn(row) }));
   }
 

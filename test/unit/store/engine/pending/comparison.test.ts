@@ -7,17 +7,20 @@ import type { Operation, Outcome } from "../../../../../src/store/shared/command
 import type { StoreLimits } from "../../../../../src/store/shared/store-limits.ts";
 import { Store } from "../../../../../src/store/store.ts";
 import { instant, leaseId } from "../../../../../src/support/brand.ts";
+import { utf8 } from "../../../../../src/support/bytes.ts";
 import {
   Driver,
   enqueue,
   expire,
   grant,
+  key,
   loadFrom,
   put,
   remove,
   renew,
   revoke,
   smallLimits,
+  txn,
 } from "../../../../support/store/driver.ts";
 import { beat, done, failed, newJob, released } from "../../../../support/store/job-driver.ts";
 import { Flows, queue, workflow } from "../../../../support/store/workflow-driver.ts";
@@ -103,6 +106,17 @@ function play(seed: number, limits: Partial<StoreLimits>, steps: number): Pair["
       () => jobs({ type: "run", command: { type: "start", workflow, input: "1", key: null, group: "", priority: 5 } }),
       () => put(name(), "v", { lease: name(), ...pick<object>({}, { within: ["a"] }, { group: "weur" }) }),
       () => remove(name()),
+      () => {
+        const ttl = { ms: pick(30, 1000), ownedLike: leaseId(String(2n ** 62n)) };
+        const write = { type: "put", key: key(name()), value: utf8("v"), lease: null, ttl, previous: false } as const;
+        return txn({ compares: [], success: [write], failure: [] });
+      },
+      () =>
+        txn({
+          compares: [],
+          success: [{ type: "delete", range: { key: key("a"), end: key("b") }, previous: true }],
+          failure: [],
+        }),
       () => enqueue(name(), name()),
       () => pick<(id: string) => Operation>(grant, revoke)(name()),
       () => renew(name()),
