@@ -127,7 +127,8 @@ export class Store extends StoreReader {
     const { now, revision: first } = this.#beginBatch(at, batch);
     const { keys, leases, sessions, outcomes, history, semantics } = this.tables;
     semantics.note(batch.semantics);
-    const isSmall = encoded.length <= this.#limits.pendingCommandCharacters;
+    const isSmall =
+      batch.commands.length <= limits.store.pendingCommands && encoded.length <= this.#limits.pendingCommandCharacters;
     this.tables.pending.beginBatch(now, isSmall && semantics.newest >= logSemantics.rulesOf050);
     const changes = new ChangeLog((part, rows) => history.insertPart({ slot: at, part, rows }));
     const context: BatchContext = {

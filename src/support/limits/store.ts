@@ -117,9 +117,10 @@ export const storeLimits = {
   restMs: 1_000,
   restGapMs: 50,
   /**
-   * A batch with longer commands, or longer changes, writes its rows directly instead of storing them as pending rows
-   * (SPEC L31). Its commands already share most rows.
+   * A batch above one of these limits writes its rows directly instead of storing them as pending rows
+   * (SPEC L31). Its commands already share rows, and merging would slow each of them down.
    */
+  pendingCommands: 8,
   pendingCommandCharacters: 4 * KiB,
   pendingBatchCharacters: 32 * KiB,
   /** Pending rows are flushed at these limits, which bound the memory, and the work of a restart and of a read. */

@@ -8,7 +8,7 @@ import { leaseId } from "../../../support/brand.ts";
 import type { ByteString, Instant, LeaseId, LogTime, Slot } from "../../../support/brand.ts";
 import { byteString, bytesOf } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
-import { bytesIn, numberIn, textIn, type SqlRow, type SqlValue } from "../../../support/sql.ts";
+import { bytesIn, compareText, numberIn, textIn, type SqlRow, type SqlValue } from "../../../support/sql.ts";
 import { keyLeaseId, KeyLeases } from "./key-leases.ts";
 import { LeaseGroups } from "./lease-groups.ts";
 import type { OwnLease } from "../../shared/command.ts";
@@ -193,8 +193,7 @@ export class Leases {
   /** Ends a lease without keys, unless it was granted. */
   endIfUnused(id: LeaseId): void {
     if (this.get(id)?.granted === true) return;
-    const left = this.keysOf(id, 1);
-    if (left.length === 0) this.#set(id, null);
+    if (this.keysOf(id, 1).length === 0) this.#set(id, null);
   }
 
   endWithoutKeys(id: LeaseId): void {
@@ -380,14 +379,15 @@ export class Leases {
 
   /** The pairs of lease and key that follow the given pair, ordered by lease and key. */
   tiesAfter({ lease, key }: LeaseTie, limit: number): readonly LeaseTie[] {
-    return this.#sql
-      .all(
-        "SELECT lease, key FROM lease_keys WHERE (lease, key) > (?, ?) ORDER BY lease, key LIMIT ? + 0",
-        lease,
-        bytesOf(key),
-        limit,
-      )
-      .map((row) => ({ lease: textIn(row, "lease"), key: byteString(bytesIn(row, "key")) }));
+    const scan = this.#sql.leaseKeys.scan(
+      ([id, one]) => (id === lease ? one > key : compareText(id, lease) > 0),
+      limit,
+    );
+    const statement = "SELECT lease, key FROM lease_keys WHERE (lease, key) > (?, ?) ORDER BY lease, key LIMIT ? + 0";
+    const stored = this.#sql.unmerged
+      .all(statement, lease, bytesOf(key), scan.rowsToRead)
+      .map((row) => [textIn(row, "lease"), byteString(bytesIn(row, "key"))] as const);
+    return scan.merge(stored).map(([id, one]) => ({ lease: id, key: one }));
   }
 
   #earliest(): number | null {

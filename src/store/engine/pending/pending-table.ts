@@ -61,6 +61,7 @@ export class PendingTable<Key extends Cells, Row extends readonly [...Key, ...Ce
 
   /** Prepares a read in the order of the primary key. @param matches the same condition as the statement's. */
   scan(matches: (key: Key) => boolean, limit: number, order: "ASC" | "DESC" = "ASC"): Scan<Row> {
+    if (this.size === 0) return { rowsToRead: limit, merge: (stored) => stored };
     const changed: Row[] = [];
     let deleted = 0;
     for (const { key, row } of this.#changes.values()) {

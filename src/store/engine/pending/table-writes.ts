@@ -25,6 +25,9 @@ export class TableWrites {
   readonly #columns: readonly string[];
   /** The index of the primary key's last column. */
   readonly #last: number;
+  /** Statements by their number of rows. The cache of prepared statements finds a known string faster than a new one. */
+  readonly #inserts: string[] = [];
+  readonly #deletes: string[] = [];
   readonly #insert: string;
   readonly #values: string;
   readonly #delete: string;
@@ -45,7 +48,8 @@ export class TableWrites {
       const some = rows.slice(first, first + atOnce);
       const bindings: SqlValue[] = [];
       for (const row of some) for (let at = 0; at < row.length; at += 1) bindings.push(bindingOf(columns[at], row[at]));
-      this.#sql.all(`${this.#insert} ${some.map(() => this.#values).join()}`, ...bindings);
+      const statement = (this.#inserts[some.length] ??= `${this.#insert} ${some.map(() => this.#values).join()}`);
+      this.#sql.all(statement, ...bindings);
     }
   }
 
@@ -58,7 +62,9 @@ export class TableWrites {
       list.push(bindingOf(column, key[last]));
       const isLikeNext = keys[index + 1]?.every((cell, at) => at === last || cell === key[at]) ?? false;
       if (isLikeNext && last + list.length < mostBindings) return;
-      this.#sql.all(`${this.#delete} (${list.map(() => parameterOf(column)).join()})`, ...key.slice(0, last), ...list);
+      const statement = (this.#deletes[list.length] ??=
+        `${this.#delete} (${list.map(() => parameterOf(column)).join()})`);
+      this.#sql.all(statement, ...key.slice(0, last), ...list);
       list = [];
     });
   }

@@ -93,6 +93,7 @@ function play(seed: number, limits: Partial<StoreLimits>, steps: number): Pair["
   const report = (): Operation => {
     const reports = pair.attempts
       .splice(0, 8)
+      .filter(({ job }, at, all) => at === all.findLastIndex((one) => one.job === job))
       .map((one) => ({ ...one, queue, update: pick(done(), done(), failed(), released, beat) }));
     return reports.length === 0 ? add(1) : jobs({ type: "report", reports });
   };
