@@ -64,6 +64,8 @@ export interface Ping {
   readonly type: "ping";
   /** Only from a leader that offers the leadership because it is slow: its delay in ms (L23). */
   readonly slowMs?: number;
+  /** Only from a leader that proposes new jobs or timers: the slot that the receiver should expect (J81). */
+  readonly atLeast?: Slot;
 }
 /** Leader to all active replicas: the values in `entries` are chosen. */
 export interface Learn {

@@ -4,6 +4,7 @@ import type { Random } from "../support/random.ts";
 import type { Store } from "../store/store.ts";
 import type { Leadership } from "./consensus/leadership.ts";
 import type { Log } from "./consensus/log.ts";
+import type { Notices } from "./jobs/notices.ts";
 import type { PeerReply } from "./messages.ts";
 import type { Barriers } from "./reads/barriers.ts";
 import type { Reader } from "./reads/readers.ts";
@@ -25,6 +26,7 @@ export interface PeerParts {
   readonly admission: Admission;
   readonly barriers: Barriers<Reader>;
   readonly peers: Peers;
+  readonly notices: Notices;
   readonly catchUp: CatchUp;
   readonly snapshots: SnapshotServer;
   readonly applyChosen: (step: Step) => void;
@@ -46,7 +48,8 @@ export function answerPeer(
       if (!request.relay && !leadership.acceptsCommands) return { type: "not-leader", leader: leadership.leader };
       return admission.forwarded(step, handle, from, request.commands, request.relay);
     case "ping": {
-      if (isMember) leadership.onPing(step, from, request.slowMs);
+      if (request.atLeast !== undefined) parts.notices.receive(step, request.atLeast);
+      else if (isMember) leadership.onPing(step, from, request.slowMs);
       // The ping offers the leadership. A replica that has only learned slots must first look the acceptor set up.
       if (isMember && request.slowMs !== undefined) barriers.join({ type: "locate" });
       const { leader } = leadership;

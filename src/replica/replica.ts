@@ -23,6 +23,7 @@ import { commandKey, PendingCommands } from "./writes/pending-commands.ts";
 import { JobTimers } from "./jobs/job-timers.ts";
 import { withClaimedJobs } from "./jobs/claimed-jobs.ts";
 import { HeldClaims } from "./jobs/held-claims.ts";
+import { Notices } from "./jobs/notices.ts";
 import { isRenewal } from "./writes/renewal-wait.ts";
 import { KnownOutcomes } from "./writes/known-outcomes.ts";
 import { Leadership } from "./consensus/leadership.ts";
@@ -57,6 +58,7 @@ export class Replica {
   readonly #acceptorLatency: AcceptorLatency;
   readonly #barriers: Barriers<Reader>;
   readonly #peers: Peers;
+  readonly #notices: Notices;
   readonly #catchUp: CatchUp;
   readonly #comparison: Comparison;
   readonly #reloader: Reloader;
@@ -88,6 +90,7 @@ export class Replica {
     this.#leadership = new Leadership(start, this.#calls, this.#log, this.#queue, this.#acceptorLatency);
     this.#barriers = new Barriers(this.#group, this.#log, this.#acceptorLatency);
     this.#peers = new Peers(self.region, this.#group.regions, this.#calls, random, this.#group.previousRegions);
+    this.#notices = new Notices(this.#calls, this.#peers);
     this.#versionGate = new VersionGate(this.#peers, store);
     this.#known = new KnownOutcomes(store, this.#group.clock);
     this.#timers = new JobTimers(start, this.#leadership, this.#group.clock);
@@ -131,7 +134,7 @@ export class Replica {
       admission: this.#admission,
       barriers: this.#barriers,
     };
-    const sync = { peers: this.#peers, catchUp: this.#catchUp, snapshots: this.#snapshots };
+    const sync = { peers: this.#peers, notices: this.#notices, catchUp: this.#catchUp, snapshots: this.#snapshots };
     const applyChosen = (step: Step): void => this.#applyChosen(step);
     this.#peerParts = { region: self.region, store, random, ...consensus, ...sync, applyChosen };
   }
@@ -374,6 +377,8 @@ export class Replica {
     for (const { handle, request, from } of this.#claims.take(step)) this.#admission.write(step, handle, request, from);
     if (this.#applier.halted !== null) return this.#stop(step, "unknown-semantics", this.#applier.halted);
     if (this.#succession.hasLeft) return this.#stop(step, "catching-up", regionHasLeft);
+    this.#notices.send(step, this.#log.nextSlot);
+    if (this.#notices.isOverdue(step, this.#store.appliedSlot)) this.#barriers.join({ type: "watches" });
     // M21: commands and reads wait until the new acceptor set accepts messages.
     if (this.#succession.isOpening) return;
     this.#findMembers(step);

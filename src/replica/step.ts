@@ -7,6 +7,7 @@ import type { DriverCall } from "../paxos/change/driver.ts";
 import type { AcceptorSet } from "../paxos/membership.ts";
 import type { AcceptorReply, AcceptorRequest } from "../paxos/messages.ts";
 import type { Ballot } from "../paxos/ballot.ts";
+import type { JobCommand } from "../store/jobs/commands.ts";
 import type { ClientReply, ClientRequest, PeerReply, PeerRequest } from "./messages.ts";
 
 /** The purpose of a call. Its answer comes as an event and is checked against the state of that moment. */
@@ -130,6 +131,8 @@ export class Step {
   readonly counted: object[] = [];
   /** True if a message depends on applied rows in a way that `restsOnVotes` cannot detect. */
   restsOnRows = false;
+  /** The commands on jobs, runs and schedules that this step has queued. */
+  readonly jobCommands: JobCommand[] = [];
   /** L11: the number of keys that applied batches have examined in this event. The next field counts those of reads. */
   examined = 0;
   examinedByReads = 0;

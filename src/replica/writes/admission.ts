@@ -6,6 +6,7 @@ import { instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { encodeCommand, semanticsOfLength } from "../../store/commands/command-codec.ts";
 import { semanticsOf } from "../../store/commands/operation-table.ts";
+import type { Operation } from "../../store/shared/command.ts";
 import type { Store } from "../../store/store.ts";
 import { commandOf } from "../commands.ts";
 import type { Leadership } from "../consensus/leadership.ts";
@@ -92,7 +93,12 @@ export class Admission {
       step.reply(handle, failed("overloaded", "not-applied", "too many writes are waiting at this replica"));
       return;
     }
-    this.#claims.follow(command.operation);
+    this.#queued(step, command.operation);
+  }
+
+  #queued(step: Step, operation: Operation): void {
+    this.#claims.follow(operation);
+    if (operation.type === "jobs") step.jobCommands.push(operation.command);
   }
 
   /** @returns the reply, or null if it follows when the commands are applied. */
@@ -107,7 +113,7 @@ export class Admission {
     const position = positionOf(this.#store, this.#leadership);
     const taken = this.#queue.addGroup(step, handle, commands, until, relay, position, relay ? "" : from);
     if (taken === "full") return { type: "busy" };
-    for (const { operation, known } of commands) if (known === null) this.#claims.follow(operation);
+    for (const { operation, known } of commands) if (known === null) this.#queued(step, operation);
     return null;
   }
 }

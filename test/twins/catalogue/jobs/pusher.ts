@@ -48,4 +48,15 @@ export const pusher: readonly Twin[] = [
     check: handlers,
     expected: /is retried ever more slowly/,
   },
+  {
+    ...inPusher,
+    name: "forgets-an-expected-slot",
+    rule: "J81",
+    wrong: "A job waits for the next request if its leader fails right after confirming it.",
+    file: "src/replica/jobs/notices.ts",
+    find: "return this.#expected.length < missing.length;",
+    replace: "return false;",
+    check: "test/unit/replica/jobs/notices.test.ts",
+    expected: /\[J81\]/,
+  },
 ];
