@@ -22,6 +22,7 @@ import { CatchUp } from "./sync/catch-up.ts";
 import { commandKey, PendingCommands } from "./writes/pending-commands.ts";
 import { JobTimers } from "./jobs/job-timers.ts";
 import { withClaimedJobs } from "./jobs/claimed-jobs.ts";
+import { expectedQueues } from "./jobs/expected-jobs.ts";
 import { HeldClaims } from "./jobs/held-claims.ts";
 import { Notices } from "./jobs/notices.ts";
 import { isRenewal } from "./writes/renewal-wait.ts";
@@ -77,6 +78,8 @@ export class Replica {
   readonly #missing: MissingSlots;
   readonly #succession: Succession;
   readonly #peerParts: PeerParts;
+  /** The number of the pusher's claims that the next batch waits for. */
+  #awaitedClaims = 0;
 
   constructor(start: Start) {
     const { self, store, random } = start;
@@ -389,7 +392,7 @@ export class Replica {
     // A replica with an incomplete snapshot cannot lead. It can still forward to another leader.
     if (this.#store.loading && this.#log.phase !== "idle") this.#log.stepDown();
     if (this.#leadership.leading) this.#known.judgeRest(step, this.#queue, positionOf(this.#store, this.#leadership));
-    if (this.#group.members !== null) {
+    if (!this.#awaitsClaims(step) && this.#group.members !== null) {
       const reached = {
         applied: this.#store.appliedSlot,
         logTime: this.#store.logTime,
@@ -402,6 +405,19 @@ export class Replica {
     }
     if (this.#leadership.leading) this.#comparison.plan(step);
     this.#peers.drive(step, this.#source());
+  }
+
+  /** J82: true if the next batch waits for the pusher's claims. Any event without a claim ends the wait. */
+  #awaitsClaims(step: Step): boolean {
+    const { region } = this.#self;
+    if (this.#awaitedClaims > 0)
+      this.#awaitedClaims = step.jobCommands[0]?.type === "claim" ? this.#awaitedClaims - 1 : 0;
+    else if (step.jobCommands.length > 0 && !this.#store.loading && (this.leaderFor(region) ?? region) === region) {
+      step.expectedQueues = expectedQueues(this.#store, step.jobCommands);
+      this.#awaitedClaims = step.expectedQueues.length;
+    }
+    if (this.#awaitedClaims > 0) step.wakeBy(step.now);
+    return this.#awaitedClaims > 0;
   }
 
   #findMembers(step: Step): void {

@@ -112,6 +112,8 @@ export interface StepEffects {
   readonly wakeAt: number | null;
   /** The latest time for the durable alarm. Null if none is needed. */
   readonly alarmAt: number | null;
+  /** J82: the queues in which the next batch may create jobs. That batch waits for the pusher's claims. */
+  readonly expectedQueues: readonly string[];
 }
 
 /** Collects the effects of one step. */
@@ -133,6 +135,7 @@ export class Step {
   restsOnRows = false;
   /** The commands on jobs, runs and schedules that this step has queued. */
   readonly jobCommands: JobCommand[] = [];
+  expectedQueues: readonly string[] = [];
   /** L11: the number of keys that applied batches have examined in this event. The next field counts those of reads. */
   examined = 0;
   examinedByReads = 0;
@@ -178,6 +181,7 @@ export class Step {
       reply: this.replies,
       wakeAt: this.#wakeAt === null ? null : this.#wakeAt - this.now + this.clock,
       alarmAt,
+      expectedQueues: this.expectedQueues,
     };
   }
 }

@@ -76,7 +76,7 @@ export class HandledQueues {
     if (!this.#isValid) {
       // The alarm covers a restart during the reading.
       if (isChanged) platform.alarmIn(limits.jobs.jobTimerPauseMs);
-      if (this.#reading === null) platform.afterwards((this.#reading = this.#read()));
+      void this.refresh();
       return [];
     }
     const queues = [...this.#waiting.keys()];
@@ -92,6 +92,12 @@ export class HandledQueues {
       const { settings, startAt = Infinity } = this.#waiting.get(queue) ?? {};
       return [queue, !platform.follows() && this.#changes(queue, settings) !== null ? 0 : startAt];
     });
+  }
+
+  /** Reads the declarations, unless they are valid. @returns the reading, or null. */
+  refresh(): Promise<void> | null {
+    if (!this.#isValid && this.#reading === null) this.#platform.afterwards((this.#reading = this.#read()));
+    return this.#reading;
   }
 
   sourceOf(queue: string): HandlerSource | null {

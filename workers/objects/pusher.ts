@@ -2,7 +2,7 @@
  * The job worker inside a replica that delivers (pushes) jobs to URLs and handlers. Like any other worker, it claims jobs,
  * renews their leases and reports results through the replicated log. If it fails, handlers report by themselves (SPEC
  * J71, J72), and other leases expire (J9). After a restart it releases the jobs that never reached their handler (J73).
- * The leader claims first. The other replicas claim a little later if jobs are still due. Upholds J78 to J80.
+ * The leader claims first. The other replicas claim a little later if jobs are still due. Upholds J78 to J80, and J82.
  */
 import { limits } from "../../src/support/limits.ts";
 import type { Random } from "../../src/support/random.ts";
@@ -93,7 +93,7 @@ export class Pusher {
   }
 
   /** Sends the reports, claims the due jobs, and sets the alarm. Called after each step of the replica. */
-  look(): void {
+  look(expectedQueues: readonly string[] = []): void {
     const platform = this.#platform;
     if (!platform.hasLeft()) this.#releaseUnsent();
     const due = platform.hasLeft() ? [] : this.#dueQueues();
@@ -105,6 +105,7 @@ export class Pusher {
       if (reports.length > 0) platform.afterwards(this.#report(reports, claim));
       else if (claim !== null) platform.afterwards(this.#claimDue(claim));
     }
+    for (const queue of expectedQueues) platform.afterwards(this.#claimExpected(queue));
   }
 
   /** Sets the alarm. @returns the queues that can start a job and have no claim on its way, longest waiting first. */
@@ -118,8 +119,11 @@ export class Pusher {
     if (inMs > 0) return [];
     const handled = timers.filter(([, at]) => at <= now).toSorted(([, a], [, b]) => a - b);
     const due = platform.store.dueTimers("pushTimers", now, limits.jobs.pushesMost);
-    const claiming = new Set([...this.#claims.keys()].map(({ queue }) => queue));
-    return [...due, ...handled.map(([queue]) => queue)].filter((queue) => !claiming.has(queue));
+    return [...due, ...handled.map(([queue]) => queue)].filter((queue) => !this.#isClaiming(queue));
+  }
+
+  #isClaiming(queue: string): boolean {
+    return [...this.#claims.keys()].some((claim) => claim.queue === queue);
   }
 
   #claimsWithReports(queue: string): boolean {
@@ -170,6 +174,19 @@ export class Pusher {
       await this.#pause(limits.log.silenceMinMs);
     }
     await this.#start(claim, answer, sentAt);
+  }
+
+  /** J82: claims right behind a command that may create a job, before the store has that job. */
+  async #claimExpected(queue: string): Promise<void> {
+    if (this.#platform.store.queue(queue).settings.push === null) {
+      // A replica that has just started gets the declarations while it takes over the log.
+      const reading = this.#handled?.refresh();
+      if (reading) await reading;
+      if (this.#handled?.isReady(queue) !== true) return;
+    }
+    const claim = this.#platform.hasLeft() || this.#isClaiming(queue) ? null : this.#reserve(queue);
+    const sentAt = this.#platform.now();
+    if (claim !== null) await this.#start(claim, await this.#write(claim), sentAt);
   }
 
   /** J78: reports the attempts of one queue, and claims its next jobs in the same command. */

@@ -76,7 +76,7 @@ export interface ReplicaPlatform extends AlarmPlatform {
   /** Called when the core has been created, before it has applied anything. */
   onStarted(running: Running): void;
   /** Called after the effects of each step were carried out. */
-  onStepped(running: Running): void;
+  onStepped(running: Running, expectedQueues: readonly string[]): void;
 }
 
 /** A replica that was started: its core, and the state that the executor keeps for it. */
@@ -299,7 +299,7 @@ export class ReplicaExecutor {
     this.#wake(running, outcome.wakeAt);
     this.durableAlarm.replaceIfOverdue();
     this.setAlarm(outcome.alarmAt);
-    platform.onStepped(running);
+    platform.onStepped(running, outcome.expectedQueues);
   }
 
   #reply({ reply }: StepEffects): void {

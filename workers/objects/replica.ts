@@ -111,7 +111,7 @@ export class Replica extends DurableObject<Bindings> {
         this.#sentSlot = store.appliedSlot;
         while (this.#sockets.sendEvents(store, Date.now()));
       },
-      onStepped: (running) => this.#stepped(running),
+      onStepped: (running, expectedQueues) => this.#stepped(running, expectedQueues),
     };
   }
 
@@ -325,10 +325,10 @@ export class Replica extends DurableObject<Bindings> {
     }));
   }
 
-  #stepped(running: Running): void {
+  #stepped(running: Running, expectedQueues: readonly string[]): void {
     if (running.core.hasLeft) return this.#sockets.closeAll("the namespace has left this region; reconnect");
     const mayPush = this.#handlerSources.length > 0 || running.store.firstTimer("pushTimers") < Infinity;
-    if (mayPush) (this.#pusher ??= this.#newPusher(running)).look();
+    if (mayPush || expectedQueues.length > 0) (this.#pusher ??= this.#newPusher(running)).look(expectedQueues);
     // Schedules also stop if the last Worker with handlers is gone.
     const mayHavePlans = this.#handlerSources.length > 0 || running.store.firstTimer("scheduleTimers") < Infinity;
     if (mayHavePlans) this.#planKeeperOf(running).look();

@@ -156,10 +156,10 @@ export class ReplicaInstance {
       onStarted: () => {
         this.#asleep = null;
       },
-      onStepped: (running) => {
+      onStepped: (running, expectedQueues) => {
         const { store } = running;
-        if (pushTarget !== undefined && store.firstTimer("pushTimers") < Infinity)
-          (this.#pusher ??= this.#newPusher(running, pushTarget)).look();
+        if (pushTarget !== undefined && (expectedQueues.length > 0 || store.firstTimer("pushTimers") < Infinity))
+          (this.#pusher ??= this.#newPusher(running, pushTarget)).look(expectedQueues);
         if (this.#wasLoading && !store.loading) world.count("snapshot-loaded");
         this.#wasLoading = store.loading;
         if (this.#executor.running?.rows.hasBuffered === true) world.count("rows-held", region);

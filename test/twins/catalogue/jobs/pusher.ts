@@ -59,4 +59,15 @@ export const pusher: readonly Twin[] = [
     check: "test/unit/replica/jobs/notices.test.ts",
     expected: /\[J81\]/,
   },
+  {
+    ...inPusher,
+    name: "proposes-before-the-expected-claim",
+    rule: "J82",
+    wrong: "The claim of each pushed job takes an entry of its own.",
+    file: "src/replica/replica.ts",
+    find: "return this.#awaitedClaims > 0;",
+    replace: "return false;",
+    check: "test/unit/workers/features/jobs/log-entries.test.ts",
+    expected: /\[J82\] an added job/,
+  },
 ];
