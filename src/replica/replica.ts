@@ -380,6 +380,7 @@ export class Replica {
     for (const { handle, request, from } of this.#claims.take(step)) this.#admission.write(step, handle, request, from);
     if (this.#applier.halted !== null) return this.#stop(step, "unknown-semantics", this.#applier.halted);
     if (this.#succession.hasLeft) return this.#stop(step, "catching-up", regionHasLeft);
+    // This precedes the commands of timers, which need no notice, because the peers have the same timers.
     this.#notices.send(step, this.#log.nextSlot);
     if (this.#notices.isOverdue(step, this.#store.appliedSlot)) this.#barriers.join({ type: "watches" });
     // M21: commands and reads wait until the new acceptor set accepts messages.
@@ -479,6 +480,9 @@ export class Replica {
   #fireTimers(step: Step): void {
     const due = this.#timers.drive(step);
     if (due === "confirm") return this.#barriers.join({ type: "timers", timers: this.#timers });
-    for (const command of due) this.#background.propose(step, command);
+    for (const command of due) {
+      this.#background.propose(step, command);
+      if (command.operation.type === "jobs") step.jobCommands.push(command.operation.command);
+    }
   }
 }

@@ -3,6 +3,7 @@
  * batch (SPEC J82). A wrong guess costs an empty claim in that batch. A missed job is claimed in the next one.
  */
 import type { JobCommand } from "../../store/jobs/commands.ts";
+import { scheduleCodec, scheduleKey } from "../../store/jobs/schedules/record.ts";
 import type { Store } from "../../store/store.ts";
 
 type Records = Pick<Store, "get" | "queue">;
@@ -24,6 +25,14 @@ function queuesOf(store: Records, command: JobCommand): readonly string[] {
       return command.report === null ? [] : queuesOf(store, command.report);
     case "report":
       return (command.adds ?? []).flatMap((add) => queuesOf(store, add));
+    case "schedule": {
+      const { command: inner } = command;
+      const starts = inner.type === "start" || (inner.type === "fire" && inner.times.length > 0);
+      const entry = starts ? store.get(scheduleKey(inner.schedule)) : null;
+      if (entry === null) return [];
+      const { kind, name } = scheduleCodec.read(entry.value).target;
+      return kind === "job" ? [name] : [];
+    }
     default:
       return [];
   }

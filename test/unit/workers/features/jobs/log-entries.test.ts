@@ -97,3 +97,15 @@ test("[J82] an add is applied although no claim follows, as after its handler wa
   await leader.entriesOf({ type: "queue", command: { type: "update", queue: "d", changes: { declared: {} } } });
   expect(await leader.entriesOf({ type: "add", queue: "d", jobs: [job] })).toEqual([1, ""]);
 });
+
+async function firing(leader: Leader, kind: "job" | "run", name: string): Promise<unknown> {
+  const target = { kind, name, data: "{}", group: "", priority: 5, attemptsMax: 0 };
+  const settings = { cron: "* * * * *", zone: "UTC", missed: "latest", overlap: "allow", jitterMs: 0, target } as const;
+  await leader.entriesOf({ type: "schedule", command: { type: "set", schedule: "s", settings } });
+  leader.now = leader.store.firstTimer("scheduleTimers");
+  return leader.entriesOf();
+}
+
+test("[J82] a schedule's firing takes two entries", async () => {
+  expect(await firing(new Leader(), "job", "a")).toEqual([2, "a"]);
+});
