@@ -109,3 +109,17 @@ async function firing(leader: Leader, kind: "job" | "run", name: string): Promis
 test("[J82] a schedule's firing takes two entries", async () => {
   expect(await firing(new Leader(), "job", "a")).toEqual([2, "a"]);
 });
+
+test("[J82] a run takes one entry to start, and one for each step or pair of parallel steps", async () => {
+  const leader = new Leader();
+  const steps = [
+    { name: "first", queue: "a", after: [] },
+    { name: "again", queue: "a", after: ["first"] },
+    { name: "left", queue: "b", after: ["again"] },
+    { name: "right", queue: "c", after: ["again"] },
+  ].map((step) => ({ ...step, type: "jobs", attemptsMax: 0, each: null }));
+  await leader.entriesOf({ type: "run", command: { type: "define", workflow: "w", text: JSON.stringify(steps) } });
+  const start = { type: "start", workflow: "w", input: "{}", key: null, group: "", priority: 5 } as const;
+  expect(await leader.entriesOf({ type: "run", command: start })).toEqual([4, "aabc"]);
+  expect(await firing(leader, "run", "w")).toEqual([4, "aabc"]);
+});
