@@ -36,6 +36,8 @@ export interface Version extends JobRecord {
   /** The queue `limited` had its `laterLimits` before the batch of this change. */
   readonly hasLaterLimits: boolean;
   readonly hasRulesOf040: boolean;
+  /** The end of the pause that the queue `pushed` had before the batch of this change, or 0. */
+  readonly backoffUntil: number;
 }
 
 const everyKey = {
@@ -98,6 +100,7 @@ export class JobHistory {
       const from = startOf(store.revision + 1);
       const settings = store.get(settingsKey("limited"));
       const hasLaterLimits = settings !== null && readSettings(settings.value).rate !== null;
+      const backoffUntil = store.queue("pushed").state.pushBackoff?.until ?? 0;
       const records = rowsWrittenBy(() => store.apply(slot(at), encoded, batch));
       if (store.provenSemantics < logSemantics.jobRows) lastOfKeys = store.revision;
       const found = store.events({ ...everyKey, from }, unbounded);
@@ -117,7 +120,7 @@ export class JobHistory {
         if (queue === "limited") limited.add(rest);
         const when = { revision, logTime: store.logTime, chosenAt: chosen.chosenAt(at), hasLaterLimits };
         const hasRulesOf040 = store.provenSemantics >= logSemantics.jobRulesOf040;
-        this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when, hasRulesOf040 });
+        this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when, backoffUntil, hasRulesOf040 });
       }
       for (const job of limited) {
         if (store.get(recordKey("limited", job)) !== null) continue;

@@ -70,8 +70,10 @@ export class SimulatedTarget {
     let [acceptedToken, recoveredToken] = [0, 0];
     /** The message of each refusal, by job and revision. */
     const refusals = new Map<string, string>();
-    for (const { id, queue, state, token, revision, logTime, errors, refusedAt } of versions) {
+    for (const { id, queue, state, token, revision, logTime, errors, refusedAt, backoffUntil } of versions) {
       if (queue !== pushQueue) continue;
+      // A pause that has doubled holds for its whole length.
+      pausedUntil = Math.max(pausedUntil, backoffUntil);
       if (state === "running" && token === revision && logTime < pausedUntil)
         violated("J28", `${id} was claimed ${pausedUntil - logTime} ms before the end of a pause`);
       const { at = 0, message = "" } = errors.at(-1) ?? {};
