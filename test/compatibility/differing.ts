@@ -18,6 +18,17 @@ const removedCandidate =
 
 export const differing: readonly Differing[] = [
   {
+    versions: ["0.3.0", "0.4.0"],
+    file: "test/unit/client/holds.test.ts",
+    tests: [
+      "a key with a ttl > gets another lease if its first one has ended before the write",
+      "a key with a ttl > is not applied without a lease, and keeps the lease if its own outcome is unknown",
+    ],
+    wrong:
+      "A put with a ttl granted a lease first, which kept the key readable after its time and outlived an overwrite. " +
+      "The tests script the responses to those two requests.",
+  },
+  {
     versions: ["0.4.0"],
     file: "test/unit/client/sharing.test.ts",
     tests: [

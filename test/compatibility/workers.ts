@@ -48,6 +48,12 @@ const checks: Readonly<Record<string, (pair: Pair, queue: string) => Promise<voi
     await work.stop();
   },
 
+  async "lets keys expire that the current library writes with a ttl"({ operator }, prefix) {
+    const keys = ["a", "b", "c"].map((name) => `${prefix}/${name}`);
+    await Promise.all(keys.map(async (key) => operator.put(key, "", { ttl: 2 })));
+    while ((await operator.list(`${prefix}/`)).entries.length > 0) await pause(200);
+  },
+
   async "stops a cancelled job, and releases another one"({ worker, operator }, queue) {
     await operator.queue(queue).put({ lease: 6 });
     const [first, second] = [await operator.enqueue(queue, 1), await operator.enqueue(queue, 2)];

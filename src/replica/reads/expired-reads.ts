@@ -49,25 +49,30 @@ export class ExpiredReads<Reader extends TimedReader> {
     const store = this.#store;
     if (store.firstKeyExpiry === Infinity) return false;
     const earliest = this.#clock.earliest(step.now);
-    if (earliest === null) {
-      // A phase 1 has cleared the readings of the acceptors' clocks. The next barrier brings new ones.
-      this.#held.push({ reader, last: undefined });
-      return true;
-    }
+    // A phase 1 has cleared the readings of the acceptors' clocks. The next barrier brings new ones.
+    if (earliest === null) return this.#wait(reader);
     const now = Math.max(earliest, store.logTime);
     const heldAt = Math.min(now, reader.heldAt ?? now);
     if (store.firstKeyExpiry > heldAt) return false;
+    const named = this.#namedBy(query, heldAt);
+    // L11: this event has examined too many keys to search another range.
+    const hasRange = named.some((one) => typeof one !== "string" && one.end !== null);
+    if (hasRange && step.examinedByReads >= limits.store.readKeysPerEvent) return this.#wait({ ...reader, heldAt });
     const { examined } = store;
-    const commands = store.expiredAmong(this.#namedBy(query, heldAt), heldAt).map(({ id, renewal }): Command => ({
+    const commands = store.expiredAmong(named, heldAt).map(({ id, renewal }): Command => ({
       // Concurrent reads share the command. If it comes too early for the leader's clock, the next has another id.
       id: requestId(`expire/${id}/${store.appliedSlot}`),
       deadline: logTime(now + limits.store.commandLifeMs),
       operation: { type: "expire", lease: id, renewal },
     }));
-    step.examinedByReads += store.examined - examined;
+    step.examinedByReads += store.examined - examined + commands.length;
     if (commands.length === 0) return false;
     for (const command of commands) this.#propose(step, command);
-    this.#held.push({ reader: { ...reader, heldAt }, last: commands.at(-1) });
+    return this.#wait({ ...reader, heldAt }, commands.at(-1));
+  }
+
+  #wait(reader: Reader, last?: Command): true {
+    this.#held.push({ reader, last });
     return true;
   }
 

@@ -1,5 +1,6 @@
 /** Keys that expire, and leases. */
 import { describe, expect, it } from "vitest";
+import { leaseOfKey } from "../../support/lease-of-key.ts";
 import { allOf, createFixture } from "./fixture.ts";
 
 describe("a key with a ttl", () => {
@@ -11,6 +12,15 @@ describe("a key with a ttl", () => {
     const { revision } = await client.put("short", "1", { ttl: 1 });
     expect((await client.watch({ prefix: "" }, { after: revision }).next()).value).toMatchObject({ type: "delete" });
     expect((await client.list("")).entries.map(({ key }) => key)).toEqual(["kept", "long"]);
+  });
+
+  it("has one lease, however often it is written, and a program can renew and revoke that lease", async () => {
+    const { client } = await createFixture();
+    await Promise.all(Array.from({ length: 100 }, async () => client.put("a", "1", { ttl: 600 })));
+    const id = await leaseOfKey(client, "a");
+    expect(await allOf(client.leases())).toMatchObject([{ id, ttl: 600 }]);
+    expect(await client.renewLease(id)).toMatchObject({ ttl: 600 });
+    expect(await client.revokeLease(id)).toMatchObject({ deletedKeys: 1 });
   });
 
   it("leaves no lease if its condition fails", async () => {

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { op, Synod } from "../../../src/client/index.ts";
+import { leaseOfKey } from "../../support/lease-of-key.ts";
 import { commandFixture } from "./fixture.ts";
 
 const { directory, start, run, client, url, proxy } = commandFixture();
@@ -36,6 +37,13 @@ describe("synod kv", () => {
     const [, listed] = await json("leases list");
     const { id } = listed as { readonly id: string };
     expect(await json(`leases get ${id} --keys`)).toMatchObject([0, { ttl: 777, keys: [{ key: "brief" }] }]);
+  });
+
+  it("gives a counter the ttl of its first add", async () => {
+    for (const ttl of ["777", "888"]) await run(["kv", "add", "tries", "--ttl", ttl]);
+    const id = await leaseOfKey(client(), "tries");
+    expect(await client().leaseInfo(id)).toMatchObject({ ttl: 777 });
+    await client().delete("tries");
   });
 
   it("lists page by page up to a limit, and deletes a prefix", async () => {

@@ -60,7 +60,7 @@ describe("queries", () => {
   });
 
   it("of writes", async () => {
-    await expectProblem(await put("/kv/a?ttl=1", "x"), 400, "invalid-query", "not-applied");
+    await expectProblem(await put("/kv/a?expires=1", "x"), 400, "invalid-query", "not-applied");
     await expectProblem(await send("DELETE", "/kv/a?consistency=local"), 400, "invalid-query", "not-applied");
     const prefix = await get(`/kv?prefix=${"a".repeat(1025)}`);
     await expectProblem(prefix, 400, "invalid-key");

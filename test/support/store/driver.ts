@@ -17,7 +17,7 @@ import { lockPrefix, userKey } from "../../../src/store/shared/key-space.ts";
 import { oldestSemantics } from "../../../src/store/shared/semantics.ts";
 import { Store, type StoreOptions } from "../../../src/store/store.ts";
 import type { KeyPage } from "../../../src/store/engine/keys/listing.ts";
-import type { Transaction } from "../../../src/store/shared/transaction.ts";
+import type { KeyTtl, Transaction } from "../../../src/store/shared/transaction.ts";
 import { leaseId, logTime, requestId, revision, slot, type ByteString } from "../../../src/support/brand.ts";
 import { textOf, utf8 } from "../../../src/support/bytes.ts";
 import { batchText } from "../batch-text.ts";
@@ -51,6 +51,8 @@ export interface PutParts {
   readonly condition?: Condition;
   readonly lease?: string;
   readonly ttlMs?: number;
+  /** The ttl of the key itself, in ms. */
+  readonly ttl?: number | undefined;
   /** A lease that must have been granted. */
   readonly tie?: string;
   readonly group?: string;
@@ -72,11 +74,15 @@ export function put(name: string, value: string, parts: PutParts = {}): Part {
     value: utf8(value),
     condition,
     ...(lease === undefined ? {} : { lease: { id: leaseId(lease), ttlMs, ...bounds } }),
+    ...keyTtl(parts.ttl),
     ...(needs === undefined ? {} : { needs: neededBy(needs) }),
     ...(tie === undefined ? {} : { tie: leaseId(tie) }),
     ...(keepIfEqual === undefined ? {} : { keepIfEqual }),
   };
 }
+
+export const keyTtl = (ms: number | undefined): { readonly ttl?: KeyTtl } =>
+  ms === undefined ? {} : { ttl: { ms, ownedLike: leaseId(String(1n << 62n)) } };
 
 const neededBy = ({ lease, renew: renewed, within }: NonNullable<PutParts["needs"]>): NeededLease => ({
   lease: leaseId(lease),

@@ -7,6 +7,7 @@ import { clocks } from "./replica/clocks.ts";
 import { compaction } from "./store/compaction.ts";
 import { comparison } from "./replica/comparison.ts";
 import { counters } from "./counters.ts";
+import { keyTtl } from "./key-ttl.ts";
 import { decisionGroups } from "./paxos/groups.ts";
 import { decisions } from "./paxos/decisions.ts";
 import { etcdWatch } from "./etcd-watch.ts";
@@ -80,6 +81,7 @@ export const catalogue: readonly Twin[] = [
   ...renewals,
   ...transactions,
   ...counters,
+  ...keyTtl,
   ...locks,
   ...settings,
   ...leaks,

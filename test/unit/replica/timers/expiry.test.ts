@@ -142,3 +142,12 @@ it("[E6] the pause after barriers without a majority ends when the log advances"
   expiry.progressed();
   expect(replica.drive()).toBe("confirm");
 });
+
+it("[E18] a key with a ttl sets one alarm, and ends after an outage that gives a lease a grace", () => {
+  const replica = new Expiring();
+  replica.driver.one(put("code", "1", { ttl: 20_000 }));
+  expect(replica.nextInMs).toBe(20_000 + limits.store.maxSkewMs);
+  replica.driver.one(grant("L", 20_000));
+  expect(replica.eventAt(25_000)).toMatchObject([{ type: "grace", lease: "L" }, { type: "expire" }]);
+  expect(replica.driver.value("code")).toBeNull();
+});

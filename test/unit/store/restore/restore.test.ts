@@ -37,6 +37,7 @@ function filled(): Jobs {
   source.one(put("large", "x".repeat(5000)));
   source.one(put("leased", "x", { lease: "own", group: "weur" }));
   source.one(grant("7"));
+  source.one(put("expiring", "x", { ttl: 365 * day }));
   source.one({ type: "take-permits", name: "login/ada", limit: 5, perMs: day, cost: 1, extra: 0, holdMs: 0 });
   source.set({ perGroup: 1 });
   source.add({ data: 1, group: "a" }, { data: 2, group: "a" }, { data: 3, key: "k" }, { data: 4, delayMs: 500 });
@@ -62,6 +63,7 @@ describe("what a backup contains", () => {
     batches: null,
     changes: null,
     leases: "SELECT id, ttl_ms, granted, herd FROM leases",
+    key_leases: "SELECT id, expires, ttl_ms FROM key_leases",
     lease_keys: "SELECT * FROM lease_keys",
     job_rows: "SELECT * FROM job_rows",
     job_order: "SELECT queue, list, grp, entries FROM job_order",

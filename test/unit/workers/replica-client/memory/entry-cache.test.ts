@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import type { ClientReply, ClientRequest, Consistency } from "../../../../../src/replica/messages.ts";
 import type { Entry } from "../../../../../src/store/shared/entry.ts";
 import { userKey } from "../../../../../src/store/shared/key-space.ts";
-import { revision } from "../../../../../src/support/brand.ts";
+import { leaseId, revision } from "../../../../../src/support/brand.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { EntryCache } from "../../../../../workers/replica-client/memory/entry-cache.ts";
@@ -130,6 +130,13 @@ describe("a key in the gateway's cache", () => {
     clock += 1;
     hear(get("a"), answer(8, entryOf("a", 3)));
     expect(recall(get("a"))).toMatchObject({ revision: 8 });
+  });
+
+  it("[E17] is never predicted for a key with a lease, whose ttl may have passed", () => {
+    hear(get("a", linearizable), answer(3, { ...entryOf("a", 3), lease: leaseId("7") }));
+    clock += limits.gateway.quietStoreMs;
+    expect(cache.canInfer(replica, get("a", linearizable), cache.now(clock))).toBe(false);
+    expect(cache.infer(replica, get("a", linearizable), answer(3, null, 7))).toBeNull();
   });
 
   it("[R5] is predicted while the store is idle, and confirmed by another read at the same revision", () => {

@@ -1,0 +1,83 @@
+/** Key leases in large numbers, and in snapshots and backups. `test/property/key-ttl.test.ts` has their model. */
+import { expect, test, vi } from "vitest";
+import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
+import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
+import { instant, leaseId } from "../../../../../src/support/brand.ts";
+import {
+  Driver,
+  grant,
+  key,
+  loadFrom,
+  put,
+  remove,
+  renew,
+  smallLimits,
+  txn,
+} from "../../../../support/store/driver.ts";
+import { rangeFrom } from "../../../../support/store/transactions.ts";
+import { backUp, commandsOf, newStore, restore, restoring } from "../../restore/driver.ts";
+
+const leaseOf = ({ store }: Driver, name: string) => store.get(key(name))?.lease ?? leaseId("none");
+const create = (name: string) => put(name, "new", { condition: { type: "absent" } });
+const clear = (from: string, to: string) =>
+  txn({ compares: [], success: [{ type: "delete", range: rangeFrom(from, to), previous: false }], failure: [] });
+
+test("[E16] many expired keys delay only the commands that cover them, and no statement reads them all", () => {
+  const driver = new Driver();
+  for (const part of ["a", "b", "c"])
+    driver.apply(...Array.from({ length: 400 }, (_, at) => driver.command(put(`m${part}${at}`, "", { ttl: 100 }))));
+  driver.one(put("z", "", { ttl: 200 }));
+  driver.one(grant("7", 300));
+  driver.now += 1000;
+  const statements = vi.spyOn(driver.sql, "all");
+  driver.reopen();
+  expect(driver.store.dueLeases(instant(driver.now), 2)).toMatchObject([{ id: "7" }, { ofKey: true }]);
+  expect(driver.one(create("mc399"))).toMatchObject({ version: 1 });
+  expect(driver.one(clear("y", "zz"))).toMatchObject({ responses: [{ deleted: 0 }] });
+  expect(driver.one(clear("m", "n"))).toMatchObject({ why: "busy" });
+  expect(driver.one(clear("m", "n"))).toMatchObject({ responses: [{ deleted: 1 }] });
+  const used = new Map(
+    statements.mock.calls.filter(([text]) => text.includes("FROM key_leases")).map((call) => [call[0], call]),
+  );
+  expect(used.size).toBeGreaterThan(3);
+  for (const [text, ...bindings] of used.values()) {
+    const plan = driver.sql.all(`EXPLAIN QUERY PLAN ${text}`, ...bindings).map((row) => String(row["detail"]));
+    for (const line of plan) expect(line, text).toMatch(text.endsWith("LIMIT 1") ? /USING COVERING INDEX/ : /^SEARCH/);
+  }
+});
+
+test("[E18] a key lease gets no grace until it is renewed, and takes further keys with it", () => {
+  const driver = new Driver();
+  driver.apply(...["a", "b"].map((name) => driver.command(put(name, "", { ttl: 100 }))));
+  driver.one(renew(leaseOf(driver, "b")));
+  driver.one(put("further", "", { tie: leaseOf(driver, "a") }));
+  driver.now += 100;
+  expect(driver.one({ type: "grace", lease: leaseOf(driver, "a"), renewal: 1 }).type).toBe("expired");
+  expect(driver.one({ type: "grace", lease: leaseOf(driver, "b"), renewal: 2 }).type).toBe("renewed");
+  expect(driver.one(put("late", "", { tie: leaseOf(driver, "a") }))).toMatchObject({ why: "lease-not-found" });
+  expect(driver.page("").entries).toMatchObject([{ key: key("b") }]);
+});
+
+test("[L7] a snapshot has the key leases of its slot, whatever changes meanwhile", () => {
+  const driver = new Driver({ limits: smallLimits });
+  for (const name of ["a", "b", "c", "d"]) driver.one(put(name, "", { ttl: 100 }));
+  for (const id of ["1", "7", "word"]) driver.one(grant(id));
+  const leases = driver.store.leases("", 100);
+  const changes = [remove("a"), put("b", "", { ttl: 500 }), renew(leaseOf(driver, "c"))];
+  const loaded = loadFrom(driver, (page) => page === 0 && driver.apply(...changes.map((one) => driver.command(one))));
+  expect([leases.length, loaded.store.leases("", 100)]).toEqual([7, leases]);
+});
+
+test("[E19] a restore gives a key no new time", () => {
+  const [source, target] = [newStore(), newStore()];
+  source.one(put("brief", "", { ttl: 1000 }));
+  source.one(put("long", "", { ttl: 9000 }));
+  target.now += 5000;
+  const backup = backUp(source);
+  restore(target, backup);
+  expect(["brief", "long"].map((name) => target.one(create(name)).type)).toEqual(["put", "condition-failed"]);
+  expect(target.store.firstKeyExpiry).toBe(source.now + 9000);
+  expect(commandsOf(backup).map((one) => semanticsOf({ operation: restoring(one) }))).toContain(
+    logSemantics.rulesOf050,
+  );
+});
