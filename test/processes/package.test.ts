@@ -325,6 +325,14 @@ describe("the examples", () => {
     expect(await (await fetch(`${url}/synod`, { headers: { accept: "text/html" } })).text()).toContain("?console=");
   });
 
+  it("worker: limits a user with a long name, and sends the RateLimit headers", async () => {
+    const login = async (): Promise<Response> => fetch(`${url}/login/${"long".repeat(200)}`, { method: "POST" });
+    const responses = await Promise.all(Array.from({ length: 6 }, login));
+    const seen = responses.map(({ status, headers }) => `${status} ${headers.get("ratelimit")?.split(";")[1]}`);
+    expect(seen.toSorted()).toEqual(["200 r=0", "200 r=1", "200 r=2", "200 r=3", "200 r=4", "429 r=0"]);
+    expect(responses[0]?.headers.get("ratelimit-policy")).toBe('"5-in-60s";q=5;w=60');
+  });
+
   it("worker: a client without the token gets an error after one request", async () => {
     const counted = vi.fn<typeof fetch>(fetch);
     await expect(new Synod(`${url}/synod`, { fetch: counted }).get("a")).rejects.toThrow("option `token`");

@@ -58,8 +58,8 @@ const twins: readonly Omit<Twin, "area">[] = [
     file: "src/client/once.ts",
     find: "if (stored !== null) return stored;",
     replace: "",
-    check: "library simulation",
-    expected: /\[G20\] .* has replaced the fresh result/,
+    check: "test/unit/client/once.test.ts",
+    expected: /\[G20\] a waiter without a watch/,
   },
   {
     name: "trusts-the-lease-of-a-result",
@@ -68,8 +68,8 @@ const twins: readonly Omit<Twin, "area">[] = [
     file: "src/client/once/stored.ts",
     find: " && now < stored.freshUntil",
     replace: "",
-    check: "library simulation",
-    expected: /\[G20\] .* was no longer fresh/,
+    check: "test/unit/client/once.test.ts",
+    expected: /\[G20\] the ttl runs/,
   },
   {
     name: "stores-a-result-without-the-fence",

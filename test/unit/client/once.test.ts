@@ -28,6 +28,23 @@ it.each([-3_600_000, 3_600_000])("[G20] the ttl runs from the work's end, by a s
   expect(await within(1_000, callTwice())).toEqual(["new", "new"]);
 });
 
+it("[G20] a waiter without a watch finds the result when it gets the lock", async () => {
+  const client = deployment();
+  await within(
+    1_000,
+    client().once("k", { ttl: 60 }, async () => pause(3_000).then(() => "first")),
+  );
+  const waiter = client(async ({ url }, send) =>
+    url.includes("/watch") ? new Response(null, { status: 403 }) : send(),
+  );
+  expect(
+    await within(
+      5_000,
+      waiter.once("k", { ttl: 60 }, () => "second"),
+    ),
+  ).toBe("first");
+});
+
 it.each([1, 30])("[G22] callers with timeouts recover from one slow run (%i clients)", async (count) => {
   const client = deployment();
   const clients = Array.from({ length: count }, () => client());
