@@ -57,6 +57,7 @@ const storeFolders = [
   "src/store/engine/keys/",
   "src/store/engine/transactions/",
   "src/store/engine/history/",
+  "src/store/engine/pending/",
   "src/store/engine/leases/",
   "src/store/engine/meta/",
   "src/store/engine/migrations/",

@@ -217,11 +217,17 @@ it("[L13] comparing a small namespace needs no message and no row of its own", a
       { ...pace, slots, rows: 100 },
     );
     await scene.fill();
+    // A comparison would flush the pending rows of these leases, which marks a batch (L30).
+    for (const { store } of scene.replicas) store.digest();
+    const before = scene.replicas.map(({ sql }) => sql.changes);
     const carry = vi.spyOn(scene.cluster.network, "carry");
     for (let count = 0; count < 3 * pace.slots; count += 1) await scene.writeOnce();
     // A listing writes the delayed rows of keys.
     for (const { store } of scene.replicas) store.digest();
-    costs.push({ messages: carry.mock.calls.length, rows: scene.replicas.map(({ sql }) => sql.changes) });
+    costs.push({
+      messages: carry.mock.calls.length,
+      rows: scene.replicas.map(({ sql }, at) => sql.changes - (before[at] ?? 0)),
+    });
   }
   expect(costs[0]).toEqual(costs[1]);
 });

@@ -16,6 +16,7 @@ function runJob(jobs: Jobs): void {
   const [job = ""] = jobs.add({});
   const { token } = jobs.claim();
   jobs.store.dueLeases(instant(jobs.now + 100_000), 1);
+  jobs.store.jobs({ queue: jobs.queue, which: "running", after: null, limit: 9 });
   jobs.report(job, token, done());
 }
 
