@@ -24,7 +24,12 @@ export const logSemantics = {
    * Attempts keep their worker, times and stack (J60), and queues count their jobs (J61).
    */
   jobRulesOf040: 7,
-  /** 0.5.0. */
+  /**
+   * 0.5.0: a put or an add can have a ttl (E15, E16). Permits can be refunded (K17), and a free lock takes one write (K20).
+   * Jobs can snooze (J85), steps have `otherwise` (J83), and paused time does not count for `startWithin` (J84).
+   * A push can be strict (J75), and a queue with a handler backs off like one with a URL (J28).
+   * Runs and schedules are rows without history (J89). A store may keep changed rows in the row of their batch (L28).
+   */
   rulesOf050: 8,
 } as const;
 
