@@ -12,7 +12,7 @@ import { commandOf } from "../commands.ts";
 import type { Leadership } from "../consensus/leadership.ts";
 import type { PeerReply, WriteRequest } from "../messages.ts";
 import type { Readers } from "../reads/readers.ts";
-import { failed, outcomeReply } from "../replies.ts";
+import { failed, outcomeReply, withoutOtherNonce } from "../replies.ts";
 import type { Step } from "../step.ts";
 import { positionOf, sourceOf } from "../views.ts";
 import type { HeldClaims } from "../jobs/held-claims.ts";
@@ -54,7 +54,10 @@ export class Admission {
     const requested = commandOf(request, Math.max(step.logNow, this.#store.logTime));
     const earlier = this.#store.remembered(requested.id);
     const known = this.#known.of(step, requested, earlier);
-    if (known !== null) return step.reply(handle, outcomeReply(known, this.#store.revision));
+    if (known !== null) {
+      const outcome = withoutOtherNonce(known, () => encodeCommand(requested));
+      return step.reply(handle, outcomeReply(outcome, this.#store.revision));
+    }
     const held = { handle, request, from };
     const source = sourceOf(this.#store, this.#leadership.leading);
     const supported = this.#versionGate.encodeForCluster(step, held, requested, earlier !== null, source);

@@ -145,6 +145,17 @@ export const locks: readonly Twin[] = [
     expected: /\[K20\]/,
   },
   {
+    name: "reports-the-nonce-to-a-retry",
+    area,
+    rule: "K20",
+    wrong: "A gateway of 0.4.0 cannot decode the reply, and fails all requests of its call.",
+    file: "src/replica/replies.ts",
+    find: "? outcome : joined",
+    replace: "? outcome : outcome",
+    check: "test/unit/replica/writes/lock-nonces.test.ts",
+    expected: /\[K20\]/,
+  },
+  {
     name: "searches-former-holders",
     area,
     rule: "K21",
