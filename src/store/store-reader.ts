@@ -19,7 +19,7 @@ import { findJobs, type JobsFound, type JobsWanted } from "./jobs/listing.ts";
 import type { Wait, WaitsWanted } from "./jobs/waits/wait.ts";
 import { findWaits } from "./jobs/waits/waits.ts";
 import { wholeNamespace, type TimerList } from "./jobs/storage/order.ts";
-import { listedWithRows, rowEvents, withRows } from "./jobs/storage/row-reads.ts";
+import { isForgotten, listedWithRows, rowEvents, withRows } from "./jobs/storage/row-reads.ts";
 import { jobsOfLease } from "./jobs/storage/running.ts";
 import { spanOf, type Listing, type KeyPage, type Unreadable } from "./engine/keys/listing.ts";
 import { findOutline, findWaitLists } from "./engine/keys/outline.ts";
@@ -112,6 +112,8 @@ export abstract class StoreReader {
     if (unreadable !== null) return unreadable;
     if (!this.hasTables) return { type: "page", entries: [], more: false, revision: at };
     const { keys, jobRows } = this.tables;
+    if (isForgotten(jobRows, listing.prefix, at))
+      return { type: "compacted", compactedRevision: jobRows.replaced.oldestRevision };
     const { rows, more } = listedWithRows(jobRows, keys, listing, at);
     return { type: "page", entries: rows, more, revision: at };
   }
@@ -200,6 +202,8 @@ export abstract class StoreReader {
     const chosen = choose(view, at, transaction);
     const refused = check(view, at, chosen, limits.store.transactionResultBytes);
     if (typeof refused === "string") return refused;
+    for (const step of chosen.steps)
+      if (step.type === "range" && isForgotten(jobRows, step.query.range.key, step.query.revision)) return "compacted";
     return { succeeded: chosen.succeeded, responses: withRows(jobRows, chosen, execute(view, at, chosen, null), at) };
   }
 

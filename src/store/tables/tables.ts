@@ -71,7 +71,7 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
     waitLists: new WaitListEntries(ranges, new WaitListStarts(keys, notes)),
     leases,
     jobOrder: new JobOrder(pending),
-    jobRows: new JobRows(pending, keys, semantics),
+    jobRows: new JobRows(pending, keys, semantics, history.newest?.revision),
     sessions: new Sessions(sql, limits, exists, beforeChange),
     outcomes,
     rateLimits: new RateLimits(pending, limits, exists, notes, beforeChange),

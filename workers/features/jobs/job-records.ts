@@ -1,5 +1,6 @@
 /** Reads records of workflows, runs and schedules: several at one revision, or a page of those with a prefix. */
 import type { ByteString, Revision } from "../../../src/support/brand.ts";
+import { limits } from "../../../src/support/limits.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
 import { isQueueName } from "../../../src/store/jobs/storage/keys.ts";
@@ -7,6 +8,7 @@ import { allOf } from "../../../src/store/engine/keys/ranges.ts";
 import type { KeyRange } from "../../../src/store/shared/transaction.ts";
 import type { RequestContext } from "../../context.ts";
 import { read, type Read } from "../../replica-client/reads.ts";
+import { Problem } from "../../http/responses/problems.ts";
 import { foreignCursor } from "../../http/routing/cursors.ts";
 import { visiblePage, type PageWanted } from "./visible-pages.ts";
 
@@ -18,6 +20,18 @@ type When = Consistency | Revision;
 const consistencyOf = (when: When): Consistency =>
   typeof when === "number" ? { type: "session", atLeast: when } : when;
 const revisionOf = (when: When): Revision | null => (typeof when === "number" ? when : null);
+
+/** J90: runs reads that share a revision, and starts over if a replica no longer has that revision. */
+export async function atOneRevision<Result>(reads: () => Promise<Result>): Promise<Result> {
+  for (let attempt = 0; attempt < limits.gateway.readsAgain; attempt += 1) {
+    try {
+      return await reads();
+    } catch (error) {
+      if (!(error instanceof Problem) || error.code !== "revision-compacted") throw error;
+    }
+  }
+  throw new Problem("overloaded", "too many runs changed while this run was read");
+}
 
 export async function readJobRecords(
   context: RequestContext,

@@ -25,10 +25,21 @@ export class ReplacedRows {
   #older: readonly Change[] = [];
   #newer: Change[] = [];
   #characters = 0;
+  #oldestRevision: Revision;
+
+  constructor(current: Revision) {
+    this.#oldestRevision = current;
+  }
+
+  /** The rows of earlier revisions are unknown. */
+  get oldestRevision(): Revision {
+    return this.#oldestRevision;
+  }
 
   /** @param before null if the change at this revision creates the row. */
   add(key: ByteString, at: Revision, before: Version | null): void {
     if (this.#characters > limits.jobs.replacedRowCharacters) {
+      this.#oldestRevision = this.#older.at(-1)?.at ?? this.#oldestRevision;
       this.#older = this.#newer;
       this.#newer = [];
       this.#characters = 0;

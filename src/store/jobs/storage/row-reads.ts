@@ -34,6 +34,10 @@ export function rowEvents(rows: JobRows, { range, from }: EventQuery, present: R
   return events.length === 0 ? null : { type: "events", events, next: startOf(present + 1) };
 }
 
+/** J90: true if the key or prefix belongs to runs or schedules, and their rows of this revision are no longer known. */
+export const isForgotten = (rows: JobRows, key: ByteString, at: Revision | null): boolean =>
+  at !== null && at < rows.replaced.oldestRevision && isOfRunOrSchedule(key) && rows.holds(key);
+
 /**
  * J90: one page of the records of runs or schedules at a revision.
  * @param keys the page of ordinary keys with the same range, revision and bounds.

@@ -48,7 +48,7 @@ const newest = revision(Number.MAX_SAFE_INTEGER);
 export class JobRows {
   /** One listener for each open snapshot. */
   readonly listeners = new Set<BeforeRowChange>();
-  readonly replaced = new ReplacedRows();
+  readonly replaced: ReplacedRows;
   readonly #sql: PendingRows;
   readonly #keys: Keys;
   readonly #semantics: AppliedSemantics;
@@ -62,7 +62,8 @@ export class JobRows {
   /** Caches `mayHaveKeys` by prefix. Once rows are in use, each new key is reported to `noteKey`. */
   readonly #hasKeys = new Map<string, boolean>();
 
-  constructor(sql: PendingRows, keys: Keys, semantics: AppliedSemantics) {
+  constructor(sql: PendingRows, keys: Keys, semantics: AppliedSemantics, current: Revision = revision(0)) {
+    this.replaced = new ReplacedRows(current);
     this.#sql = sql;
     this.#keys = keys;
     this.#semantics = semantics;

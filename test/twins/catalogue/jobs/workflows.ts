@@ -47,6 +47,17 @@ export const workflows: readonly Twin[] = [
   },
   {
     ...ofRows,
+    name: "reads-forgotten-rows",
+    rule: "J90",
+    wrong: "After a restart, a response mixes two states of a run.",
+    file: "src/store/jobs/storage/replaced-rows.ts",
+    find: "this.#oldestRevision = current;",
+    replace: "",
+    check: "test/unit/workers/features/jobs/runs.test.ts",
+    expected: /\[J90\]/,
+  },
+  {
+    ...ofRows,
     name: "backs-a-run-up-twice",
     rule: "J91",
     wrong: "A backup counts more runs than it has.",

@@ -16,7 +16,7 @@ import { flagParameter, wholeParameter } from "../../../http/routing/parameters.
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { readPage } from "../job-records.ts";
+import { atOneRevision, readPage } from "../job-records.ts";
 import { change } from "../jobs.ts";
 import { noRun, resultsOf, runEnded, runNamed, type FoundRun, type FoundStep } from "../runs.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
@@ -236,7 +236,7 @@ const eventRoute = route({
 
 export const runRoutes: readonly Served[] = [
   served(showRoute, show),
-  served(stepRoute, showStep),
+  served(stepRoute, async (call) => atOneRevision(async () => showStep(call))),
   served(cancelRoute, cancel),
   served(retryRoute, retry),
   served(eventRoute, sendEvent),
@@ -258,10 +258,12 @@ const waitOfStep = (waits: readonly Wait[], { definition, record }: FoundStep): 
   record.state === "running" ? waits.find(({ step = definition.name }) => step === definition.name) : undefined;
 
 async function show({ request, params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
-  const found = await runNamed(context, consistencyIn(query), runIn(params.id));
   const until = context.now() + (query.get(waitParameter) ?? 0) * 1000;
-  const run = await runEnded(context, found, { until, signal: request.signal });
-  const [results, waits] = await Promise.all([resultsOf(context, run, run.steps), waitsOf(context, run)]);
+  const [run, results, waits] = await atOneRevision(async () => {
+    const first = await runNamed(context, consistencyIn(query), runIn(params.id));
+    const last = await runEnded(context, first, { until, signal: request.signal });
+    return [last, ...(await Promise.all([resultsOf(context, last, last.steps), waitsOf(context, last)]))] as const;
+  });
   const steps = Object.fromEntries(
     run.steps.map((step) => [
       step.definition.name,

@@ -13,7 +13,7 @@ import { choiceParameter, invalidQuery, textParameter } from "../../../http/rout
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { readVisible, readJobRecords } from "../job-records.ts";
+import { atOneRevision, readVisible, readJobRecords } from "../job-records.ts";
 import { change } from "../jobs.ts";
 import { awaitPlans } from "./plans/requests.ts";
 import { defineWorkflow } from "../workflows.ts";
@@ -367,7 +367,7 @@ async function showRuns({ params, query, context }: Call<typeof runsRoute>): Res
   if (!continuesList(wanted)) throw foreignCursor();
   const { revision, headers, ...found } = await (key === null
     ? listRuns(context, consistencyIn(query), wanted)
-    : runWithKey(context, consistencyIn(query), workflow, key));
+    : atOneRevision(async () => runWithKey(context, consistencyIn(query), workflow, key)));
   const matching = found.runs.filter(({ record }) => record.state === (state ?? record.state));
   const running = matching.filter(({ record }) => record.state === "running").map(({ run }) => run);
   const waits = await whyStepsWait(context, revision, workflow, running);

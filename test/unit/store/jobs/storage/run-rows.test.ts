@@ -150,11 +150,12 @@ it.for([0, 4])("[J90] a read at a recent revision sees the records of then (upgr
 });
 
 it("[J90] a replica forgets the oldest replaced rows", () => {
-  const replaced = new ReplacedRows();
+  const replaced = new ReplacedRows(revision(1));
   const [key, value] = [runKey(first), "x".repeat(limits.jobs.replacedRowCharacters / 2)];
   for (let mod = 1; mod <= 6; mod += 1) replaced.add(key, revision(mod + 1), { mod: revision(mod), value });
-  const found = [1, 4, 5, 7].map((at) => replaced.at({ key, end: null }, revision(at)).get(key)?.mod);
+  const found = [3, 4, 5, 7].map((at) => replaced.at({ key, end: null }, revision(at)).get(key)?.mod);
   expect(found).toEqual([3, 4, 5, undefined]);
+  expect(replaced.oldestRevision).toBe(3);
 });
 
 it("[L7] a snapshot has the runs of its revision, although they continue", () => {
