@@ -73,6 +73,11 @@ export const storeLimits = {
    * so that the entry of a failed gateway soon stops blocking others. Long enough for some failed renewals.
    */
   waitingEntryMs: 15_000,
+  /**
+   * The longest ttl of a lock that one write grants, in ms. A write may be applied after an outage, when its client has
+   * given up. The lock is then taken for this long.
+   */
+  unconfirmedLockMs: 60_000,
   /** How long the answer to a waiting client is delayed, in ms, to detect whether the client has disconnected. */
   handoverMs: 100,
   /** The owner's name for a lock, in characters. */

@@ -1,6 +1,6 @@
 /**
  * Entries in the queue of a lock or election: creates an entry, renews it while it waits, confirms it with a write when
- * it is the first, and removes it. In an empty queue, one write creates and confirms the entry (SPEC K20). A client is
+ * it is the first, and removes it. In an empty queue, one write can create and confirm it (SPEC K20). A client is
  * told that it holds the lock only if its entry was the first when that write was applied (K1). Later only its fencing
  * token proves that. Nothing is stored in the gateway. If a gateway stops, a waiting entry expires after
  * `waitingEntryMs`, and a confirmed one after its time to live.
@@ -132,7 +132,7 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
   const until = context.now() + Math.min(wanted.waitMs, leftMs);
   const lease =
     key === null ? leaseOf(wanted.waitList, randomIdentity(context.random)) : await leaseUnder(wanted.waitList, key);
-  if (wanted.waitMs === 0 && (await seemsHeld(context, wanted.waitList))) {
+  if (wanted.waitMs === 0 && (needsConfirmation(wanted.value) || (await seemsHeld(context, wanted.waitList)))) {
     // A request that does not wait needs no entry if another client is first.
     const [first = null] = (await entriesOf(context, { type: "linearizable" }, wanted.waitList, 1)).entries;
     if (first !== null && first.lease !== lease) return { type: "taken", first };
@@ -156,6 +156,9 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
     }
   }
 }
+
+/** K20: an entry gets a long ttl only after its gateway has received the reply to the first write. */
+const needsConfirmation = ({ ttlMs }: EntryValue): boolean => ttlMs > limits.store.unconfirmedLockMs;
 
 /** Asks only the nearest replica, which needs no other region. A stale answer costs time, and changes no result. */
 async function seemsHeld(context: RequestContext, { prefix }: WaitList): Promise<boolean> {
@@ -216,7 +219,9 @@ async function enqueue(
     lease: { id: lease, ttlMs: waitingTtl(value) },
   } as const;
   const nonce = randomIdentity(context.random);
-  const operation = { ...join, ifFree: { ttlMs: value.ttlMs, nonce }, downgrade: join };
+  const operation = needsConfirmation(value)
+    ? join
+    : { ...join, ifFree: { ttlMs: value.ttlMs, nonce }, downgrade: join };
   try {
     const written = await writeAs(context, { identity, guard, operation }, "joined");
     return { token: written.outcome.token, granted: written.outcome.grantedTo === nonce ? written : null };

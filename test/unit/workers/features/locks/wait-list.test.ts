@@ -59,16 +59,22 @@ const stepsOf = ({ asked }: OneStore): readonly string[] =>
   asked.map((one) => (one.type === "read" ? one.consistency.type : one.type));
 const ttlsIn = ({ driver }: OneStore): readonly number[] => driver.store.leases("", 9).map(({ ttlMs }) => ttlMs);
 
+const aMinute = 60_000;
+const forAMinute: typeof wanted = (options) => ({
+  ...wanted(options),
+  value: { ttlMs: aMinute, owner: null, value: null },
+});
+
 describe("a free lock", () => {
   it.each([
     [10_000, ["write"]],
     [0, ["local", "write"]],
   ])("[K20] takes one write, which gives it the full ttl, with a wait of %i ms", async (waitMs, steps) => {
     const store = new OneStore();
-    expect([await outcomeOf(store, wanted({ waitMs })), stepsOf(store), ttlsIn(store)]).toEqual([
+    expect([await outcomeOf(store, forAMinute({ waitMs })), stepsOf(store), ttlsIn(store)]).toEqual([
       "first",
       steps,
-      [anHour],
+      [aMinute],
     ]);
   });
 
@@ -78,15 +84,15 @@ describe("a free lock", () => {
       if (isOf(request, "join")) store.do(enqueue("l", "another", { ttlMs: 5_000 }));
       return "answered";
     };
-    expect([await outcomeOf(store, wanted({ waitMs: 0 })), ttlsIn(store)]).toEqual(["taken", [5_000]]);
+    expect([await outcomeOf(store, forAMinute({ waitMs: 0 })), ttlsIn(store)]).toEqual(["taken", [5_000]]);
   });
 
   it("[K20] is confirmed for a retry, which renews it or learns of its end", async () => {
-    const [store, request] = [new OneStore(), wanted({ headers: { "idempotency-key": "mine" } })];
+    const [store, request] = [new OneStore(), forAMinute({ headers: { "idempotency-key": "mine" } })];
     store.endsLeases = true;
     const outcomes: string[] = [];
-    for (const hours of [0, 0.75, 0.75, 2]) {
-      store.skip(hours * anHour);
+    for (const minutes of [0, 0.75, 0.75, 2]) {
+      store.skip(minutes * aMinute);
       outcomes.push(await outcomeOf(store, request));
     }
     expect(outcomes).toEqual(["first", "first", "first", "lock-lost"]);
@@ -94,18 +100,33 @@ describe("a free lock", () => {
 
   it("[K2] is given back if its client has disconnected", async () => {
     const store = new OneStore();
-    expect(await outcomeOf(store, wanted({ signal: AbortSignal.abort() }))).toBe("lock-held");
+    expect(await outcomeOf(store, forAMinute({ signal: AbortSignal.abort() }))).toBe("lock-held");
     await store.quiet();
+    expect(placesIn(store)).toBe(0);
+  });
+
+  it("[K20] with a long ttl is soon free again if its write is applied after the client has given up", async () => {
+    const store = new OneStore();
+    store.before = () => "answer lost";
+    expect(await outcomeOf(store, wanted({ headers: { "idempotency-key": "mine" } }))).toBe("no-quorum");
+    expect(ttlsIn(store)).toEqual([15_000]);
+  });
+
+  it("[K20] with a long ttl is not written without a majority, if the request does not wait", async () => {
+    const store = new OneStore();
+    store.before = (one) => (one.type === "read" && one.consistency.type === "local" ? "answered" : "answer lost");
+    const request = wanted({ waitMs: 0, headers: { "idempotency-key": "mine" } });
+    await expect(acquire(store.context, request)).rejects.toMatchObject({ options: { outcome: "not-applied" } });
     expect(placesIn(store)).toBe(0);
   });
 
   it("[L10] takes two writes at a replica of 0.4.0", async () => {
     const store = new OneStore();
     store.context.memory.semantics.set(replicaName(store.context, "wnam"), logSemantics.jobRulesOf040);
-    expect([await outcomeOf(store, wanted()), stepsOf(store), ttlsIn(store)]).toEqual([
+    expect([await outcomeOf(store, forAMinute()), stepsOf(store), ttlsIn(store)]).toEqual([
       "first",
       ["write", "session", "write"],
-      [anHour],
+      [aMinute],
     ]);
   });
 });
@@ -113,7 +134,10 @@ describe("a free lock", () => {
 it("refuses a held lock without a write, if the request does not wait", async () => {
   const store = new OneStore();
   store.do(enqueue("l", "another"));
-  expect([await outcomeOf(store, wanted({ waitMs: 0 })), stepsOf(store)]).toEqual(["taken", ["local", "linearizable"]]);
+  expect([await outcomeOf(store, forAMinute({ waitMs: 0 })), stepsOf(store)]).toEqual([
+    "taken",
+    ["local", "linearizable"],
+  ]);
 });
 
 it("[K21] takes, refuses and awaits a lock without a search through its former entries", async () => {
