@@ -5,7 +5,7 @@
  */
 import * as v from "valibot";
 import { packOutcome, readOutcome } from "../store/commands/outcome-codec.ts";
-import { inSpace, spaceOf } from "../store/shared/key-space.ts";
+import { inSpace, isOfRunOrSchedule, spaceOf } from "../store/shared/key-space.ts";
 import { endOf, isEnding } from "../store/engine/leases/rules.ts";
 import { decodeRows, encodeRow, type SnapshotRow } from "../store/snapshot/snapshot-rows.ts";
 import { assertNever } from "../support/assert.ts";
@@ -202,7 +202,9 @@ function rowOf(line: Exclude<Line, { type: "decision" }>): SnapshotRow | null {
     }
     case "job-row": {
       const key = keyIn(line.space, line);
-      return key === null ? null : { type: "job", row: { key, mod: revision(line.modRevision), value: line.value } };
+      // J91: a backup has runs and schedules as keys.
+      if (key === null || isOfRunOrSchedule(key)) return null;
+      return { type: "job", row: { key, mod: revision(line.modRevision), value: line.value } };
     }
     case "lease": {
       const { ttlMs, granted, group = null, ended, expires } = line;
