@@ -63,7 +63,9 @@ it("each method of Consul's endpoints has a permission", () => {
 it("GET / lists every route, and keeps `doors`", async () => {
   const index = await jsonIn(await get("/"));
   expect(index["routes"]).toHaveLength(routes.length);
-  expect(index["doors"]).toMatchObject({ "/kv/{key}?revision=&lease=": expect.stringContaining("PUT: ") as unknown });
+  expect(index["doors"]).toMatchObject({
+    "/kv/{key}?revision=&lease=&ttl=": expect.stringContaining("PUT: ") as unknown,
+  });
 });
 
 describe("of several faults in a request", () => {

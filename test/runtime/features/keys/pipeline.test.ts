@@ -112,7 +112,7 @@ describe("a pipeline", () => {
       { put: { key: "a" } },
       { put: { key: "a", value: 1 } },
       { put: { key: "", value: "v" } },
-      { put: { key: "a", value: "v", ttl: 1 } },
+      { put: { key: "a", value: "v", colour: 1 } },
       { put: { key: "a", value: "v" }, get: { key: "a" } },
       { put: { key: "a", value: "v" }, consistency: "local" },
       { put: { key: "a", value: "v" }, idempotencyKey: "a b" },

@@ -193,7 +193,7 @@ describe("a transaction that is not understood changes nothing:", () => {
     ["an unknown operation", { then: [{ increment: { key: "a" } }] }, 400, "invalid-body"],
     ["two operations in one", { then: [{ ...putOf("a"), get: { key: "a" } }] }, 400, "invalid-body"],
     ["an invalid operation", { then: [{}] }, 400, "invalid-body"],
-    ["an unknown member of a put", { then: [{ put: { key: "a", value: "x", ttl: 1 } }] }, 400, "invalid-body"],
+    ["an unknown member of a put", { then: [{ put: { key: "a", value: "x", colour: 1 } }] }, 400, "invalid-body"],
     ["an empty key", { then: [putOf("")] }, 400, "invalid-key"],
     ["a key too long", { then: [putOf("k".repeat(1025))] }, 400, "invalid-key"],
     ["a value too large", { then: [putOf("a", "v".repeat(1536 * 1024 + 1))] }, 413, "body-too-large"],

@@ -15,6 +15,7 @@ import { askBatch } from "../../../../workers/replica-client/batches.ts";
 import { write, writeAs } from "../../../../workers/replica-client/writes.ts";
 import { Pipeline } from "../../../../workers/features/keys/routes/pipeline.ts";
 import { contextWith } from "../../../support/gateway/context.ts";
+import { OneStore } from "../../../support/gateway/one-store.ts";
 
 const key = userKey(utf8("a"));
 const done: ClientReply = {
@@ -174,23 +175,16 @@ describe("a write with an unknown outcome", () => {
 
 describe("a registration at Consul's catalogue", () => {
   it("[U2] is one write, so that nothing was done when it is refused", async () => {
-    let writes = 0;
-    const answer = (request: ClientRequest): ClientReply => {
-      if (request.type !== "batch") {
-        const result = { type: "instance", instance: null, nodes: [], index: revision(0), ranges: [] } as const;
-        return { type: "result", result, revision: revision(1), ageMs: 0 };
-      }
-      writes += request.requests.length;
-      return toAll(failed("overloaded"))(request);
-    };
-    const { context } = replicas(Array.from({ length: 9 }, () => answer));
+    const store = new OneStore();
+    store.before = ({ type }) => (type === "write" ? "refused" : "answered");
     const body = { Node: "n", Address: "10.0.0.1", Service: { ID: "w", Service: "web" }, Check: { Name: "c" } };
     const request = new Request("http://synod.test/v1/catalog/register", {
       method: "PUT",
       body: JSON.stringify(body),
     });
-    const error: unknown = await register(new Call(context, request, "")).catch((thrown: unknown) => thrown);
-    expect([writes, consulErrorOf(error, "PUT").status]).toEqual([1, 429]);
+    const error: unknown = await register(new Call(store.context, request, "")).catch((thrown: unknown) => thrown);
+    const writes = store.asked.filter(({ type }) => type === "write");
+    expect([writes.length, consulErrorOf(error, "PUT").status]).toEqual([1, 429]);
   });
 });
 

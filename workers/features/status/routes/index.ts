@@ -40,7 +40,7 @@ const indexRoute = route({
       name: "synod",
       version,
       routes: [{ id: "getKey", method: "GET", path: "/kv/{key}", about: "read a value" }],
-      doors: { "/kv/{key}?revision=&lease=": "GET: read a value" },
+      doors: { "/kv/{key}?revision=&lease=&ttl=": "GET: read a value" },
     },
   },
 });
