@@ -10,6 +10,7 @@ import { timeOf } from "./interval.ts";
 import { op } from "./keys/operation.ts";
 import { SingleOperations } from "./keys/single-operations.ts";
 import type { Store } from "./keys/store.ts";
+import type { Entry } from "./keys/value.ts";
 import { limited, moment, msSince, onEnd, pause } from "./limited.ts";
 import type { Lock } from "./locks/held-lock.ts";
 import { takeLock } from "./locks/wait-list.ts";
@@ -66,6 +67,12 @@ const intervalMs = (waitedMs: number): number => Math.min(Math.max(waitedMs / 8,
 
 type Waiting = Omit<OnceOptions, "ttl">;
 
+interface Reading {
+  readonly stored: Stored | null;
+  /** An upper bound of Synod's present time. */
+  readonly latest: () => number;
+}
+
 export class Once {
   readonly #transport: Transport;
   readonly #store: Store;
@@ -85,13 +92,12 @@ export class Once {
     checkArgument("once: the work", work, is.function);
     const turns = isInWorker() ? null : this.#turns;
     for (;;) {
-      const asked = moment();
-      const { stored, now } = await this.#read(key, options.signal, false);
+      const { stored, latest } = await this.#read(key, options.signal, false);
       if (stored !== null) return stored.result as Result;
       if ((await turns?.take(key, options.signal)) === false) continue;
       let found: Stored | null = null;
       try {
-        const got = await this.#lockOrResult(key, options, () => now + msSince(asked));
+        const got = await this.#lockOrResult(key, options, latest);
         found = "freshUntil" in got ? got : await this.#refresh(key, got, options, work);
         return found.result as Result;
       } finally {
@@ -100,18 +106,24 @@ export class Once {
     }
   }
 
-  /** Reads Synod's time, and the result if it is fresh then. */
-  async #read(
+  /** Reads the result if it is fresh by Synod's clock. */
+  async #read(key: string, signal: AbortSignal | undefined, holdsLock: boolean): Promise<Reading> {
+    const asked = moment();
+    const { entry, time } = await this.#get(key, signal);
+    // Servers before 0.5.0 state no time, and limit the requests for it. So only the lock's holder asks.
+    const now = time ?? (holdsLock ? await this.#askForTime(signal) : Date.now());
+    const since = time === null ? moment() : asked;
+    return { stored: freshIn(entry, now), latest: () => Math.ceil(now + msSince(since)) };
+  }
+
+  async #get(
     key: string,
     signal: AbortSignal | undefined,
-    holdsLock: boolean,
-  ): Promise<{ readonly stored: Stored | null; readonly now: number }> {
-    let stated = 0;
-    const onHeaders = (headers?: Headers): void => void (stated = Number(headers?.get("synod-time")));
+  ): Promise<{ readonly entry: Entry | null; readonly time: number | null }> {
+    let time: number | null = null;
+    const onHeaders = (headers?: Headers): void => void (time = Number(headers?.get("synod-time")) || null);
     const entry = await this.#reads.send(op.get(key), { signal, onHeaders });
-    // Servers before 0.5.0 state no time, and limit the requests for it. So only the lock's holder asks.
-    const now = stated || (holdsLock ? await this.#askForTime(signal) : Date.now());
-    return { stored: freshIn(entry, now), now };
+    return { entry, time };
   }
 
   async #askForTime(signal: AbortSignal | undefined): Promise<number> {
@@ -128,13 +140,13 @@ export class Once {
     const { signal } = options;
     try {
       // The previous holder may have stored its result after this call's first read.
-      const { stored } = await this.#read(key, signal, true);
+      const { stored, latest } = await this.#read(key, signal, true);
       if (stored !== null) return stored;
       // The work gets the lock's signal. If the caller gives up, the release below aborts that signal.
       const run = async (): Promise<Result> =>
         this.#until(lock.signal, async () => callUser(async () => work(lock.signal)));
       const result = await this.#until(signal, run);
-      return await this.#save(key, lock, options, result).catch((error: unknown) => {
+      return await this.#save(key, lock, options, result, latest()).catch((error: unknown) => {
         throw SynodError.is(error) && error !== signal?.reason ? withResult(error, result) : error;
       });
     } finally {
@@ -142,12 +154,20 @@ export class Once {
     }
   }
 
-  async #save<Result>(key: string, lock: Lock, options: OnceResultOptions<Result>, result: Result): Promise<Stored> {
+  /** @param endedBy an upper bound of Synod's time at the end of the work. */
+  async #save<Result>(
+    key: string,
+    lock: Lock,
+    options: OnceResultOptions<Result>,
+    result: Result,
+    endedBy: number,
+  ): Promise<Stored> {
     const { signal } = options;
     const ttl = typeof options.ttl === "function" ? Math.floor(options.ttl(result)) : options.ttl;
     checkArgument("once: the ttl of the result", ttl, ttlRule);
-    const { now } = await this.#read(key, signal, true);
-    const text = textOf(key, { freshUntil: now + ttl * 1000, result });
+    // This read gives a second upper bound. So neither one slow request nor a step of the clock lengthens the ttl.
+    const { time } = await this.#get(key, signal);
+    const text = textOf(key, { freshUntil: Math.min(endedBy, time ?? Infinity) + ttl * 1000, result });
     await lock.put(key, text, { ttl, signal });
     // This caller gets the same value as the others, such as a string in the place of a `Date`.
     return JSON.parse(text) as Stored;

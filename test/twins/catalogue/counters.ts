@@ -92,6 +92,16 @@ const twins: readonly Omit<Twin, "area">[] = [
     expected: /\[G20\]/,
   },
   {
+    name: "counts-the-ttl-from-a-late-read",
+    rule: "G20",
+    wrong: "The ttl of a result counts from a read that an outage has delayed.",
+    file: "src/client/once.ts",
+    find: "Math.min(endedBy, time ?? Infinity)",
+    replace: "(time ?? endedBy)",
+    check: "test/unit/client/once.test.ts",
+    expected: /\[G20\] an outage after the work/,
+  },
+  {
     name: "gives-the-work-to-the-oldest-caller",
     rule: "G22",
     wrong: "After one slow run, each run begins just before its timeout.",

@@ -28,6 +28,58 @@ it.each([-3_600_000, 3_600_000])("[G20] the ttl runs from the work's end, by a s
   expect(await within(1_000, callTwice())).toEqual(["new", "new"]);
 });
 
+it("[G20] an outage after the work does not lengthen the ttl", async () => {
+  let delay = Promise.resolve();
+  const synod = deployment()(async (_, send) => delay.then(send));
+  const options = { ttl: 20, lockTtl: 600 };
+  const first = synod.once("k", options, () => ((delay = pause(10_000)), "first"));
+  expect(await within(20_000, first)).toBe("first");
+  const second = synod.once("k", options, () => "second");
+  expect(await within(1_000, second)).toBe("second");
+});
+
+it("[G20] slow responses before the work do not shorten the ttl", async () => {
+  const client = deployment();
+  const slow = client(async (_, send) => send().finally(async () => pause(1_000)));
+  const call = slow.once("k", { ttl: 60 }, () => Date.now());
+  const result = (await within(10_000, call)) as number;
+  expect((await client().get("k"))?.json()).toEqual({ freshUntil: result + 60_000, result });
+});
+
+it.each([-60_000, 60_000])("[G20] a clock that is set by %i ms during the work has no effect", async (ms) => {
+  const synod = deployment()();
+  const began = Date.now();
+  const ttl = (): number => (vi.setSystemTime(began), 600);
+  const call = synod.once("k", { ttl }, () => void vi.setSystemTime(began + ms));
+  await within(1_000, call);
+  expect((await synod.get("k"))?.json()).toEqual({ freshUntil: began + 600_000 });
+});
+
+it("[G20] the holder asks an older server for the time, but only before the work", async () => {
+  const aheadMs = 3_600_000;
+  let requests = 0;
+  const synod = deployment(aheadMs)(async ({ url }, send) => {
+    if (url.includes("/time?")) {
+      requests += 1;
+      const [t1, now] = [new URL(url).searchParams.get("t1"), Date.now() + aheadMs];
+      return Response.json({ t1, t2: now, t3: now, tick_ms: 0, radius_ms: 0 });
+    }
+    const response = await send();
+    response.headers.delete("synod-time");
+    return response;
+  });
+  const freshUntil = Date.now() + aheadMs + 62_000;
+  const call = synod.once("k", { ttl: 60 }, async () => pause(2_000));
+  await within(3_000, call);
+  expect([(await synod.get("k"))?.json(), requests]).toEqual([{ freshUntil }, 1]);
+});
+
+it("[G20] a result replaces a value that was put during the work", async () => {
+  const synod = deployment()();
+  const call = synod.once("k", { ttl: 60 }, async () => synod.put("k", "other").then(() => "result"));
+  expect(await within(1_000, call)).toBe("result");
+});
+
 it("[G20] a waiter without a watch finds the result when it gets the lock", async () => {
   const client = deployment();
   await within(
