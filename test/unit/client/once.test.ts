@@ -40,7 +40,7 @@ it("[G20] an outage after the work does not lengthen the ttl", async () => {
 
 it("[G20] slow responses before the work do not shorten the ttl", async () => {
   const client = deployment();
-  const slow = client(async (_, send) => send().finally(async () => pause(1_000)));
+  const slow = client(async (_, send) => (await Promise.all([send(), pause(1_000)]))[0]);
   const call = slow.once("k", { ttl: 60 }, () => Date.now());
   const result = (await within(10_000, call)) as number;
   expect((await client().get("k"))?.json()).toEqual({ freshUntil: result + 60_000, result });
@@ -122,6 +122,22 @@ it("[G22] a caller that has left the wait list takes over, also after an outage"
   expect(await within(40_000, call)).toBe("pending");
   isDown = false;
   expect(await within(15_000, call)).toBe("late");
+});
+
+it("[G22] after a failure, a call without a signal goes first, and an aborted call gets no turn", async () => {
+  const synod = deployment()();
+  const signals = { first: undefined, patient: undefined, recent: timeout(60_000), aborted: timeout(500) };
+  const ran: string[] = [];
+  for (const [name, signal] of Object.entries(signals)) {
+    const work = async (): Promise<never> => {
+      ran.push(name);
+      await pause(2_000);
+      throw new Error("failed");
+    };
+    await within(100, synod.once("k", { ttl: 60, signal }, work));
+  }
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(ran).toEqual(["first", "patient", "recent"]);
 });
 
 it("[G23] 60 callers whose work fails read twice each, and get their own errors", async () => {

@@ -247,6 +247,15 @@ describe("while Synod cannot be reached", () => {
     expect([await many(261, synod, options), await many(260, synod, options)]).toEqual([5, 260]);
   });
 
+  it("[K16] a flood counts costs, and refuses no call of another name or of the next period", async () => {
+    const synod = new Synod(silent, { share: true });
+    const options = { ...five, cost: 2, timeout: 0.01, ifUnreachable: "allow" } as const;
+    const [flood, other] = [many(300, synod, options), synod.limit("b", options)];
+    vi.advanceTimersByTime(60_000);
+    const later = many(10, synod, options);
+    expect([await flood, (await other).allowed, await later]).toEqual([2, true, 10]);
+  });
+
   it("[K16] logs once a minute that it allows calls without permits", async () => {
     const warn = vi.spyOn(console, "warn").mockReturnValue();
     const counts: number[] = [];

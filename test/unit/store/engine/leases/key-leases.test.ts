@@ -14,7 +14,7 @@ import {
   smallLimits,
   txn,
 } from "../../../../support/store/driver.ts";
-import { rangeFrom } from "../../../../support/store/transactions.ts";
+import { deleteStep, exists, rangeFrom, transaction } from "../../../../support/store/transactions.ts";
 import { backUp, commandsOf, newStore, restore, restoring } from "../../restore/driver.ts";
 
 const leaseOf = ({ store }: Driver, name: string) => store.get(key(name))?.lease ?? leaseId("none");
@@ -44,6 +44,15 @@ test("[E16] many expired keys delay only the commands that cover them, and no st
     const plan = driver.sql.all(`EXPLAIN QUERY PLAN ${text}`, ...bindings).map((row) => String(row["detail"]));
     for (const line of plan) expect(line, text).toMatch(text.endsWith("LIMIT 1") ? /USING COVERING INDEX/ : /^SEARCH/);
   }
+});
+
+test("[E16] neither a comparison nor the branch of its failure sees an expired key", () => {
+  const driver = new Driver();
+  driver.apply(...["a", "b"].map((name) => driver.command(put(name, "", { ttl: 100 }))));
+  driver.now += 100;
+  expect(driver.one(txn(transaction([exists("a")], [], [deleteStep("b")])))).toMatchObject({
+    responses: [{ deleted: 0 }],
+  });
 });
 
 test("[E18] a key lease gets no grace until it is renewed, and takes further keys with it", () => {
