@@ -71,3 +71,11 @@ it.each([0, 1])("[K21] a store that restarts for each holder skips the former on
   }
   expect(tokens.filter((token) => entryKey(queue, token) < start)).toHaveLength(64);
 });
+
+it("[K21] the cache of wait lists does not answer a read of the past", () => {
+  const driver = new Driver();
+  driver.one(enqueue("busy", "a"));
+  const query = { ...allOf(prefixRange(queue)), revision: driver.store.revision };
+  driver.one(enqueue("busy", "b"));
+  expect(driver.store.waitListPage(query, { limit: 9, maxBytes: 999 })).toBeNull();
+});

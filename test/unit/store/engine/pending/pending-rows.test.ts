@@ -4,7 +4,7 @@ import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { instant, leaseId, logTime } from "../../../../../src/support/brand.ts";
 import { NewerFormat, readableFormat } from "../../../../../src/support/formats.ts";
 import { limits } from "../../../../../src/support/limits.ts";
-import { enqueue, grant, put, renew, revoke, smallLimits } from "../../../../support/store/driver.ts";
+import { compact, enqueue, grant, put, renew, revoke, smallLimits } from "../../../../support/store/driver.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
 
 const count = ({ sql }: Jobs, from: string): unknown => sql.all(`SELECT count(*) AS n FROM ${from}`)[0]?.["n"];
@@ -135,6 +135,20 @@ it("[L30] clearing batches neither loses a change nor brings an old one back", (
     jobs.reopen();
     expect(["old", "new"].map((id) => jobs.store.lease(leaseId(id))?.id)).toEqual([undefined, "new"]);
   }
+});
+
+it("[L30] freeing space at the quota loses no change", () => {
+  let usedBytes = 0;
+  const jobs = new Jobs({ usedBytes: () => usedBytes }).upgrade();
+  jobs.one(grant("l"));
+  const granted = jobs.store.appliedSlot;
+  jobs.one(put("k", ""));
+  jobs.one(compact(jobs.store.revision));
+  usedBytes = limits.store.defaultQuotaBytes;
+  jobs.store.rest();
+  expect(jobs.store.firstKeptSlot).toBeGreaterThan(granted);
+  jobs.reopen();
+  expect(jobs.store.lease(leaseId("l"))).not.toBeNull();
 });
 
 it("[L31] a restart reads a limited number of batches", () => {

@@ -149,6 +149,14 @@ it.for([0, 4])("[J90] a read at a recent revision sees the records of then (upgr
   for (const [at, records] of past) expect(seen(flows, at)).toEqual(records);
 });
 
+it("[J90] a page of an earlier revision is full although newer rows precede its own", () => {
+  const flows = after(1);
+  const listing = { prefix: jobPrefixes["unique-run"], limit: 1, maxBytes: 6000, revision: flows.store.revision };
+  const page = flows.store.list(listing);
+  for (const key of ["a", "b"]) flows.start([{ id: 1 }], key);
+  expect(flows.store.list(listing)).toEqual(page);
+});
+
 it("[J90] a replica forgets the oldest replaced rows", () => {
   const replaced = new ReplacedRows(revision(1));
   const [key, value] = [runKey(first), "x".repeat(limits.jobs.replacedRowCharacters / 2)];
