@@ -1,10 +1,10 @@
 /**
- * `jobs()` of `synod/worker`: makes the entrypoint through which replicas push jobs to a Worker's handlers. Only the
+ * The module `synod/jobs`: makes the entrypoint through which replicas push jobs to a Worker's handlers. Only the
  * Worker's own objects and service bindings can reach it. Jobs arrive by RPC, so no HTTP request can run a handler.
  */
 import { WorkerEntrypoint } from "cloudflare:workers";
 import * as v from "valibot";
-import { invalid, nullIf } from "../src/client/error.ts";
+import { nullIf } from "../src/client/error.ts";
 import { Synod } from "../src/client/synod.ts";
 import { queueOf, type JobFailure } from "../src/client/jobs/failures.ts";
 import { checkHandlers, type JobHandler, type JobHandlers } from "../src/client/jobs/handlers.ts";
@@ -15,7 +15,6 @@ import { isDoctorNamespace, probeQueue } from "../src/support/doctor-namespace.t
 import { limits } from "../src/support/limits.ts";
 import { coversNamespace } from "../src/tokens/rules.ts";
 import { toStatusReply, type Outcome } from "../src/wire/job-outcome.ts";
-import { noteHandlers } from "./adapters/handler-sources.ts";
 import type { AskReplica, HandlerCall, HandlerReply } from "./adapters/port.ts";
 import { changesIn, settingsSchema } from "./features/jobs/routes/queue-settings.ts";
 import { isNamespace } from "./http/routing/paths.ts";
@@ -39,19 +38,13 @@ type JobsClass<Env, Handlers> = (new (ctx: ExecutionContext, env: Env) => Worker
   readonly handlers: Handlers;
 };
 
-/** The server replaces `access` if it is part of the Worker. An import of it would put it into every app. */
-export const ownSynod = {
-  access(_env: unknown, _ctx: ExecutionContext): SynodAccess {
-    throw invalid("jobs: this Worker does not contain Synod, so the option synod must name its binding");
-  },
-};
-
 /** The main module must export the result as `Jobs`. @throws {Error} that names a wrong queue, setting or namespace. */
 export function jobs<Env, Handlers extends JobHandlers<Env>>(
   handlers: Handlers & JobHandlers<Env>,
   { namespaces = ["default"], synod, onFailure, workflows, schedules }: JobsOptions<Env> = {},
 ): JobsClass<Env, Handlers> {
-  if (synod === undefined) noteHandlers();
+  if (synod === undefined)
+    throw new Error('jobs: set the option synod, or import jobs from "synod/worker" if this Worker contains Synod');
   checkHandlers("jobs", handlers);
   if (!isNamespaceList(namespaces))
     throw new Error('jobs: namespaces must be a list of names or patterns, such as ["default", "tenant-*"]');
@@ -80,7 +73,7 @@ export function jobs<Env, Handlers extends JobHandlers<Env>>(
         () => gone.abort(),
       );
       const client = (): Synod => {
-        const { binding, token } = synod ? synod(env, ctx) : ownSynod.access(env, ctx);
+        const { binding, token } = synod(env, ctx);
         // W2: the handler's requests continue the chain of calls that has brought the job.
         const headers = { "cf-ew-via": String(Math.max(0, limits.log.chainInvocations - hops)) };
         return new Synod(binding, { token, namespace, headers, near: { cf } });

@@ -2,13 +2,13 @@
  * The module `synod/worker`: Synod in a user's own Worker. The class names are part of every deployment's storage and
  * must never change. The types for users are in `scripts/package/worker.d.ts`.
  */
-// This import comes first, because the package makes all code after it removable (`scripts/package/bundles.ts`).
-import { jobs, ownSynod } from "./jobs.ts";
 import { withDeployment } from "../src/client/transport/binding.ts";
+import { noteHandlers } from "./adapters/handler-sources.ts";
 import type { Bindings } from "./bindings.ts";
 import { complete, type Given } from "./defaults.ts";
 import gateway from "./gateway.ts";
 import { answerProblem, problemOf } from "./http/responses/problems.ts";
+import { jobs as jobsWithBinding } from "./jobs.ts";
 import { Acceptor as AcceptorObject } from "./objects/acceptor.ts";
 import { Checker as CheckerObject } from "./objects/checker.ts";
 import { Clock as ClockObject } from "./objects/clock.ts";
@@ -90,5 +90,9 @@ export function local(
   return withDeployment(env, { fetch: async (url, init) => respond(new Request(url, init), env, ctx, withoutToken) });
 }
 
-ownSynod.access = (env, ctx) => ({ binding: local(env as Given, ctx) });
-export { jobs };
+/** Like `jobs` of `synod/jobs`, but by default the handlers call the gateway in this Worker. */
+export const jobs: typeof jobsWithBinding = (handlers, options = {}) => {
+  if (options.synod === undefined) noteHandlers();
+  const synod = options.synod ?? ((env, ctx) => ({ binding: local(env as Given, ctx) }));
+  return jobsWithBinding(handlers, { ...options, synod });
+};

@@ -21,10 +21,12 @@ export async function buildPackage(dist: string): Promise<void> {
     bundleKeeper(join(dist, "keeper.js")),
     ...modules.map(async (name) => bundleClient(name, dist)),
     bundleWorkerModule(join(dist, "worker.js")),
+    bundleWorkerModule(join(dist, "jobs.js"), "workers/jobs.ts"),
   ]);
   for (const [at, text] of declarationsOf(modules).entries()) writeFileSync(join(dist, `${modules[at]}.d.ts`), text);
   const workerTypes = readFileSync(join(import.meta.dirname, "worker.d.ts"), "utf8");
   writeFileSync(join(dist, "worker.d.ts"), workerTypes.replace("../../src/client/index.ts", "./index.js"));
+  writeFileSync(join(dist, "jobs.d.ts"), 'export { jobs } from "./worker.js";\n');
   writeFileSync(join(dist, "templates.json"), JSON.stringify(templates()));
   writeFileSync(join(dist, "LICENCES.txt"), licencesIn([...bundles, webConsole]));
 }

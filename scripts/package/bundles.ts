@@ -99,39 +99,18 @@ const withPureClasses = (code: string): string =>
         : whole,
   );
 
-/** `synod/worker`: the Durable Objects and the gateway. */
-export async function bundleWorkerModule(outfile: string): Promise<Metafile> {
+/** A module for Workers. The default is `synod/worker`: the Durable Objects and the gateway. */
+export async function bundleWorkerModule(outfile: string, entry = "workers/package.ts"): Promise<Metafile> {
   const { metafile } = await build({
     ...shared,
-    entryPoints: ["workers/package.ts"],
+    entryPoints: [entry],
     outfile,
     target: "es2024",
     conditions: ["workerd", "worker", "browser"],
     external: ["cloudflare:*", "node:*"],
     ...readable,
   });
-  writeFileSync(outfile, withPureServer(readFileSync(outfile, "utf8")));
   return metafile;
-}
-
-/**
- * Moves the server, which is all code after `workers/jobs.ts`, into a call that is marked as pure. Bundlers then drop it from an app that
- * imports only `jobs`. Separate files would do the same, but `synod start` has no bundler to join them.
- */
-function withPureServer(code: string): string {
-  const start = code.indexOf("\n\n// ", code.indexOf("\nfunction jobs("));
-  const end = code.lastIndexOf("\nexport {");
-  const [server, exported] = [code.slice(start, end), code.slice(end)];
-  const imports = /^import [^;]+ from "(?:cloudflare|node):\w+";$/gm;
-  const names = exported.match(/(?<=^ {2})(?!jobs\b)\w+/gm) ?? [];
-  return [
-    code.slice(0, start),
-    ...(server.match(imports) ?? []),
-    `var synodServer = /* @__PURE__ */ (function () {${server.replaceAll(imports, "")}`,
-    `return { ${names.join(", ")} };\n})();`,
-    ...names.map((name) => `var ${name} = /* @__PURE__ */ (() => synodServer.${name})();`),
-    exported,
-  ].join("\n");
 }
 
 /** The licences of all packages inside the bundles, each once. */

@@ -76,8 +76,8 @@ describe("the package", () => {
     }
   });
 
-  it("leaves the server out of an app that imports only jobs", async () => {
-    const stdin = { contents: 'export { jobs } from "synod/worker";', resolveDir: project };
+  it("leaves the server out of an app that imports synod/jobs", async () => {
+    const stdin = { contents: 'export { jobs } from "synod/jobs";', resolveDir: project };
     const { outputFiles } = await build({
       stdin,
       bundle: true,
@@ -187,6 +187,8 @@ describe("its types", () => {
       other: { attempts: 2, handler: async (job, env) => [job.data, env.SYNOD_TOKEN] },
     });
     const ship = async () => null;
+    import { jobs as jobsAlone } from "synod/jobs";
+    jobsAlone({ ship }, { synod: (env: { readonly SYNOD: Fetcher }) => ({ binding: env.SYNOD }) });
     const workflows = { order: { steps: { a: { queue: "ship" }, b: { sleep: 1, after: ["a"] } } } } as const;
     jobs({ ship }, { workflows, schedules: { a: { every: 9, run: { workflow: "order", input: 1 } } } });
     jobs({ ship }, { schedules: { a: { cron: "@daily", zone: "UTC", job: { queue: "ship", data: 1 } } } });

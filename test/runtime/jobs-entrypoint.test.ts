@@ -35,6 +35,10 @@ it.each([["default"], [["Shop"]], [["*-shop"]], [["_system"]], [[]]])("refuses t
   expect(() => jobs({}, { namespaces: namespaces as never, synod })).toThrow("jobs: namespaces must be a list");
 });
 
+it("names the other module if the option synod is missing", () => {
+  expect(() => jobs({ mail: handler })).toThrow('import jobs from "synod/worker"');
+});
+
 async function statusOf(mail: JobHandler, namespace: string, stopped: () => Promise<void>): Promise<number> {
   const Jobs = jobs({ mail }, { namespaces: ["shop-*"], synod });
   const entrypoint = new Jobs(createExecutionContext(), {}) as unknown as JobsEntrypoint;
