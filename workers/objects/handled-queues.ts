@@ -28,7 +28,9 @@ export interface HandlersPlatform {
   logNow(): number;
   /** True if another replica is known to lead. */
   follows(): boolean;
+  /** Calls `then` after `ms`. @returns a function that cancels the call. */
   after(ms: number, then: () => void): () => void;
+  /** Sets the durable alarm, unless an earlier one is set. */
   alarmIn(ms: number): void;
   afterwards(work: Promise<unknown>): void;
 }

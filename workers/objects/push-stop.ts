@@ -5,11 +5,9 @@
  */
 import type { AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
 import { reportOfStop } from "../features/jobs/push.ts";
+import type { HandlersPlatform } from "./handled-queues.ts";
 
-interface Clock {
-  now(): number;
-  after(ms: number, then: () => void): () => void;
-}
+type Clock = Pick<HandlersPlatform, "now" | "after">;
 
 interface ClaimTimes {
   /** When the claim, the request for the job, was sent. The lease began after this time. */
@@ -25,36 +23,25 @@ const trustedShare = 0.8;
 
 export class PushStop {
   readonly #controller = new AbortController();
+  readonly signal: AbortSignal = this.#controller.signal;
   readonly #clock: Clock;
-  readonly #times: ClaimTimes;
+  readonly times: ClaimTimes;
   #renewedAt = -Infinity;
   #cancel = (): void => undefined;
 
   constructor(clock: Clock, times: ClaimTimes) {
     this.#clock = clock;
-    this.#times = times;
+    this.times = times;
     // If the response to the claim came too late, the job is released, which does not count as an attempt.
     if (clock.now() >= times.sentAt + times.leaseMs * trustedShare) this.abort();
     else this.renewed(times.sentAt);
-  }
-
-  get signal(): AbortSignal {
-    return this.#controller.signal;
-  }
-
-  get leaseMs(): number {
-    return this.#times.leaseMs;
-  }
-
-  get timeoutMs(): number | undefined {
-    return this.#times.timeoutMs;
   }
 
   /** Extends the time. @param sentAt when the last successful claim or renewal was sent (J37). */
   renewed(sentAt: number): void {
     if (this.signal.aborted || sentAt <= this.#renewedAt) return;
     this.#renewedAt = sentAt;
-    const { receivedAt, leaseMs, timeoutMs = Infinity } = this.#times;
+    const { receivedAt, leaseMs, timeoutMs = Infinity } = this.times;
     const [timeoutAt, trustedUntil] = [receivedAt + timeoutMs, sentAt + leaseMs * trustedShare];
     this.clearTimer();
     this.#cancel = this.#clock.after(Math.max(0, Math.min(timeoutAt, trustedUntil) - this.#clock.now()), () => {

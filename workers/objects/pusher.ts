@@ -33,30 +33,19 @@ export interface Handlers extends Pick<HandlersPlatform, "store" | "validMs" | "
   deliver(source: HandlerSource, job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate>;
 }
 
-export interface PushPlatform {
+export interface PushPlatform extends Omit<HandlersPlatform, keyof Handlers> {
   readonly namespace: string;
   readonly region: string;
   /** Absent if no Worker has handlers. */
   readonly handlers?: Handlers | undefined;
   readonly store: NotePlatform["store"] & Pick<Store, "firstTimer" | "dueTimers" | "claimedJobs" | "provenSemantics">;
   readonly random: Random;
-  /** This replica's own clock, in ms. */
-  now(): number;
-  /** The current time by the log's timestamps, as far as this replica knows it. */
-  logNow(): number;
   /** True if this replica no longer serves the namespace (SPEC M22). */
   hasLeft(): boolean;
-  /** True if another replica is known to lead. */
-  follows(): boolean;
   /** Sends a request to this replica, as a client would. It is handled after the current event. */
   ask(request: ClientRequest): Promise<ClientReply>;
   /** Sends the job's HTTP request. @returns `released` if `stop` has aborted the request. */
   deliver(push: Push, job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate>;
-  /** Calls `then` after `ms`. @returns a function that cancels the call. */
-  after(ms: number, then: () => void): () => void;
-  /** Sets the durable alarm, unless an earlier one is set. */
-  alarmIn(ms: number): void;
-  afterwards(work: Promise<unknown>): void;
 }
 
 type Claim = JobExchange["claim"];
@@ -68,6 +57,7 @@ interface Ended {
 
 export class Pusher {
   readonly #platform: PushPlatform;
+  readonly #worker: string;
   readonly #attempts = new Map<Attempt, PushStop>();
   readonly #handled: HandledQueues | null;
   readonly #sent: SentAttempts | null;
@@ -82,6 +72,7 @@ export class Pusher {
 
   constructor(platform: PushPlatform) {
     this.#platform = platform;
+    this.#worker = `push/${platform.region}`;
     const { handlers } = platform;
     this.#handled = handlers === undefined ? null : new HandledQueues({ ...platform, ...handlers }, () => this.look());
     this.#sent = handlers === undefined ? null : new SentAttempts({ ...platform, orRestart: handlers.orRestart });
@@ -150,10 +141,6 @@ export class Pusher {
     if (this.#handled?.sourceOf(queue)) this.#sent?.cover(queue);
     this.#claims.set(claim, this.#platform.store.revision);
     return claim;
-  }
-
-  get #worker(): string {
-    return `push/${this.#platform.region}`;
   }
 
   #releaseUnsent(): void {
@@ -269,7 +256,7 @@ export class Pusher {
    */
   async #deliver(
     { queue, job, token }: Attempt,
-    { signal, leaseMs, timeoutMs }: PushStop,
+    { signal, times: { leaseMs, timeoutMs } }: PushStop,
     reported: Promise<boolean>,
   ): Promise<AttemptUpdate> {
     const { store, namespace, region } = this.#platform;
