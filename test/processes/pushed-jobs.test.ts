@@ -98,6 +98,16 @@ describe("a pushed job", { timeout: 120_000 }, () => {
     expect((await synod.queue("mail").update({ push: { url, strict: false } })).push).not.toHaveProperty("strict");
   });
 
+  it("[J75] of a strict queue waits for a missing handler, and gets 503 instead of 401", async () => {
+    const { synod, url, deploy, refusal } = await app({ mail: { attempts: 1, handler: () => "sent" } });
+    await synod.queue("mail").update({ push: { url, strict: true } });
+    deploy({});
+    const { id } = await synod.enqueue("mail", null);
+    await expect.poll(async () => refusal("mail")).toContain("HTTP 503 this code has no handler");
+    deploy({ mail: () => "sent" });
+    expect(await synod.job(id, { wait: 60 })).toMatchObject({ state: "done" });
+  });
+
   it("causes a warning only if the settings beside its handler are not stored", async () => {
     const warn = vi.spyOn(console, "warn").mockReturnValue();
     const entry = { concurrency: 1, backoff: { delay: 2 }, rate: null, handler: () => null };

@@ -57,6 +57,12 @@ describe("the result of a pushed job", () => {
     expect(await within(0, push(() => result).answer)).toEqual(expected);
   });
 
+  it("[J74] is measured in bytes, and logged if it is too large", async () => {
+    vi.mocked(console.error).mockClear();
+    expect(await within(0, push(() => "合".repeat(30_000)).answer)).toMatch(/^422 the result has more/);
+    expect(console.error).toHaveBeenCalledOnce();
+  });
+
   it("[G10] with effects is reported by the client, and the response waits for that", async () => {
     const { answer, reports } = push(withFollowUp, slow(1000, accepted));
     expect(await within(999, answer)).toBe("pending");

@@ -3,6 +3,7 @@ import { Hono } from "hono";
 import { Webhook } from "standardwebhooks";
 import { afterEach, expect, it, vi } from "vitest";
 import { serve, Synod, type JobHandlers, type ServeOptions } from "../../../src/client/index.ts";
+import { batchOf, scripted } from "./scripted-server.ts";
 
 const secretOf = (letter: string): string => `whsec_${btoa(letter.repeat(32))}`;
 const [secret, newer] = [secretOf("a"), secretOf("b")];
@@ -129,4 +130,12 @@ it.each([
 ])("[J75] a missing handler gets an unmarked status that costs no attempt: %j", async (headers, status) => {
   const response = await serve({}, { secret, synod })(signed({ headers }));
   expect([response.status, response.headers.has("synod-outcome")]).toEqual([status, false]);
+});
+
+it("[J75] marks the response to a snooze", async () => {
+  const { client } = scripted(batchOf({ id: "mail:2-0", status: 200 }));
+  // oxlint-disable-next-line typescript/no-unsafe-call -- `job.snooze` has the type `any`
+  const handlers: JobHandlers = { mail: (running): unknown => running.snooze(30) };
+  const response = await serve(handlers, { secret, synod: client })(signed());
+  expect([response.status, response.headers.get("synod-outcome")]).toEqual([202, "snoozed"]);
 });

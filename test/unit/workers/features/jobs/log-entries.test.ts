@@ -1,5 +1,6 @@
 /** Counts the entries of the log that pushed jobs take, with a leader's core and its pusher. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { expectedQueues } from "../../../../../src/replica/jobs/expected-jobs.ts";
 import type { ClientReply, ClientRequest } from "../../../../../src/replica/messages.ts";
 import type { Event, StepEffects } from "../../../../../src/replica/step.ts";
 import type { JobCommand } from "../../../../../src/store/jobs/commands.ts";
@@ -96,6 +97,11 @@ test("[J82] an add is applied although no claim follows, as after its handler wa
   const leader = new Leader();
   await leader.entriesOf({ type: "queue", command: { type: "update", queue: "d", changes: { declared: {} } } });
   expect(await leader.entriesOf({ type: "add", queue: "d", jobs: [job] })).toEqual([1, ""]);
+});
+
+test("[J82] an add to a queue of workers waits for no claim", () => {
+  const adds = ["a", "pulled"].map((queue) => ({ type: "add", queue, jobs: [job] }) as const);
+  expect(expectedQueues(new Leader().store, adds)).toEqual(["a"]);
 });
 
 async function firing(leader: Leader, kind: "job" | "run", name: string): Promise<unknown> {

@@ -28,6 +28,7 @@ function replicaOf(jobs: Jobs, follows = false) {
     [];
   const faults = { lostAnswers: 0, lateMs: 0, isCutOff: false, hasLeft: false };
   const writes: Operation[] = [];
+  const confirmations: boolean[] = [];
   const unknown = { type: "failed", failure: "no-quorum", outcome: "unknown", detail: "" } as const;
   const pusher: Pusher = new Pusher({
     namespace: "default",
@@ -47,8 +48,9 @@ function replicaOf(jobs: Jobs, follows = false) {
       faults.lostAnswers -= 1;
       return faults.lostAnswers >= 0 ? unknown : { type: "outcome", outcome, revision: jobs.store.revision };
     },
-    deliver: async (_, { job }, stop) =>
+    deliver: async (_, { job, reported }, stop) =>
       new Promise((answer) => {
+        void reported?.then((isStored) => confirmations.push(isStored));
         open.push({ job, stop, answer });
         stop.addEventListener("abort", () => answer(released));
       }),
@@ -65,7 +67,7 @@ function replicaOf(jobs: Jobs, follows = false) {
     jobs.now = Date.now();
     jobs.expire();
   };
-  return { open, faults, writes, pass };
+  return { open, faults, writes, confirmations, pass };
 }
 
 test("[J9] a slow request keeps its lease, a cancelled one ends, and then no timer is left", async () => {
@@ -366,4 +368,15 @@ test("[J9] a response that arrives as its request is closed stays the result", (
   );
   vi.runAllTimers();
   expect([stop.reportOf(done(1)), stop.reportOf(released).type]).toEqual([done(1), "failed"]);
+});
+
+test.each([true, false])("[J72] a handler learns whether the log has its result: %s", async (isStored) => {
+  const jobs = pushed();
+  jobs.add({});
+  const { open, faults, confirmations, pass } = replicaOf(jobs);
+  await pass(1000);
+  faults.isCutOff = !isStored;
+  open[0]?.answer(done(1));
+  await pass(300_000);
+  expect(confirmations).toEqual([isStored]);
 });
