@@ -91,8 +91,8 @@ export function local(
 }
 
 /** Like `jobs` of `synod/jobs`, but by default the handlers call the gateway in this Worker. */
-export const jobs: typeof jobsWithBinding = (handlers, options = {}) => {
-  if (options.synod === undefined) noteHandlers();
-  const synod = options.synod ?? ((env, ctx) => ({ binding: local(env as Given, ctx) }));
+export const jobs: typeof jobsWithBinding = (handlers, options?) => {
+  if (options?.synod === undefined) noteHandlers();
+  const synod = options?.synod ?? ((env, ctx) => ({ binding: local(env as Given, ctx) }));
   return jobsWithBinding(handlers, { ...options, synod });
 };
