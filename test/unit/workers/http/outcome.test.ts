@@ -183,7 +183,10 @@ describe("a registration at Consul's catalogue", () => {
       body: JSON.stringify(body),
     });
     const error: unknown = await register(new Call(store.context, request, "")).catch((thrown: unknown) => thrown);
-    const writes = store.asked.filter(({ type }) => type === "write");
+    const requests = store.asked.flatMap((one): readonly ClientRequest[] =>
+      one.type === "batch" ? one.requests : [one],
+    );
+    const writes = requests.filter(({ type }) => type === "write");
     expect([writes.length, consulErrorOf(error, "PUT").status]).toEqual([1, 429]);
   });
 });
