@@ -55,6 +55,14 @@ test("[E16] neither a comparison nor the branch of its failure sees an expired k
   });
 });
 
+test("[E16] a later key with a longer ttl does not delay an expiry", () => {
+  const driver = new Driver();
+  driver.one(put("brief", "", { ttl: 100 }));
+  driver.one(put("long", "", { ttl: 9000 }));
+  driver.now += 100;
+  expect(driver.one(create("brief")).type).toBe("put");
+});
+
 test("[E18] a key lease gets no grace until it is renewed, and takes further keys with it", () => {
   const driver = new Driver();
   driver.apply(...["a", "b"].map((name) => driver.command(put(name, "", { ttl: 100 }))));
