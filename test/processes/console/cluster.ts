@@ -6,7 +6,7 @@ import { startCluster } from "../../../src/launcher/cluster.ts";
 import { createFixture, it, loaded, undoAfterTest, violationsOf } from "./fixture.ts";
 
 it(
-  "27: shows the leader and failing regions, and repeats a refused save under its key",
+  "shows the leader and failing regions, and repeats a refused save under its key",
   { timeout: 600_000 },
   async () => {
     const cluster = await startCluster({ regions: ["wnam", "enam", "weur"] });

@@ -1,7 +1,4 @@
-/**
- * The web console in a real Chromium. One browser and one Synod serve all of these files. A number in a title is that of
- * a fault which other consoles have had (docs/internals/testing.md#the-console).
- */
+/** The web console in a real Chromium. One browser and one Synod serve all of these files. */
 import "./overview.ts";
 import "./attention.ts";
 import "./keys.ts";

@@ -25,9 +25,9 @@ async function demoViews({ synod, ask, namespace }: Fixture): Promise<readonly s
   ];
 }
 
-// One walk serves four faults, because loading the views takes most of its time.
+// One walk checks four properties, because loading the views takes most of its time.
 it(
-  "2, 19, 25, 26: each view only reads, dates its data, obeys the policy, and is accessible",
+  "each view only reads, dates its data, obeys the policy, and is accessible",
   { timeout: 900_000 },
   async () => {
     const fixture = await createFixture();

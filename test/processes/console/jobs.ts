@@ -106,7 +106,7 @@ it("counts skipped steps apart, and opens a finished run at its last step that h
   expect(await rows.locator(".cell").allInnerTexts()).toEqual(["0", job, "done", "false"]);
 });
 
-it("22: shows all times in the chosen zone, names it, and remembers the choice", async () => {
+it("shows all times in the chosen zone, names it, and remembers the choice", async () => {
   const fixture = await createFixture({ timezoneId: "America/St_Johns" });
   const { page, show, button, ask } = fixture;
   const id = await addDead(fixture, "no");
@@ -129,7 +129,7 @@ it("22: shows all times in the chosen zone, names it, and remembers the choice",
   expect(await time.getAttribute("title")).toBe(ended.toISOString());
 });
 
-it("23: finds a row by the time that was copied from it", async () => {
+it("finds a row by the time that was copied from it", async () => {
   const { page, show, rows, ask } = await createFixture({ timezoneId: "Asia/Kolkata" });
   await ask("POST", "/queues/mail/jobs", { jobs: [3_600, 7_200, 10_800].map((delay) => ({ delay, data: delay })) });
   await show("queues/mail");

@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import type { KeyPageJson } from "../../../src/client/json-types.ts";
 import { createFixture, it, loaded, sidewaysPixels } from "./fixture.ts";
 
-it("1: shows a conflict with both values, and saves over it only on request", async () => {
+it("shows a conflict with both values, and saves over it only on request", async () => {
   const { synod, page, show, button, sees, requests } = await createFixture();
   const first = await synod.put("colour", "red");
   await show("keys/colour");
@@ -47,7 +47,7 @@ it("neither creates over a key nor deletes a changed one", async () => {
   expect((await synod.get("a"))?.text()).toBe("new");
 });
 
-it("3: creates, reloads, edits and deletes keys with special characters", async () => {
+it("creates, reloads, edits and deletes keys with special characters", async () => {
   const { page, show, button, confirm, sees, ask } = await createFixture();
   const stored = async () => (await ask<KeyPageJson>("GET", "/kv")).keys.map(({ key, value }) => [key, value]);
   for (const key of ["a@b:c", "#x", "50%", "a b", "a%2Fb", "é", "a,b?c=d&e+/../f"]) {
@@ -81,7 +81,7 @@ it("sends no write for a key that a URL would drop", async () => {
   expect(requests.filter((one) => one.method() === "DELETE")).toEqual([]);
 });
 
-it("4: lists keys with and without a leading slash, each once", async () => {
+it("lists keys with and without a leading slash, each once", async () => {
   const { synod, page, show, rows } = await createFixture();
   for (const key of ["foo", "/foo", "foo//bar"]) await synod.put(key, "");
   const names = async (): Promise<string[]> => rows.locator("th").allInnerTexts();
@@ -101,7 +101,7 @@ it("4: lists keys with and without a leading slash, each once", async () => {
   await expect.poll(names).toEqual(["/foo"]);
 });
 
-it("9: keeps every byte of binary keys, binary values and line ends, and the lease", async () => {
+it("keeps every byte of binary keys, binary values and line ends, and the lease", async () => {
   const { synod, page, show, button, rows, ask } = await createFixture();
   const { id: lease } = await synod.lease({ ttl: 600 });
   const cases = [
@@ -145,7 +145,7 @@ it("refuses incomplete hex, and loads and downloads a file", async () => {
   expect(readFileSync(await download.path()).equals(buffer)).toBe(true);
 });
 
-it("10: shows the end of a long key on a phone, and copies all of it", async () => {
+it("shows the end of a long key on a phone, and copies all of it", async () => {
   const viewport = { width: 360, height: 740 };
   const { synod, page, show, button, rows } = await createFixture({
     viewport,
@@ -169,7 +169,7 @@ it("10: shows the end of a long key on a phone, and copies all of it", async () 
   await expect.poll(async () => page.evaluate(async () => navigator.clipboard.readText())).toBe(key);
 });
 
-it("11: shows the revisions and the version of the API", async () => {
+it("shows the revisions and the version of the API", async () => {
   const { synod, show, page, rows, ask } = await createFixture();
   for (const key of ["b", "b", "a", "b", "a"]) await synod.put(key, "four");
   const [entry] = (await ask<KeyPageJson>("GET", "/kv")).keys;

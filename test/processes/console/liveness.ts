@@ -19,7 +19,7 @@ async function stopClock(page: Page): Promise<void> {
 const putMany = async ({ synod }: Fixture, prefix: string, count: number): Promise<unknown> =>
   synod.batch(Array.from({ length: count }, (_, at) => op.put(`${prefix}${at}`, "value")));
 
-it("12: tells empty, forbidden, unreachable and loading apart", async () => {
+it("tells empty, forbidden, unreachable and loading apart", async () => {
   const { url, namespace, page, context, show, sees, button, ask } = await createFixture();
   await show("leases");
   await sees("Nothing here");
@@ -41,7 +41,7 @@ it("12: tells empty, forbidden, unreachable and loading apart", async () => {
 });
 
 it(
-  "15: renders at most 4 times a second at 200 changes a second, and answers input",
+  "renders at most 4 times a second at 200 changes a second, and answers input",
   { timeout: 300_000 },
   async () => {
     const seconds = Number(process.env["SYNOD_CONSOLE_SECONDS"] ?? 4);
@@ -68,7 +68,7 @@ it(
   },
 );
 
-it("16: loads in eight tabs, with a stream only in the visible one, and misses no change", async () => {
+it("loads in eight tabs, with a stream only in the visible one, and misses no change", async () => {
   const { url, namespace, context, synod } = await createFixture();
   const open = new Set<Request>();
   context.on("request", (request) => void (request.url().includes("/watch") && open.add(request)));
@@ -88,7 +88,7 @@ it("16: loads in eight tabs, with a stream only in the visible one, and misses n
   await first.getByRole("link", { name: "while-hidden" }).waitFor();
 });
 
-it("17: asks nothing while hidden, shows the age of old data, and asks at once when shown", async () => {
+it("asks nothing while hidden, shows the age of old data, and asks at once when shown", async () => {
   const { page, show, requests, synod, sees } = await createFixture();
   await page.clock.install();
   await show("keys");
@@ -138,7 +138,7 @@ it("polls more slowly after a minute without input, and stops after 15 minutes",
   await fresh();
 });
 
-it("18: moves nothing while a row is pointed at, focused or selected, or the view is paused", async () => {
+it("moves nothing while a row is pointed at, focused or selected, or the view is paused", async () => {
   const { page, show, synod, rows, sees } = await createFixture();
   await page.clock.install();
   await synod.put("z", "");
@@ -170,7 +170,7 @@ it("18: moves nothing while a row is pointed at, focused or selected, or the vie
   }
 });
 
-it("20: shows a failure only in its own panel, with its code and a retry", async () => {
+it("shows a failure only in its own panel, with its code and a retry", async () => {
   const { page, show, button, sees } = await createFixture();
   const json = { code: "internal", detail: "a bug", retryable: false };
   const clocks = page.locator("section", { hasText: "Clocks" });
@@ -190,7 +190,7 @@ it("20: shows a failure only in its own panel, with its code and a retry", async
   }
 });
 
-it("21: keeps the position while changes arrive below the top, and counts them", async () => {
+it("keeps the position while changes arrive below the top, and counts them", async () => {
   const fixture = await createFixture();
   const { page, show, rows, button } = fixture;
   await show("watch");

@@ -9,7 +9,7 @@ async function receivedBytes({ requests }: Fixture): Promise<number> {
   return bodies.reduce((sum, body) => sum + (body?.length ?? 0), 0);
 }
 
-it("5: shows the first of 50,000 keys at once, turns pages, and lets the server filter", async () => {
+it("shows the first of 50,000 keys at once, turns pages, and lets the server filter", async () => {
   const { page, show, rows, button, ask, requests, sees } = await createFixture();
   const keyAt = (at: number): string => `key-${String(at).padStart(5, "0")}`;
   for (let first = 0; first < 50_000; first += 125) {
@@ -43,7 +43,7 @@ it("5: shows the first of 50,000 keys at once, turns pages, and lets the server 
   expect(requests.at(-1)?.url()).toContain("prefix=key-4999&");
 });
 
-it("6: lists keys whose values exceed 16 MiB, without asking for the values", async () => {
+it("lists keys whose values exceed 16 MiB, without asking for the values", async () => {
   const fixture = await createFixture();
   for (let at = 0; at < 33; at += 1) await fixture.synod.put(`large-${at}`, large);
   await fixture.show("keys");
@@ -51,7 +51,7 @@ it("6: lists keys whose values exceed 16 MiB, without asking for the values", as
   expect(await receivedBytes(fixture)).toBeLessThan(50_000);
 });
 
-it("7: fetches a large value only when its key is opened, and not again while it is unchanged", async () => {
+it("fetches a large value only when its key is opened, and not again while it is unchanged", async () => {
   const fixture = await createFixture();
   const { synod, page, show, rows, requests, sees, button } = fixture;
   for (const [key, value] of Object.entries({ a: "1", b: large, c: "3" })) await synod.put(key, value);
@@ -64,7 +64,7 @@ it("7: fetches a large value only when its key is opened, and not again while it
   expect(requests.filter((one) => one.postData()?.includes('"keysOnly":false'))).toHaveLength(1);
 });
 
-it("8: shows the first 64 KiB of a large value, and typing stays smooth", async () => {
+it("shows the first 64 KiB of a large value, and typing stays smooth", async () => {
   const { synod, page, show, sees, button } = await createFixture();
   await synod.put("large", large);
   await show("keys/large");
@@ -77,7 +77,7 @@ it("8: shows the first 64 KiB of a large value, and typing stays smooth", async 
   expect(await page.getByRole("textbox").inputValue()).toBe(text);
 });
 
-it("13: has a row for each of 300 services that the heading counts", async () => {
+it("has a row for each of 300 services that the heading counts", async () => {
   const { page, show, rows, ask } = await createFixture();
   const register = Array.from({ length: 300 }, (_, at) => ({
     service: `s${at}`,
@@ -93,7 +93,7 @@ it("13: has a row for each of 300 services that the heading counts", async () =>
   expect(await rows.last().locator(".number").allInnerTexts()).toEqual(["1", "0", "0"]);
 });
 
-it("14: keeps 16 long outputs of checks apart on a phone", async () => {
+it("keeps 16 long outputs of checks apart on a phone", async () => {
   const { page, show, ask } = await createFixture({ viewport: { width: 360, height: 740 } });
   const checks = Array.from({ length: 16 }, (_, at) => ({ kind: "plain", id: `c${at}` }));
   await ask("PUT", "/services/web/web-1", { address: "192.0.2.1", port: 80, checks });

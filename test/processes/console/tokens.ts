@@ -12,7 +12,7 @@ async function tokenFor({ namespace, ask }: Fixture, rules: readonly object[]): 
   return (await ask<{ secret: string }>("POST", "/tokens", body)).secret;
 }
 
-it("24: asks for a token in the middle of an edit, and keeps the view, the text and then the token", async () => {
+it("asks for a token in the middle of an edit, and keeps the view, the text and then the token", async () => {
   const fixture = await createFixture();
   const { url, namespace, synod, page, button, sees, ask } = fixture;
   await synod.put("a", "old");
