@@ -23,7 +23,11 @@ export async function buildPackage(dist: string): Promise<void> {
     bundleWorkerModule(join(dist, "worker.js")),
     bundleWorkerModule(join(dist, "jobs.js"), "workers/jobs.ts"),
   ]);
-  for (const [at, text] of declarationsOf(modules).entries()) writeFileSync(join(dist, `${modules[at]}.d.ts`), text);
+  for (const [at, text] of declarationsOf(modules).entries()) {
+    // Both formats share one declaration of each class. Only this direction of import works in every TypeScript.
+    writeFileSync(join(dist, `${modules[at]}.d.cts`), text);
+    writeFileSync(join(dist, `${modules[at]}.d.ts`), `export * from "./${modules[at]}.cjs";\n`);
+  }
   const workerTypes = readFileSync(join(import.meta.dirname, "worker.d.ts"), "utf8");
   writeFileSync(join(dist, "worker.d.ts"), workerTypes.replace("../../src/client/index.ts", "./index.js"));
   writeFileSync(join(dist, "jobs.d.ts"), 'export { jobs } from "./worker.js";\n');

@@ -76,11 +76,14 @@ export const bundleKeeper = async (outfile: string): Promise<Metafile> =>
 
 /**
  * A module of the client, for every platform. A module that only Node or Workers have fails the build. It is not minified,
- * so stack traces are readable. Users' bundlers minify it.
+ * so stack traces are readable. Users' bundlers minify it. The CommonJS copy is for loaders that cannot require an ES module,
+ * such as Jest.
  */
 export async function bundleClient(name: string, outdir: string): Promise<Metafile> {
   const entryPoints = [`src/client/${name}.ts`];
-  const { metafile } = await build({ ...shared, outdir, platform: "browser", target: "es2022", entryPoints });
+  const options = { ...shared, outdir, platform: "browser", target: "es2022", entryPoints } as const;
+  const { metafile } = await build(options);
+  await build({ ...options, format: "cjs", outExtension: { ".js": ".cjs" } });
   const file = resolve(root, outdir, `${name}.js`);
   writeFileSync(file, withPureClasses(readFileSync(file, "utf8")));
   return metafile;

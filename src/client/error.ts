@@ -1,7 +1,7 @@
 /**
  * The one error class of the client library. Every failed request rejects with a `SynodError`, except an aborted
  * request, which rejects with the signal's reason, like `fetch`. Errors are recognised by a registered symbol, because
- * `instanceof` fails if a program contains two copies of the package.
+ * a program may contain two copies of the class: one imported and one required, or one inside `synod/worker`.
  */
 import type { ProblemCodeJson } from "./json-types.ts";
 
@@ -73,6 +73,16 @@ export class SynodError extends Error {
    */
   readonly details: Readonly<Record<string, unknown>>;
 
+  static {
+    const isCopy = (type: object, value: unknown): boolean => type === this && this.is(value);
+    Object.defineProperty(this, Symbol.hasInstance, {
+      // A subclass inherits this method, and must match only its own instances.
+      value(this: object, value: unknown): boolean {
+        return isCopy(this, value) || Function.prototype[Symbol.hasInstance].call(this, value);
+      },
+    });
+  }
+
   /** Creates an error, for example in a test double of the client. */
   constructor(code: ErrorCode, message: string, parts: ErrorParts = {}) {
     super(message, parts.cause === undefined ? undefined : { cause: parts.cause });
@@ -101,7 +111,7 @@ export class SynodError extends Error {
   }
 
   /**
-   * Checks whether a value is a `SynodError`. Unlike `instanceof`, the check also works if a program contains two
+   * Checks whether a value is a `SynodError`. Like `instanceof`, the check also works if a program contains two
    * copies of the package.
    * @param code If given, the error must also have this code.
    */

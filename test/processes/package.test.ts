@@ -59,8 +59,8 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 describe("the package", () => {
   it("is small, and contains no source", () => {
     const paths = packed.files.map(({ path }) => path);
-    expect(paths.length).toBeLessThan(20);
-    expect(packed.size).toBeLessThan(1_710_000);
+    expect(paths.length).toBeLessThan(30);
+    expect(packed.size).toBeLessThan(1_850_000);
     expect(paths.filter((path) => /(?<!\.d)\.ts$/.test(path))).toEqual([]);
     expect(paths).toEqual(expect.arrayContaining(["LICENSE", "README.md", "dist/LICENCES.txt"]));
     expect(readFileSync(join(installed, "dist/LICENCES.txt"), "utf8")).toMatch(/^preact$/m);
@@ -99,6 +99,15 @@ describe("the package", () => {
     expect(run("node", "--eval", 'import("synod").then((synod) => console.log(typeof synod.Synod))')).toBe(
       "function\n",
     );
+  });
+
+  it.each([
+    ["the same class", "--experimental-require-module", true],
+    ["a CommonJS copy", "--no-experimental-require-module", false],
+  ])("gives require %s with %s, and both recognise each other's errors", (_, flag, isSame) => {
+    const program = `const { SynodError: A } = require("synod"); require("synod/time"); require("synod/pipeline");
+      import("synod").then(({ SynodError: B }) => console.log(A === B, new A() instanceof B, new B() instanceof A))`;
+    expect(run(process.execPath, flag, "--eval", program)).toBe(`${isSame} true true\n`);
   });
 
   it("has the command, which bash completes", () => {
@@ -220,6 +229,7 @@ describe("its types", () => {
     const folder = join(project, name.replaceAll(" ", "-"));
     mkdirSync(folder);
     writeFileSync(join(folder, "index.ts"), source);
+    if (resolution === "node16") writeFileSync(join(folder, "required.cts"), source);
     const module = resolution === "node16" ? "node16" : "esnext";
     const options = {
       module,

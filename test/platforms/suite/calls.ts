@@ -41,7 +41,7 @@ export const calls: Cases = {
     same([error["code"], error["revision"]], ["precondition-failed", revision]);
     same(
       [SynodError.is(error), CopiedError.is(error), error instanceof CopiedError, CopiedError.is({ ...error })],
-      [true, true, false, false],
+      [true, true, true, false],
     );
     same([await client.put("a", "2", { if: "absent", orElse: "null" }), await client.get("b")], [null, null]);
   },

@@ -8,7 +8,10 @@ it("recognizes the errors of another copy of the package, and nothing else", asy
   const copy = (await import(href)) as { readonly SynodError: typeof SynodError };
   expect(copy.SynodError).not.toBe(SynodError);
   const error = new copy.SynodError("network", "gone");
-  expect(error).not.toBeInstanceOf(SynodError);
+  expect(error).toBeInstanceOf(SynodError);
+  class Own extends SynodError {}
+  expect([error instanceof Own, new Own("closed", "") instanceof Own]).toEqual([false, true]);
+  expect(new Error("network")).not.toBeInstanceOf(SynodError);
   expect(SynodError.is(error)).toBe(true);
   expect(SynodError.is(error, "network")).toBe(true);
   expect(SynodError.is(error, "closed")).toBe(false);
