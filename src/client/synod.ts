@@ -66,7 +66,7 @@ export interface SynodOptions {
   /**
    * If true, the library combines concurrent calls of `decide`, `get`, `put`, `add`, `delete`, `enqueue` and `limit`
    * into few HTTP requests, which is faster and cheaper. Each call still gets its own result. Default: true, or false
-   * if you pass your own `fetch`, as an option or in the place of a binding.
+   * if you pass your own `fetch`, as an option or in the place of a binding. It is also false in Next.js.
    */
   readonly share?: boolean | undefined;
   /**

@@ -20,7 +20,8 @@ export type Secrets = string | undefined | readonly (string | undefined)[];
 export function keysOf(secrets: Secrets): readonly Binary[] {
   const given = [secrets].flat().filter((secret) => (secret ?? "") !== "");
   const advice = "create one with `echo whsec_$(openssl rand -base64 32)`, and set it as the queue's push.secret too";
-  if (given.length === 0) throw invalid(`serve: the option secret is missing or empty: ${advice}`);
+  const inBuild = "If only a build lacks the secret, pass the options as a function: () => ({ secret, synod })";
+  if (given.length === 0) throw invalid(`serve: the option secret is missing or empty: ${advice}. ${inBuild}`);
   return given.map((secret) => {
     const key = typeof secret === "string" ? fromBase64(secret.trim().replace(/^whsec_/, "")) : null;
     if (key !== null && key.length >= leastSecretBytes) return key;

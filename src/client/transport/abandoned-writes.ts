@@ -106,7 +106,8 @@ export class AbandonedWrites {
     } catch (error) {
       // 422 means that the abandoned write has used the key. Most other refusals are ignored too, because they would
       // otherwise block all further writes.
-      const { status } = error as SynodError;
+      if (!SynodError.is(error)) throw error;
+      const { status } = error;
       if (status < 400 || status === 401 || status > 422) throw error;
       if (status === 422 && probe !== undefined) await this.#probe(idempotencyKey, probe);
     }
@@ -124,7 +125,8 @@ export class AbandonedWrites {
       await this.#send({ method: "POST", path: probe.path, body: probe.body, headers, repeatable: "same-effect" });
     } catch (error) {
       // A full namespace refuses the probe too, and must not block the writes that free its space.
-      const { retryable, code } = error as SynodError;
+      if (!SynodError.is(error)) throw error;
+      const { retryable, code } = error;
       if (code === "closed" || (retryable && code !== "quota-exceeded")) throw error;
     }
   }

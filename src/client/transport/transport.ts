@@ -9,6 +9,7 @@ import { Attempts } from "./attempts.ts";
 import { invalid, problem, SynodError } from "../error.ts";
 import { Lifetime, limited } from "../limited.ts";
 import { checkArgument, type Rule } from "../options.ts";
+import { hasNextFetch, isNextInterruption, uncached } from "./next-js.ts";
 import { isProblem, isResponseTo } from "./recognition.ts";
 import type { ReceivedResponse, Request } from "./request.ts";
 
@@ -35,8 +36,6 @@ const attemptMs = 6_000;
 export class Transport {
   readonly lifetime = new Lifetime();
   readonly timeoutMs: number;
-  /** Whether concurrent calls may share requests. */
-  readonly shares: boolean;
   readonly abandoned = new AbandonedWrites(async (request) => this.send(request));
   /** The highest revision that a response has shown. */
   revision = 0;
@@ -45,6 +44,7 @@ export class Transport {
   readonly #prefix: string;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #fetch: Fetch;
+  readonly #share: boolean | undefined;
   readonly #through: object | null;
   /** Whether a request may have reached a server at this address. Afterwards a failure to connect is an outage. */
   #wasReached = false;
@@ -66,8 +66,13 @@ export class Transport {
     if (!(timeout > 0)) throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
     this.timeoutMs = timeout * 1000;
     // A program's own `fetch` may depend on its caller, for example for credentials. A shared request has many callers.
-    this.shares = share ?? given === undefined;
+    this.#share = given === undefined ? share : (share ?? false);
     this.#fetch = async (to, init) => (given ?? fetch)(to, init);
+  }
+
+  /** Whether concurrent calls may share requests. Next.js may replace `fetch` after the client was created. */
+  get shares(): boolean {
+    return this.#share ?? !hasNextFetch();
   }
 
   /** What decides where requests go, and as whom. Null with a program's own `fetch`, which may change both. */
@@ -80,10 +85,11 @@ export class Transport {
   async open(path: string, init: RequestInit & { readonly signal: AbortSignal }): Promise<Response> {
     const headers = { ...this.#headers, ...(init.headers as Readonly<Record<string, string>> | undefined) };
     try {
-      const response = await this.#fetch(`${this.#base}${this.#prefix}${path}`, { ...init, headers });
+      const response = await this.#fetch(`${this.#base}${this.#prefix}${path}`, { ...init, ...uncached(), headers });
       this.#wasReached = true;
       return response;
     } catch (error) {
+      if (isNextInterruption(error)) throw error;
       if (!init.signal.aborted) throw this.unreachable(error);
       this.#wasReached = true;
       throw init.signal.reason;
