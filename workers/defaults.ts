@@ -21,9 +21,7 @@ export function complete(given: Given, exports: unknown): Bindings {
   const known = completed.get(given);
   if (known !== undefined) return known;
   const objects = objectsOf(given, exports);
-  const jobsAdvice = ownJobsAdvice(exports);
-  if (jobsAdvice !== undefined) console.error(`synod: ${jobsAdvice}`);
-  const advice = [objects.SYNOD_UNDECLARED, jobsAdvice].filter((lines) => lines !== undefined);
+  const advice = [objects.SYNOD_UNDECLARED, ownJobsAdvice(exports)].filter((lines) => lines !== undefined);
   const bindings = {
     ...defaultsFor(objects.ACCEPTOR),
     ...given,

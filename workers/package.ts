@@ -3,7 +3,7 @@
  * must never change. The types for users are in `scripts/package/worker.d.ts`.
  */
 import { withDeployment } from "../src/client/transport/binding.ts";
-import { noteHandlers } from "./adapters/handler-sources.ts";
+import { noteHandlers, ownJobsAdvice } from "./adapters/handler-sources.ts";
 import type { Bindings } from "./bindings.ts";
 import { complete, type Given } from "./defaults.ts";
 import gateway from "./gateway.ts";
@@ -42,6 +42,19 @@ export class Replica extends ReplicaObject {
 export const scheduled = async (controller: ScheduledController, env: Given, ctx: Context): Promise<void> =>
   gateway.scheduled(controller, complete(env, ctx.exports), ctx as ExecutionContext);
 
+let hasCheckedJobs = false;
+
+/**
+ * Only a request checks the export. `vite dev` first runs the Worker with just the classes that its configuration names,
+ * and an alarm may start an object in that run.
+ */
+function checkJobsOnce(exports: unknown): void {
+  if (hasCheckedJobs) return;
+  hasCheckedJobs = true;
+  const advice = ownJobsAdvice(exports);
+  if (advice !== undefined) console.error(`synod: ${advice}`);
+}
+
 /** Passes a request to the gateway, or responds with what the Worker's configuration lacks. */
 function respond(
   request: Request,
@@ -55,6 +68,7 @@ function respond(
   } catch (error) {
     return answerProblem(problemOf(error), request.method);
   }
+  checkJobsOnce(ctx?.exports);
   return gateway.fetch(request, adapt(bindings), ctx as ExecutionContext);
 }
 
