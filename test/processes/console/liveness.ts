@@ -40,33 +40,29 @@ it("tells empty, forbidden, unreachable and loading apart", async () => {
   expect(await page.locator("main").innerText()).not.toMatch(/Nothing here|unreachable|Loading/);
 });
 
-it(
-  "renders at most 4 times a second at 200 changes a second, and answers input",
-  { timeout: 300_000 },
-  async () => {
-    const seconds = Number(process.env["SYNOD_CONSOLE_SECONDS"] ?? 4);
-    const fixture = await createFixture();
-    const { page, show, rows, synod, sees } = fixture;
-    await show("watch");
-    const renderings = await page.evaluateHandle(() => {
-      const times: number[] = [];
-      const all = { subtree: true, childList: true, characterData: true };
-      new MutationObserver(() => times.push(performance.now())).observe(document.body, all);
-      return times;
-    });
-    const began = performance.now();
-    for (let tick = 0; tick < 10 * seconds; tick += 1) await Promise.all([putMany(fixture, "key-", 20), sleep(100)]);
-    await synod.put("last", "");
-    await sees("last");
-    const elapsedSeconds = (performance.now() - began) / 1000;
-    expect((await renderings.jsonValue()).length).toBeLessThanOrEqual(4 * elapsedSeconds);
-    expect(await rows.count()).toBe(200);
-    await page.getByLabel("Prefix").focus();
-    const text = "some/prefix/";
-    const type = async (): Promise<unknown> => Promise.all([putMany(fixture, "key-", 200), page.keyboard.type(text)]);
-    expect((await processorMs(page, type)) / text.length).toBeLessThan(100);
-  },
-);
+it("renders at most 4 times a second at 200 changes a second, and answers input", { timeout: 300_000 }, async () => {
+  const seconds = Number(process.env["SYNOD_CONSOLE_SECONDS"] ?? 4);
+  const fixture = await createFixture();
+  const { page, show, rows, synod, sees } = fixture;
+  await show("watch");
+  const renderings = await page.evaluateHandle(() => {
+    const times: number[] = [];
+    const all = { subtree: true, childList: true, characterData: true };
+    new MutationObserver(() => times.push(performance.now())).observe(document.body, all);
+    return times;
+  });
+  const began = performance.now();
+  for (let tick = 0; tick < 10 * seconds; tick += 1) await Promise.all([putMany(fixture, "key-", 20), sleep(100)]);
+  await synod.put("last", "");
+  await sees("last");
+  const elapsedSeconds = (performance.now() - began) / 1000;
+  expect((await renderings.jsonValue()).length).toBeLessThanOrEqual(4 * elapsedSeconds);
+  expect(await rows.count()).toBe(200);
+  await page.getByLabel("Prefix").focus();
+  const text = "some/prefix/";
+  const type = async (): Promise<unknown> => Promise.all([putMany(fixture, "key-", 200), page.keyboard.type(text)]);
+  expect((await processorMs(page, type)) / text.length).toBeLessThan(100);
+});
 
 it("loads in eight tabs, with a stream only in the visible one, and misses no change", async () => {
   const { url, namespace, context, synod } = await createFixture();
