@@ -1,5 +1,5 @@
 /** `npm run bench:jobs`: Synod's job queues against its own puts and against BullMQ, in turns within one run. */
-import { explain, UsageError } from "../src/cli/errors.ts";
+import { explain, UsageError } from "../src/program/errors.ts";
 import { readFlags } from "../src/cli/flags.ts";
 import { Synod } from "../src/client/index.ts";
 import { startCluster } from "../src/launcher/cluster.ts";

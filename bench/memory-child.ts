@@ -9,7 +9,7 @@ import { Store } from "../src/store/store.ts";
 import { leaseId, logTime, nextSlot, requestId, revision } from "../src/support/brand.ts";
 import { utf8 } from "../src/support/bytes.ts";
 import { limits } from "../src/support/limits.ts";
-import type { Sql, SqlRow, SqlValue } from "../src/support/sql.ts";
+import type { Sql, SqlRow, SqlValue } from "../src/support/storage/sql.ts";
 import { batchText } from "../test/support/batch-text.ts";
 import { NodeSql } from "../test/support/node-sql.ts";
 

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { numberIn } from "../src/support/sql.ts";
+import { numberIn } from "../src/support/storage/sql.ts";
 import { NodeSql } from "../test/support/node-sql.ts";
 import { backToFormat1 } from "../test/support/older-formats.ts";
 import { Driver, put } from "../test/support/store/driver.ts";

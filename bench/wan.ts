@@ -6,7 +6,7 @@
  */
 import { startCluster, type Cluster } from "../src/launcher/cluster.ts";
 import { roundTrip } from "../src/launcher/links/round-trips.ts";
-import { untilStopSignal } from "../src/cli/signals.ts";
+import { untilStopSignal } from "../src/program/signals.ts";
 import { takeOver } from "./gap.ts";
 import { median, print, printHead, printTable } from "../test/support/measuring/report.ts";
 import { electionMs, heartbeatMs, installedEtcd, startEtcdCluster, type EtcdCluster } from "./wan/etcd.ts";

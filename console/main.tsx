@@ -1,6 +1,6 @@
 /** The entry of the web console. `src/launcher/console.ts` builds it, and `workers/console/serve.ts` serves it. */
 import { options, render } from "preact";
-import { visibleLines } from "../src/support/visible.ts";
+import { visibleLines } from "../src/support/text/visible.ts";
 import { App } from "./app.tsx";
 import { followAccess } from "./state/access.ts";
 import { followActivity } from "./state/activity.ts";

@@ -3,14 +3,14 @@
  * output contains only JSON, one object in each line, for programs. Messages for people go to standard error.
  */
 import { readFileSync } from "node:fs";
-import { endSoon, log, print } from "../src/cli/output.ts";
+import { endSoon, log, print } from "../src/program/output.ts";
 import { parseRoundTrips } from "../src/launcher/links/round-trips.ts";
 import { startCluster } from "../src/launcher/cluster.ts";
-import { explain, UsageError } from "../src/cli/errors.ts";
+import { explain, UsageError } from "../src/program/errors.ts";
 import { readFlags } from "../src/cli/flags.ts";
 import { readChecks, readFirstPort, readPath, readPort, readRegions } from "../src/launcher/flags.ts";
 import { checkNames, defaultRegions } from "../src/launcher/regions.ts";
-import { untilStopSignal } from "../src/cli/signals.ts";
+import { untilStopSignal } from "../src/program/signals.ts";
 
 const help = `Synod on this machine, one process for each region.
 

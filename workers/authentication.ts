@@ -5,7 +5,7 @@
 import { mayInitialize, seesNamespace } from "../src/tokens/coverage.ts";
 import { formOf } from "../src/tokens/secrets.ts";
 import { limits } from "../src/support/limits.ts";
-import { systemNamespace } from "../src/support/system-namespace.ts";
+import { systemNamespace } from "../src/support/names/system-namespace.ts";
 import { contextOf } from "./arrival.ts";
 import type { Bindings } from "./bindings.ts";
 import { consulPathOf, isConsulPath } from "./compat/consul/agent-path.ts";

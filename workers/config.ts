@@ -2,7 +2,7 @@
 import type { ReplicaIdentity } from "../src/replica/consensus/acceptor-group.ts";
 import type { ExpiryGuard } from "../src/store/shared/command.ts";
 import { limits } from "../src/support/limits.ts";
-import { isLocationHint, locationHints, type LocationHint } from "../src/support/location-hints.ts";
+import { isLocationHint, locationHints, type LocationHint } from "../src/support/names/location-hints.ts";
 
 export interface Variables {
   /**

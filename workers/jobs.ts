@@ -11,7 +11,7 @@ import { checkHandlers, type JobHandler, type JobHandlers } from "../src/client/
 import { misconfigured, runPushed, type Push } from "../src/client/jobs/pushed.ts";
 import { isQueueName } from "../src/store/jobs/storage/keys.ts";
 import type { QueueSettings } from "../src/store/jobs/storage/record.ts";
-import { isDoctorNamespace, probeQueue } from "../src/support/doctor-namespace.ts";
+import { isDoctorNamespace, probeQueue } from "../src/support/names/doctor-namespace.ts";
 import { limits } from "../src/support/limits.ts";
 import { coversNamespace } from "../src/tokens/rules.ts";
 import { toStatusReply, type Outcome } from "../src/wire/job-outcome.ts";

@@ -1,6 +1,6 @@
 /** The handler of the cron trigger: scheduled backups to the bucket `BACKUPS`. */
 import { limits } from "../src/support/limits.ts";
-import { systemNamespace } from "../src/support/system-namespace.ts";
+import { systemNamespace } from "../src/support/names/system-namespace.ts";
 import { requestTimer } from "./adapters/timers.ts";
 import { contextFrom } from "./arrival.ts";
 import type { Bindings } from "./bindings.ts";

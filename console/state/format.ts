@@ -1,7 +1,7 @@
 /** Formats numbers, times and values as text. Pure. */
 import { hexOfByte, utf8In } from "./names.ts";
 
-export { visible } from "../../src/support/visible.ts";
+export { visible } from "../../src/support/text/visible.ts";
 
 export const countText = (count: number): string => count.toLocaleString("en");
 

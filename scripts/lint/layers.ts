@@ -46,9 +46,6 @@ const below = (first: string): readonly string[] => [
 const routes = "workers/*/routes/";
 const inLayer = (path: string): string => path.replace(/^workers\/features\/[^/]+\/routes\//, routes);
 
-/** What the bridges share with the command that starts them. */
-const ofCommand = ["deployment.ts", "flags.ts", "listening.ts", "processes/child.ts"].map((name) => `src/cli/${name}`);
-
 /** The folders of the store from bottom to top. Each may import those before it, so no two import each other. */
 const storeFolders = [
   // The types of commands and entries, the key spaces, and the helpers of all codecs.
@@ -114,16 +111,14 @@ const layers: readonly Layer[] = [
   },
   { folder: "src/backup/", mayImport: ["src/store/", "src/wire/", "src/support/"], packages: ["valibot"] },
   { folder: "src/dns/", mayImport: ["src/support/"], packages: [] },
-  {
-    folder: "src/launcher/",
-    mayImport: ["src/cli/errors.ts", "src/cli/output.ts", "src/cli/signals.ts", "src/support/", "workers/config.ts"],
-  },
+  { folder: "src/program/", mayImport: ["src/client/", "src/support/"], packages: ["node:"] },
+  { folder: "src/launcher/", mayImport: ["src/program/", "src/support/", "workers/config.ts"] },
   { folder: "src/client/", mayImport: ["src/wire/", "src/time/", "src/support/"], packages: ["valibot"] },
   { folder: "src/cli/start.ts", mayImport: ["src/cli/", "src/launcher/launch.ts"], packages: [] },
-  { folder: "src/bridges/etcd/", mayImport: [...ofCommand, "src/support/"], packages: ["node:"] },
+  { folder: "src/bridges/etcd/", mayImport: ["src/program/", "src/support/"], packages: ["node:"] },
   {
     folder: "src/bridges/",
-    mayImport: [...ofCommand, "src/client/", "src/dns/", "src/time/", "src/support/"],
+    mayImport: ["src/program/", "src/client/", "src/dns/", "src/time/", "src/support/"],
     packages: ["valibot", "node:"],
   },
   {
@@ -131,6 +126,7 @@ const layers: readonly Layer[] = [
     mayImport: [
       "src/backup/",
       "src/bridges/",
+      "src/program/",
       "src/tokens/",
       "src/client/",
       "src/dns/",
@@ -143,7 +139,7 @@ const layers: readonly Layer[] = [
   { folder: "src/", mayImport: [], packages: [] },
   {
     folder: "console/",
-    mayImport: ["src/client/", "src/tokens/rules.ts", "src/support/visible.ts"],
+    mayImport: ["src/client/", "src/tokens/rules.ts", "src/support/text/visible.ts"],
     packages: ["preact", "preact/hooks"],
   },
   { folder: "workers/console/", mayImport: ["workers/http/"], packages: [] },

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { log } from "../../src/cli/output.ts";
+import { log } from "../../src/program/output.ts";
 import type * as bundle from "../../src/launcher/bundle.ts";
 import { writeFile } from "../../src/launcher/files.ts";
 import type * as programs from "../../src/launcher/programs.ts";

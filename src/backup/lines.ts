@@ -11,7 +11,7 @@ import { decodeRows, encodeRow, type SnapshotRow } from "../store/snapshot/snaps
 import { assertNever } from "../support/assert.ts";
 import { leaseId, requestId, revision, type ByteString } from "../support/brand.ts";
 import { base64Of, byteString, bytesOf, bytesOfBase64, isAscii, textOf, utf8, utf8Length } from "../support/bytes.ts";
-import { malformed, parseJson, type Malformed } from "../support/json-shape.ts";
+import { malformed, parseJson, type Malformed } from "../support/json/json-shape.ts";
 import { limits } from "../support/limits.ts";
 import { textForJson } from "../wire/bytes-field.ts";
 import type { Proposal } from "../wire/decision-value.ts";

@@ -5,7 +5,7 @@
 import * as v from "valibot";
 import { highestRestoredRevision } from "../store/restore/command.ts";
 import { textOf, utf8 } from "../support/bytes.ts";
-import { latestTime, parseJson } from "../support/json-shape.ts";
+import { latestTime, parseJson } from "../support/json/json-shape.ts";
 import { DamagedBackup, manifestFile, partFile, type Archive, type BackupPlace } from "./archive.ts";
 import { sha256 } from "./bytes.ts";
 

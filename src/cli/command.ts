@@ -2,9 +2,9 @@
  * The declaration of one command of `synod`. Its help text, the validation of its command line and its shell completion
  * are all derived from it. `commands.ts` lists the declarations.
  */
-import { UsageError } from "./errors.ts";
+import { UsageError } from "../program/errors.ts";
 import { readFlags, type Joins } from "./flags.ts";
-import { print } from "./output.ts";
+import { print } from "../program/output.ts";
 
 export interface Flag {
   /** The placeholder of the value, such as `SECONDS`. Absent: the flag takes no value. */

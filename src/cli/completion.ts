@@ -4,7 +4,7 @@
  * request.
  */
 import { command, type Command } from "./command.ts";
-import { print } from "./output.ts";
+import { print } from "../program/output.ts";
 
 const scripts: Readonly<Record<string, string>> = {
   bash: `_synod() {

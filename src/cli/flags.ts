@@ -1,8 +1,9 @@
 /** Parses and validates command lines. Each error is one sentence. Called before a command does anything. */
 import { isIP } from "node:net";
 import { parseArgs } from "node:util";
-import { UsageError } from "./errors.ts";
-import { log } from "./output.ts";
+import { UsageError } from "../program/errors.ts";
+import type { Endpoint } from "../program/listening.ts";
+import { log } from "../program/output.ts";
 
 export interface Flags<Name extends string> {
   readonly help: boolean;
@@ -123,11 +124,6 @@ export function readList(flag: string, text: string | undefined): readonly strin
   const items = text?.split(",").map((one) => one.trim());
   if (items?.includes("") === true) throw new UsageError(`${flag} has an empty item: "${text}"`);
   return items;
-}
-
-export interface Endpoint {
-  readonly address: string;
-  readonly port: number;
 }
 
 /** Reads an IP address with a port, such as `127.0.0.1:11123` or `[::1]:11123`. */

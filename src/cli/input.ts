@@ -1,7 +1,7 @@
 /** Reads the input of a command from a file or from standard input. */
 import { createReadStream, readFileSync } from "node:fs";
-import { CommandError, UsageError } from "./errors.ts";
-import { log } from "./output.ts";
+import { CommandError, UsageError } from "../program/errors.ts";
+import { log } from "../program/output.ts";
 
 /** @param file `-` is standard input. @throws {UsageError} as soon as there are more than `mostBytes`. */
 export async function readInput(file: string, mostBytes: number): Promise<Uint8Array> {

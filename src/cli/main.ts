@@ -4,9 +4,9 @@ import { fileURLToPath } from "node:url";
 import { version } from "../support/version.ts";
 import { columns, invoke } from "./command.ts";
 import { commands } from "./commands.ts";
-import { explain, UsageError } from "./errors.ts";
-import { log, outputFailure, print } from "./output.ts";
-import { enableWatchdog, runWatchdog, watchdogArgument } from "./processes/watchdog.ts";
+import { explain, UsageError } from "../program/errors.ts";
+import { log, outputFailure, print } from "../program/output.ts";
+import { enableWatchdog, runWatchdog, watchdogArgument } from "../program/processes/watchdog.ts";
 
 const help = `synod: coordination and time from Durable Objects.
 

@@ -1,5 +1,5 @@
 /** Shows the progress of a long command as one line on standard error, if that is a terminal. */
-import { printErrors } from "./output.ts";
+import { printErrors } from "../program/output.ts";
 
 const intervalMs = 100;
 const clearLine = "\r\u001b[K";

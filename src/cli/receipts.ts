@@ -3,11 +3,11 @@ import { receiptHash, receiptKey, receiptKeys, verifyChain } from "../client/rec
 import type { ChainVerdict, ReceiptKey } from "../client/receipts.ts";
 import { decodeReceipt } from "../time/receipt.ts";
 import { command, type Invocation } from "./command.ts";
-import { CommandError, UsageError } from "./errors.ts";
+import { CommandError, UsageError } from "../program/errors.ts";
 import { readRegions, readUrl, apiTokenOf } from "./flags.ts";
-import { getJson } from "./deployment.ts";
+import { getJson } from "../program/deployment.ts";
 import { readText } from "./input.ts";
-import { print } from "./output.ts";
+import { print } from "../program/output.ts";
 import { fetchRegions } from "./regions.ts";
 
 const flags = {

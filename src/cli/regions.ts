@@ -1,6 +1,6 @@
 /** Asks a deployment for the regions that have clocks. */
-import { CommandError } from "./errors.ts";
-import { getJson } from "./deployment.ts";
+import { CommandError } from "../program/errors.ts";
+import { getJson } from "../program/deployment.ts";
 
 /** @throws {CommandError} if the deployment names no regions. */
 export async function fetchRegions(from: string, token: string | undefined): Promise<readonly string[]> {

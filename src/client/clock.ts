@@ -10,8 +10,8 @@ import { Synchroniser, type Question, type SynchroniserStep } from "../time/sync
 import type { Conclusion, Reading } from "../time/estimator/estimator.ts";
 import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
-import { withResolvers } from "./limited.ts";
-import { is, knownOptions, warnOfMisspelling } from "./options.ts";
+import { withResolvers } from "./lifetime/limited.ts";
+import { is, knownOptions, warnOfMisspelling } from "./arguments/options.ts";
 
 export interface SynodClockOptions {
   /**

@@ -20,9 +20,9 @@ export type { Condition, Deleted, DeleteOptions, Operation, PutOptions, Written 
 export type { Lock, Seat } from "./locks/held-lock.ts";
 export type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
 export type { Lease } from "./locks/lease.ts";
-export type { OnceOptions, OnceResultOptions, OnceWork } from "./once.ts";
+export type { OnceOptions, OnceResultOptions, OnceWork } from "./once/once.ts";
 export type { LimitOptions, LimitResult, PeekLimitOptions, RefundLimitOptions } from "./rate-limits/options.ts";
-export type { ReadOptions } from "./reads.ts";
+export type { ReadOptions } from "./transport/reads.ts";
 export type { LockOptions, StandOptions } from "./locks/wait-list.ts";
 export type { RegisterOptions, Registration, RegistrationState } from "./services/registration.ts";
 export type { WaitOptions } from "./transport/resource.ts";

@@ -4,7 +4,7 @@
  * reconnects and repeats unanswered requests if that is safe: always for reads, and for writes with `resend`, which
  * gives each write an idempotency key so that it is applied once (SPEC X1).
  */
-import { backOffMs } from "../support/back-off.ts";
+import { backOffMs } from "../support/timing/back-off.ts";
 import { base64Of, utf8 } from "../support/bytes.ts";
 import { gatewayLimits } from "../support/limits/gateway.ts";
 import { requestLimits } from "../support/limits/requests.ts";
@@ -12,7 +12,7 @@ import { randomIdentity, type Random } from "../support/random.ts";
 import { fail, type PipelineCall, type PipelineAnswer } from "./pipeline/calls.ts";
 import { callCharacters, PipelineConnection, type PipelineSocket } from "./pipeline/connection.ts";
 import { routeAt } from "./transport/address.ts";
-import { is, knownOptions, ttlRule } from "./options.ts";
+import { is, knownOptions, ttlRule } from "./arguments/options.ts";
 
 export { PipelineError } from "./pipeline/calls.ts";
 export type { PipelineAnswer } from "./pipeline/calls.ts";

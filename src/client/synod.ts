@@ -2,9 +2,9 @@
  * The client of Synod: keys, locks, elections, services, decisions (values chosen once) and the time. Uses only web
  * standards, so it runs in Node, Deno, Bun, browsers and Workers. Creating one starts nothing.
  */
-import { traceMethods } from "./call-site.ts";
+import { traceMethods } from "./errors/call-site.ts";
 import { Decisions, type Decision, type DecisionOptions, type ListedDecision } from "./decisions.ts";
-import { asyncDispose } from "./dispose.ts";
+import { asyncDispose } from "./lifetime/dispose.ts";
 import { invalid, nullIf } from "./error.ts";
 import { timeOf, type Interval } from "./interval.ts";
 import type { Unchecked } from "./jobs/typed-queues.ts";
@@ -25,11 +25,19 @@ import { electionInfo, leadersOf, lockInfo, removeEntry } from "./locks/inspecti
 import type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
 import { holdLease, type Lease } from "./locks/lease.ts";
 import { defaultTtl, waitListPath, stand, takeLock, type LockOptions, type StandOptions } from "./locks/wait-list.ts";
-import { Once, type OnceResultOptions, type OnceWork } from "./once.ts";
-import { callRules, checkArgument, is, knownOptions, orDigits, ttlRule, type CallOptions } from "./options.ts";
+import { Once, type OnceResultOptions, type OnceWork } from "./once/once.ts";
+import {
+  callRules,
+  checkArgument,
+  is,
+  knownOptions,
+  orDigits,
+  ttlRule,
+  type CallOptions,
+} from "./arguments/options.ts";
 import { Limiter } from "./rate-limits/limiter.ts";
 import type { LimitOptions, LimitResult, PeekLimitOptions, RefundLimitOptions } from "./rate-limits/options.ts";
-import { read, readPages, readRules, type ReadOptions } from "./reads.ts";
+import { read, readPages, readRules, type ReadOptions } from "./transport/reads.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
 import { Service, type ServiceOptions } from "./services/service.ts";

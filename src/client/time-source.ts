@@ -7,7 +7,7 @@ import { randomIdentity, type Random } from "../support/random.ts";
 import type { Answer, TimeFailure } from "../time/answer.ts";
 import { leapUnsynchronised } from "../time/leap.ts";
 import { routeAt } from "./transport/address.ts";
-import { is, knownOptions } from "./options.ts";
+import { is, knownOptions } from "./arguments/options.ts";
 
 /** The result of one request to a time source: the source's response, or the reason why the request failed. */
 export type PollResult = { readonly type: "answer"; readonly answer: Answer } | TimeFailure;

@@ -12,7 +12,7 @@ import { checkRoundTrips } from "./links/round-trips.ts";
 import { bundleWorker, compatibilityDate, gatewayEntry } from "./bundle.ts";
 import { writeConfig } from "./config.ts";
 import { openDataDirectory, chooseRegions, type DataDirectory, type Requested } from "./data-directory.ts";
-import { UsageError } from "../cli/errors.ts";
+import { UsageError } from "../program/errors.ts";
 import { makeDirectory, makeTemporaryDirectory, writeFile } from "./files.ts";
 import { Region, type RestartPolicy } from "./region.ts";
 import { allRegions, listsOf } from "./regions.ts";

@@ -1,5 +1,5 @@
 /** Errors that a launcher explains in one line. Any other error is a bug, and is printed in full. */
-import { CommandError } from "../cli/errors.ts";
+import { CommandError } from "../program/errors.ts";
 
 export class LauncherError extends CommandError {}
 

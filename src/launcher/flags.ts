@@ -1,6 +1,6 @@
 /** Validates the values of a launcher's flags. Each error is one sentence. Called before anything is created. */
 import { isIP } from "node:net";
-import { UsageError } from "../cli/errors.ts";
+import { UsageError } from "../program/errors.ts";
 import { limits } from "../support/limits.ts";
 import type { Requested } from "./data-directory.ts";
 import { checkRegions } from "./regions.ts";

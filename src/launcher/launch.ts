@@ -2,9 +2,9 @@
  * `synod start`: runs Synod on this machine, with all regions in one process of the open-source runtime. Prints the
  * address and some examples, and ends the runtime on request.
  */
-import { UsageError } from "../cli/errors.ts";
-import { endSoon, log, print } from "../cli/output.ts";
-import { untilStopSignal } from "../cli/signals.ts";
+import { UsageError } from "../program/errors.ts";
+import { endSoon, log, print } from "../program/output.ts";
+import { untilStopSignal } from "../program/signals.ts";
 import { LauncherError } from "./errors.ts";
 import { readChecks, readFirstPort, readHost, readPath, readRegions } from "./flags.ts";
 import { startSingle } from "./single.ts";

@@ -1,7 +1,7 @@
 /** The process of one region in a cluster. It can be killed, and restarted on the same port with the same data. */
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { pauseAfter } from "../support/back-off.ts";
+import { pauseAfter } from "../support/timing/back-off.ts";
 import { AddressInUse } from "./errors.ts";
 import type { Keeper } from "./keeper-client.ts";
 import { findPort } from "./ports.ts";

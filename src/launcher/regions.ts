@@ -1,6 +1,6 @@
 /** Checks which regions a cluster may have. `workers/config.ts` lists all possible ones. Pure. */
 import { isLocationHint, locationHints } from "../../workers/config.ts";
-import { UsageError } from "../cli/errors.ts";
+import { UsageError } from "../program/errors.ts";
 
 export const defaultRegions: readonly string[] = ["wnam", "enam", "weur"];
 

@@ -3,7 +3,7 @@
  * the root token, are read from environment variables with the same names.
  */
 import { configOf } from "../../workers/config.ts";
-import { UsageError } from "../cli/errors.ts";
+import { UsageError } from "../program/errors.ts";
 
 export interface LauncherSettings {
   /** Health checks may connect to loopback and private networks. */

@@ -8,7 +8,7 @@ import { assertNever } from "../support/assert.ts";
 import type { Instant } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import { randomIdentity } from "../support/random.ts";
-import { SteadyTime } from "../support/steady-time.ts";
+import { SteadyTime } from "../support/timing/steady-time.ts";
 import type { InitializationResult } from "../paxos/initialization.ts";
 import type { AcceptorSet } from "../paxos/membership.ts";
 import type { Store } from "../store/store.ts";

@@ -2,7 +2,7 @@
 import type { ExpiryGuard } from "../store/shared/command.ts";
 import type { Store } from "../store/store.ts";
 import type { Random } from "../support/random.ts";
-import type { MemoryShare } from "../support/memory-budget.ts";
+import type { MemoryShare } from "../support/memory/memory-budget.ts";
 import type { ReplicaIdentity } from "./consensus/acceptor-group.ts";
 import type { PlacementRule } from "./consensus/leader-placement.ts";
 import type { Followed } from "./step.ts";

@@ -5,7 +5,7 @@
  */
 import type { Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
-import { Lru } from "../support/lru.ts";
+import { Lru } from "../support/memory/lru.ts";
 import type { KeyRange } from "../store/shared/transaction.ts";
 import type { InstanceView, NodeView, ServiceName } from "./model.ts";
 import type { StoredInstance } from "./reader.ts";

@@ -5,7 +5,7 @@
 import { regionName } from "../support/brand.ts";
 import { textOf, utf8 } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
-import { parseJson } from "../support/json-shape.ts";
+import { parseJson } from "../support/json/json-shape.ts";
 import { checkDefinition, checkState, storedDefinition } from "./checks/checks.ts";
 import { agentNode, isPrintable, nodeName, nodeNameRule, serviceName } from "./keys.ts";
 import type { CheckDefinition, CheckState, InstanceRecord, NodeCheck, NodeRecord } from "./model.ts";

@@ -7,7 +7,7 @@ import type { Entry } from "../store/shared/entry.ts";
 import type { Unreadable } from "../store/engine/keys/listing.ts";
 import { leaseId, revision, type ByteString, type LeaseId, type Revision } from "../support/brand.ts";
 import { textOf, utf8 } from "../support/bytes.ts";
-import { parseJson } from "../support/json-shape.ts";
+import { parseJson } from "../support/json/json-shape.ts";
 import { limits } from "../support/limits.ts";
 import * as keys from "./keys.ts";
 import { findCheck, type RegistryReads } from "./lookup.ts";

@@ -1,5 +1,5 @@
 /** Predicates for validating the registry's input. They accept any value and never throw. Pure. */
-import { isList, isText, isWhole } from "../support/json-shape.ts";
+import { isList, isText, isWhole } from "../support/json/json-shape.ts";
 
 export { isList, isText, isWhole };
 

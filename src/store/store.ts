@@ -7,14 +7,14 @@
 import { assert } from "../support/assert.ts";
 import { logTime, nextSlot, slot, type Slot } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
-import { unshared, type MemoryShare } from "../support/memory-budget.ts";
-import type { Sql } from "../support/sql.ts";
+import { unshared, type MemoryShare } from "../support/memory/memory-budget.ts";
+import type { Sql } from "../support/storage/sql.ts";
 import type { Batch, Outcome } from "./shared/command.ts";
 import { logSemantics, oldestSemantics, SEMANTICS } from "./shared/semantics.ts";
 import { ChangeLog, mostTouched, type TouchedKeys } from "./engine/history/change-log.ts";
 import { startOf, type EventBounds, type EventQuery } from "./engine/history/events.ts";
 import { RecentKeys } from "./engine/history/recent-keys.ts";
-import type { Malformed } from "../support/json-shape.ts";
+import type { Malformed } from "../support/json/json-shape.ts";
 import type { LocalNotes } from "./engine/meta/local-notes.ts";
 import type { BatchContext } from "./engine/key-changes.ts";
 import type { QueueFollower } from "./jobs/operations.ts";

@@ -3,7 +3,7 @@
  * replies. All other forms give null, and `acceptor-codec.ts` decodes them by its schema. Upholds W1.
  */
 import { slot } from "../support/brand.ts";
-import { isCount, isList, isTuple, isWhole } from "../support/json-shape.ts";
+import { isCount, isList, isTuple, isWhole } from "../support/json/json-shape.ts";
 import { ballot, type Ballot } from "../paxos/ballot.ts";
 import { LOG } from "../paxos/messages.ts";
 import type { AcceptorReply, AcceptorRequest, ProtocolReply, ProtocolRequest } from "../paxos/messages.ts";

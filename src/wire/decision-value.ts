@@ -4,7 +4,7 @@
  */
 import * as v from "valibot";
 import { packBytes, unpackBytes } from "../support/bytes.ts";
-import { parseJson } from "../support/json-shape.ts";
+import { parseJson } from "../support/json/json-shape.ts";
 import type { Ballot } from "../paxos/ballot.ts";
 
 export interface Proposal {

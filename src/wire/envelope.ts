@@ -6,7 +6,7 @@ import * as v from "valibot";
 import { limits } from "../support/limits.ts";
 import { leaseId, regionName, revision, slot, type ByteString } from "../support/brand.ts";
 import { isByteString } from "../support/bytes.ts";
-import { isWhole } from "../support/json-shape.ts";
+import { isWhole } from "../support/json/json-shape.ts";
 import { readOutcome } from "../store/commands/outcome-codec.ts";
 import { ballot } from "../paxos/ballot.ts";
 import { isPlan, membersOf, type AcceptorSet } from "../paxos/membership.ts";

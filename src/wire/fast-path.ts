@@ -8,7 +8,7 @@ import { isByteString } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
 import type { ClientReply, ReadRequest, WriteRequest } from "../replica/messages.ts";
 import { decodeCommand } from "../store/commands/command-codec.ts";
-import { isCount, isList } from "../support/json-shape.ts";
+import { isCount, isList } from "../support/json/json-shape.ts";
 import { readOutcome } from "../store/commands/outcome-codec.ts";
 import { readEntry } from "../store/engine/transactions/transaction-codec.ts";
 

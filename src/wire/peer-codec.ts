@@ -1,6 +1,6 @@
 /** Codec for messages between replicas. Upholds W1. */
 import * as v from "valibot";
-import { parseJson } from "../support/json-shape.ts";
+import { parseJson } from "../support/json/json-shape.ts";
 import { limits } from "../support/limits.ts";
 import type { AcceptorSet } from "../paxos/membership.ts";
 import { packOutcome, readOutcome } from "../store/commands/outcome-codec.ts";

@@ -2,8 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { explain } from "../../src/cli/errors.ts";
-import { untilStopSignal } from "../../src/cli/signals.ts";
+import { explain } from "../../src/program/errors.ts";
+import { untilStopSignal } from "../../src/program/signals.ts";
 import { runGreedy } from "./greedy.ts";
 import { runJobs } from "./jobs/run.ts";
 import { help, readCommandLine } from "./options.ts";

@@ -1,5 +1,5 @@
 /** Reads the command line of a chaos run: strict, with one clear sentence for what is wrong. */
-import { UsageError } from "../../src/cli/errors.ts";
+import { UsageError } from "../../src/program/errors.ts";
 import { readFlags } from "../../src/cli/flags.ts";
 import { readPath } from "../../src/launcher/flags.ts";
 import type { Options } from "./run.ts";

@@ -36,7 +36,7 @@ function writeChatter(): string {
   const program = join(directory, "chatter.ts");
   const text = `
     import { writeFileSync } from "node:fs";
-    import { endSoon, log } from ${JSON.stringify(join(root, "src/cli/output.ts"))};
+    import { endSoon, log } from ${JSON.stringify(join(root, "src/program/output.ts"))};
     for (let line = 0; line < 4000; line += 1) log("x".repeat(1000));
     setTimeout(() => {
       writeFileSync(${JSON.stringify(join(directory, "alive"))}, String(process.stderr.writableLength));

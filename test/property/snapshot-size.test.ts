@@ -6,7 +6,7 @@ import { Store } from "../../src/store/store.ts";
 import { requestId } from "../../src/support/brand.ts";
 import { utf8 } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
-import type { Sql, SqlRow, SqlValue } from "../../src/support/sql.ts";
+import type { Sql, SqlRow, SqlValue } from "../../src/support/storage/sql.ts";
 import { decodePeerReply, encodePeerReply } from "../../src/wire/peer-codec.ts";
 import { NodeSql } from "../support/node-sql.ts";
 import { Driver, enqueue, expire, loadFrom, put, smallLimits, txn } from "../support/store/driver.ts";

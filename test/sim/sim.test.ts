@@ -3,7 +3,7 @@
  * of fault really happened, and every checker had something to judge. The broken twins are in `test/twins`.
  */
 import { describe, expect, it, vi } from "vitest";
-import { LongTexts } from "../../src/support/long-texts.ts";
+import { LongTexts } from "../../src/support/storage/long-texts.ts";
 import { exercise, runSeed } from "./exercise.ts";
 import { lower } from "../support/lower-limits.ts";
 import { farRegions, faultFree, type ClockMode, type Swarm } from "./swarm.ts";

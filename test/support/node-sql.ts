@@ -1,6 +1,6 @@
 /** The `Sql` port over `node:sqlite`. It replaces a Durable Object's storage in Node tests. */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import type { Sql, SqlRow, SqlValue } from "../../src/support/sql.ts";
+import type { Sql, SqlRow, SqlValue } from "../../src/support/storage/sql.ts";
 import { checkPlatformLimits } from "./platform-limits.ts";
 
 export class NodeSql implements Sql {

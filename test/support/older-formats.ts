@@ -2,7 +2,7 @@
  * Gives a store the tables that older versions would have left. `npm run test:upgrade` does the same with the released
  * code itself.
  */
-import { hasTable, type Sql } from "../../src/support/sql.ts";
+import { hasTable, type Sql } from "../../src/support/storage/sql.ts";
 
 const format1Tables = ["kv", "batches", "changes", "leases", "lease_keys", "outcomes", "sessions", "store_meta"];
 

@@ -3,7 +3,7 @@
  * @see https://developers.cloudflare.com/durable-objects/platform/limits/
  */
 import { utf8Length } from "../../src/support/bytes.ts";
-import type { SqlValue } from "../../src/support/sql.ts";
+import type { SqlValue } from "../../src/support/storage/sql.ts";
 
 const boundValues = 100;
 const statementBytes = 100_000;

@@ -6,10 +6,10 @@
  */
 import { assert } from "../../src/support/assert.ts";
 import { slot, type Slot } from "../../src/support/brand.ts";
-import { migrate, recordFormat, type StoredKind } from "../../src/support/formats.ts";
+import { migrate, recordFormat, type StoredKind } from "../../src/support/storage/formats.ts";
 import { limits } from "../../src/support/limits.ts";
-import { LongTexts } from "../../src/support/long-texts.ts";
-import { numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../src/support/sql.ts";
+import { LongTexts } from "../../src/support/storage/long-texts.ts";
+import { numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../src/support/storage/sql.ts";
 import { emptySubjectState, type AcceptorChange, type SubjectState } from "../../src/paxos/acceptor.ts";
 import { ballot, higherBallot, type Ballot } from "../../src/paxos/ballot.ts";
 import type { ChangeView } from "../../src/paxos/change/acceptor.ts";

@@ -5,7 +5,7 @@
 import { BEFORE_DECISIONS } from "../../src/paxos/change/pages.ts";
 import type { Missed, Subject } from "../../src/paxos/messages.ts";
 import { limits } from "../../src/support/limits.ts";
-import { numberIn, textIn, type Sql } from "../../src/support/sql.ts";
+import { numberIn, textIn, type Sql } from "../../src/support/storage/sql.ts";
 
 const schema = [
   `CREATE TABLE backlogs (

@@ -5,7 +5,7 @@
 import type { Allowed } from "../../src/services/checks/check-target.ts";
 import type { CheckState } from "../../src/services/model.ts";
 import { limits } from "../../src/support/limits.ts";
-import { watchStalls, type Timers } from "../../src/support/stalls.ts";
+import { watchStalls, type Timers } from "../../src/support/checks/stalls.ts";
 
 export interface RunControl {
   readonly allowed: Allowed;

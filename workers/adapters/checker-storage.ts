@@ -3,8 +3,8 @@
  * registrations (`armedUntil`), and the progress of single checks. A standby Checker, which replaces a silent one, also
  * stores whether it has taken over. A Checker without checks has no tables.
  */
-import { migrate, recordFormat, type StoredKind } from "../../src/support/formats.ts";
-import { numberIn, textIn, type Sql } from "../../src/support/sql.ts";
+import { migrate, recordFormat, type StoredKind } from "../../src/support/storage/formats.ts";
+import { numberIn, textIn, type Sql } from "../../src/support/storage/sql.ts";
 import type { StoredProgress } from "../../src/services/checks/check-plan.ts";
 import type { Standby } from "../../src/services/checks/standby.ts";
 import type { ObjectAddress } from "./port.ts";

@@ -5,7 +5,7 @@
  */
 import { utf8 } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
-import { numberIn, textIn, type Sql, type SqlValue } from "../../src/support/sql.ts";
+import { numberIn, textIn, type Sql, type SqlValue } from "../../src/support/storage/sql.ts";
 
 /** An id above those of all clients' decisions. Only the row that chooses the next acceptors sorts after it (M1). */
 export const AFTER_DECISIONS = "decision0";

@@ -10,7 +10,7 @@ import type { ObjectAddress, Port } from "./port.ts";
 import { callHere, isPort, openHere } from "./transport.ts";
 import { configOf, isLocationHint } from "../config.ts";
 import type { Bindings } from "../bindings.ts";
-import { systemNamespace } from "../../src/support/system-namespace.ts";
+import { systemNamespace } from "../../src/support/names/system-namespace.ts";
 import { isNamespace } from "../http/routing/paths.ts";
 import { sameSecret } from "../http/permissions/secrets.ts";
 

@@ -1,5 +1,5 @@
 /** `Sql` for a Durable Object. Reads each cursor to its end, because an open cursor disturbs later statements. */
-import type { Sql, SqlRow } from "../../src/support/sql.ts";
+import type { Sql, SqlRow } from "../../src/support/storage/sql.ts";
 
 export function sqlOf(storage: SqlStorage): Sql {
   return {

@@ -4,7 +4,7 @@
  */
 import { instant } from "../../src/support/brand.ts";
 import { limits } from "../../src/support/limits.ts";
-import { SteadyTime } from "../../src/support/steady-time.ts";
+import { SteadyTime } from "../../src/support/timing/steady-time.ts";
 
 /** Calls `then` in a later event, after `ms`. @returns a function that cancels the call. */
 export type After = (ms: number, then: () => void) => () => void;

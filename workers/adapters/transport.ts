@@ -3,7 +3,7 @@
  * that holds the region. Has its own timeouts. Never retries: the caller decides that. Uses a new stub for each call,
  * because a stub stays broken after a failure.
  */
-import type { MemoryShare } from "../../src/support/memory-budget.ts";
+import type { MemoryShare } from "../../src/support/memory/memory-budget.ts";
 import { isLocationHint } from "../config.ts";
 import type { Bindings } from "../bindings.ts";
 import { Connections, type PeerEntrypoint } from "./connections.ts";

@@ -6,7 +6,7 @@
  * accepted message, each with a commit of its own. So only few messages are sent to a silent target.
  */
 import { limits } from "../../src/support/limits.ts";
-import { unshared, type MemoryShare } from "../../src/support/memory-budget.ts";
+import { unshared, type MemoryShare } from "../../src/support/memory/memory-budget.ts";
 import { objectName, type ObjectAddress, type Port } from "./port.ts";
 import type { After } from "./timers.ts";
 

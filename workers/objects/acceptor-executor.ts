@@ -4,7 +4,7 @@
  */
 import { limits } from "../../src/support/limits.ts";
 import { randomIdentity, type Random } from "../../src/support/random.ts";
-import type { Sql } from "../../src/support/sql.ts";
+import type { Sql } from "../../src/support/storage/sql.ts";
 import { LOG, type AcceptorReply, type AcceptorRequest } from "../../src/paxos/messages.ts";
 import { handleAcceptorMessage } from "../adapters/acceptor-handler.ts";
 import { AcceptorStorage } from "../adapters/acceptor-storage.ts";

@@ -6,7 +6,7 @@
 import { sealedBy } from "../../src/paxos/identity.ts";
 import { setDigest } from "../../src/paxos/membership.ts";
 import { subjectsVotedBy, type AcceptorRequest } from "../../src/paxos/messages.ts";
-import { pauseAfter } from "../../src/support/back-off.ts";
+import { pauseAfter } from "../../src/support/timing/back-off.ts";
 import { limits } from "../../src/support/limits.ts";
 import type { Backlog } from "../adapters/backlog-storage.ts";
 import type { ObjectAddress } from "../adapters/port.ts";

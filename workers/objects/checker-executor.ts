@@ -7,7 +7,7 @@
  */
 import { CheckPlan, type CheckRun, type PlanEvent, type RunReport } from "../../src/services/checks/check-plan.ts";
 import { newStandby, refused, waitFor, type Standby } from "../../src/services/checks/standby.ts";
-import { parseJson } from "../../src/support/json-shape.ts";
+import { parseJson } from "../../src/support/json/json-shape.ts";
 import { limits } from "../../src/support/limits.ts";
 import { repeatAfterStalls } from "../adapters/check-attempts.ts";
 import { CheckerStorage, type CheckerRows } from "../adapters/checker-storage.ts";

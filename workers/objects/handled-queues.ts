@@ -4,8 +4,8 @@
  * replica claims only jobs for which it knows a handler (SPEC J44). It does nothing while no job waits (SPEC J46).
  */
 import { limits } from "../../src/support/limits.ts";
-import { nextPause } from "../../src/support/back-off.ts";
-import { sameValue } from "../../src/support/json-equal.ts";
+import { nextPause } from "../../src/support/timing/back-off.ts";
+import { sameValue } from "../../src/support/json/json-equal.ts";
 import type { ByteString } from "../../src/support/brand.ts";
 import { withoutNewerDefaults } from "../../src/store/jobs/queues/settings-codec.ts";
 import { partsOf } from "../../src/store/jobs/storage/keys.ts";

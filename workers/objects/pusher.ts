@@ -24,7 +24,7 @@ import {
   type JobExchange,
 } from "../../src/store/jobs/queues/job-commands.ts";
 import { mostAttempts } from "../../src/store/jobs/queues/attempts.ts";
-import { pauseAfter } from "../../src/support/back-off.ts";
+import { pauseAfter } from "../../src/support/timing/back-off.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
 
 export interface Handlers extends Pick<HandlersPlatform, "store" | "validMs" | "codeVersion" | "declarations"> {

@@ -4,11 +4,11 @@
  * order: persist, send, reply, wake. The Durable Object (`replica.ts`) and the simulator provide the platform.
  */
 import { instant } from "../../src/support/brand.ts";
-import { NewerFormat } from "../../src/support/formats.ts";
-import { BufferedSql } from "../../src/support/buffered-sql.ts";
+import { NewerFormat } from "../../src/support/storage/formats.ts";
+import { BufferedSql } from "../../src/support/storage/buffered-sql.ts";
 import { limits } from "../../src/support/limits.ts";
-import { unshared, type MemoryShare } from "../../src/support/memory-budget.ts";
-import type { Sql } from "../../src/support/sql.ts";
+import { unshared, type MemoryShare } from "../../src/support/memory/memory-budget.ts";
+import type { Sql } from "../../src/support/storage/sql.ts";
 import type { AcceptorSet } from "../../src/paxos/membership.ts";
 import { Replica as Core } from "../../src/replica/replica.ts";
 import type { ClientReply, PeerReply } from "../../src/replica/messages.ts";

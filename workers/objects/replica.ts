@@ -5,7 +5,7 @@
  */
 import { DurableObject } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";
-import { MemoryBudget, type MemoryShare } from "../../src/support/memory-budget.ts";
+import { MemoryBudget, type MemoryShare } from "../../src/support/memory/memory-budget.ts";
 import { defaultPlacement } from "../../src/replica/consensus/leader-placement.ts";
 import type { ClientReply, ClientRequest, Consistency } from "../../src/replica/messages.ts";
 import { decodeClientRequest, regionsHint } from "../../src/wire/client-codec.ts";

@@ -5,7 +5,7 @@
  * positions (SPEC N1-N4). Never changes the store.
  */
 import { limits } from "../../src/support/limits.ts";
-import type { MemoryShare } from "../../src/support/memory-budget.ts";
+import type { MemoryShare } from "../../src/support/memory/memory-budget.ts";
 import { isTouched, startOf, type EventPosition, type EventQuery } from "../../src/store/engine/history/events.ts";
 import type { TouchedKeys } from "../../src/store/engine/history/change-log.ts";
 import type { Store } from "../../src/store/store.ts";

@@ -4,7 +4,7 @@
  */
 import * as v from "valibot";
 import { limits } from "../../src/support/limits.ts";
-import { parseJson } from "../../src/support/json-shape.ts";
+import { parseJson } from "../../src/support/json/json-shape.ts";
 import type { ReplicaStatus, StatusRequest } from "../../src/replica/messages.ts";
 import { decodeClientReply, encodeClientRequest } from "../../src/wire/client-codec.ts";
 import { setSchema } from "../../src/wire/envelope.ts";

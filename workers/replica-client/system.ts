@@ -5,7 +5,7 @@ import { allOf } from "../../src/store/engine/keys/ranges.ts";
 import type { Compare, TxnOperation } from "../../src/store/shared/transaction.ts";
 import type { ByteString, Revision } from "../../src/support/brand.ts";
 import { textOf, utf8 } from "../../src/support/bytes.ts";
-import { systemNamespace } from "../../src/support/system-namespace.ts";
+import { systemNamespace } from "../../src/support/names/system-namespace.ts";
 import { limits } from "../../src/support/limits.ts";
 import type { RequestContext } from "../context.ts";
 import { actingAs } from "../http/permissions/permit.ts";

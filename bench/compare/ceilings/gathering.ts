@@ -1,7 +1,7 @@
 /**
  * Batches concurrent requests with the pacing of Synod's gateways and leaders, so that the ceilings batch like Synod.
  */
-import { CallPacing } from "../../../src/support/call-pacing.ts";
+import { CallPacing } from "../../../src/support/timing/call-pacing.ts";
 
 interface Waiter<Item> {
   readonly item: Item;

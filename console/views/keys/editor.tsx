@@ -5,7 +5,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { invalid, type SynodError } from "../../../src/client/error.ts";
-import { visibleLines } from "../../../src/support/visible.ts";
+import { visibleLines } from "../../../src/support/text/visible.ts";
 import { announce } from "../../parts/announcer.tsx";
 import { Clipped } from "../../parts/clipped.tsx";
 import { Form } from "../../parts/controls.tsx";

@@ -3,12 +3,12 @@
  * one report is sent at a time, so results arrive in order. Keeps nothing on disk: a restart reads the list again.
  */
 import { SynodError } from "../../client/error.ts";
-import { moment, msSince, pause } from "../../client/limited.ts";
+import { moment, msSince, pause } from "../../client/lifetime/limited.ts";
 import { backOff, segment, type Transport } from "../../client/transport/transport.ts";
-import { hasHiddenValue } from "../../support/hidden-values.ts";
+import { hasHiddenValue } from "../../support/text/hidden-values.ts";
 import { limits } from "../../support/limits.ts";
-import { watchStalls } from "../../support/stalls.ts";
-import type { Verdict } from "../../support/check-progress.ts";
+import { watchStalls } from "../../support/checks/stalls.ts";
+import type { Verdict } from "../../support/checks/check-progress.ts";
 import type { Check, Result } from "./model.ts";
 import { Progress } from "./progress.ts";
 

@@ -5,7 +5,7 @@ import {
   applyResult,
   type CheckFailure,
   type Verdict,
-} from "../../support/check-progress.ts";
+} from "../../support/checks/check-progress.ts";
 import { limits } from "../../support/limits.ts";
 import type { Check, Result, ResultStatus } from "./model.ts";
 

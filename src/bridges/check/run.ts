@@ -3,7 +3,7 @@ import { StringDecoder } from "node:string_decoder";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { limits } from "../../support/limits.ts";
-import { runChild } from "../../cli/processes/child.ts";
+import { runChild } from "../../program/processes/child.ts";
 import { authorityOf, guarded, CheckRefusal } from "./addresses.ts";
 import { runGrpc } from "./grpc.ts";
 import { runHttp } from "./http.ts";

@@ -2,8 +2,7 @@
 import { createSocket, type Socket as DatagramSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, isIPv6, type AddressInfo, type Server, type Socket } from "node:net";
-import type { Endpoint } from "../../cli/flags.ts";
-import { cannotListen } from "../../cli/listening.ts";
+import { cannotListen, type Endpoint } from "../../program/listening.ts";
 import type { Bridge } from "./bridge.ts";
 import { bridgeLimits } from "./limits.ts";
 import { TcpConnection } from "./tcp.ts";

@@ -8,7 +8,7 @@ import { dnsCodes, messageBytes, parseAnswer, type AnswerLayout, type DnsQuery }
 import { foldedLabel } from "../../dns/labels.ts";
 import { codeOf } from "../../dns/forwarding.ts";
 import { encodeQuery } from "../../dns/writer.ts";
-import { deploymentAt } from "../../cli/deployment.ts";
+import { deploymentAt } from "../../program/deployment.ts";
 import { bridgeLimits } from "./limits.ts";
 
 export interface UpstreamAnswer {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { lstatSync, rmSync } from "node:fs";
 import { connect, createServer, isIPv6, type AddressInfo, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket } from "node:tls";
-import type { Endpoint } from "../../cli/flags.ts";
+import type { Endpoint } from "../../program/listening.ts";
 import { greet, type Servers } from "./greeting.ts";
 import { etcdLimits } from "./limits.ts";
 

@@ -3,8 +3,8 @@
  * is fixed. A call joins only a request that is not sent yet, so a read sees every write that ended before it began.
  * Upholds I3, I21 and I22.
  */
-import { CallPacing } from "../../support/call-pacing.ts";
-import { Lru } from "../../support/lru.ts";
+import { CallPacing } from "../../support/timing/call-pacing.ts";
+import { Lru } from "../../support/memory/lru.ts";
 import { failing, isTooLarge } from "./errors.ts";
 import { etcdLimits } from "./limits.ts";
 import type { RequestOp } from "./messages.ts";

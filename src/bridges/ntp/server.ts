@@ -2,8 +2,7 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { isIPv6 } from "node:net";
-import type { Endpoint } from "../../cli/flags.ts";
-import { cannotListen } from "../../cli/listening.ts";
+import { cannotListen, type Endpoint } from "../../program/listening.ts";
 import { Responder, type ReadClock } from "./responder.ts";
 
 export interface NtpServer {

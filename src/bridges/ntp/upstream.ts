@@ -8,7 +8,7 @@ import { usualPlatform } from "../../client/platform.ts";
 import { httpTimeSource, type Fetch, type TimeSource } from "../../client/time-source.ts";
 import type { Conclusion, Reading } from "../../time/estimator/estimator.ts";
 import { referenceIdOf } from "../../time/ntp-packet.ts";
-import { deploymentAt } from "../../cli/deployment.ts";
+import { deploymentAt } from "../../program/deployment.ts";
 import type { ClockReading } from "./responder.ts";
 
 export interface UpstreamOptions {

@@ -1,8 +1,8 @@
 /** Which backups `synod restore` uses, and the namespace that each goes to. */
 import { DamagedBackup, revisionOfBackup, type Archive, type BackupPlace } from "../../backup/archive.ts";
 import { readManifest, type Manifest } from "../../backup/manifest.ts";
-import { systemNamespace } from "../../support/system-namespace.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { isNamed, labelOf, type BackupSession } from "./session.ts";
 
 export interface Backup {

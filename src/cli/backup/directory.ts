@@ -5,8 +5,8 @@ import { DamagedBackup, isBackupFile, manifestFile, timeOfBackup } from "../../b
 import type { Archive, BackupPlace, WritableArchive } from "../../backup/archive.ts";
 import { readManifest } from "../../backup/manifest.ts";
 import { groupBy } from "../../support/group-by.ts";
-import { systemNamespace } from "../../support/system-namespace.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { isNamespace } from "../flags.ts";
 
 /** Turns a file system error, whose message names the path, into a one-line `CommandError`. */

@@ -2,7 +2,7 @@
 import { DamagedBackup, type Archive, type BackupPlace } from "../../backup/archive.ts";
 import { totalBytes, totalLines, readManifest, type Manifest } from "../../backup/manifest.ts";
 import { verifyBackup } from "../../backup/read.ts";
-import { CommandError } from "../errors.ts";
+import { CommandError } from "../../program/errors.ts";
 import { counted, showProgress } from "../progress.ts";
 import type { Backup } from "./choose.ts";
 import { isNamed, labelOf, type BackupSession } from "./session.ts";

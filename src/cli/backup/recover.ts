@@ -1,11 +1,11 @@
 /** `synod recover`: recovers namespaces that have lost a majority of their regions. The steps are in `recovery/`. */
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { systemNamespace } from "../../support/system-namespace.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { command } from "../command.ts";
 import { connectionFlags, connectionNotes } from "../verbs/client.ts";
-import { CommandError, UsageError } from "../errors.ts";
-import { printErrors } from "../output.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
+import { printErrors } from "../../program/output.ts";
 import { counted } from "../progress.ts";
 import { describePlan, jsonOfPlan } from "./recovery/plan.ts";
 import { recoverNamespaces } from "./recovery/procedure.ts";

@@ -2,10 +2,10 @@
 import type { Archive } from "../../backup/archive.ts";
 import { hasTokens } from "../../backup/manifest.ts";
 import { SynodError } from "../../client/index.ts";
-import { systemNamespace } from "../../support/system-namespace.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { command } from "../command.ts";
 import { connectionFlags, connectionNotes } from "../verbs/client.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { asDamaged, newest, noBackup, sourceOf, type Backup } from "./choose.ts";
 import { directoryArchive } from "./directory.ts";
 import { verifyWithProgress } from "./inspect.ts";

@@ -4,9 +4,9 @@ import { writeBackup, type FetchedPage, type BackupSource } from "../../backup/w
 import { SynodError } from "../../client/index.ts";
 import type { BackupPageJson } from "../../client/json-types.ts";
 import { limits } from "../../support/limits.ts";
-import { systemNamespace } from "../../support/system-namespace.ts";
-import { pagesOf } from "../../client/reads.ts";
-import { CommandError } from "../errors.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
+import { pagesOf } from "../../client/transport/reads.ts";
+import { CommandError } from "../../program/errors.ts";
 import { counted, showProgress } from "../progress.ts";
 import type { Backup } from "./choose.ts";
 import type { BackupSession } from "./session.ts";

@@ -4,13 +4,13 @@ import type { Archive, BackupPlace } from "../../backup/archive.ts";
 import { SynodError } from "../../client/index.ts";
 import type { StoredBackupsJson } from "../../client/json-types.ts";
 import { backOff, type Request, type Transport } from "../../client/transport/transport.ts";
-import { systemNamespace } from "../../support/system-namespace.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
 import type { Invocation } from "../command.ts";
 import { explained, line, transportOf } from "../verbs/client.ts";
-import { CommandError, explain, UsageError } from "../errors.ts";
-import { log, print } from "../output.ts";
+import { CommandError, explain, UsageError } from "../../program/errors.ts";
+import { log, print } from "../../program/output.ts";
 import { clearProgress } from "../progress.ts";
-import { onEndingSignals } from "../signals.ts";
+import { onEndingSignals } from "../../program/signals.ts";
 import { openDirectory } from "./directory.ts";
 
 type Flags = Invocation<"url" | "namespace" | "timeout" | "from">;

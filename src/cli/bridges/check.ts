@@ -1,9 +1,9 @@
 /** `synod check`: runs the health checks that Synod cannot run, on the host of their services. It opens no port. */
 import { command } from "../command.ts";
 import { connectionFlags, explained, transportOf } from "../verbs/client.ts";
-import { UsageError } from "../errors.ts";
-import { endSoon, log } from "../output.ts";
-import { onEndingSignals } from "../signals.ts";
+import { UsageError } from "../../program/errors.ts";
+import { endSoon, log } from "../../program/output.ts";
+import { onEndingSignals } from "../../program/signals.ts";
 import { Agent } from "../../bridges/check/agent.ts";
 import { runCheck } from "../../bridges/check/run.ts";
 

@@ -1,12 +1,12 @@
 /** `synod dns`: answers DNS queries over UDP and TCP for the services that are registered in a deployment. */
 import { ednsUdpBytes, messageBytes } from "../../dns/message.ts";
 import { command, type Invocation } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { readEndpoint, readNamespace, readUrl, apiTokenOf } from "../flags.ts";
 import { apiTokenIn } from "../input.ts";
-import { isLoopback } from "../listening.ts";
-import * as output from "../output.ts";
-import { untilStopSignal } from "../signals.ts";
+import { isLoopback } from "../../program/listening.ts";
+import * as output from "../../program/output.ts";
+import { untilStopSignal } from "../../program/signals.ts";
 import { Bridge } from "../../bridges/dns/bridge.ts";
 import { bridgeLimits } from "../../bridges/dns/limits.ts";
 import { serveDns } from "../../bridges/dns/server.ts";

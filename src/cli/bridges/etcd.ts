@@ -2,12 +2,12 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { resolve } from "node:path";
 import { command, type Invocation } from "../command.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { apiTokenOf, readEndpoint, readList, readNamespace, readUrl } from "../flags.ts";
 import { apiTokenIn, readText } from "../input.ts";
-import { cannotListen, isLoopback } from "../listening.ts";
-import * as output from "../output.ts";
-import { untilStopSignal } from "../signals.ts";
+import { cannotListen, isLoopback } from "../../program/listening.ts";
+import * as output from "../../program/output.ts";
+import { untilStopSignal } from "../../program/signals.ts";
 import type { Address, Certificates } from "../../bridges/etcd/listener.ts";
 
 const flags = {

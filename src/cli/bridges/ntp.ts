@@ -1,11 +1,11 @@
 /** `synod ntp`: answers NTP clients over UDP with a deployment's time. Never sets a clock: that is chronyd's task. */
 import type { Conclusion } from "../../time/estimator/estimator.ts";
 import { command, type Invocation } from "../command.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { readEndpoint, readRegions, readUrl, apiTokenOf } from "../flags.ts";
-import * as output from "../output.ts";
+import * as output from "../../program/output.ts";
 import { fetchRegions } from "../regions.ts";
-import { untilStopSignal } from "../signals.ts";
+import { untilStopSignal } from "../../program/signals.ts";
 import { serveNtp } from "../../bridges/ntp/server.ts";
 import { Upstream } from "../../bridges/ntp/upstream.ts";
 

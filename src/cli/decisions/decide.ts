@@ -1,8 +1,8 @@
 /** `synod decide`: proposes a value for a decision, or reads the chosen one. */
 import { command } from "../command.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { readNumber } from "../flags.ts";
-import { print } from "../output.ts";
+import { print } from "../../program/output.ts";
 import { clientOf, connectionFlags, connectionNotes, explained, line, valueToJson } from "../verbs/client.ts";
 
 export const decide = command({

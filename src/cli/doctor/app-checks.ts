@@ -1,7 +1,7 @@
 /** The checks of `synod doctor` for an app that contains Synod, or whose handlers Synod calls through a binding. */
 import { setTimeout as sleep } from "node:timers/promises";
 import * as v from "valibot";
-import { probeQueue } from "../../support/doctor-namespace.ts";
+import { probeQueue } from "../../support/names/doctor-namespace.ts";
 import { failed, ok, platformAdvice, skipped, warning, type Finding } from "./finding.ts";
 import type { DoctorSession } from "./session.ts";
 import type { ReportedStatus } from "./status.ts";

@@ -1,12 +1,12 @@
 /** `synod doctor`: the command line, the printed report, and the exit code. */
 import { unescape } from "node:querystring";
 import { SynodError } from "../../client/error.ts";
-import { doctorNamespace } from "../../support/doctor-namespace.ts";
+import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { version } from "../../support/version.ts";
 import { command } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { readNumber, apiTokenOf } from "../flags.ts";
-import { print } from "../output.ts";
+import { print } from "../../program/output.ts";
 import { examine, isMisdirected } from "./examine.ts";
 import { seconds, type Finding } from "./finding.ts";
 import { redactor } from "./redact.ts";

@@ -1,9 +1,9 @@
 /** Runs the checks of `synod doctor`, and cleans up afterwards. The checks that mostly wait run concurrently. */
 import * as v from "valibot";
-import { causeOf } from "../../client/call-site.ts";
+import { causeOf } from "../../client/errors/call-site.ts";
 import { SynodError } from "../../client/error.ts";
-import { doctorNamespace } from "../../support/doctor-namespace.ts";
-import { systemNamespace } from "../../support/system-namespace.ts";
+import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { appRegionFinding, checkHandlers } from "./app-checks.ts";
 import { failed, ok, planAdvice, platformAdvice, skipped, warning, type Finding } from "./finding.ts";
 import {

@@ -5,8 +5,8 @@ import * as v from "valibot";
 import { SynodError } from "../../client/error.ts";
 import { newIdentity } from "../../client/transport/identity.ts";
 import { Transport, type Request } from "../../client/transport/transport.ts";
-import { doctorNamespace } from "../../support/doctor-namespace.ts";
-import { nextPause } from "../../support/back-off.ts";
+import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
+import { nextPause } from "../../support/timing/back-off.ts";
 import { statusSchema, type ReportedStatus } from "./status.ts";
 
 /** The default time for all checks together, in seconds. With the clean-up, a run then ends within two minutes. */

@@ -2,8 +2,8 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { command } from "../command.ts";
-import { UsageError } from "../errors.ts";
-import { print } from "../output.ts";
+import { UsageError } from "../../program/errors.ts";
+import { print } from "../../program/output.ts";
 import { filesOf, workerNameOf } from "./project.ts";
 import { writeProject } from "./writing.ts";
 

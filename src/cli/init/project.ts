@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { version } from "../../support/version.ts";
-import { CommandError } from "../errors.ts";
+import { CommandError } from "../../program/errors.ts";
 import { tarballOf } from "./tarball.ts";
 
 /** Contents by relative path. */

@@ -1,7 +1,7 @@
 /** Writes the files of a new project: all of them, or none. It never changes or removes what existed before. */
 import { closeSync, existsSync, mkdirSync, openSync, rmdirSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { CommandError } from "../errors.ts";
+import { CommandError } from "../../program/errors.ts";
 import type { Files } from "./project.ts";
 
 /** Wrangler reads only one configuration, so a new one would hide these, or be hidden. */

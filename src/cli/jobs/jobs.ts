@@ -1,8 +1,8 @@
 /** `synod enqueue` adds a job, and `synod job` shows or changes one. */
 import { command } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { readNumber } from "../flags.ts";
-import { log, print } from "../output.ts";
+import { log, print } from "../../program/output.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, line } from "../verbs/client.ts";
 import { readText, valueIn } from "../verbs/json-input.ts";
 import { printResponse } from "../verbs/verbs.ts";

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { QueueClient, QueueSettings } from "../../client/index.ts";
 import type { QueuePageJson } from "../../client/json-types.ts";
-import { readPages } from "../../client/reads.ts";
+import { readPages } from "../../client/transport/reads.ts";
 import { command, type Invocation } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { readChoice, readInteger, readNumber } from "../flags.ts";
 import {
   alwaysJson,

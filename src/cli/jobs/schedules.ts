@@ -1,7 +1,7 @@
 /** `synod schedule`: sets, shows, pauses, starts and deletes schedules. The server validates the pattern, the zone and the policies. */
 import type { ScheduleSettings } from "../../client/index.ts";
 import { command, type Invocation } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { readInteger } from "../flags.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained } from "../verbs/client.ts";
 import { valueIn } from "../verbs/json-input.ts";

@@ -1,10 +1,10 @@
 /** `synod work`: claims the jobs of a queue, and runs a command for each (`job-command.ts`). */
 import { command, type Invocation } from "../command.ts";
-import { CommandError } from "../errors.ts";
+import { CommandError } from "../../program/errors.ts";
 import { readNumber } from "../flags.ts";
-import { log } from "../output.ts";
-import { CannotStart } from "../processes/child.ts";
-import { onEndingSignals } from "../signals.ts";
+import { log } from "../../program/output.ts";
+import { CannotStart } from "../../program/processes/child.ts";
+import { onEndingSignals } from "../../program/signals.ts";
 import { clientOf, connectionFlags, connectionNotes, environmentOf, explained } from "../verbs/client.ts";
 import { runCommand } from "./job-command.ts";
 

@@ -2,7 +2,7 @@
 import { segment } from "../../client/transport/transport.ts";
 import { command } from "../command.ts";
 import { readChoice, readInteger } from "../flags.ts";
-import { print } from "../output.ts";
+import { print } from "../../program/output.ts";
 import {
   alwaysJson,
   clientOf,

@@ -2,14 +2,14 @@
 import type { AddOptions, Condition, Entry, Synod } from "../../client/index.ts";
 import type { EntryJson, KeyPageJson } from "../../client/json-types.ts";
 import { decodeValue, percent } from "../../client/keys/value.ts";
-import { readPages } from "../../client/reads.ts";
+import { readPages } from "../../client/transport/reads.ts";
 import { byteString } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { command, type Invocation } from "../command.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { readInteger } from "../flags.ts";
 import { readInput } from "../input.ts";
-import { print } from "../output.ts";
+import { print } from "../../program/output.ts";
 import {
   changeToJson,
   clientOf,

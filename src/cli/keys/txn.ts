@@ -1,10 +1,10 @@
 /** `synod txn`: sends a transaction in the JSON of `POST /txn`. The server validates it, and names the place of a mistake. */
 import { SynodError } from "../../client/index.ts";
-import { queryOf } from "../../client/reads.ts";
+import { queryOf } from "../../client/transport/reads.ts";
 import { limits } from "../../support/limits.ts";
 import { command } from "../command.ts";
 import { asUtf8, readInput } from "../input.ts";
-import { log } from "../output.ts";
+import { log } from "../../program/output.ts";
 import { alwaysJson, connectionFlags, connectionNotes, explained, transportOf } from "../verbs/client.ts";
 import { consistencyFlags, consistencyOf } from "../verbs/reads.ts";
 import { printResponse } from "../verbs/verbs.ts";

@@ -6,12 +6,12 @@
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import type { WatchOptions } from "../../client/index.ts";
 import { command, type Invocation } from "../command.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { readChoice, readInteger } from "../flags.ts";
 import { readText } from "../input.ts";
-import { deliver, print } from "../output.ts";
-import { exitCodeOf, runChild } from "../processes/child.ts";
-import { onEndingSignals } from "../signals.ts";
+import { deliver, print } from "../../program/output.ts";
+import { exitCodeOf, runChild } from "../../program/processes/child.ts";
+import { onEndingSignals } from "../../program/signals.ts";
 import {
   alwaysJson,
   changeToJson,

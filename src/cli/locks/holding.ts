@@ -4,11 +4,11 @@
  */
 import { SynodError, type Synod } from "../../client/index.ts";
 import type { Invocation } from "../command.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { readNumber } from "../flags.ts";
-import { log } from "../output.ts";
-import { defaultGraceMs, exitCodeOf, runChild } from "../processes/child.ts";
-import { onEndingSignals } from "../signals.ts";
+import { log } from "../../program/output.ts";
+import { defaultGraceMs, exitCodeOf, runChild } from "../../program/processes/child.ts";
+import { onEndingSignals } from "../../program/signals.ts";
 import { clientOf, connectionFlags, environmentOf, explained } from "../verbs/client.ts";
 
 const defaultTtl = 15;

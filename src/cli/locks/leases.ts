@@ -1,8 +1,8 @@
 /** `synod lease` renews a lease while a command runs (`holding.ts`). `synod leases` sends single requests. */
 import { command } from "../command.ts";
-import { CommandError } from "../errors.ts";
+import { CommandError } from "../../program/errors.ts";
 import { readInteger } from "../flags.ts";
-import { print } from "../output.ts";
+import { print } from "../../program/output.ts";
 import { clientOf, connectionFlags, connectionNotes, explained, line } from "../verbs/client.ts";
 import { holdingFlags, holdingNotes, runHolding } from "./holding.ts";
 import { consistencyFlags, consistencyForm, consistencyOf } from "../verbs/reads.ts";

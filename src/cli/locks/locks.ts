@@ -1,6 +1,6 @@
 /** `synod lock` and `synod elect`: run a command while a lock is held, or an election is led (`holding.ts`). */
 import { command } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { readNumber } from "../flags.ts";
 import { fenceVariables } from "../verbs/fences.ts";
 import { holdingFlags, holdingNotes, runHolding } from "./holding.ts";

@@ -2,9 +2,9 @@
 import type { Leader } from "../../client/index.ts";
 import type { ElectionPageJson, LockPageJson } from "../../client/json-types.ts";
 import { percent } from "../../client/keys/value.ts";
-import { readPages } from "../../client/reads.ts";
+import { readPages } from "../../client/transport/reads.ts";
 import { command, type Invocation } from "../command.ts";
-import { CommandError } from "../errors.ts";
+import { CommandError } from "../../program/errors.ts";
 import { readInteger } from "../flags.ts";
 import {
   alwaysJson,

@@ -1,6 +1,6 @@
 /** `synod limit`: takes or refunds permits of a rate limit, shows or resets it, or lists the names in use. */
 import { command } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { readInteger, readNumber } from "../flags.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained } from "../verbs/client.ts";
 import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts";

@@ -4,7 +4,7 @@ import type { RegionChangeJson, RegionsJson } from "../../client/json-types.ts";
 import { jsonBody } from "../../client/transport/request.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { limits } from "../../support/limits.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 
 export type Wanted = { readonly force: boolean } & (
   | { readonly type: "replace"; readonly region: string; readonly by: string }

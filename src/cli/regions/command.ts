@@ -1,14 +1,14 @@
 /** `synod regions`: shows and changes the regions of all namespaces, or of one. */
 import type { RegionsJson } from "../../client/json-types.ts";
 import type { Transport } from "../../client/transport/transport.ts";
-import { isLocationHint, locationHints } from "../../support/location-hints.ts";
-import { systemNamespace } from "../../support/system-namespace.ts";
+import { isLocationHint, locationHints } from "../../support/names/location-hints.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { command } from "../command.ts";
 import { connectionFlags, connectionNotes, explained, line, transportOf } from "../verbs/client.ts";
 import { checkForm } from "../verbs/verbs.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { readNumber } from "../flags.ts";
-import { log, print } from "../output.ts";
+import { log, print } from "../../program/output.ts";
 import { clearProgress, counted, showProgress } from "../progress.ts";
 import { pages } from "../tokens/requests.ts";
 import { changeSet, describeProgress, readSet, regionsAfter, type ChangeOptions, type Wanted } from "./change.ts";

@@ -1,13 +1,13 @@
 /** `synod services` lists services and looks up their instances. `synod instance` shows and changes one instance. */
 import type { ServiceOptions } from "../../client/index.ts";
 import type { ServicePageJson } from "../../client/json-types.ts";
-import { readPages } from "../../client/reads.ts";
+import { readPages } from "../../client/transport/reads.ts";
 import { segment } from "../../client/transport/transport.ts";
 import { wantedInstance } from "../../client/services/service.ts";
 import { command, type Invocation } from "../command.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { readChoice, readList } from "../flags.ts";
-import { log, print } from "../output.ts";
+import { log, print } from "../../program/output.ts";
 import {
   alwaysJson,
   clientOf,

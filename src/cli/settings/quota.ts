@@ -1,7 +1,7 @@
 /** `synod quota`: prints or sets how many bytes a namespace may store. */
 import { jsonBody } from "../../client/transport/request.ts";
 import { command } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { alwaysJson, connectionFlags, connectionNotes, explained, transportOf } from "../verbs/client.ts";
 import { printResponse } from "../verbs/verbs.ts";
 

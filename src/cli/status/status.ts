@@ -1,11 +1,11 @@
 /** `synod time`, `synod status` and `synod compact`: the time, the state and the history of a deployment. */
 import { SynodError } from "../../client/index.ts";
 import type { AttentionJson } from "../../client/json-types.ts";
-import { read } from "../../client/reads.ts";
-import { visible } from "../../support/visible.ts";
+import { read } from "../../client/transport/reads.ts";
+import { visible } from "../../support/text/visible.ts";
 import { command } from "../command.ts";
 import { readInteger } from "../flags.ts";
-import { log } from "../output.ts";
+import { log } from "../../program/output.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, transportOf } from "../verbs/client.ts";
 import { printResponse } from "../verbs/verbs.ts";
 

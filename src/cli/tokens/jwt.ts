@@ -1,6 +1,6 @@
 /** Finds the JWT for `synod token exchange`. It is never an argument, because other users can read command lines. */
 import { readText } from "../verbs/json-input.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 
 const githubTimeoutMs = 15_000;
 

@@ -1,6 +1,6 @@
 /** Reads API tokens and the list of namespaces. */
 import { segment, type Transport } from "../../client/transport/transport.ts";
-import { readPages, type Paged } from "../../client/reads.ts";
+import { readPages, type Paged } from "../../client/transport/reads.ts";
 
 export const tokenPath = (idOrName: string): string => `/tokens/${segment(idOrName, "a token")}`;
 

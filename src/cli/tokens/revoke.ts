@@ -4,7 +4,7 @@ import { SynodError } from "../../client/index.ts";
 import type { TokenJson } from "../../client/json-types.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { printResponse } from "../verbs/verbs.ts";
-import { log } from "../output.ts";
+import { log } from "../../program/output.ts";
 import { pages, tokenPath, read } from "./requests.ts";
 
 interface Identified {

@@ -1,7 +1,7 @@
 /** Reads the rules and limits of an API token from a command line. Pure. */
 import { faultOfRule, kinds, type Rule, type Verb } from "../../tokens/rules.ts";
 import type { Flag } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { readChoice, readInteger, readList, type Joins } from "../flags.ts";
 
 const namedKinds = ["keys", "locks", "services", "jobs", "decisions", "events", "limits"] as const;

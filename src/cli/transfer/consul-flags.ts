@@ -1,11 +1,11 @@
 /** Reads and writes the `Flags` of keys, which only Consul's API can set. */
 import type { FlagsPageJson } from "../../client/json-types.ts";
 import { decodeValue, percent } from "../../client/keys/value.ts";
-import { readPages } from "../../client/reads.ts";
+import { readPages } from "../../client/transport/reads.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { base64Of, byteString, textOf } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
-import { CommandError } from "../errors.ts";
+import { CommandError } from "../../program/errors.ts";
 import { inBatches } from "./batches.ts";
 import { quoted, type KeyRecord } from "./records.ts";
 

@@ -3,7 +3,7 @@ import { op, SynodError, type Entry, type Lock, type Synod, type Operation, type
 import { decodeValue } from "../../client/keys/value.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { byteString, bytesOf, utf8 } from "../../support/bytes.ts";
-import { CommandError } from "../errors.ts";
+import { CommandError } from "../../program/errors.ts";
 import { counted, showProgress } from "../progress.ts";
 import { inBatches } from "./batches.ts";
 import { readFlags, writeFlags } from "./consul-flags.ts";

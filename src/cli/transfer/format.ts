@@ -3,7 +3,7 @@
  * ambiguous. At the top level it is read as Synod's. In an array, the other records and the look of the values decide.
  */
 import { bytesOfBase64, textOf } from "../../support/bytes.ts";
-import { parseJson } from "../../support/json-shape.ts";
+import { parseJson } from "../../support/json/json-shape.ts";
 import type { Scanned } from "./scanner.ts";
 
 export const formats = ["synod", "etcd", "consul"] as const;

@@ -4,7 +4,7 @@
  */
 import type { MoveJson, MoveListJson, MovedKeysDeletedJson } from "../../client/json-types.ts";
 import { percent } from "../../client/keys/value.ts";
-import { pagesOf, queryOf, read } from "../../client/reads.ts";
+import { pagesOf, queryOf, read } from "../../client/transport/reads.ts";
 import { jsonBody } from "../../client/transport/request.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 

@@ -9,9 +9,9 @@ import {
   line,
   transportOf,
 } from "../verbs/client.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { readNamespace } from "../flags.ts";
-import { log, print } from "../output.ts";
+import { log, print } from "../../program/output.ts";
 import { clearProgress, counted, showProgress } from "../progress.ts";
 import { MoveRecord, listMoves } from "./move-record.ts";
 import { movePrefix } from "./mover.ts";

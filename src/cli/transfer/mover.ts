@@ -6,10 +6,10 @@
  * mover therefore checks its lock again after the freeze. Upholds O7 and O8.
  */
 import { SynodError } from "../../client/index.ts";
-import { CommandError, UsageError } from "../errors.ts";
-import { log } from "../output.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
+import { log } from "../../program/output.ts";
 import { clearProgress } from "../progress.ts";
-import { onEndingSignals } from "../signals.ts";
+import { onEndingSignals } from "../../program/signals.ts";
 import { Copy, type Ends } from "./copy.ts";
 import type { MoveRecord } from "./move-record.ts";
 import { probe } from "./source.ts";

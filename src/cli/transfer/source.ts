@@ -3,13 +3,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { op, SynodError, type Entry, type Synod } from "../../client/index.ts";
 import type { EntryJson, KeyPageJson, WatchChangesJson, WatchPositionJson } from "../../client/json-types.ts";
 import { decodeValue, percent } from "../../client/keys/value.ts";
-import { readPages } from "../../client/reads.ts";
+import { readPages } from "../../client/transport/reads.ts";
 import { resumedEvents } from "../../client/transport/server-events.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import type { ByteString } from "../../support/brand.ts";
 import { byteString } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
-import { CommandError } from "../errors.ts";
+import { CommandError } from "../../program/errors.ts";
 import type { KeyRecord } from "./records.ts";
 
 const recordOf = (json: Pick<EntryJson, "key" | "keyEncoding" | "value" | "encoding" | "lease">): KeyRecord => ({

@@ -1,10 +1,10 @@
 /** What the commands that use the client library share: connection flags, the client, JSON output, and exit codes. */
-import { causeOf } from "../../client/call-site.ts";
+import { causeOf } from "../../client/errors/call-site.ts";
 import { Synod, SynodError, type Change, type Entry, type Value, type Watched } from "../../client/index.ts";
 import { Transport, type TransportOptions } from "../../client/transport/transport.ts";
 import { base64Of, textOf } from "../../support/bytes.ts";
 import type { Flag } from "../command.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../../program/errors.ts";
 import { readNumber, apiTokenOf } from "../flags.ts";
 import { fetchWithDigits, withoutMarks } from "./digits.ts";
 import { fenceHeaders, type Fencing } from "./fences.ts";

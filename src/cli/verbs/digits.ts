@@ -5,7 +5,7 @@
  */
 import { randomUUID } from "node:crypto";
 import type { Fetch } from "../../client/index.ts";
-import { replaceLongNumbers } from "../../support/json-numbers.ts";
+import { replaceLongNumbers } from "../../support/json/json-numbers.ts";
 
 const mark = randomUUID();
 const markedNumber = new RegExp(`"${mark}([^"]+)"`, "g");

@@ -1,9 +1,9 @@
 /** Says that a list is filtered, so that a list without the names that the API token may not read does not look complete. */
 import type { CurrentTokenJson } from "../../client/json-types.ts";
-import { read } from "../../client/reads.ts";
+import { read } from "../../client/transport/reads.ts";
 import { coversNamespace } from "../../tokens/rules.ts";
 import { apiTokenOf } from "../flags.ts";
-import { log } from "../output.ts";
+import { log } from "../../program/output.ts";
 import { environmentOf, transportOf } from "./client.ts";
 
 /** Logs one line if the token may not read all names of a kind. A failure is left to the request for the list. */

@@ -1,8 +1,8 @@
 /** Reads the data of jobs, runs and schedules from arguments, files and the output of programs: JSON, or text. */
 import { limits } from "../../support/limits.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { decodedText, readInput } from "../input.ts";
-import { log } from "../output.ts";
+import { log } from "../../program/output.ts";
 import { withMarks } from "./digits.ts";
 
 /** @param file `-` is standard input. */

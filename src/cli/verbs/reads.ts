@@ -1,7 +1,7 @@
 /** The flags that choose the consistency of a read. */
-import type { ReadOptions } from "../../client/reads.ts";
+import type { ReadOptions } from "../../client/transport/reads.ts";
 import type { Invocation } from "../command.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { readChoice, readInteger, readNumber } from "../flags.ts";
 
 const levels = ["linearizable", "session", "local"] as const;

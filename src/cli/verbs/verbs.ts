@@ -1,7 +1,7 @@
 /** What commands with several verbs share: checking the arguments of a verb, and printing responses and lists. */
 import type { Invocation } from "../command.ts";
-import { UsageError } from "../errors.ts";
-import { deliver, print } from "../output.ts";
+import { UsageError } from "../../program/errors.ts";
+import { deliver, print } from "../../program/output.ts";
 import { connectionFlags, line } from "./client.ts";
 
 /**

@@ -9,11 +9,11 @@
  */
 import { backOff, type Transport } from "../transport/transport.ts";
 import { invalid, SynodError } from "../error.ts";
-import { jsonOf } from "../json.ts";
+import { jsonOf } from "./json.ts";
 import type { ClaimedJobJson } from "../json-types.ts";
 import { Store } from "../keys/store.ts";
-import { after, checkOnRead, moment, msSince, pause, type Moment } from "../limited.ts";
-import { checkArgument, is } from "../options.ts";
+import { after, checkOnRead, moment, msSince, pause, type Moment } from "../lifetime/limited.ts";
+import { checkArgument, is } from "../arguments/options.ts";
 import { withEffects, type Effects, type EffectsJson } from "./effects.ts";
 import { announce, nextAfter, queueOf, type FailureHook } from "./failures.ts";
 import { failedReport, failure, outcomeOf, released, reportText, snoozeOf } from "./outcome.ts";

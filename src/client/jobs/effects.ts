@@ -1,8 +1,8 @@
 /** Writes and follow-up jobs that Synod applies together with the result of a job (SPEC J2). Sends nothing. */
-import { jsonOf } from "../json.ts";
+import { jsonOf } from "./json.ts";
 import type { NewJobJson } from "../json-types.ts";
 import type { Operation } from "../keys/operation.ts";
-import { is, knownOptions } from "../options.ts";
+import { is, knownOptions } from "../arguments/options.ts";
 
 /** The argument of `job.withResult`: the writes and new jobs that Synod applies together with a job's result. */
 export interface Effects {

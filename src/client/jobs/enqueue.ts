@@ -1,9 +1,9 @@
 /** Sends the job of an `enqueue`. Concurrent jobs for one queue share a request. */
 import { utf8Length } from "../../support/bytes.ts";
 import { jobLimits } from "../../support/limits/jobs.ts";
-import { jsonOf } from "../json.ts";
+import { jsonOf } from "./json.ts";
 import type { AddResultJson, JobAddedJson } from "../json-types.ts";
-import type { CallOptions } from "../options.ts";
+import type { CallOptions } from "../arguments/options.ts";
 import { exchange } from "../transport/resource.ts";
 import { sendAlone } from "../transport/shared-request.ts";
 import { Sharing } from "../transport/sharing.ts";

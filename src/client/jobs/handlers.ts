@@ -1,6 +1,6 @@
 /** The handlers of pushed jobs, one for each queue. */
 import { invalid } from "../error.ts";
-import { checkArgument, is } from "../options.ts";
+import { checkArgument, is } from "../arguments/options.ts";
 import type { Synod } from "../synod.ts";
 import type { QueueSettings } from "./job-queue.ts";
 import type { Unchecked } from "./typed-queues.ts";

@@ -11,7 +11,7 @@ import type {
   QueueSettingsJson,
   WaitingJson,
 } from "../json-types.ts";
-import { callRules, checkArgument, is, knownOptions, type CallOptions, type Rule } from "../options.ts";
+import { callRules, checkArgument, is, knownOptions, type CallOptions, type Rule } from "../arguments/options.ts";
 import type { Resource, WaitOptions } from "../transport/resource.ts";
 import type { Buildable, Options, Released } from "../released.ts";
 import { elementsOf, keyQuery, orderQuery, orderRules, plainMethods, type OrderOptions } from "./methods.ts";

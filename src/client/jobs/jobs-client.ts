@@ -2,7 +2,7 @@
  * The methods for jobs, queues, schedules, workflows and runs. `Synod`, `Lock` and `Seat` (a won election) inherit
  * them. A write through a `Lock` or a `Seat` is refused once the lock or leadership is lost.
  */
-import { traceMethods } from "../call-site.ts";
+import { traceMethods } from "../errors/call-site.ts";
 import type { JobData, QueueName, Unchecked } from "./typed-queues.ts";
 import { enqueueThrough, type Added, type Enqueue } from "./enqueue.ts";
 import { jobQueue, type EnqueueOptions, type QueueClient } from "./job-queue.ts";
@@ -11,7 +11,7 @@ import { schedule, type ScheduleClient } from "./schedule.ts";
 import { run, workflow, type Run, type WorkflowClient } from "./workflow.ts";
 import type { JobChangedJson, JobJson, QueuePageJson, SchedulePageJson, WorkflowVersionJson } from "../json-types.ts";
 import { Store, type CallOptions } from "../keys/store.ts";
-import { callRules, is, knownOptions, orDigits, type CallbackIndex } from "../options.ts";
+import { callRules, is, knownOptions, orDigits, type CallbackIndex } from "../arguments/options.ts";
 import type { Released } from "../released.ts";
 import { resource, resourceAt, type Resource, type WaitOptions } from "../transport/resource.ts";
 import type { Fence, Transport } from "../transport/transport.ts";

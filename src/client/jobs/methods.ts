@@ -1,7 +1,7 @@
 /** Builds the methods that queues, schedules, workflows and runs have in common. */
-import { callRules, is, knownOptions, type CallOptions } from "../options.ts";
+import { callRules, is, knownOptions, type CallOptions } from "../arguments/options.ts";
 import type { Resource } from "../transport/resource.ts";
-import { pagesOf, type Paged } from "../reads.ts";
+import { pagesOf, type Paged } from "../transport/reads.ts";
 
 /** Builds methods whose only option is `signal`. Error messages name a method as `kind.name`. */
 export const plainMethods =

@@ -1,8 +1,8 @@
 /** Turns what a handler returns or throws into an outcome, and an outcome into a report. */
 import { invalid, SynodError } from "../error.ts";
-import { jsonOf } from "../json.ts";
-import { checkArgument, is } from "../options.ts";
-import { warnOnce } from "../warning.ts";
+import { jsonOf } from "./json.ts";
+import { checkArgument, is } from "../arguments/options.ts";
+import { warnOnce } from "../errors/warning.ts";
 import { stackOf } from "./stack.ts";
 import { jobLimits } from "../../support/limits/jobs.ts";
 import type { Failure, Outcome, Snooze } from "../../wire/job-outcome.ts";

@@ -4,7 +4,7 @@
  */
 import { SynodError } from "../error.ts";
 import type { ReportedJson } from "../json-types.ts";
-import type { Moment } from "../limited.ts";
+import type { Moment } from "../lifetime/limited.ts";
 
 export interface WorkerReport {
   /** The job's id. */

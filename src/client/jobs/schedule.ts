@@ -1,6 +1,6 @@
 /** A schedule: starts a job or a run of a workflow at the times of a cron pattern, or at an interval. */
 import type { ScheduleJson, SchedulePausedJson, ScheduleSettingsJson, ScheduleStartedJson } from "../json-types.ts";
-import { callRules, is, knownOptions, orDigits } from "../options.ts";
+import { callRules, is, knownOptions, orDigits } from "../arguments/options.ts";
 import type { Resource } from "../transport/resource.ts";
 import type { CallOptions } from "../keys/store.ts";
 import { plainMethods } from "./methods.ts";

@@ -8,8 +8,8 @@ import { keysOf, verifiedBody, type Secrets } from "./signature.ts";
 import type { HasHandlers, Unchecked } from "./typed-queues.ts";
 import { invalid, nullIf } from "../error.ts";
 import type { Synod } from "../synod.ts";
-import { warnOnce } from "../warning.ts";
-import { parseJson } from "../../support/json-shape.ts";
+import { warnOnce } from "../errors/warning.ts";
+import { parseJson } from "../../support/json/json-shape.ts";
 import { failureMediaType, toStatusReply, type PushOutcome } from "../../wire/job-outcome.ts";
 
 export interface ServeOptions {

@@ -1,5 +1,5 @@
 /** The stack that is stored with a failed attempt (SPEC J60). */
-import { clippedStack } from "../../support/clipped-stack.ts";
+import { clippedStack } from "../../support/text/clipped-stack.ts";
 
 /** Limits the errors of one stack, because causes can form a cycle. */
 const mostErrors = 5;

@@ -6,15 +6,15 @@ import { Attempt, type Owner } from "./attempt.ts";
 import type { FailureHook } from "./failures.ts";
 import { released } from "./outcome.ts";
 import { invalid, SynodError } from "../error.ts";
-import { after, onEnd, pause } from "../limited.ts";
-import { is, knownOptions } from "../options.ts";
-import { processName } from "../process-name.ts";
+import { after, onEnd, pause } from "../lifetime/limited.ts";
+import { is, knownOptions } from "../arguments/options.ts";
+import { processName } from "../transport/process-name.ts";
 import { isRefusal } from "./reports.ts";
 import { onSigterm } from "./sigterm.ts";
 import type { RunningJob } from "./running-job.ts";
 import type { Buildable } from "../released.ts";
 import { backOff, type Transport } from "../transport/transport.ts";
-import { warnOfFailure } from "../warning.ts";
+import { warnOfFailure } from "../errors/warning.ts";
 import { WorkerRequests, type Claimant } from "./worker-requests.ts";
 
 /**

@@ -5,7 +5,7 @@
  */
 import { SynodError } from "../error.ts";
 import type { ClaimJson, ReportResultsJson } from "../json-types.ts";
-import { after, type Moment } from "../limited.ts";
+import { after, type Moment } from "../lifetime/limited.ts";
 import { emptyWrite } from "../transport/abandoned-writes.ts";
 import { newIdentity } from "../transport/identity.ts";
 import { segment, type Request, type Transport } from "../transport/transport.ts";

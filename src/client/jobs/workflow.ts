@@ -1,6 +1,6 @@
 /** Workflows and their runs. A workflow is data: its steps name queues, and ordinary workers do their jobs. */
 import { elementsOf, keyQuery, orderQuery, orderRules, plainMethods, type OrderOptions } from "./methods.ts";
-import { callRules, checkArgument, is, knownOptions, orDigits } from "../options.ts";
+import { callRules, checkArgument, is, knownOptions, orDigits } from "../arguments/options.ts";
 import type { EnqueueOptions } from "./job-queue.ts";
 import type { PartJson, RunChangedJson, RunJson, RunPageJson, StepJson } from "../json-types.ts";
 import type { Resource, WaitOptions } from "../transport/resource.ts";

@@ -6,10 +6,10 @@
 import { SynodError } from "../error.ts";
 import type { BatchResultJson, BatchResultsJson } from "../json-types.ts";
 import type { Fence, ReceivedResponse, Request, Transport } from "../transport/transport.ts";
-import { queryOf, type TimedReadOptions } from "../reads.ts";
+import { queryOf, type TimedReadOptions } from "../transport/reads.ts";
 import { jsonBody } from "../transport/request.ts";
 import type { Operation } from "./operation.ts";
-import type { CallOptions } from "../options.ts";
+import type { CallOptions } from "../arguments/options.ts";
 
 export interface WriteOptions extends CallOptions {
   /**

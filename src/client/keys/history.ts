@@ -1,6 +1,6 @@
 /** The history of keys: a watch from the past that ends at the revision that was current when it began. */
 import { SynodError } from "../error.ts";
-import { callRules, is, knownOptions, type CallOptions } from "../options.ts";
+import { callRules, is, knownOptions, type CallOptions } from "../arguments/options.ts";
 import { Stream } from "../transport/stream.ts";
 import type { Transport } from "../transport/transport.ts";
 import { changesFrom, checkedRange, currentRevision } from "./watch.ts";

@@ -1,8 +1,15 @@
 /** Reads the keys of a range page by page, all at the revision of the first page. */
 import { base64Of } from "../../support/bytes.ts";
 import type { EntryJson, KeyPageJson, TxnResultJson } from "../json-types.ts";
-import { is } from "../options.ts";
-import { queryOf, readPages, readRules, type QueryValues, type TimedReadOptions, type ReadOptions } from "../reads.ts";
+import { is } from "../arguments/options.ts";
+import {
+  queryOf,
+  readPages,
+  readRules,
+  type QueryValues,
+  type TimedReadOptions,
+  type ReadOptions,
+} from "../transport/reads.ts";
 import type { Transport } from "../transport/transport.ts";
 import { sendTxn } from "./txn.ts";
 import { bytesFrom, Entry, percent, type Bytes } from "./value.ts";

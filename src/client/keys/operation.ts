@@ -1,8 +1,16 @@
 /** Operations on single keys, alone or in a batch, and their results. Sends nothing. */
 import { invalid, problem, type SynodError } from "../error.ts";
 import type { BatchResultJson } from "../json-types.ts";
-import { callRules, checkArgument, is, knownOptions, ttlRule, type CallbackIndex, type Rule } from "../options.ts";
-import { warnOnce } from "../warning.ts";
+import {
+  callRules,
+  checkArgument,
+  is,
+  knownOptions,
+  ttlRule,
+  type CallbackIndex,
+  type Rule,
+} from "../arguments/options.ts";
+import { warnOnce } from "../errors/warning.ts";
 import { Entry, keyFields, valueFields, type Bytes } from "./value.ts";
 
 /**

@@ -4,7 +4,7 @@ import { requestLimits } from "../../support/limits/requests.ts";
 import { sharingLimits } from "../../support/limits/sharing.ts";
 import { SynodError } from "../error.ts";
 import type { BatchResultJson } from "../json-types.ts";
-import { queryOf } from "../reads.ts";
+import { queryOf } from "../transport/reads.ts";
 import { sendAlone } from "../transport/shared-request.ts";
 import { Sharing } from "../transport/sharing.ts";
 import type { Fence, Transport } from "../transport/transport.ts";

@@ -2,10 +2,10 @@
  * Keys of one namespace: reads, conditional writes, batches, transactions and watches. `Synod` is a store, and so is a
  * lock: its writes carry the fencing token, so the server refuses them when the lock is lost.
  */
-import { traceMethods } from "../call-site.ts";
+import { traceMethods } from "../errors/call-site.ts";
 import { nullIf, type SynodError } from "../error.ts";
-import { callRules, checkArgument, is, knownOptions, type CallOptions, type Rule } from "../options.ts";
-import { queryOf, readRules, type ReadOptions } from "../reads.ts";
+import { callRules, checkArgument, is, knownOptions, type CallOptions, type Rule } from "../arguments/options.ts";
+import { queryOf, readRules, type ReadOptions } from "../transport/reads.ts";
 import type { Untyped } from "../released.ts";
 import { Stream } from "../transport/stream.ts";
 import type { Fence, Transport } from "../transport/transport.ts";

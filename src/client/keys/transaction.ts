@@ -2,10 +2,10 @@
  * Transactions: runs a function whose reads all see one revision, and commits its writes if none of the keys that it
  * read has changed since. After a conflict the function runs again, until the client's deadline.
  */
-import { callUser, traceMethods } from "../call-site.ts";
+import { callUser, traceMethods } from "../errors/call-site.ts";
 import { invalid, SynodError } from "../error.ts";
-import { limited, pause } from "../limited.ts";
-import { callRules, is, knownOptions, ttlRule, type CallbackIndex } from "../options.ts";
+import { limited, pause } from "../lifetime/limited.ts";
+import { callRules, is, knownOptions, ttlRule, type CallbackIndex } from "../arguments/options.ts";
 import { backOff, type Fence, type Transport } from "../transport/transport.ts";
 import { entriesIn } from "./listing.ts";
 import { addOperation, addRules, expiryFields, type AddOptions, type Expiring } from "./operation.ts";

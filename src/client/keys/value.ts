@@ -5,8 +5,8 @@
 import { base64Of, bytesOf, isAscii, utf8 } from "../../support/bytes.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { EntryJson } from "../json-types.ts";
-import { warnOfLostContent } from "../mistakes.ts";
-import { checkArgument, is } from "../options.ts";
+import { warnOfLostContent } from "../arguments/mistakes.ts";
+import { checkArgument, is } from "../arguments/options.ts";
 
 /** A key or a value. A string is stored as UTF-8. */
 export type Bytes = string | Uint8Array;

@@ -2,7 +2,7 @@
  * Watches: the changes of a key, a prefix or a range, each once and in order, across reconnections. Throws when a
  * change may have been missed: its history was deleted, or the store was emptied.
  */
-import { callUser, nameText } from "../call-site.ts";
+import { callUser, nameText } from "../errors/call-site.ts";
 import { invalid, SynodError } from "../error.ts";
 import type {
   ChangeJson,
@@ -11,14 +11,14 @@ import type {
   WatchCompactedJson,
   WatchPositionJson,
 } from "../json-types.ts";
-import { notify } from "../listener.ts";
-import { callRules, is, knownOptions, type CallOptions, type Rule } from "../options.ts";
-import { queryOf, read, type TimedReadOptions } from "../reads.ts";
+import { notify } from "../errors/listener.ts";
+import { callRules, is, knownOptions, type CallOptions, type Rule } from "../arguments/options.ts";
+import { queryOf, read, type TimedReadOptions } from "../transport/reads.ts";
 import type { Untyped } from "../released.ts";
 import { resumedEvents } from "../transport/server-events.ts";
 import { Stream } from "../transport/stream.ts";
 import type { Transport } from "../transport/transport.ts";
-import { warnOnce } from "../warning.ts";
+import { warnOnce } from "../errors/warning.ts";
 import { encodedRange, readRange, type Range } from "./listing.ts";
 import { Entry, percent, type Bytes } from "./value.ts";
 

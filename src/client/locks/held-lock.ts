@@ -1,10 +1,10 @@
 /** A held lock or leadership. Its writes carry the fencing token (SPEC K1), as no signal can stop a write in flight. */
-import { setOrigin, traceMethods } from "../call-site.ts";
-import { asyncDispose } from "../dispose.ts";
+import { setOrigin, traceMethods } from "../errors/call-site.ts";
+import { asyncDispose } from "../lifetime/dispose.ts";
 import type { Unchecked } from "../jobs/typed-queues.ts";
 import { JobsClient } from "../jobs/jobs-client.ts";
 import { valueFields, type Bytes } from "../keys/value.ts";
-import { callRules, knownOptions, type CallOptions } from "../options.ts";
+import { callRules, knownOptions, type CallOptions } from "../arguments/options.ts";
 import { jsonBody } from "../transport/request.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Hold } from "./hold.ts";

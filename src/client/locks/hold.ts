@@ -4,10 +4,10 @@
  */
 import { newIdentity } from "../transport/identity.ts";
 import { SynodError } from "../error.ts";
-import { msSince, type Moment } from "../limited.ts";
-import { Renewal } from "../renewal.ts";
+import { msSince, type Moment } from "../lifetime/limited.ts";
+import { Renewal } from "../lifetime/renewal.ts";
 import type { Request, Transport } from "../transport/transport.ts";
-import { warnOfFailure } from "../warning.ts";
+import { warnOfFailure } from "../errors/warning.ts";
 
 export interface Grant {
   /** For messages, such as `the lock deploy`. */

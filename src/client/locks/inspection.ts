@@ -2,8 +2,8 @@
 import { SynodError } from "../error.ts";
 import type { LeaderEventJson, LeaderJson, LockJson } from "../json-types.ts";
 import { decodeValue, Value } from "../keys/value.ts";
-import { callRules, is, knownOptions, type CallOptions } from "../options.ts";
-import { read, readRules, type ReadOptions } from "../reads.ts";
+import { callRules, is, knownOptions, type CallOptions } from "../arguments/options.ts";
+import { read, readRules, type ReadOptions } from "../transport/reads.ts";
 import { resource } from "../transport/resource.ts";
 import { resumedEvents } from "../transport/server-events.ts";
 import type { Transport } from "../transport/transport.ts";

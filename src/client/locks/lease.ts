@@ -1,5 +1,5 @@
 /** A lease that this client renews. Its keys are deleted when it ends. */
-import { asyncDispose } from "../dispose.ts";
+import { asyncDispose } from "../lifetime/dispose.ts";
 import type { LeaseGrantedJson } from "../json-types.ts";
 import { exchange } from "../transport/resource.ts";
 import type { Transport } from "../transport/transport.ts";

@@ -2,7 +2,7 @@
  * Lets only one call of a client ask for a key's lock, so that a thousand calls need no thousand connections (SPEC G22,
  * G23). Not for Workers, where no request may wait for another (G14).
  */
-import { onEnd, withResolvers, type Lifetime } from "../limited.ts";
+import { onEnd, withResolvers, type Lifetime } from "../lifetime/limited.ts";
 
 interface Waiter {
   readonly hasSignal: boolean;

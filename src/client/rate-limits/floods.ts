@@ -3,8 +3,8 @@
  * before its timeouts, and so knows no refusal.
  */
 import { rateLimitLimits } from "../../support/limits/rate-limits.ts";
-import { Lru } from "../../support/lru.ts";
-import type { Demand } from "../../support/refusal-memory.ts";
+import { Lru } from "../../support/memory/lru.ts";
+import type { Demand } from "../../support/memory/refusal-memory.ts";
 
 /** The calls of one limit that overlap without a gap, and that begin within one period. */
 interface Burst {

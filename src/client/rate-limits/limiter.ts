@@ -1,16 +1,16 @@
 /** The rate limits of one client. Concurrent calls share a `POST /limits`. Upholds K12 and K14 to K19. */
-import { standingAtZero, type Demand } from "../../support/refusal-memory.ts";
+import { standingAtZero, type Demand } from "../../support/memory/refusal-memory.ts";
 import { problem, SynodError, type ErrorCode } from "../error.ts";
 import type { LimitResultJson, LimitStandingJson, LimitTakenJson } from "../json-types.ts";
-import { limited, moment, msSince } from "../limited.ts";
-import { callRules, knownOptions, type CallOptions } from "../options.ts";
-import { read, readRules, type ReadOptions } from "../reads.ts";
+import { limited, moment, msSince } from "../lifetime/limited.ts";
+import { callRules, knownOptions, type CallOptions } from "../arguments/options.ts";
+import { read, readRules, type ReadOptions } from "../transport/reads.ts";
 import { newIdentity } from "../transport/identity.ts";
 import { resourceAt } from "../transport/resource.ts";
 import { isInWorker } from "../transport/runtime.ts";
 import { Sharing } from "../transport/sharing.ts";
 import type { Transport } from "../transport/transport.ts";
-import { warnOfFailure } from "../warning.ts";
+import { warnOfFailure } from "../errors/warning.ts";
 import { memoryFor, type LimitMemory, type Refill, type Reserve } from "./memory.ts";
 import { hashedName, isPlainName, pathOf } from "./names.ts";
 import { demandOf, limitRules, peekRules, refundRules, resultOf } from "./options.ts";

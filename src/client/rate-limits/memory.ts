@@ -3,12 +3,12 @@
  * Worker may use it, but never waits for the promise of another request (G14).
  */
 import { rateLimitLimits, reserveMsOf } from "../../support/limits/rate-limits.ts";
-import { Lru } from "../../support/lru.ts";
-import { RefusalMemory, type Demand, type Standing } from "../../support/refusal-memory.ts";
-import { msSince, type Moment } from "../limited.ts";
+import { Lru } from "../../support/memory/lru.ts";
+import { RefusalMemory, type Demand, type Standing } from "../../support/memory/refusal-memory.ts";
+import { msSince, type Moment } from "../lifetime/limited.ts";
 import { isInWorker } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
-import { warnOnce } from "../warning.ts";
+import { warnOnce } from "../errors/warning.ts";
 import { Floods } from "./floods.ts";
 
 /** Permits of one response. They may be handed out for `lifeMs` after the moment before their request. */

@@ -2,7 +2,7 @@
 import { utf8, utf8Length } from "../../support/bytes.ts";
 import { rateLimitLimits } from "../../support/limits/rate-limits.ts";
 import { invalid } from "../error.ts";
-import { checkArgument, is } from "../options.ts";
+import { checkArgument, is } from "../arguments/options.ts";
 
 /** Each has at most three bytes, so they fit beside a hash. They keep a name under the prefix that a token may use. */
 const keptCharacters = 128;

@@ -1,8 +1,8 @@
 /** The options and results of rate limits, and the checks of their arguments. */
 import { rateLimitLimits } from "../../support/limits/rate-limits.ts";
-import type { Demand, Standing } from "../../support/refusal-memory.ts";
+import type { Demand, Standing } from "../../support/memory/refusal-memory.ts";
 import { invalid, type SynodError } from "../error.ts";
-import { callRules, is, orDigits, type CallOptions } from "../options.ts";
+import { callRules, is, orDigits, type CallOptions } from "../arguments/options.ts";
 
 /** A rate limit, and what a call needs of it. */
 export interface PeekLimitOptions extends CallOptions {

@@ -3,18 +3,18 @@
  * registered again. A renewal never creates an instance, so a delayed renewal cannot undo a release. `state` is
  * computed from this machine's clock.
  */
-import { asyncDispose } from "../dispose.ts";
+import { asyncDispose } from "../lifetime/dispose.ts";
 import { problem, SynodError } from "../error.ts";
 import type { InstanceResultsJson, RegisteredJson, RegistrationJson } from "../json-types.ts";
-import type { Moment } from "../limited.ts";
-import { notify } from "../listener.ts";
+import type { Moment } from "../lifetime/limited.ts";
+import { notify } from "../errors/listener.ts";
 import { releaseMs } from "../locks/hold.ts";
-import { callRules, is, knownOptions } from "../options.ts";
+import { callRules, is, knownOptions } from "../arguments/options.ts";
 import type { Options } from "../released.ts";
-import { Renewal } from "../renewal.ts";
+import { Renewal } from "../lifetime/renewal.ts";
 import { exchange } from "../transport/resource.ts";
 import { segment, type Transport } from "../transport/transport.ts";
-import { warnOfFailure } from "../warning.ts";
+import { warnOfFailure } from "../errors/warning.ts";
 
 export interface RegisterOptions
   extends

@@ -2,17 +2,25 @@
  * Lookups of one service. Keeps the last known instances, refreshes them when they are used, and keeps returning them
  * while Synod cannot be reached. Has no timers and no open requests between two calls.
  */
-import { traceMethods } from "../call-site.ts";
+import { traceMethods } from "../errors/call-site.ts";
 import { nullIf, SynodError } from "../error.ts";
 import type { CheckStatusJson, InstanceJson, LookupJson } from "../json-types.ts";
-import { pause } from "../limited.ts";
-import { callRules, checkArgument, is, knownOptions, orDigits, type CallOptions, type Rule } from "../options.ts";
-import { read, readRules, type ReadOptions } from "../reads.ts";
+import { pause } from "../lifetime/limited.ts";
+import {
+  callRules,
+  checkArgument,
+  is,
+  knownOptions,
+  orDigits,
+  type CallOptions,
+  type Rule,
+} from "../arguments/options.ts";
+import { read, readRules, type ReadOptions } from "../transport/reads.ts";
 import type { Released } from "../released.ts";
 import { resourceAt } from "../transport/resource.ts";
 import { Stream } from "../transport/stream.ts";
 import { backOff, segment, type Transport } from "../transport/transport.ts";
-import { warnOfFailure } from "../warning.ts";
+import { warnOfFailure } from "../errors/warning.ts";
 import { instancePath } from "./registration.ts";
 
 /** One registered instance of a service. */

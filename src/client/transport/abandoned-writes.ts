@@ -9,7 +9,7 @@
  */
 import { backOff } from "./attempts.ts";
 import { SynodError } from "../error.ts";
-import { Lifetime, pause } from "../limited.ts";
+import { Lifetime, pause } from "../lifetime/limited.ts";
 import { jsonBody, type Probe, type Request } from "./request.ts";
 import { isInWorker } from "./runtime.ts";
 

@@ -1,7 +1,7 @@
 /** The attempts at one request: when the next one begins, and whether any of them may still take effect. */
-import { pauseAfter } from "../../support/back-off.ts";
+import { pauseAfter } from "../../support/timing/back-off.ts";
 import { SynodError } from "../error.ts";
-import { after, Lifetime, moment, msSince, withResolvers, type Moment } from "../limited.ts";
+import { after, Lifetime, moment, msSince, withResolvers, type Moment } from "../lifetime/limited.ts";
 import type { ReceivedResponse, Request } from "./request.ts";
 
 interface Sender {

@@ -2,7 +2,7 @@
  * What a binding does not say by itself: to which deployment it leads, and where its caller is. `local` of
  * `synod/worker` makes a new binding for each request.
  */
-import type { Rule } from "../options.ts";
+import type { Rule } from "../arguments/options.ts";
 
 /** A registered symbol, because `synod` and `synod/worker` are separate bundles. */
 const mark = Symbol.for("synod.deployment");

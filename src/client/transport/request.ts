@@ -1,7 +1,7 @@
 /** What the methods of the library pass to the transport, and what they get back. */
 import type { ErrorCode, SynodError } from "../error.ts";
-import { jsonOf } from "../json.ts";
-import type { Lifetime, Moment } from "../limited.ts";
+import { jsonOf } from "../jobs/json.ts";
+import type { Lifetime, Moment } from "../lifetime/limited.ts";
 
 /**
  * Whether a request may be retried. `reads` and `same-effect`: a retry is harmless. `once`: an idempotency key makes it

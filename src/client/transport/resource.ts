@@ -1,7 +1,7 @@
 /** One path of the API that takes and returns JSON. Queues, schedules, workflows and runs are built on it. */
-import { withFixedMessage } from "../call-site.ts";
+import { withFixedMessage } from "../errors/call-site.ts";
 import { invalid, SynodError } from "../error.ts";
-import type { CallOptions } from "../options.ts";
+import type { CallOptions } from "../arguments/options.ts";
 import { jsonBody } from "./request.ts";
 import { segment, type Fence, type ReceivedResponse, type Request, type Transport } from "./transport.ts";
 

@@ -3,8 +3,8 @@
  * stream that is silent for longer than `silenceMs`. Closes the connection when its reader leaves.
  */
 import { problem, SynodError } from "../error.ts";
-import { limited, pause } from "../limited.ts";
-import { warnOfFailure } from "../warning.ts";
+import { limited, pause } from "../lifetime/limited.ts";
+import { warnOfFailure } from "../errors/warning.ts";
 import { isProblem } from "./recognition.ts";
 import { backOff, parsed, type Transport } from "./transport.ts";
 

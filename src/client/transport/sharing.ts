@@ -4,7 +4,7 @@
  * waits a few ms for further calls, but not for a response.
  */
 import { sharingLimits as limits } from "../../support/limits/sharing.ts";
-import { after } from "../limited.ts";
+import { after } from "../lifetime/limited.ts";
 import { isInWorker } from "./runtime.ts";
 import type { Fence } from "./request.ts";
 import { SharedRequest, type Call, type OpenCall, type Route } from "./shared-request.ts";

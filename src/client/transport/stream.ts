@@ -3,9 +3,9 @@
  * Aborting the signal ends the loop with the signal's reason. Closing the client ends an endless loop without an error.
  * A finite loop throws `closed` instead, because its result would otherwise seem complete.
  */
-import { asyncDispose } from "../dispose.ts";
+import { asyncDispose } from "../lifetime/dispose.ts";
 import { SynodError } from "../error.ts";
-import { onEnd, type Lifetime } from "../limited.ts";
+import { onEnd, type Lifetime } from "../lifetime/limited.ts";
 
 type Generate<Item> = (signal: AbortSignal) => AsyncGenerator<Item, void>;
 

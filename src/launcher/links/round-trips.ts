@@ -2,7 +2,7 @@
  * Round trips between regions, from a file like `{"wnam-enam": 60}`, in milliseconds, the same in both directions.
  * Missing pairs have no delay. Unknown pairs are errors, because a typing mistake would make measurements look faster.
  */
-import { UsageError } from "../../cli/errors.ts";
+import { UsageError } from "../../program/errors.ts";
 import { maxDelayMs } from "./direction.ts";
 
 /** Milliseconds by pair. Each pair has an entry for both orders of its regions. */

@@ -5,7 +5,7 @@
 import type { Instant, Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { stampOf } from "../../store/commands/batch-codec.ts";
-import { nextPause } from "../../support/back-off.ts";
+import { nextPause } from "../../support/timing/back-off.ts";
 import type { ChosenValue } from "../messages.ts";
 import type { Step } from "../step.ts";
 

@@ -4,7 +4,7 @@
  * `relaying.ts` chooses the way to the leader, and `forwarding.ts` sends the commands. Affects liveness only.
  */
 import type { Instant, LogTime, Slot } from "../../support/brand.ts";
-import { backOffMs } from "../../support/back-off.ts";
+import { backOffMs } from "../../support/timing/back-off.ts";
 import { limits } from "../../support/limits.ts";
 import type { Random } from "../../support/random.ts";
 import type { ReplicaIdentity } from "./acceptor-group.ts";

@@ -4,7 +4,7 @@
  * for as many commands as last time could mean waiting for commands that cannot come. Affects liveness only.
  */
 import type { Instant } from "../../support/brand.ts";
-import { CallPacing } from "../../support/call-pacing.ts";
+import { CallPacing } from "../../support/timing/call-pacing.ts";
 import type { Step } from "../step.ts";
 
 export class RequestPacing {

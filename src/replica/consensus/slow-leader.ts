@@ -5,7 +5,7 @@
  */
 import type { Instant, Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import { pauseAfter } from "../../support/back-off.ts";
+import { pauseAfter } from "../../support/timing/back-off.ts";
 import type { Calls, Step } from "../step.ts";
 import type { Pending } from "../writes/pending-commands.ts";
 import { probeAt, type OwnDelay, type Probe } from "./own-delay.ts";

@@ -10,7 +10,7 @@ import { dueSchedules } from "../../planning/plan.ts";
 import type { Command } from "../../store/shared/command.ts";
 import type { JobCommand } from "../../store/jobs/commands.ts";
 import type { Store } from "../../store/store.ts";
-import { nextPause } from "../../support/back-off.ts";
+import { nextPause } from "../../support/timing/back-off.ts";
 import type { Leadership } from "../consensus/leadership.ts";
 import type { LogClock } from "../consensus/log-clock.ts";
 import type { Start } from "../start.ts";

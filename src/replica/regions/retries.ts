@@ -3,7 +3,7 @@
  * later ones wait for another event, so a region that is gone for good does not keep the replica awake.
  */
 import { limits } from "../../support/limits.ts";
-import { pauseAfter } from "../../support/back-off.ts";
+import { pauseAfter } from "../../support/timing/back-off.ts";
 import type { Step } from "../step.ts";
 
 export class Retries {

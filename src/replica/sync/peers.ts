@@ -7,7 +7,7 @@ import { slot, type Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { integerBetween, type Random } from "../../support/random.ts";
 import { majorityOf } from "../../paxos/membership.ts";
-import { pauseAfter } from "../../support/back-off.ts";
+import { pauseAfter } from "../../support/timing/back-off.ts";
 import type { ChosenValue, PeerReply } from "../messages.ts";
 import type { Calls, Step } from "../step.ts";
 import { oldestSemantics, SEMANTICS } from "../../store/shared/semantics.ts";

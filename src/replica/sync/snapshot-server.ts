@@ -4,7 +4,7 @@
  */
 import type { Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import { unshared, type MemoryShare } from "../../support/memory-budget.ts";
+import { unshared, type MemoryShare } from "../../support/memory/memory-budget.ts";
 import { randomIdentity, type Random } from "../../support/random.ts";
 import type { Snapshot } from "../../store/snapshot/snapshot.ts";
 import type { Store } from "../../store/store.ts";

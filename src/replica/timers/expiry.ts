@@ -12,7 +12,7 @@ import type { Lease } from "../../store/engine/leases/lease.ts";
 import type { Store } from "../../store/store.ts";
 import { remainderOf, statesLeftBy } from "../../services/checks/expired-checks.ts";
 import { maintenanceTiedTo } from "../../services/migrations/0004-states-of-registrations.ts";
-import { nextPause } from "../../support/back-off.ts";
+import { nextPause } from "../../support/timing/back-off.ts";
 import { Availability } from "./availability.ts";
 import type { Step } from "../step.ts";
 

@@ -4,7 +4,7 @@
  */
 import type { Brand, Instant, LogTime, RequestId, Revision, Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import { unshared, type MemoryShare } from "../../support/memory-budget.ts";
+import { unshared, type MemoryShare } from "../../support/memory/memory-budget.ts";
 import {
   batchOverheadBytes,
   commandBytes,

@@ -11,9 +11,9 @@ import {
   applyResult,
   type CheckFailure,
   type Stored,
-} from "../../support/check-progress.ts";
+} from "../../support/checks/check-progress.ts";
 import { limits } from "../../support/limits.ts";
-import { nextPause } from "../../support/back-off.ts";
+import { nextPause } from "../../support/timing/back-off.ts";
 import { needsChecker } from "../health.ts";
 import type { CheckState, LocatedCheck } from "../model.ts";
 import { isActive, isFailure, isTimeout } from "./check-results.ts";

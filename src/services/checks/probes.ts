@@ -3,7 +3,7 @@
  * check with a probe, which describes what to run. So the check becomes critical when its host stops reporting (SPEC
  * S13). Pure.
  */
-import { hasHiddenValue, hidden } from "../../support/hidden-values.ts";
+import { hasHiddenValue, hidden } from "../../support/text/hidden-values.ts";
 import { limits } from "../../support/limits.ts";
 import { isForbidden, targetFault, unreachable, type Allowed } from "./check-target.ts";
 import { checkDefinition } from "./checks.ts";

@@ -1,5 +1,5 @@
 /** The entry of `operation-table.ts` for several operations in one command (SPEC V5). */
-import { isList, isTuple, malformed, type Malformed } from "../../support/json-shape.ts";
+import { isList, isTuple, malformed, type Malformed } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { costOfTransaction } from "../engine/transactions/transaction-cost.ts";
 import { changesKeyTwice } from "../shared/transaction.ts";

@@ -9,7 +9,7 @@ import type { Batch, Command } from "../shared/command.ts";
 import { logSemantics, SEMANTICS } from "../shared/semantics.ts";
 import { semanticsOf } from "./operation-table.ts";
 import { readCommand } from "./command-codec.ts";
-import { isList, isTime, isWhole, malformed, parseJson, type Malformed } from "../../support/json-shape.ts";
+import { isList, isTime, isWhole, malformed, parseJson, type Malformed } from "../../support/json/json-shape.ts";
 
 /** A batch of a newer version. This replica must stop applying. */
 export interface UnknownSemantics {

@@ -5,7 +5,15 @@
  */
 import { logTime, requestId, revision } from "../../support/brand.ts";
 import { utf8Length } from "../../support/bytes.ts";
-import { isList, isTime, isTuple, isWhole, malformed, parseJson, type Malformed } from "../../support/json-shape.ts";
+import {
+  isList,
+  isTime,
+  isTuple,
+  isWhole,
+  malformed,
+  parseJson,
+  type Malformed,
+} from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import type { Command, Fence } from "../shared/command.ts";
 import { logSemantics, oldestSemantics } from "../shared/semantics.ts";

@@ -2,7 +2,7 @@
 import { assertNever } from "../../support/assert.ts";
 import { leaseId, revision, type ByteString, type Revision } from "../../support/brand.ts";
 import { isAscii, unpackBytes, utf8 } from "../../support/bytes.ts";
-import { isTuple, isWhole, malformed, packValue, wholeIn, type Malformed } from "../../support/json-shape.ts";
+import { isTuple, isWhole, malformed, packValue, wholeIn, type Malformed } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { packTransaction, packTtl, readTransaction, readTtl } from "../engine/transactions/transaction-codec.ts";
 import { costOfTransaction } from "../engine/transactions/transaction-cost.ts";

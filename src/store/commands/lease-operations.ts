@@ -1,7 +1,15 @@
 /** The entries of `operation-table.ts` for leases and locks, and the encoding of the leases that a put names. */
 import { leaseId, type ByteString } from "../../support/brand.ts";
 import { unpackBytes } from "../../support/bytes.ts";
-import { isList, isTuple, isWhole, malformed, packValue, wholeIn, type Malformed } from "../../support/json-shape.ts";
+import {
+  isList,
+  isTuple,
+  isWhole,
+  malformed,
+  packValue,
+  wholeIn,
+  type Malformed,
+} from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { isJobLease } from "../jobs/storage/keys.ts";
 import { entryDigits } from "../locks/wait-list.ts";

@@ -1,6 +1,6 @@
 /** What is known about one kind of operation, besides how the store applies it (`../operations.ts`). */
 import type { Revision } from "../../support/brand.ts";
-import type { Malformed } from "../../support/json-shape.ts";
+import type { Malformed } from "../../support/json/json-shape.ts";
 import type { Ranges } from "../engine/keys/ranges.ts";
 import type { Operation } from "../shared/command.ts";
 import type { Codec, OfType, Versions } from "../shared/variants.ts";

@@ -3,7 +3,7 @@
  * semantics (version of the log) that introduced it. Upholds L10: no replica gets a command that it does not know.
  */
 import type { Revision } from "../../support/brand.ts";
-import { isTuple, malformed, type Malformed } from "../../support/json-shape.ts";
+import { isTuple, malformed, type Malformed } from "../../support/json/json-shape.ts";
 import { jobCommandCodec, semanticsOfJobCommand } from "../jobs/commands.ts";
 import type { Ranges } from "../engine/keys/ranges.ts";
 import { move, purge, quota } from "./setting-operations.ts";

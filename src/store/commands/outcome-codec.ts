@@ -10,7 +10,7 @@ import {
   orNull,
   parseJson,
   wholeIn,
-} from "../../support/json-shape.ts";
+} from "../../support/json/json-shape.ts";
 import { jobResultCodec } from "../jobs/commands.ts";
 import { isDestination } from "../settings/records.ts";
 import { restoreResults } from "../restore/command.ts";

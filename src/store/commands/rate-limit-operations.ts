@@ -1,5 +1,5 @@
 /** The entries of `operation-table.ts` that take or refund the permits of a rate limit, or reset it. */
-import { wholeIn } from "../../support/json-shape.ts";
+import { wholeIn } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { isLimitName, isPeriod, isPermits } from "../rate-limits/permits.ts";
 import { logSemantics } from "../shared/semantics.ts";

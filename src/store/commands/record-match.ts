@@ -5,7 +5,7 @@
 import type { ByteString } from "../../support/brand.ts";
 import { textOf } from "../../support/bytes.ts";
 import type { Fallback, RecordFields, Parts, RecordMatch } from "../shared/command.ts";
-import { isList, isTuple, parseJson } from "../../support/json-shape.ts";
+import { isList, isTuple, parseJson } from "../../support/json/json-shape.ts";
 import { isName, isStoredKey } from "../shared/stored-names.ts";
 
 const isFields = (value: unknown): value is RecordFields =>

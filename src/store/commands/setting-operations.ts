@@ -1,6 +1,6 @@
 /** The entries of `operation-table.ts` that set a namespace's quota, or move a key prefix to another namespace. */
 import type { ByteString } from "../../support/brand.ts";
-import { isList, isTuple, malformed, orNull, wholeIn } from "../../support/json-shape.ts";
+import { isList, isTuple, malformed, orNull, wholeIn } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import type { Condition, Part } from "../shared/command.ts";
 import { logSemantics } from "../shared/semantics.ts";

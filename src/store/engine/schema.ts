@@ -2,9 +2,9 @@
  * The store's tables. Every written row costs money, so only one has a second index, and all data of an applied batch
  * is packed into its one row. Called by the store only, which decides when tables are created or dropped.
  */
-import { forgetFormat, migrate, recordFormat, type StoredKind } from "../../support/formats.ts";
-import { LongTexts } from "../../support/long-texts.ts";
-import { hasTable, textIn, type Sql } from "../../support/sql.ts";
+import { forgetFormat, migrate, recordFormat, type StoredKind } from "../../support/storage/formats.ts";
+import { LongTexts } from "../../support/storage/long-texts.ts";
+import { hasTable, textIn, type Sql } from "../../support/storage/sql.ts";
 import { largeValuesApart } from "./migrations/0002-large-values-apart.ts";
 import { orderOfJobs } from "./migrations/0003-order-of-jobs.ts";
 import { noOlderVersions, refuseFirstVersion } from "./migrations/0005-no-older-versions.ts";

@@ -2,7 +2,7 @@
 import { logSemantics } from "../shared/semantics.ts";
 import { codecOf, fromStart, semanticsIn } from "../shared/variants.ts";
 import type { CodecTable, UnionCodec, VersionTable } from "../shared/variants.ts";
-import { isTuple, malformed, type Malformed } from "../../support/json-shape.ts";
+import { isTuple, malformed, type Malformed } from "../../support/json/json-shape.ts";
 import {
   packScheduleResult,
   readScheduleResult,

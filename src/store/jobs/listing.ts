@@ -11,7 +11,7 @@ import { limits } from "../../support/limits.ts";
 import type { JobTables } from "./storage/tables.ts";
 import type { ByteString } from "../../support/brand.ts";
 import type { Entry } from "../shared/entry.ts";
-import { isList, isWhole, parseJson } from "../../support/json-shape.ts";
+import { isList, isWhole, parseJson } from "../../support/json/json-shape.ts";
 import { runKey } from "./workflows/keys.ts";
 import { runStates, type RunState } from "./workflows/record.ts";
 

@@ -3,7 +3,7 @@
  * and the others by their creation. Reads only.
  */
 import { limits } from "../../support/limits.ts";
-import { isList, isWhole, parseJson } from "../../support/json-shape.ts";
+import { isList, isWhole, parseJson } from "../../support/json/json-shape.ts";
 import { partsOf, recordKey, type JobName } from "./storage/keys.ts";
 import type { ListName, Placed } from "./storage/order.ts";
 import { readJob, type JobState } from "./storage/record.ts";

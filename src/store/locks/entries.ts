@@ -4,7 +4,7 @@
  * to skip them all. The cache must be notified of every key that is created or deleted.
  */
 import { revision, type ByteString, type Revision } from "../../support/brand.ts";
-import { Lru } from "../../support/lru.ts";
+import { Lru } from "../../support/memory/lru.ts";
 import type { Ranges } from "../engine/keys/ranges.ts";
 import { prefixRange } from "../shared/transaction.ts";
 import type { WaitListStarts } from "./starts.ts";

@@ -2,9 +2,9 @@
  * The rule of rate limits: a name lists the permits that were taken, and a call counts those of its last `perMs`
  * (SPEC K11, K12, K17). The rate of queues works alike, but has one fixed period and no reserves. Pure.
  */
-import { isList, isTime, isTuple, isWhole } from "../../support/json-shape.ts";
+import { isList, isTime, isTuple, isWhole } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
-import { standingAtZero, type Demand, type Standing } from "../../support/refusal-memory.ts";
+import { standingAtZero, type Demand, type Standing } from "../../support/memory/refusal-memory.ts";
 import { utf8Length } from "../../support/bytes.ts";
 
 /** `count` permits that were used at the log time `at` or earlier. They are forgotten at `until`. */

@@ -1,7 +1,7 @@
 /** The commands that restore a backup and their outcome, with their encodings. `restorer.ts` applies them. */
 import type { Revision } from "../../support/brand.ts";
 import { isByteString } from "../../support/bytes.ts";
-import { isCount, isList, isTime, orNull, wholeIn } from "../../support/json-shape.ts";
+import { isCount, isList, isTime, orNull, wholeIn } from "../../support/json/json-shape.ts";
 import { isName } from "../shared/stored-names.ts";
 import { codecOf, variantCodec } from "../shared/variants.ts";
 

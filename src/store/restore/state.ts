@@ -3,9 +3,9 @@
  * are kept so that a replica that loads a peer's snapshot during a restore gets the same rows as its peers (SPEC L2).
  */
 import { assert } from "../../support/assert.ts";
-import { isCount, isTime } from "../../support/json-shape.ts";
-import { LongTexts } from "../../support/long-texts.ts";
-import { textIn, type Sql } from "../../support/sql.ts";
+import { isCount, isTime } from "../../support/json/json-shape.ts";
+import { LongTexts } from "../../support/storage/long-texts.ts";
+import { textIn, type Sql } from "../../support/storage/sql.ts";
 import { isName } from "../shared/stored-names.ts";
 import { pagePieces } from "../engine/schema.ts";
 import { restoreCommandCodec, type BeginRestore } from "./command.ts";

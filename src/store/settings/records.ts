@@ -5,7 +5,7 @@
 import { assert } from "../../support/assert.ts";
 import type { ByteString, Revision } from "../../support/brand.ts";
 import { byteString, utf8 } from "../../support/bytes.ts";
-import { isText, isTuple, parseJson } from "../../support/json-shape.ts";
+import { isText, isTuple, parseJson } from "../../support/json/json-shape.ts";
 import { settingSpace } from "../shared/key-space.ts";
 import type { Entry } from "../shared/entry.ts";
 

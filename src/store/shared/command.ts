@@ -4,7 +4,7 @@
  * no clock and no random numbers (SPEC L3). Its only time is "log time": the highest timestamp of the applied batches.
  */
 import type { ByteString, LeaseId, LogTime, RequestId, Revision } from "../../support/brand.ts";
-import type { Standing } from "../../support/refusal-memory.ts";
+import type { Standing } from "../../support/memory/refusal-memory.ts";
 import type { JobResult, JobCommand } from "../jobs/commands.ts";
 import type { MoveRecord } from "../settings/records.ts";
 import type { KeyRange, KeyTtl, Transaction, TxnResponse } from "./transaction.ts";

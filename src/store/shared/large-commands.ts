@@ -3,7 +3,7 @@
  * cannot decode a larger value or batch, and refuse a larger result of a transaction.
  */
 import { utf8Length } from "../../support/bytes.ts";
-import { isList } from "../../support/json-shape.ts";
+import { isList } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { logSemantics, oldestSemantics } from "./semantics.ts";
 import type { Transaction } from "./transaction.ts";

@@ -2,7 +2,7 @@
 import type { ByteString, LeaseId } from "../../support/brand.ts";
 import { isByteString } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
-import { isText, isWhole } from "../../support/json-shape.ts";
+import { isText, isWhole } from "../../support/json/json-shape.ts";
 
 /** The maximum length of request ids, session ids and fingerprints. */
 const nameCharacters = 256;

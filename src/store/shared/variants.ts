@@ -3,7 +3,7 @@
  * (version of the log) a value needs. Its type requires every variant, and every field of a variant.
  */
 import { assert } from "../../support/assert.ts";
-import { isList, malformed, type Malformed, type Predicate } from "../../support/json-shape.ts";
+import { isList, malformed, type Malformed, type Predicate } from "../../support/json/json-shape.ts";
 import { oldestSemantics } from "./semantics.ts";
 
 interface Variant {

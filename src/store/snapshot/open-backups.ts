@@ -4,7 +4,7 @@
  */
 import type { LogTime, Revision, Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import type { MemoryShare } from "../../support/memory-budget.ts";
+import type { MemoryShare } from "../../support/memory/memory-budget.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 export interface BackupPage {

@@ -3,7 +3,7 @@
  * (SPEC Y7). Keeps nothing in memory between two pages, so a restart changes no result (L3).
  */
 import { InvariantError } from "../../support/assert.ts";
-import { latestTime } from "../../support/json-shape.ts";
+import { latestTime } from "../../support/json/json-shape.ts";
 import { isOfRunOrSchedule, isWaitListKey } from "../shared/key-space.ts";
 import { logSemantics } from "../shared/semantics.ts";
 import { stagedSql } from "../engine/schema.ts";

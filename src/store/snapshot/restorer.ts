@@ -4,7 +4,7 @@
  */
 import { assertNever } from "../../support/assert.ts";
 import { logTime, revision, type ByteString, type LogTime, type Revision, type Slot } from "../../support/brand.ts";
-import { parseJson } from "../../support/json-shape.ts";
+import { parseJson } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import type { Batch, Outcome } from "../shared/command.ts";
 import { jobLeasePrefix } from "../jobs/storage/keys.ts";

@@ -6,7 +6,7 @@
 import { assertNever } from "../../support/assert.ts";
 import { revision, slot, type ByteString, type Revision } from "../../support/brand.ts";
 import { JobsRestored } from "../jobs/restore.ts";
-import { malformed, type Malformed } from "../../support/json-shape.ts";
+import { malformed, type Malformed } from "../../support/json/json-shape.ts";
 import type { StoredRow } from "../engine/keys/row.ts";
 import { decodeRows, type RestoreRow, type SnapshotRow } from "./snapshot-rows.ts";
 import type { StoreTables } from "../tables/tables.ts";

@@ -10,7 +10,7 @@ import { keyLeaseMark } from "../shared/large-commands.ts";
 import { isLeaseName, isName, isStoredKey, isTtl } from "../shared/stored-names.ts";
 import { decodeChanges } from "../engine/history/changes.ts";
 import type { BatchRow, ChangesPart } from "../engine/history/history.ts";
-import { isCount, isList, isTime, isTuple, isWhole, packValue, parseJson } from "../../support/json-shape.ts";
+import { isCount, isList, isTime, isTuple, isWhole, packValue, parseJson } from "../../support/json/json-shape.ts";
 import type { JobRow } from "../jobs/storage/rows.ts";
 import { isRowKey } from "../shared/key-space.ts";
 import { oldestSemantics, SEMANTICS } from "../shared/semantics.ts";

@@ -11,7 +11,7 @@ import type { RowKind } from "../tables/earlier-rows.ts";
 import type { BatchRow } from "../engine/history/history.ts";
 import type { BatchPosition } from "../engine/history/batch-position.ts";
 import { isStoredKey } from "../shared/stored-names.ts";
-import { isCount, isTuple, isWhole, malformed, parseJson, type Malformed } from "../../support/json-shape.ts";
+import { isCount, isTuple, isWhole, malformed, parseJson, type Malformed } from "../../support/json/json-shape.ts";
 import type { BeforeRowChange } from "../jobs/storage/rows.ts";
 import { jobPrefixes } from "../shared/key-space.ts";
 import type { RestoreState } from "../restore/state.ts";

@@ -7,7 +7,7 @@ import { byteString } from "../../support/bytes.ts";
 import type { ByteString, LogTime, Revision } from "../../support/brand.ts";
 import { Hash } from "../../support/hash.ts";
 import { limits } from "../../support/limits.ts";
-import { numberIn } from "../../support/sql.ts";
+import { numberIn } from "../../support/storage/sql.ts";
 import type { KeySpan } from "../engine/keys/key-spans.ts";
 import { storedHold, type LeaseTie } from "../engine/leases/leases.ts";
 import { encodeOutcome } from "../commands/outcome-codec.ts";

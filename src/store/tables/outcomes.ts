@@ -7,12 +7,12 @@ import { assert } from "../../support/assert.ts";
 import { requestId, type LogTime, type RequestId } from "../../support/brand.ts";
 import { isAscii } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
-import { numberIn, textIn, type Sql, type SqlRow } from "../../support/sql.ts";
+import { numberIn, textIn, type Sql, type SqlRow } from "../../support/storage/sql.ts";
 import type { Command, Outcome, Refusal } from "../shared/command.ts";
 import type { BeforeChange } from "./earlier-rows.ts";
 import { decodeOutcome, encodeOutcome, isSmallOutcome, packOutcome, readOutcome } from "../commands/outcome-codec.ts";
 import { isName } from "../shared/stored-names.ts";
-import { isList, isTime, isTuple, parseJson } from "../../support/json-shape.ts";
+import { isList, isTime, isTuple, parseJson } from "../../support/json/json-shape.ts";
 import { briefMs, type StoreLimits } from "../shared/store-limits.ts";
 import { Sweeper } from "./sweeper.ts";
 

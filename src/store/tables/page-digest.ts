@@ -8,7 +8,7 @@ import type { ByteString } from "../../support/brand.ts";
 import { byteString, bytesOf } from "../../support/bytes.ts";
 import { Hash } from "../../support/hash.ts";
 import { limits } from "../../support/limits.ts";
-import type { SqlRow, SqlValue } from "../../support/sql.ts";
+import type { SqlRow, SqlValue } from "../../support/storage/sql.ts";
 import { decodeOutcome, encodeOutcome } from "../commands/outcome-codec.ts";
 import { compareEntries, type ListEntry } from "../jobs/storage/order-table.ts";
 import { currentPage } from "../engine/keys/current-page.ts";

@@ -5,10 +5,10 @@
  */
 import { assert } from "../../support/assert.ts";
 import type { LogTime, Revision } from "../../support/brand.ts";
-import { parseJson } from "../../support/json-shape.ts";
+import { parseJson } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
-import { Lru } from "../../support/lru.ts";
-import { textIn, type SqlRow } from "../../support/sql.ts";
+import { Lru } from "../../support/memory/lru.ts";
+import { textIn, type SqlRow } from "../../support/storage/sql.ts";
 import type { LocalNotes } from "../engine/meta/local-notes.ts";
 import type { PendingRows } from "../engine/pending/pending-rows.ts";
 import { idleAt, packRateLimit, readRateLimit, standingOf, withEntry, withoutNewest } from "../rate-limits/permits.ts";

@@ -2,7 +2,7 @@
  * The next sequence number of each client session, which keeps the client's writes in order (SPEC X3). A session is
  * deleted some time after its last command. A batch writes one row per session, however many commands it has.
  */
-import { numberIn, textIn, type Sql, type SqlRow } from "../../support/sql.ts";
+import { numberIn, textIn, type Sql, type SqlRow } from "../../support/storage/sql.ts";
 import type { LogTime } from "../../support/brand.ts";
 import type { BeforeChange } from "./earlier-rows.ts";
 import type { StoreLimits } from "../shared/store-limits.ts";

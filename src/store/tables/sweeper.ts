@@ -2,7 +2,7 @@
  * Deletes expired rows, a few with each batch, going through the table by key. An expired row already counts as absent,
  * so replicas may delete it at different times. There is no index on the expiry, which would double the written rows.
  */
-import { numberIn, textIn, type Sql } from "../../support/sql.ts";
+import { numberIn, textIn, type Sql } from "../../support/storage/sql.ts";
 
 const hourMs = 3_600_000;
 

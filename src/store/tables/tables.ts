@@ -1,5 +1,5 @@
 /** The objects that manage the store's tables. */
-import type { Sql } from "../../support/sql.ts";
+import type { Sql } from "../../support/storage/sql.ts";
 import { History } from "../engine/history/history.ts";
 import { AppliedSemantics } from "../engine/meta/applied-semantics.ts";
 import { Compaction } from "../engine/history/compaction.ts";

@@ -19,7 +19,7 @@ export const gatewayLimits = {
   localHedgeMs: 500,
   /**
    * The usual gap between a gateway's calls to a replica, in ms. Small requests that arrive in the gap share the next
-   * call (`src/support/call-pacing.ts`).
+   * call (`src/support/timing/call-pacing.ts`).
    */
   coalescingMs: 25,
   /** After this wait, in ms, the next call is sent even if the previous one is unanswered, as it may hang for ever. */

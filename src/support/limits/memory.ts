@@ -1,4 +1,4 @@
-/** Limits of the memory that the replicas of one isolate share (`src/support/memory-budget.ts`). */
+/** Limits of the memory that the replicas of one isolate share (`src/support/memory/memory-budget.ts`). */
 import { KiB, MiB } from "./sizes.ts";
 
 export const memoryLimits = {

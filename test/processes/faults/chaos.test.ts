@@ -6,7 +6,7 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { UsageError } from "../../../src/cli/errors.ts";
+import { UsageError } from "../../../src/program/errors.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import { Disks } from "../../chaos/faults/disks.ts";
 import { hasMajority } from "../../chaos/faults/ledger.ts";

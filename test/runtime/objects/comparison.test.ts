@@ -2,7 +2,7 @@
 import { abortAllDurableObjects, runInDurableObject } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { afterEach, expect, it } from "vitest";
-import type { Sql } from "../../../src/support/sql.ts";
+import type { Sql } from "../../../src/support/storage/sql.ts";
 import { version } from "../../../src/support/version.ts";
 import { sqlOf } from "../../../workers/adapters/sql.ts";
 import { openAsFirstVersion, rollBack } from "../../support/older-formats.ts";

@@ -1,5 +1,5 @@
 /** Rows change in one replica's SQLite, as by a fault of the disk, an operator or an older version (L13). */
-import { hasTable } from "../../../src/support/sql.ts";
+import { hasTable } from "../../../src/support/storage/sql.ts";
 import type { ReplicaNode } from "../nodes/replica-node.ts";
 
 /** Each statement damages rows that the clients of `damaged-rows.test.ts` write at the start and never again. */

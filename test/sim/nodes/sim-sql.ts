@@ -3,7 +3,7 @@
  * be copied, so that a replaced instance continues with its own rows.
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import type { Sql, SqlRow, SqlValue } from "../../../src/support/sql.ts";
+import type { Sql, SqlRow, SqlValue } from "../../../src/support/storage/sql.ts";
 import { checkPlatformLimits } from "../../support/platform-limits.ts";
 
 /** A write failed because the disk is full or the storage process is gone. */

@@ -1,5 +1,5 @@
 /** Several namespaces and the system namespace, with one network and one gateway in each region. */
-import { systemNamespace } from "../../../src/support/system-namespace.ts";
+import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
 import { Lineages } from "../changes/lineages.ts";
 import { Cluster } from "../cluster.ts";
 import type { AcceptorStepRecord } from "../nodes/acceptor-node.ts";

@@ -1,5 +1,5 @@
 /** Compares the state after a recovery with all that was acknowledged, and with what the sources held. */
-import { systemNamespace } from "../../../src/support/system-namespace.ts";
+import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
 import { json } from "../actors/api/answers.ts";
 import type { ApiCall } from "../actors/api/driver.ts";
 import type { World } from "../world.ts";

@@ -6,7 +6,7 @@ import { backup } from "../../../src/cli/backup/backup.ts";
 import { recover } from "../../../src/cli/backup/recover.ts";
 import { restore } from "../../../src/cli/backup/restore.ts";
 import { invoke } from "../../../src/cli/command.ts";
-import { CommandError } from "../../../src/cli/errors.ts";
+import { CommandError } from "../../../src/program/errors.ts";
 import type { Cluster } from "../cluster.ts";
 import { ClientProcess } from "../library/client-process.ts";
 import { useVirtualGlobals } from "../library/globals.ts";

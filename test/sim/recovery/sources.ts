@@ -10,7 +10,7 @@ import { decisionSubject } from "../../../src/paxos/messages.ts";
 import { systemKey } from "../../../src/store/shared/key-space.ts";
 import { slot } from "../../../src/support/brand.ts";
 import { textOf } from "../../../src/support/bytes.ts";
-import { systemNamespace } from "../../../src/support/system-namespace.ts";
+import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
 import { decodeProposal } from "../../../src/wire/decision-value.ts";
 import type { Deployment } from "./deployment.ts";
 

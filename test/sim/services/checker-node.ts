@@ -5,7 +5,7 @@
 import { httpResult, tcpResult, thrownResult, timeoutResult } from "../../../src/services/checks/check-results.ts";
 import type { ActiveCheck } from "../../../src/services/checks/check-results.ts";
 import type { CheckState } from "../../../src/services/model.ts";
-import type { Timers } from "../../../src/support/stalls.ts";
+import type { Timers } from "../../../src/support/checks/stalls.ts";
 import { objectName, type ObjectAddress } from "../../../workers/adapters/port.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { CheckerExecutor } from "../../../workers/objects/checker-executor.ts";

@@ -1,5 +1,5 @@
 /** Timers as on Cloudflare: the clock never passes the next timer. After a pause all timers fire in order, each "on time". */
-import type { Timers } from "../../../src/support/stalls.ts";
+import type { Timers } from "../../../src/support/checks/stalls.ts";
 
 interface Timer {
   readonly at: number;

@@ -60,7 +60,7 @@ const twins: readonly Omit<Twin, "area">[] = [
     name: "repeats-a-refusal-for-a-smaller-cost",
     rule: "K14",
     wrong: "After one expensive call was refused, cheap calls are refused although permits are left.",
-    file: "src/support/refusal-memory.ts",
+    file: "src/support/memory/refusal-memory.ts",
     find: "known === undefined || demand.cost < known.demand.cost",
     replace: "known === undefined",
     check: routes,

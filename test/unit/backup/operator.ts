@@ -7,7 +7,7 @@ import { backup } from "../../../src/cli/backup/backup.ts";
 import { recover } from "../../../src/cli/backup/recover.ts";
 import { restore } from "../../../src/cli/backup/restore.ts";
 import { invoke } from "../../../src/cli/command.ts";
-import { CommandError } from "../../../src/cli/errors.ts";
+import { CommandError } from "../../../src/program/errors.ts";
 import { Deployment, first } from "../workers/features/regions/deployment.ts";
 
 /** @returns true if this and all later requests of the command must not arrive, as after a kill. Or the response. */

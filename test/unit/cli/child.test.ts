@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { runChild, type ChildOptions } from "../../../src/cli/processes/child.ts";
-import { fromPs } from "../../../src/cli/processes/table.ts";
+import { runChild, type ChildOptions } from "../../../src/program/processes/child.ts";
+import { fromPs } from "../../../src/program/processes/table.ts";
 import { isRunning } from "../../support/running.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "synod-child-"));

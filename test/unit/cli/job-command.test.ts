@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../../src/cli/jobs/job-command.ts";
 import { line } from "../../../src/cli/verbs/client.ts";
 import { valueIn } from "../../../src/cli/verbs/json-input.ts";
-import { CannotStart } from "../../../src/cli/processes/child.ts";
+import { CannotStart } from "../../../src/program/processes/child.ts";
 import type { RunningJob as Job } from "../../../src/client/index.ts";
 
 const jobOf = (parts: Partial<Job> = {}): Job =>

@@ -1,7 +1,7 @@
 /** Users' text in the output of the command. */
 import { afterEach, expect, it, vi } from "vitest";
-import { deliver, log, print } from "../../../src/cli/output.ts";
-import { visible, visibleLines } from "../../../src/support/visible.ts";
+import { deliver, log, print } from "../../../src/program/output.ts";
+import { visible, visibleLines } from "../../../src/support/text/visible.ts";
 
 const streams = [process.stdout, process.stderr];
 const wereTerminals = streams.map(({ isTTY }) => isTTY);

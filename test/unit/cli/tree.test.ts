@@ -1,7 +1,7 @@
 /** Which processes get a signal when the system reuses their ids. The tests supply the listing, and no signal is sent. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import type { runningProcesses } from "../../../src/cli/processes/table.ts";
-import { ProcessTree } from "../../../src/cli/processes/tree.ts";
+import type { runningProcesses } from "../../../src/program/processes/table.ts";
+import { ProcessTree } from "../../../src/program/processes/tree.ts";
 
 const table = {
   runningProcesses: vi.fn<typeof runningProcesses>(),

@@ -1,7 +1,7 @@
 /** Tests what the library does with numbers that JSON cannot express. */
 import { afterEach, expect, test, vi } from "vitest";
 import type { Synod } from "../../../src/client/index.ts";
-import { jsonOf } from "../../../src/client/json.ts";
+import { jsonOf } from "../../../src/client/jobs/json.ts";
 import { refuse, scripted } from "./scripted-server.ts";
 
 afterEach(() => void vi.restoreAllMocks());

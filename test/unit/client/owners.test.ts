@@ -1,6 +1,6 @@
 /** What the library tells Synod about its process and its wait, and how it asks for the times of the history. */
 import { expect, it, vi } from "vitest";
-import { nameOn } from "../../../src/client/process-name.ts";
+import { nameOn } from "../../../src/client/transport/process-name.ts";
 import { events, eventText, refuse, scripted, slow, useVirtualTime, within } from "./scripted-server.ts";
 
 useVirtualTime();

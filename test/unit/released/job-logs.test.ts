@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { hasTable } from "../../../src/support/sql.ts";
+import { hasTable } from "../../../src/support/storage/sql.ts";
 import { readArchive, unpack } from "../../released/archive.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 import { done, Jobs } from "../../support/store/job-driver.ts";

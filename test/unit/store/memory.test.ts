@@ -5,7 +5,7 @@ import { Store } from "../../../src/store/store.ts";
 import type { SnapshotPage } from "../../../src/store/snapshot/snapshot.ts";
 import { leaseId, revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
-import type { Sql, SqlRow, SqlValue } from "../../../src/support/sql.ts";
+import type { Sql, SqlRow, SqlValue } from "../../../src/support/storage/sql.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 import { compact, Driver, put, revoke, txn } from "../../support/store/driver.ts";
 import { deleteStep, exists, putStep, rangeFrom, rangeStep, transaction } from "../../support/store/transactions.ts";

@@ -1,6 +1,6 @@
 /** The back-off doubles with each attempt, has a maximum, and has jitter. */
 import { describe, expect, it } from "vitest";
-import { backOffMs, nextPause, pauseAfter } from "../../../src/support/back-off.ts";
+import { backOffMs, nextPause, pauseAfter } from "../../../src/support/timing/back-off.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 
 const drawing = (value: number) => ({ next: () => value });

@@ -1,7 +1,7 @@
 /** Tests the buffering of SQL writes. */
 import { describe, expect, test } from "vitest";
-import { BufferedSql } from "../../../src/support/buffered-sql.ts";
-import type { Sql } from "../../../src/support/sql.ts";
+import { BufferedSql } from "../../../src/support/storage/buffered-sql.ts";
+import type { Sql } from "../../../src/support/storage/sql.ts";
 
 /** Records the statements that reach the database. `[` and `]` enclose a transaction. */
 function open() {

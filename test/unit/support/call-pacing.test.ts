@@ -3,7 +3,7 @@
  * mistake load for distance.
  */
 import { describe, expect, test } from "vitest";
-import { CallPacing } from "../../../src/support/call-pacing.ts";
+import { CallPacing } from "../../../src/support/timing/call-pacing.ts";
 
 /** A pacer after calls with these durations and one request each. They end at 1,000 ms. */
 function paced(...tookMs: readonly number[]): CallPacing {

@@ -1,7 +1,13 @@
 /** Numbered storage formats, shown with a made-up kind of store: migrated wholly or not at all, never downgraded. */
 import { describe, expect, it } from "vitest";
-import { migrate, NewerFormat, recordFormat, type Migration, type StoredKind } from "../../../src/support/formats.ts";
-import type { Sql, SqlRow } from "../../../src/support/sql.ts";
+import {
+  migrate,
+  NewerFormat,
+  recordFormat,
+  type Migration,
+  type StoredKind,
+} from "../../../src/support/storage/formats.ts";
+import type { Sql, SqlRow } from "../../../src/support/storage/sql.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 
 const renamed: Migration = {

@@ -1,6 +1,6 @@
 /** Tests which JSON texts have the same value. */
 import { expect, test } from "vitest";
-import { sameJson } from "../../../src/support/json-equal.ts";
+import { sameJson } from "../../../src/support/json/json-equal.ts";
 
 test.each([
   ['{"a":1,"b":[{"c":null,"d":2}]}', '{"b":[{"d":2,"c":null}],"a":1}', true],

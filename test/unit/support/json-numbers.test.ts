@@ -1,7 +1,7 @@
 /** Tests that the numbers of a JSON text keep their digits. */
 import { expect, test } from "vitest";
-import { sameJson } from "../../../src/support/json-equal.ts";
-import { parseWithDigits, parseWithIntegers, replaceLongNumbers } from "../../../src/support/json-numbers.ts";
+import { sameJson } from "../../../src/support/json/json-equal.ts";
+import { parseWithDigits, parseWithIntegers, replaceLongNumbers } from "../../../src/support/json/json-numbers.ts";
 
 const long = ["1970670598291980288", "-9007199254740993", "12345678901234567.89", "1e400", "-1E+400", "3e-324"];
 

@@ -1,8 +1,8 @@
 /** Texts that exceed a row. `NodeSql` refuses a row of more than 2 MB. */
 import { expect, it } from "vitest";
 import { limits } from "../../../src/support/limits.ts";
-import { LongTexts } from "../../../src/support/long-texts.ts";
-import { hasTable, textIn } from "../../../src/support/sql.ts";
+import { LongTexts } from "../../../src/support/storage/long-texts.ts";
+import { hasTable, textIn } from "../../../src/support/storage/sql.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 
 const { pieceBytes } = limits.log;

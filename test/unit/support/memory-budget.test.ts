@@ -8,7 +8,7 @@ import { Step } from "../../../src/replica/step.ts";
 import { instant, logTime, requestId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { KiB, MiB } from "../../../src/support/limits/sizes.ts";
-import { MemoryBudget } from "../../../src/support/memory-budget.ts";
+import { MemoryBudget } from "../../../src/support/memory/memory-budget.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import { ObjectTimers } from "../../../workers/adapters/timers.ts";
 import { Unanswered } from "../../../workers/adapters/unanswered.ts";

@@ -1,7 +1,7 @@
 /** Time for timeouts: setting the clock back neither lengthens a pause nor reduces an age. */
 import { expect, test } from "vitest";
 import { instant } from "../../../src/support/brand.ts";
-import { SteadyTime } from "../../../src/support/steady-time.ts";
+import { SteadyTime } from "../../../src/support/timing/steady-time.ts";
 
 const hourMs = 3_600_000;
 

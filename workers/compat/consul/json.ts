@@ -3,7 +3,7 @@
  * `ServiceID`), as old clients send them. Unknown fields are refused, as in Consul. Numbers are kept as text, because
  * flags are uint64. Pure.
  */
-import { rawJson } from "../../../src/support/json-numbers.ts";
+import { rawJson } from "../../../src/support/json/json-numbers.ts";
 import { locationIn } from "../../http/bodies/json-faults.ts";
 import { quotesHint } from "../../http/bodies/field-faults.ts";
 import { nearestName, suggestion } from "../../http/bodies/did-you-mean.ts";

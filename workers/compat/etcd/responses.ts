@@ -4,7 +4,7 @@
  */
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { Lru } from "../../../src/support/lru.ts";
+import { Lru } from "../../../src/support/memory/lru.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
 import { userKeyBytes } from "../../../src/store/shared/key-space.ts";
 import type { RequestContext } from "../../context.ts";

@@ -9,7 +9,7 @@ import type { BackupPage } from "../../../src/store/snapshot/open-backups.ts";
 import { decodeRows } from "../../../src/store/snapshot/snapshot-rows.ts";
 import { assert } from "../../../src/support/assert.ts";
 import { base64Of, bytesOfBase64, textOf, utf8 } from "../../../src/support/bytes.ts";
-import { parseJson } from "../../../src/support/json-shape.ts";
+import { parseJson } from "../../../src/support/json/json-shape.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { randomIdentity } from "../../../src/support/random.ts";
 import { decodeProposal } from "../../../src/wire/decision-value.ts";

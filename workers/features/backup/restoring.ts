@@ -8,7 +8,7 @@ import type { RestoreCommand, RestoreResult } from "../../../src/store/restore/c
 import { logTime, requestId, revision, type Revision } from "../../../src/support/brand.ts";
 import { textOf } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { systemNamespace } from "../../../src/support/system-namespace.ts";
+import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
 import { encodeProposal } from "../../../src/wire/decision-value.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { freshIdentity } from "../../http/identity.ts";

@@ -8,7 +8,7 @@ import { startDecisionHandover } from "../../../src/paxos/change/driver.ts";
 import type { Motion } from "../../../src/paxos/decision-group.ts";
 import type { Chosen } from "../../../src/paxos/learner.ts";
 import { decisionSubject, type Accept, type Subject } from "../../../src/paxos/messages.ts";
-import { pauseAfter } from "../../../src/support/back-off.ts";
+import { pauseAfter } from "../../../src/support/timing/back-off.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { decodeProposal, type Decided } from "../../../src/wire/decision-value.ts";
 import { pause, type RequestContext } from "../../context.ts";

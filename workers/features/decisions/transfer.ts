@@ -7,7 +7,7 @@ import type { Chosen } from "../../../src/paxos/learner.ts";
 import { isLater, majorityOf, setDigest, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import { decisionSubject, type AcceptorReply, type Subject } from "../../../src/paxos/messages.ts";
 import { encodeProposal, type Decided } from "../../../src/wire/decision-value.ts";
-import { pauseAfter } from "../../../src/support/back-off.ts";
+import { pauseAfter } from "../../../src/support/timing/back-off.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { Problem, withRecovery } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";

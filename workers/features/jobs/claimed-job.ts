@@ -1,7 +1,7 @@
 /** A claimed job as its worker gets it, in the response to a claim or as the body of a push. Pure. */
 import type { ClaimedJob } from "../../../src/store/jobs/queues/exchange.ts";
 import { jobId } from "../../../src/store/jobs/storage/keys.ts";
-import { parseWithDigits } from "../../../src/support/json-numbers.ts";
+import { parseWithDigits } from "../../../src/support/json/json-numbers.ts";
 import type { FoundJob } from "./jobs.ts";
 
 export const claimedJobOf = ({ job, record: { attempts, key, checkpoint }, data }: FoundJob): ClaimedJob => ({

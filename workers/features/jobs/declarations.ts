@@ -2,10 +2,10 @@
  * Which queues have a handler in a Worker, and with which settings. The Worker's code is the only source: no request
  * and no stored setting can name a handler (SPEC J44). Replicas ask in order to push jobs, and gateways to show queues.
  */
-import { isDoctorNamespace, probeQueue } from "../../../src/support/doctor-namespace.ts";
+import { isDoctorNamespace, probeQueue } from "../../../src/support/names/doctor-namespace.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { sameValue } from "../../../src/support/json-equal.ts";
-import { parseJson } from "../../../src/support/json-shape.ts";
+import { sameValue } from "../../../src/support/json/json-equal.ts";
+import { parseJson } from "../../../src/support/json/json-shape.ts";
 import { isChanges } from "../../../src/store/jobs/queues/settings-codec.ts";
 import { defaultSettings, type QueueSettings } from "../../../src/store/jobs/storage/record.ts";
 import type { HandlerSource } from "../../adapters/port.ts";

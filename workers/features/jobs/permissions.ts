@@ -5,7 +5,7 @@ import { isQueueName } from "../../../src/store/jobs/storage/keys.ts";
 import { readSteps } from "../../../src/store/jobs/workflows/definition.ts";
 import { queuesOf, type QueueScope } from "../../../src/store/jobs/workflows/queue-scope.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
-import { maskedUrl } from "../../../src/support/hidden-values.ts";
+import { maskedUrl } from "../../../src/support/text/hidden-values.ts";
 import type { QueueSettings } from "../../../src/store/jobs/storage/record.ts";
 import type { RequestContext } from "../../context.ts";
 import { demand, may } from "../../http/permissions/permit.ts";

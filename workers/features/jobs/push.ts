@@ -3,10 +3,10 @@
  * a report. Calls only hosts that health checks may call, and follows no redirect.
  */
 import { utf8Length } from "../../../src/support/bytes.ts";
-import { clippedStack } from "../../../src/support/clipped-stack.ts";
-import { hidden } from "../../../src/support/hidden-values.ts";
-import { keepDigits } from "../../../src/support/json-numbers.ts";
-import { parseJson } from "../../../src/support/json-shape.ts";
+import { clippedStack } from "../../../src/support/text/clipped-stack.ts";
+import { hidden } from "../../../src/support/text/hidden-values.ts";
+import { keepDigits } from "../../../src/support/json/json-numbers.ts";
+import { parseJson } from "../../../src/support/json/json-shape.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { checkTarget, type Allowed } from "../../../src/services/checks/check-target.ts";
 import { sameZoneFault } from "../../../src/services/checks/same-zone.ts";

@@ -1,7 +1,7 @@
 /** Encodes the stored value of an entry in the queue of a lock or election. An unreadable value gets defaults. Pure. */
 import * as v from "valibot";
 import { packBytes, textOf, unpackBytes, utf8 } from "../../../src/support/bytes.ts";
-import { parseJson } from "../../../src/support/json-shape.ts";
+import { parseJson } from "../../../src/support/json/json-shape.ts";
 
 export interface EntryValue {
   readonly ttlMs: number;

@@ -6,7 +6,7 @@ import { assert } from "../../../src/support/assert.ts";
 import type { ClientReply, ReadRequest, WriteRequest } from "../../../src/replica/messages.ts";
 import { standingOf } from "../../../src/store/rate-limits/permits.ts";
 import { reserveMsOf } from "../../../src/support/limits/rate-limits.ts";
-import { standingAtZero, type Demand, type Standing } from "../../../src/support/refusal-memory.ts";
+import { standingAtZero, type Demand, type Standing } from "../../../src/support/memory/refusal-memory.ts";
 import type { RequestContext } from "../../context.ts";
 import { briefIdentity, freshIdentity, ownName } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";

@@ -4,7 +4,7 @@
  * that it replaces, so repeating it never causes a second change (SPEC M25).
  */
 import { limits } from "../../../src/support/limits.ts";
-import { backOffMs } from "../../../src/support/back-off.ts";
+import { backOffMs } from "../../../src/support/timing/back-off.ts";
 import { randomIdentity } from "../../../src/support/random.ts";
 import { ballot } from "../../../src/paxos/ballot.ts";
 import { startChoice, startHandover, startPlan, type DriverStep } from "../../../src/paxos/change/driver.ts";

@@ -4,7 +4,7 @@
  */
 import type { ByteString, Revision } from "../../../src/support/brand.ts";
 import { textOf, utf8 } from "../../../src/support/bytes.ts";
-import type { Stored } from "../../../src/support/check-progress.ts";
+import type { Stored } from "../../../src/support/checks/check-progress.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { uncalledState } from "../../../src/services/checks/check-results.ts";
 import * as keys from "../../../src/services/keys.ts";

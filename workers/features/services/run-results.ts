@@ -3,7 +3,7 @@
  * state or removes the instance (SPEC S7). It applies only if the registration is unchanged since the read (S8, S13).
  */
 import { assert } from "../../../src/support/assert.ts";
-import type { Stored } from "../../../src/support/check-progress.ts";
+import type { Stored } from "../../../src/support/checks/check-progress.ts";
 import { asRegistered } from "../../../src/services/checks/probes.ts";
 import { isRegisteredAs, reportNodeState, setState } from "../../../src/services/checks/states.ts";
 import { removeDead } from "../../../src/services/deregister.ts";

@@ -5,9 +5,9 @@
  */
 import { systemKey } from "../../../src/store/shared/key-space.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
-import { isDoctorNamespace } from "../../../src/support/doctor-namespace.ts";
+import { isDoctorNamespace } from "../../../src/support/names/doctor-namespace.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { systemNamespace } from "../../../src/support/system-namespace.ts";
+import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { actingAs } from "../../http/permissions/permit.ts";
 import { system } from "../../http/permissions/principal.ts";

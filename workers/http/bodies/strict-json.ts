@@ -4,7 +4,7 @@
  */
 import { textOf } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { parseJson } from "../../../src/support/json-shape.ts";
+import { parseJson } from "../../../src/support/json/json-shape.ts";
 import { whyNotJson } from "./json-faults.ts";
 
 export type StrictJson =

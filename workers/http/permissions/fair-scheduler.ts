@@ -5,7 +5,7 @@
  * delays a client that is the only active one (`activity.ts`).
  */
 import { limits } from "../../../src/support/limits.ts";
-import { Lru } from "../../../src/support/lru.ts";
+import { Lru } from "../../../src/support/memory/lru.ts";
 import { Activity } from "./activity.ts";
 import { addressOf } from "./time-rate-limit.ts";
 

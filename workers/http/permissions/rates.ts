@@ -4,7 +4,7 @@
  * exceeds the burst passes, and later requests are refused until the bucket has refilled (SPEC Z15). Pure.
  */
 import { limits } from "../../../src/support/limits.ts";
-import { Lru } from "../../../src/support/lru.ts";
+import { Lru } from "../../../src/support/memory/lru.ts";
 import { Problem } from "../responses/problems.ts";
 
 export interface Rate {

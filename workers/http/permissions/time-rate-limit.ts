@@ -4,7 +4,7 @@
  * requests are not limited. Each socket has its own bucket.
  */
 import { limits } from "../../../src/support/limits.ts";
-import type { Lru } from "../../../src/support/lru.ts";
+import type { Lru } from "../../../src/support/memory/lru.ts";
 import { Problem } from "../responses/problems.ts";
 
 /** A token bucket: it fills with time, and each request takes one token. */

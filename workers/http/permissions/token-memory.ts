@@ -2,7 +2,7 @@
 import type { Credential } from "../../../src/tokens/token-record.ts";
 import type { Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { Lru } from "../../../src/support/lru.ts";
+import { Lru } from "../../../src/support/memory/lru.ts";
 import type { Principal, RequestContext } from "../../context.ts";
 import { Buckets } from "./rates.ts";
 

@@ -4,7 +4,7 @@
  * normalise URLs before the Worker runs. Their users must percent-encode whole keys. Pure.
  */
 import { bytesOf } from "../../../src/support/bytes.ts";
-import { systemNamespace } from "../../../src/support/system-namespace.ts";
+import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
 import { Problem } from "../responses/problems.ts";
 
 const defaultNamespace = "default";

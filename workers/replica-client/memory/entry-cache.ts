@@ -6,10 +6,10 @@
  */
 import { instant, revision as revisionOf, type Instant, type Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { SteadyTime } from "../../../src/support/steady-time.ts";
+import { SteadyTime } from "../../../src/support/timing/steady-time.ts";
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
-import { Lru } from "../../../src/support/lru.ts";
+import { Lru } from "../../../src/support/memory/lru.ts";
 
 type Result = Extract<ClientReply, { type: "result" }>;
 

@@ -8,7 +8,7 @@
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { ClientRequest } from "../../../src/replica/messages.ts";
-import { Lru } from "../../../src/support/lru.ts";
+import { Lru } from "../../../src/support/memory/lru.ts";
 
 interface Leader {
   readonly region: string;

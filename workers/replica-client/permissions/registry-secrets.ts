@@ -3,7 +3,7 @@
  * passes every result for a limited API token through here, so no API can show them or filter by them. Upholds Z28.
  */
 import { onAll, onName } from "../../../src/tokens/needs.ts";
-import { hidden, maskedUrl } from "../../../src/support/hidden-values.ts";
+import { hidden, maskedUrl } from "../../../src/support/text/hidden-values.ts";
 import { asRegistered, probeOf } from "../../../src/services/checks/probes.ts";
 import type {
   CheckDefinition,

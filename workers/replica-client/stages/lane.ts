@@ -1,7 +1,7 @@
 /** The state of `coalesce.ts`: the requests that wait for a call to one replica, and the calls in progress. */
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { CallPacing } from "../../../src/support/call-pacing.ts";
+import { CallPacing } from "../../../src/support/timing/call-pacing.ts";
 
 interface LaneReply {
   /** Null if the call failed. */

@@ -3,7 +3,7 @@
  * resumes after the last complete revision (SPEC I10). It never waits for a client: it keeps recent events, and each
  * subscriber takes them from its own position (I14).
  */
-import { nextPause } from "../../../support/back-off.ts";
+import { nextPause } from "../../../support/timing/back-off.ts";
 import { watchLimits } from "./limits.ts";
 import { firstIndex, hasAnyKey, hasKey, type Scope } from "./scope.ts";
 import { isPassing, pause, sizeOf, type Event, type SourcePage, type WatchSource } from "./source.ts";

@@ -4,7 +4,7 @@
  */
 import { SynodError } from "../../../client/index.ts";
 import type { BackupPageJson, StatusJson } from "../../../client/json-types.ts";
-import { CommandError } from "../../errors.ts";
+import { CommandError } from "../../../program/errors.ts";
 import { showProgress } from "../../progress.ts";
 import type { BackupSession } from "../session.ts";
 import type { PresentState } from "./history.ts";

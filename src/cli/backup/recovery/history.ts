@@ -4,7 +4,7 @@
  */
 import { hasTokens, totalLines, type Manifest } from "../../../backup/manifest.ts";
 import { limits } from "../../../support/limits.ts";
-import { systemNamespace } from "../../../support/system-namespace.ts";
+import { systemNamespace } from "../../../support/names/system-namespace.ts";
 import type { Backup } from "../choose.ts";
 
 /** The data of a backup, or of a working namespace. `replica` is null if a majority has confirmed it at `time`. */

@@ -1,5 +1,5 @@
 /** The plan of one namespace's recovery, in words and as JSON. Pure. */
-import { systemNamespace } from "../../../support/system-namespace.ts";
+import { systemNamespace } from "../../../support/names/system-namespace.ts";
 import { contentsOf, jsonOfBackup } from "../inspect.ts";
 import { labelOf } from "../session.ts";
 import type { NamespaceCondition } from "./examine.ts";

@@ -5,8 +5,8 @@
  * Upholds Y13 and Y16.
  */
 import { SynodError } from "../../../client/index.ts";
-import { systemNamespace } from "../../../support/system-namespace.ts";
-import { CommandError } from "../../errors.ts";
+import { systemNamespace } from "../../../support/names/system-namespace.ts";
+import { CommandError } from "../../../program/errors.ts";
 import type { Backup } from "../choose.ts";
 import { listedIn, listSpace, recordsOfSystem } from "../saving.ts";
 import { sendBackup } from "../sending.ts";

@@ -5,7 +5,7 @@
  */
 import { SynodError } from "../../../client/index.ts";
 import { limits } from "../../../support/limits.ts";
-import { CommandError } from "../../errors.ts";
+import { CommandError } from "../../../program/errors.ts";
 import { showProgress } from "../../progress.ts";
 import type { Backup } from "../choose.ts";
 import { isWritable, takesBackups } from "../directory.ts";

@@ -4,7 +4,7 @@ import { DamagedBackup, revisionOfBackup } from "../../../backup/archive.ts";
 import type { Archive, BackupPlace, WritableArchive } from "../../../backup/archive.ts";
 import { readManifest } from "../../../backup/manifest.ts";
 import { pagesOf } from "../../../backup/read.ts";
-import { CommandError } from "../../errors.ts";
+import { CommandError } from "../../../program/errors.ts";
 import type { Backup } from "../choose.ts";
 import { directoryArchive, openDirectory, takesBackups } from "../directory.ts";
 import { verifyWithProgress } from "../inspect.ts";

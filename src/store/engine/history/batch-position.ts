@@ -1,6 +1,6 @@
 /** The store's position after a batch of commands, as stored in the batch's row of the table `batches`. */
 import { logTime, revision, slot, type LogTime, type Revision, type Slot } from "../../../support/brand.ts";
-import { numberIn, type SqlRow } from "../../../support/sql.ts";
+import { numberIn, type SqlRow } from "../../../support/storage/sql.ts";
 
 /** `before` and `revision` are the store's revisions before and after the batch. */
 export interface BatchPosition {

@@ -4,7 +4,7 @@
  * lease may end with very many keys.
  */
 import { revision, type ByteString, type Revision } from "../../../support/brand.ts";
-import { isList, isWhole, parseJson } from "../../../support/json-shape.ts";
+import { isList, isWhole, parseJson } from "../../../support/json/json-shape.ts";
 import { isAuthor, isStoredKey } from "../../shared/stored-names.ts";
 
 export interface ChangedKey {

@@ -6,7 +6,7 @@
  */
 import { revision, type ByteString, type Revision } from "../../../support/brand.ts";
 import { prefixEnd } from "../../../support/bytes.ts";
-import { textIn, type Sql } from "../../../support/sql.ts";
+import { textIn, type Sql } from "../../../support/storage/sql.ts";
 import type { KeyRange } from "../../shared/transaction.ts";
 
 /** The number of groups per first byte. */

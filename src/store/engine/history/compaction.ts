@@ -7,7 +7,7 @@
  * loaded a snapshot lacks the rows that its source had deleted while the snapshot was read.
  */
 import { revision, slot, type LogTime, type Revision, type Slot } from "../../../support/brand.ts";
-import { textIn, type Sql } from "../../../support/sql.ts";
+import { textIn, type Sql } from "../../../support/storage/sql.ts";
 import type { BatchPosition } from "./batch-position.ts";
 import type { RemoveRow } from "./changes.ts";
 import type { History } from "./history.ts";

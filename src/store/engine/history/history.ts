@@ -7,8 +7,8 @@
 import { assert } from "../../../support/assert.ts";
 import { revision, slot, type LogTime, type Revision, type Slot } from "../../../support/brand.ts";
 import { utf8Length } from "../../../support/bytes.ts";
-import { LongTexts } from "../../../support/long-texts.ts";
-import { numberIn, textIn, type Sql, type SqlValue } from "../../../support/sql.ts";
+import { LongTexts } from "../../../support/storage/long-texts.ts";
+import { numberIn, textIn, type Sql, type SqlValue } from "../../../support/storage/sql.ts";
 import { decodeChanges, eachSuperseded, type RemoveRow, type ChangedKey } from "./changes.ts";
 import { LatestBatches, type KeptBatch } from "./latest-batches.ts";
 import { positionIn, type BatchPosition } from "./batch-position.ts";

@@ -4,7 +4,7 @@
  * (`buffered-sql.ts`).
  */
 import type { Slot } from "../../../support/brand.ts";
-import { numberIn, textIn, type Sql } from "../../../support/sql.ts";
+import { numberIn, textIn, type Sql } from "../../../support/storage/sql.ts";
 import { positionIn, type BatchPosition } from "./batch-position.ts";
 
 export interface OldBatch {

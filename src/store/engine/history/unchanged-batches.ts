@@ -4,7 +4,7 @@
  * costs no further writes. The table therefore has gaps before `firstKept`.
  */
 import { slot, type Slot } from "../../../support/brand.ts";
-import { textIn, type Sql } from "../../../support/sql.ts";
+import { textIn, type Sql } from "../../../support/storage/sql.ts";
 import { positionIn, type BatchPosition } from "./batch-position.ts";
 import { briefMs, type StoreLimits } from "../../shared/store-limits.ts";
 

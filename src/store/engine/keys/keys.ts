@@ -6,7 +6,7 @@
 import { assert } from "../../../support/assert.ts";
 import { revision, leaseId, type ByteString, type Revision } from "../../../support/brand.ts";
 import { byteString, asBytes, bytesOf, isAscii, type BytesOrText } from "../../../support/bytes.ts";
-import { bytesIn, numberIn, type Sql, type SqlRow, type SqlValue } from "../../../support/sql.ts";
+import { bytesIn, numberIn, type Sql, type SqlRow, type SqlValue } from "../../../support/storage/sql.ts";
 import { settingSpace } from "../../shared/key-space.ts";
 import type { Entry } from "../../shared/entry.ts";
 import { atRevision, clausesOf, columnOf, namesIn, sizesAtRevision, spanBindings } from "./key-spans.ts";

@@ -5,7 +5,7 @@
 import { assert } from "../../../support/assert.ts";
 import type { ByteString, Revision } from "../../../support/brand.ts";
 import { bytesOf } from "../../../support/bytes.ts";
-import { bytesIn, numberIn, type Sql } from "../../../support/sql.ts";
+import { bytesIn, numberIn, type Sql } from "../../../support/storage/sql.ts";
 
 /** Larger values are not stored in their key's row. The limit may be raised, because existing rows stay valid. */
 export const largeValueBytes = 4096;

@@ -5,7 +5,7 @@
  */
 import { revision, slot, type ByteString, type Revision, type Slot } from "../../../support/brand.ts";
 import { asBytes, textOf, type BytesOrText } from "../../../support/bytes.ts";
-import { textIn, type Sql } from "../../../support/sql.ts";
+import { textIn, type Sql } from "../../../support/storage/sql.ts";
 import type { KeySpan } from "./key-spans.ts";
 import type { KeyRow, StoredRow } from "./row.ts";
 

@@ -4,7 +4,7 @@
  */
 import { leaseId, type ByteString, type LeaseId } from "../../../support/brand.ts";
 import { byteString } from "../../../support/bytes.ts";
-import { bytesIn, numberIn, textIn, type SqlRow } from "../../../support/sql.ts";
+import { bytesIn, numberIn, textIn, type SqlRow } from "../../../support/storage/sql.ts";
 import type { PendingRows } from "../pending/pending-rows.ts";
 import type { Lease } from "./lease.ts";
 import { endOf } from "./rules.ts";

@@ -1,5 +1,5 @@
 /** Reads the table `leases` together with its pending rows (SPEC L29). */
-import type { SqlRow, SqlValue } from "../../../support/sql.ts";
+import type { SqlRow, SqlValue } from "../../../support/storage/sql.ts";
 import type { PendingRows } from "../pending/pending-rows.ts";
 
 /** What follows `FROM` in a statement, with the values of its parameters. */

@@ -8,7 +8,7 @@ import { leaseId } from "../../../support/brand.ts";
 import type { ByteString, Instant, LeaseId, LogTime, Slot } from "../../../support/brand.ts";
 import { byteString, bytesOf } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
-import { bytesIn, compareText, numberIn, textIn, type SqlRow, type SqlValue } from "../../../support/sql.ts";
+import { bytesIn, compareText, numberIn, textIn, type SqlRow, type SqlValue } from "../../../support/storage/sql.ts";
 import { keyLeaseId, KeyLeases } from "./key-leases.ts";
 import { LeaseGroups } from "./lease-groups.ts";
 import type { OwnLease } from "../../shared/command.ts";

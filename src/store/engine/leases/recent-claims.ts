@@ -4,7 +4,7 @@
  * differ in where they keep it (SPEC L3).
  */
 import type { LeaseId } from "../../../support/brand.ts";
-import { textIn, type Sql } from "../../../support/sql.ts";
+import { textIn, type Sql } from "../../../support/storage/sql.ts";
 import type { Lease } from "./lease.ts";
 
 export class RecentClaims {

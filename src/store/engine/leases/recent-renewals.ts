@@ -5,7 +5,7 @@
  */
 import { utf8Length } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
-import { numberIn, textIn } from "../../../support/sql.ts";
+import { numberIn, textIn } from "../../../support/storage/sql.ts";
 import type { PendingRows } from "../pending/pending-rows.ts";
 import { leaseRows, pendingLease, type LeaseSource } from "./lease-rows.ts";
 import type { Lease } from "./lease.ts";

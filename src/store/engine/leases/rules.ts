@@ -5,7 +5,7 @@
 import type { LogTime } from "../../../support/brand.ts";
 import type { ExpiryGuard } from "../../shared/command.ts";
 import type { LeaseGroup, Lease } from "./lease.ts";
-import { latestTime } from "../../../support/json-shape.ts";
+import { latestTime } from "../../../support/json/json-shape.ts";
 import { limits } from "../../../support/limits.ts";
 
 /** The first log time at which a lease may end if it is not renewed. */

@@ -3,8 +3,8 @@
  * semantics only after every replica has reported that it knows them (SPEC L4). So every replica supports what was
  * applied once, and a replica that has just started need not ask. The row is written only when the value grows.
  */
-import { readableFormat, recordFormat } from "../../../support/formats.ts";
-import { textIn, type Sql } from "../../../support/sql.ts";
+import { readableFormat, recordFormat } from "../../../support/storage/formats.ts";
+import { textIn, type Sql } from "../../../support/storage/sql.ts";
 import { logSemantics, oldestSemantics } from "../../shared/semantics.ts";
 
 /** L15: the formats that a store gets with the semantics of its log. Each keeps the previous version away. */

@@ -2,7 +2,7 @@
  * Small values that a replica keeps with its store, but that do not follow from the log. They are in no digest and no
  * snapshot, and loading a snapshot deletes them. They must never change the result of a batch (SPEC L3).
  */
-import { textIn, type Sql } from "../../../support/sql.ts";
+import { textIn, type Sql } from "../../../support/storage/sql.ts";
 
 type Name =
   | "availability"

@@ -2,8 +2,8 @@
  * The format number of the service registry's keys. They are migrated by commands of the log (`registry-migration.ts`),
  * so the number is recorded when that migration has ended. Applying a batch must never read the number (SPEC L3).
  */
-import { forgetFormat, readableFormat, recordFormat } from "../../../support/formats.ts";
-import type { Sql } from "../../../support/sql.ts";
+import { forgetFormat, readableFormat, recordFormat } from "../../../support/storage/formats.ts";
+import type { Sql } from "../../../support/storage/sql.ts";
 import type { TouchedKeys } from "../history/change-log.ts";
 import { serviceSpace } from "../../shared/key-space.ts";
 

@@ -2,8 +2,8 @@
  * Format 2 of the store: the table `kv` becomes `entries`, and large values get a table of their own. No row is
  * copied here: a large value is read from either table, and `0002-moving-large-values.ts` moves them later.
  */
-import type { Migration } from "../../../support/formats.ts";
-import { hasTable, type Sql } from "../../../support/sql.ts";
+import type { Migration } from "../../../support/storage/formats.ts";
+import { hasTable, type Sql } from "../../../support/storage/sql.ts";
 
 /** The tables of format 1 besides `kv`. */
 export const tablesBesideKeys = ["batches", "changes", "leases", "lease_keys", "outcomes", "sessions", "store_meta"];

@@ -6,7 +6,7 @@
 import { revision } from "../../../support/brand.ts";
 import { byteString, bytesOf } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
-import { bytesIn, numberIn, type Sql } from "../../../support/sql.ts";
+import { bytesIn, numberIn, type Sql } from "../../../support/storage/sql.ts";
 import { largeValueBytes } from "../keys/large-values.ts";
 import type { Keys } from "../keys/keys.ts";
 import type { LocalNotes } from "../meta/local-notes.ts";

@@ -1,5 +1,5 @@
 /** Format 3 of the store: a table for the order of jobs. Stores of earlier formats have no jobs. */
-import type { Migration } from "../../../support/formats.ts";
+import type { Migration } from "../../../support/storage/formats.ts";
 
 const columns =
   "queue TEXT, list INTEGER, grp TEXT, rank INTEGER, name TEXT, PRIMARY KEY (queue, list, grp, rank, name)";

@@ -5,8 +5,8 @@
  * Version 0.1.0 reads no format number. In a store of 0.2.0 it fails at every key, falls behind, and loads a snapshot.
  * That creates a table `kv` and replaces all tables of format 1. The newer tables stay as they were.
  */
-import { forgetFormat, type Migration } from "../../../support/formats.ts";
-import { hasTable, textIn, type Sql } from "../../../support/sql.ts";
+import { forgetFormat, type Migration } from "../../../support/storage/formats.ts";
+import { hasTable, textIn, type Sql } from "../../../support/storage/sql.ts";
 import { bytesOf } from "../../../support/bytes.ts";
 import { decodeChanges } from "../history/changes.ts";
 import { registryKind } from "../meta/registry-format.ts";

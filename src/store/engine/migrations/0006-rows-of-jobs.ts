@@ -2,8 +2,8 @@
  * Format 6 of the store: a table for jobs without history, and many entries in one row of `job_order`. Existing rows of
  * `job_order` stay valid. Each job moves to the new table when a command next changes it.
  */
-import type { Migration } from "../../../support/formats.ts";
-import { hasTable } from "../../../support/sql.ts";
+import type { Migration } from "../../../support/storage/formats.ts";
+import { hasTable } from "../../../support/storage/sql.ts";
 
 export const rowsOfJobs: Migration = {
   to: 6,

@@ -5,7 +5,7 @@
  */
 import type { ByteString, LogTime, Revision, Slot } from "../../../support/brand.ts";
 import { limits } from "../../../support/limits.ts";
-import { numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../../support/sql.ts";
+import { numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../../support/storage/sql.ts";
 import { PendingTable, type StoredChanges } from "./pending-table.ts";
 import type { Cells } from "./table-writes.ts";
 

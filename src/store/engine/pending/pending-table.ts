@@ -1,5 +1,5 @@
 /** The pending changes of one table, by primary key, and their merging with the table's rows (SPEC L28, L29). */
-import { compareText, type Sql } from "../../../support/sql.ts";
+import { compareText, type Sql } from "../../../support/storage/sql.ts";
 import { TableWrites, type Cells, type TableShape } from "./table-writes.ts";
 
 export interface Change<Key, Row> {

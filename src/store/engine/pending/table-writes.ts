@@ -1,6 +1,6 @@
 /** Writes and deletes many rows of a table with few statements. */
 import { bytesOf, isAscii } from "../../../support/bytes.ts";
-import type { Sql, SqlValue } from "../../../support/sql.ts";
+import type { Sql, SqlValue } from "../../../support/storage/sql.ts";
 
 /** The values of a row, or of its primary key. A column named `key` is a BLOB, and its value here a byte string. */
 export type Cells = readonly (string | number | null)[];

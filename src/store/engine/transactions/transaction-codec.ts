@@ -7,7 +7,7 @@ import { leaseId, revision, type ByteString } from "../../../support/brand.ts";
 import { unpackBytes } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
 import type { Entry } from "../../shared/entry.ts";
-import { isCount, isInteger, isList, isText, isTuple, isWhole, packValue } from "../../../support/json-shape.ts";
+import { isCount, isInteger, isList, isText, isTuple, isWhole, packValue } from "../../../support/json/json-shape.ts";
 import { isLeaseName, isRangeEnd, isStoredKey, isTtl } from "../../shared/stored-names.ts";
 import { changesKeyTwice, sizeOf } from "../../shared/transaction.ts";
 import type {

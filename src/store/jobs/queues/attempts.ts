@@ -13,7 +13,7 @@ import { forgetQueueIfEmpty } from "./forget-queue.ts";
 import { endHold, holdGroup, isOrdered } from "./groups.ts";
 import { jobId, jobOfId, leaseOfClaim, settingsKey, type JobName } from "../storage/keys.ts";
 import { revision, type LeaseId } from "../../../support/brand.ts";
-import { pauseAfter } from "../../../support/back-off.ts";
+import { pauseAfter } from "../../../support/timing/back-off.ts";
 import { backOff, endBackoff, isRefusedAlone, noteAccepted } from "./push-backoff.ts";
 import { tendBy } from "./queue-timer.ts";
 import { isStopping, type Backoff, type JobRecord } from "../storage/record.ts";

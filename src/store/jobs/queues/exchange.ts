@@ -2,7 +2,7 @@
  * The command that reports on a worker's attempts and claims its next jobs (SPEC J16), with its outcome and their
  * encodings. It contains a `report` and a `claim`, which `operations.ts` applies in this order.
  */
-import { isList, isTuple, isWhole, malformed, type Malformed } from "../../../support/json-shape.ts";
+import { isList, isTuple, isWhole, malformed, type Malformed } from "../../../support/json/json-shape.ts";
 import type { Codec } from "../../shared/variants.ts";
 import { isJobName, type JobName } from "../storage/keys.ts";
 

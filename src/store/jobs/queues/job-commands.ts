@@ -13,7 +13,7 @@ import {
   isWhole,
   malformed,
   type Malformed,
-} from "../../../support/json-shape.ts";
+} from "../../../support/json/json-shape.ts";
 import { codecOf, fromStart, orMalformed, variant, variantCodec } from "../../shared/variants.ts";
 import type { CodecTable, OfType, UnionCodec, VersionTable } from "../../shared/variants.ts";
 import type { Transaction } from "../../shared/transaction.ts";

@@ -1,6 +1,6 @@
 /** Decides what happens if a job is added under another job's deduplication key (SPEC J14). Deterministic (SPEC L3). */
 import { utf8Length } from "../../../support/bytes.ts";
-import { sameJson } from "../../../support/json-equal.ts";
+import { sameJson } from "../../../support/json/json-equal.ts";
 import { isDoomed } from "./bulk.ts";
 import type { JobName } from "../storage/keys.ts";
 import { hasStarted, isEnded, keptMs, type JobRecord } from "../storage/record.ts";

@@ -4,7 +4,7 @@
  * probes try different jobs. If one succeeds, the refused jobs were the cause (SPEC J29). Deterministic (SPEC L3).
  */
 import { limits } from "../../../support/limits.ts";
-import { nextPause } from "../../../support/back-off.ts";
+import { nextPause } from "../../../support/timing/back-off.ts";
 import { isBlocked, isOrdered } from "./groups.ts";
 import type { JobName } from "../storage/keys.ts";
 import { lists } from "../storage/order.ts";

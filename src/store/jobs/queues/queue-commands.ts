@@ -1,5 +1,5 @@
 /** The commands that change a whole queue, and their encoding. `queue-operations.ts` applies them. */
-import { isTuple } from "../../../support/json-shape.ts";
+import { isTuple } from "../../../support/json/json-shape.ts";
 import { logSemantics } from "../../shared/semantics.ts";
 import { codecOf, fromStart, semanticsIn, variant, type CodecTable, type VersionTable } from "../../shared/variants.ts";
 import { isJobName, isQueueName, type JobName } from "../storage/keys.ts";

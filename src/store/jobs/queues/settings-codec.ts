@@ -5,7 +5,7 @@
  * settings uses `configure` where that is enough.
  */
 import { limits } from "../../../support/limits.ts";
-import { sameValue } from "../../../support/json-equal.ts";
+import { sameValue } from "../../../support/json/json-equal.ts";
 import {
   isBoolean,
   isCount,
@@ -17,7 +17,7 @@ import {
   textUpTo,
   wholeIn,
   type Predicate,
-} from "../../../support/json-shape.ts";
+} from "../../../support/json/json-shape.ts";
 import { defaultSettings, type Backoff, type Push, type QueueSettings, type StartRate } from "../storage/record.ts";
 import { isShort } from "./shapes.ts";
 import { logSemantics } from "../../shared/semantics.ts";

@@ -3,8 +3,8 @@
  * are written at the end, with their last values. Keeps the records and the sorted lists of jobs (`order`) consistent.
  * A "claim" is a worker's request for jobs, and a "run" is one execution of a workflow.
  */
-import { parseWithIntegers } from "../../../support/json-numbers.ts";
-import { parseJson } from "../../../support/json-shape.ts";
+import { parseWithIntegers } from "../../../support/json/json-numbers.ts";
+import { parseJson } from "../../../support/json/json-shape.ts";
 import { revision, type ByteString, type LeaseId, type Revision } from "../../../support/brand.ts";
 import { asBytes, type BytesOrText } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";

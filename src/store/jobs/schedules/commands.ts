@@ -5,7 +5,16 @@ import { codecOf, fromStart, semanticsIn, variant } from "../../shared/variants.
 import type { CodecTable, VersionTable } from "../../shared/variants.ts";
 import { isQueueName } from "../storage/keys.ts";
 import { isJson, isShort } from "../queues/shapes.ts";
-import { isCount, isList, isText, isTime, isTuple, isWhole, orNull, wholeIn } from "../../../support/json-shape.ts";
+import {
+  isCount,
+  isList,
+  isText,
+  isTime,
+  isTuple,
+  isWhole,
+  orNull,
+  wholeIn,
+} from "../../../support/json/json-shape.ts";
 import { missedPolicies, overlapPolicies } from "./record.ts";
 import type { ScheduleRecord, ScheduleSettings, ScheduleTarget } from "./record.ts";
 import { isQueueScope, type QueueScope } from "../workflows/queue-scope.ts";

@@ -3,7 +3,7 @@
  * rows however many jobs it moves. A row's primary key is a lower bound of its entries, and the next row's key is their
  * upper bound. Replicas may divide a list differently. Reads depend only on the entries (SPEC L3).
  */
-import { compareText, numberIn, textIn, type SqlRow } from "../../../support/sql.ts";
+import { compareText, numberIn, textIn, type SqlRow } from "../../../support/storage/sql.ts";
 import type { PendingRows } from "../../engine/pending/pending-rows.ts";
 
 export type OrderList = readonly [queue: string, list: number, group: string];

@@ -6,7 +6,7 @@
  */
 import { revision, type ByteString, type Revision } from "../../../support/brand.ts";
 import { byteString, bytesOf, prefixEnd, utf8, type BytesOrText } from "../../../support/bytes.ts";
-import { bytesIn, numberIn, textIn } from "../../../support/sql.ts";
+import { bytesIn, numberIn, textIn } from "../../../support/storage/sql.ts";
 import type { PendingRows } from "../../engine/pending/pending-rows.ts";
 import type { AppliedSemantics } from "../../engine/meta/applied-semantics.ts";
 import { isOfRunOrSchedule, isRowKey, jobSpaceOf } from "../../shared/key-space.ts";

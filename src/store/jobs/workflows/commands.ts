@@ -5,7 +5,7 @@ import { codecOf, fromStart, semanticsIn, variant } from "../../shared/variants.
 import type { CodecTable, OfType, VersionTable } from "../../shared/variants.ts";
 import { isJobName, isQueueName, type JobName } from "../storage/keys.ts";
 import { isJson, isShort } from "../queues/shapes.ts";
-import { isText, isTuple, isWhole, orNull, textUpTo } from "../../../support/json-shape.ts";
+import { isText, isTuple, isWhole, orNull, textUpTo } from "../../../support/json/json-shape.ts";
 import { hasOtherwise, workflowText, type Workflow } from "./definition.ts";
 import type { RunName } from "./keys.ts";
 import { runStates, type RunState } from "./record.ts";

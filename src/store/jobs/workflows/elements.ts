@@ -4,9 +4,9 @@
  * are such a step's results. A cursor always gives the same chunk, so a retry finds its parts at the same indexes.
  */
 import { utf8Length } from "../../../support/bytes.ts";
-import { keepDigits } from "../../../support/json-numbers.ts";
+import { keepDigits } from "../../../support/json/json-numbers.ts";
 import { limits } from "../../../support/limits.ts";
-import { isList, isWhole, parseJson } from "../../../support/json-shape.ts";
+import { isList, isWhole, parseJson } from "../../../support/json/json-shape.ts";
 import { hasEach, valueAt, type Each } from "./definition.ts";
 import type { OpenRun } from "./open-run.ts";
 import type { ElementCursor } from "./record.ts";

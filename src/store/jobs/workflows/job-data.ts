@@ -3,9 +3,9 @@
  * them. A retry that restarts a step from its beginning starts a new "round" of the step.
  */
 import { utf8, utf8Length } from "../../../support/bytes.ts";
-import { keepDigits } from "../../../support/json-numbers.ts";
+import { keepDigits } from "../../../support/json/json-numbers.ts";
 import { limits } from "../../../support/limits.ts";
-import { isList, parseJson } from "../../../support/json-shape.ts";
+import { isList, parseJson } from "../../../support/json/json-shape.ts";
 import { referenceTo } from "../storage/shared-texts.ts";
 import { hasEach, inputName, pathOf, valueAt } from "./definition.ts";
 import type { JobStep, ValuePath, StepDefinition } from "./definition.ts";

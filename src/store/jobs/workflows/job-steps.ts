@@ -3,7 +3,7 @@
  * order. A step is done only when all parts have ended (SPEC J5). A long list gets its jobs as earlier ones end.
  */
 import { utf8, utf8Length } from "../../../support/bytes.ts";
-import { digitsOf } from "../../../support/json-numbers.ts";
+import { digitsOf } from "../../../support/json/json-numbers.ts";
 import { limits } from "../../../support/limits.ts";
 import { addJob } from "../queues/queues.ts";
 import type { EndedPart } from "../queues/work.ts";

@@ -2,7 +2,7 @@
  * The queues to which the client that starts a workflow or sets a schedule may add jobs. The command carries them,
  * because the workflow can be replaced between the gateway's permission check and the start (SPEC Z21). Pure.
  */
-import { isList } from "../../../support/json-shape.ts";
+import { isList } from "../../../support/json/json-shape.ts";
 import { limits } from "../../../support/limits.ts";
 import { isQueueName } from "../storage/keys.ts";
 import type { StepDefinition } from "./definition.ts";

@@ -1,5 +1,5 @@
 /** Decides which steps of a workflow run may start, and which of them are skipped (SPEC J5, J30, J31). */
-import { sameValue } from "../../../support/json-equal.ts";
+import { sameValue } from "../../../support/json/json-equal.ts";
 import { inputName, needsOf, pathOf, valueAt, type StepCondition, type StepDefinition } from "./definition.ts";
 import type { OpenRun } from "./open-run.ts";
 

@@ -1,7 +1,7 @@
 /** Applies the commands of workflow runs: define, start, event, cancel, retry and wake. Deterministic (SPEC L3). */
 import { assert } from "../../../support/assert.ts";
 import { utf8 } from "../../../support/bytes.ts";
-import { sameJson } from "../../../support/json-equal.ts";
+import { sameJson } from "../../../support/json/json-equal.ts";
 import { wholeNamespace } from "../storage/order.ts";
 import { storedText } from "../storage/record.ts";
 import type { JobWork } from "../queues/work.ts";

@@ -1,5 +1,5 @@
 /** Workflow steps that wait for an event or a time. Time comes from the log, never from a local clock (SPEC L3). */
-import { isTime, parseJson } from "../../../support/json-shape.ts";
+import { isTime, parseJson } from "../../../support/json/json-shape.ts";
 import { hasOtherwise, valueAt, type WaitingStep } from "./definition.ts";
 import { eventKey } from "./keys.ts";
 import type { OpenRun } from "./open-run.ts";

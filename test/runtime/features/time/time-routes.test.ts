@@ -5,7 +5,7 @@ import { limits } from "../../../../src/support/limits.ts";
 import { decodePacket, encodePacket, kissCode, type NtpPacket } from "../../../../src/time/ntp-packet.ts";
 import { secondsFromShort, toUnixMs } from "../../../../src/time/timestamps.ts";
 import { Budget, mayAsk, spend, type Bucket } from "../../../../workers/http/permissions/time-rate-limit.ts";
-import { Lru } from "../../../../src/support/lru.ts";
+import { Lru } from "../../../../src/support/memory/lru.ts";
 import { isolateMemory } from "../../../../workers/replica-client/memory.ts";
 import { measureRegions } from "../../../../workers/features/time/routes/regions.ts";
 import { ownReading, regionReading } from "../../../../workers/features/time/routes/reading.ts";

@@ -1,7 +1,7 @@
 /** A client that sends pings but reads nothing must not fill the replica's memory with pongs. */
 import { expect, it, vi } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
-import { MemoryBudget } from "../../../../src/support/memory-budget.ts";
+import { MemoryBudget } from "../../../../src/support/memory/memory-budget.ts";
 import { startOf, type EventQuery } from "../../../../src/store/engine/history/events.ts";
 import type { ObjectAddress } from "../../../../workers/adapters/port.ts";
 import { WatchSockets } from "../../../../workers/objects/watch-sockets.ts";

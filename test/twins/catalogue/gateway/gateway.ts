@@ -98,7 +98,7 @@ export const gateway: readonly Twin[] = [
     area,
     rule: "liveness",
     wrong: "A new request has no latest send time while the clients of the last call are absent.",
-    file: "src/support/call-pacing.ts",
+    file: "src/support/timing/call-pacing.ts",
     find: "return Math.max(this.#leftAt + this.#gapMs, this.#endedAt + this.#maxWaitMs);",
     replace: "return Infinity;",
     check: "simulation",

@@ -57,7 +57,7 @@ export const checkers: readonly Twin[] = [
     area,
     rule: "S7",
     wrong: "On Cloudflare, a healthy instance is critical because the Checker was suspended during its check.",
-    file: "src/support/stalls.ts",
+    file: "src/support/checks/stalls.ts",
     find: ", now - beganAt - timeoutMs)",
     replace: ")",
     check: faults,

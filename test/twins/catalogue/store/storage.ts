@@ -132,7 +132,7 @@ export const storage: readonly Twin[] = [
     area,
     rule: "L2",
     wrong: "A read in the middle of a step flushes half of its rows, and a crash loses the rest.",
-    file: "src/support/buffered-sql.ts",
+    file: "src/support/storage/buffered-sql.ts",
     find: "if (this.#event.wrote) this.flush();",
     replace: "",
     check: "simulation",

@@ -4,7 +4,7 @@ import { Agent } from "../../../../src/bridges/check/agent.ts";
 import type { Check, Result } from "../../../../src/bridges/check/model.ts";
 import { Progress } from "../../../../src/bridges/check/progress.ts";
 import { Transport } from "../../../../src/client/transport/transport.ts";
-import type { Verdict } from "../../../../src/support/check-progress.ts";
+import type { Verdict } from "../../../../src/support/checks/check-progress.ts";
 
 const web: Check = {
   kind: "command",

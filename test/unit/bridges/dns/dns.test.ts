@@ -9,7 +9,7 @@ import { Bridge } from "../../../../src/bridges/dns/bridge.ts";
 import { bridgeLimits } from "../../../../src/bridges/dns/limits.ts";
 import { serveDns, type DnsServer } from "../../../../src/bridges/dns/server.ts";
 import type { AskUpstream } from "../../../../src/bridges/dns/upstream.ts";
-import { CommandError } from "../../../../src/cli/errors.ts";
+import { CommandError } from "../../../../src/program/errors.ts";
 import { dnsCodes, ednsUdpBytes } from "../../../../src/dns/message.ts";
 import { codeOf, replyTo } from "./replies.ts";
 

@@ -5,7 +5,7 @@ import { abandonedPlan } from "../../../../src/paxos/change/acceptor.ts";
 import { startCompletion, startHandover, startKeeping } from "../../../../src/paxos/change/driver.ts";
 import type { AcceptorSet } from "../../../../src/paxos/membership.ts";
 import { LOG } from "../../../../src/paxos/messages.ts";
-import { readableFormat } from "../../../../src/support/formats.ts";
+import { readableFormat } from "../../../../src/support/storage/formats.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { AcceptorStorage } from "../../../../workers/adapters/acceptor-storage.ts";
 import { AcceptorObjects, firstRegions as all, type Fate } from "../../../support/acceptor-objects.ts";

@@ -1,7 +1,7 @@
 /** The result of a check run: its output, its status and the thresholds. */
 import { describe, expect, it } from "vitest";
 import { httpResult, tcpResult, errorResult, timeoutResult } from "../../../../src/services/checks/check-results.ts";
-import { applyResult } from "../../../../src/support/check-progress.ts";
+import { applyResult } from "../../../../src/support/checks/check-progress.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { checks } from "../../../support/store/service-examples.ts";
 

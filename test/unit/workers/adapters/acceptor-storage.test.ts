@@ -1,7 +1,7 @@
 /** The acceptor's rows and its executor: what is durable, what a vote costs, what survives a restart. */
 import { describe, expect, it } from "vitest";
 import { slot } from "../../../../src/support/brand.ts";
-import { readableFormat } from "../../../../src/support/formats.ts";
+import { readableFormat } from "../../../../src/support/storage/formats.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
 import { ballot } from "../../../../src/paxos/ballot.ts";

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { requestId, revision } from "../../../../src/support/brand.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
-import type { SqlRow, SqlValue } from "../../../../src/support/sql.ts";
+import type { SqlRow, SqlValue } from "../../../../src/support/storage/sql.ts";
 import type { ClientRequest } from "../../../../src/replica/messages.ts";
 import { userKey } from "../../../../src/store/shared/key-space.ts";
 import { prefixRange } from "../../../../src/store/shared/transaction.ts";

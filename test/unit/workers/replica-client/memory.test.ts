@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import { bytesField } from "../../../../src/wire/bytes-field.ts";
 import { decodeDecided, decodeProposal, encodeDecided, encodeProposal } from "../../../../src/wire/decision-value.ts";
-import { Lru } from "../../../../src/support/lru.ts";
+import { Lru } from "../../../../src/support/memory/lru.ts";
 import { nearestFirst } from "../../../../workers/replica-client/regions.ts";
 import { lagOf, leaderOf, warningsOf } from "../../../../workers/features/status/routes/summary.ts";
 

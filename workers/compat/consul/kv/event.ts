@@ -3,7 +3,7 @@ import { base64Of, textOf, utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import * as v from "valibot";
 import type { Entry } from "../../../../src/store/shared/entry.ts";
-import { parseJson } from "../../../../src/support/json-shape.ts";
+import { parseJson } from "../../../../src/support/json/json-shape.ts";
 import { allOf } from "../../../../src/store/engine/keys/ranges.ts";
 import { freshIdentity } from "../../../http/identity.ts";
 import { writeAs } from "../../../replica-client/writes.ts";

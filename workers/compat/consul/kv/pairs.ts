@@ -5,7 +5,7 @@
 import type { ByteString, LeaseId } from "../../../../src/support/brand.ts";
 import { base64Of, bytesOf, textOf, utf8 } from "../../../../src/support/bytes.ts";
 import type { Entry } from "../../../../src/store/shared/entry.ts";
-import { parseJson } from "../../../../src/support/json-shape.ts";
+import { parseJson } from "../../../../src/support/json/json-shape.ts";
 import { integerJson } from "../json.ts";
 
 /** A key with its value, as Consul knows it. */

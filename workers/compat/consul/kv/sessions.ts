@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { textOf, utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { Entry } from "../../../../src/store/shared/entry.ts";
-import { parseJson } from "../../../../src/support/json-shape.ts";
+import { parseJson } from "../../../../src/support/json/json-shape.ts";
 import { durationOf, millisecondsOf } from "../durations.ts";
 import { integerJson } from "../json.ts";
 

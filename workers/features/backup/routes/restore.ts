@@ -1,7 +1,7 @@
 /** `/restore`: the steps with which `synod restore` replaces a namespace with a backup. Each can be repeated. */
 import * as v from "valibot";
 import { highestRestoredRevision } from "../../../../src/store/restore/command.ts";
-import { latestTime } from "../../../../src/support/json-shape.ts";
+import { latestTime } from "../../../../src/support/json/json-shape.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { bytesBody, jsonBody } from "../../../http/bodies/bodies.ts";
 import { wholeSchema } from "../../../http/bodies/fields.ts";

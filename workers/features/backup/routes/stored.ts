@@ -1,7 +1,7 @@
 /** `/backups`: the scheduled backups in the R2 bucket. Reading them calls no Durable Object, so needs no majority. */
 import * as v from "valibot";
 import { isBackupFile, manifestFile, timeOfBackup } from "../../../../src/backup/archive.ts";
-import { systemNamespace } from "../../../../src/support/system-namespace.ts";
+import { systemNamespace } from "../../../../src/support/names/system-namespace.ts";
 import { about, fields, named } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { answerWith, jsonResponse } from "../../../http/responses/responses.ts";

@@ -1,6 +1,6 @@
 /** `POST /attempts`: workers report progress, results and failures of their jobs. */
 import * as v from "valibot";
-import { clippedStack } from "../../../../src/support/clipped-stack.ts";
+import { clippedStack } from "../../../../src/support/text/clipped-stack.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { JobCommand } from "../../../../src/store/jobs/commands.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";

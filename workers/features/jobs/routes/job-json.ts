@@ -1,7 +1,7 @@
 /** JSON in the bodies and answers of the job API: data, results and checkpoints are any JSON value. Pure. */
 import * as v from "valibot";
 import { utf8Length } from "../../../../src/support/bytes.ts";
-import { keepDigits, parseWithDigits } from "../../../../src/support/json-numbers.ts";
+import { keepDigits, parseWithDigits } from "../../../../src/support/json/json-numbers.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { publicState } from "../../../../src/store/jobs/queues/attempts.ts";
 import { jobId, jobOfId, type JobName } from "../../../../src/store/jobs/storage/keys.ts";

@@ -1,6 +1,6 @@
 /** The field `push` in the settings of a queue: validates it, and makes sure that a new URL answers. */
 import type * as v from "valibot";
-import { hidden } from "../../../../src/support/hidden-values.ts";
+import { hidden } from "../../../../src/support/text/hidden-values.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { Push } from "../../../../src/store/jobs/storage/record.ts";
 import type { RequestContext } from "../../../context.ts";

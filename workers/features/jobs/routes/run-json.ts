@@ -1,6 +1,6 @@
 /** Converts workflow runs, their steps and parts (the jobs of a step) to JSON. Empty fields are left out. Pure. */
 import * as v from "valibot";
-import { parseWithDigits } from "../../../../src/support/json-numbers.ts";
+import { parseWithDigits } from "../../../../src/support/json/json-numbers.ts";
 import { jobId } from "../../../../src/store/jobs/storage/keys.ts";
 import { runId, type RunName } from "../../../../src/store/jobs/workflows/keys.ts";
 import { runStates, type PartRecord, type RunRecord } from "../../../../src/store/jobs/workflows/record.ts";

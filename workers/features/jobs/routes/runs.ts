@@ -1,6 +1,6 @@
 /** Single runs of workflows at `/runs/{id}`: inspecting, cancelling and retrying them, and sending them events. */
 import * as v from "valibot";
-import { parseWithDigits } from "../../../../src/support/json-numbers.ts";
+import { parseWithDigits } from "../../../../src/support/json/json-numbers.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { RunCommand } from "../../../../src/store/jobs/workflows/commands.ts";
 import { indexOfPart, partsPrefix, pinnedKey, runId, runOfId } from "../../../../src/store/jobs/workflows/keys.ts";

@@ -1,6 +1,6 @@
 /** A schedule as clients write it: validates it, and converts between that form and the stored one. Pure. */
 import * as v from "valibot";
-import { parseWithDigits } from "../../../../src/support/json-numbers.ts";
+import { parseWithDigits } from "../../../../src/support/json/json-numbers.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { parsePattern } from "../../../../src/planning/cron.ts";
 import type { ScheduleCommand } from "../../../../src/store/jobs/schedules/commands.ts";

@@ -1,7 +1,7 @@
 /** A workflow as clients write it: validates it, and converts between that form and the stored one. Pure. */
 import * as v from "valibot";
 import { utf8Length } from "../../../../src/support/bytes.ts";
-import { parseWithDigits } from "../../../../src/support/json-numbers.ts";
+import { parseWithDigits } from "../../../../src/support/json/json-numbers.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { orderSteps } from "../../../../src/planning/graph.ts";
 import { hasEach, inputName, needsOf } from "../../../../src/store/jobs/workflows/definition.ts";

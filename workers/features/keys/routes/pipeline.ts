@@ -8,7 +8,7 @@ import * as v from "valibot";
 import { revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { Consistency, ReadRequest, WriteRequest } from "../../../../src/replica/messages.ts";
-import { isList } from "../../../../src/support/json-shape.ts";
+import { isList } from "../../../../src/support/json/json-shape.ts";
 import { askBatch, type Part } from "../../../replica-client/batches.ts";
 import { freshIdentity, partIdentity, type WriteIdentity } from "../../../http/identity.ts";
 import { faultText, readBy } from "../../../http/bodies/field-faults.ts";

@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { isLimitName } from "../../../../src/store/rate-limits/permits.ts";
 import { textOf } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import type { Demand, Standing } from "../../../../src/support/refusal-memory.ts";
+import type { Demand, Standing } from "../../../../src/support/memory/refusal-memory.ts";
 import { wholeSchema } from "../../../http/bodies/fields.ts";
 import { about, integer } from "../../../http/bodies/schemas.ts";
 import { Problem, type ProblemCode } from "../../../http/responses/problems.ts";

@@ -10,7 +10,7 @@ import { jobPrefixes, lockSpace } from "../../../../src/store/shared/key-space.t
 import type { ServiceName } from "../../../../src/services/model.ts";
 import { revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { visible } from "../../../../src/support/visible.ts";
+import { visible } from "../../../../src/support/text/visible.ts";
 import { onName, somewhere } from "../../../../src/tokens/needs.ts";
 import { isWaitOver, type RequestContext } from "../../../context.ts";
 import { isDenial, may } from "../../../http/permissions/permit.ts";

@@ -3,7 +3,7 @@
  * It acts only on that command's test namespaces, because a replica answers no reads while it reloads (SPEC L14).
  */
 import * as v from "valibot";
-import { doctorNamespace } from "../../../../src/support/doctor-namespace.ts";
+import { doctorNamespace } from "../../../../src/support/names/doctor-namespace.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { decodeClientReply, encodeClientRequest } from "../../../../src/wire/client-codec.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";

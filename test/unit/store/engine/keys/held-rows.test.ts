@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { decodeBatch } from "../../../../../src/store/commands/batch-codec.ts";
 import { Store } from "../../../../../src/store/store.ts";
 import { slot } from "../../../../../src/support/brand.ts";
-import { BufferedSql } from "../../../../../src/support/buffered-sql.ts";
+import { BufferedSql } from "../../../../../src/support/storage/buffered-sql.ts";
 import { NodeSql } from "../../../../support/node-sql.ts";
 import { Driver, put } from "../../../../support/store/driver.ts";
 

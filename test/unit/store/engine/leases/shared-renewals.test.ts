@@ -6,7 +6,7 @@ import { PendingRows } from "../../../../../src/store/engine/pending/pending-row
 import { Leases } from "../../../../../src/store/engine/leases/leases.ts";
 import { storeKind } from "../../../../../src/store/engine/schema.ts";
 import { instant, leaseId, logTime, slot } from "../../../../../src/support/brand.ts";
-import { migrate, NewerFormat } from "../../../../../src/support/formats.ts";
+import { migrate, NewerFormat } from "../../../../../src/support/storage/formats.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { backToFormat1, backToFormat3, backToFormat5, backToFormat6 } from "../../../../support/older-formats.ts";
 import { Driver, expire, grant, loadFrom, put, renew, revoke, startTime } from "../../../../support/store/driver.ts";

@@ -1,7 +1,7 @@
 /** The migration of a store of 0.1.0 does a limited amount of work in each event, and needs no additional space. */
 import { expect, it } from "vitest";
 import { limits } from "../../../../../src/support/limits.ts";
-import { numberIn } from "../../../../../src/support/sql.ts";
+import { numberIn } from "../../../../../src/support/storage/sql.ts";
 import { backToFormat1 } from "../../../../support/older-formats.ts";
 import { Driver, put } from "../../../../support/store/driver.ts";
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { storeKind } from "../../../../../src/store/engine/schema.ts";
 import { lastReloadIn } from "../../../../../src/store/engine/meta/reload.ts";
-import { migrate, NewerFormat } from "../../../../../src/support/formats.ts";
+import { migrate, NewerFormat } from "../../../../../src/support/storage/formats.ts";
 import {
   backToFormat1,
   backToFormat3,

@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import { PendingRows } from "../../../../../src/store/engine/pending/pending-rows.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { instant, leaseId, logTime } from "../../../../../src/support/brand.ts";
-import { NewerFormat, readableFormat } from "../../../../../src/support/formats.ts";
+import { NewerFormat, readableFormat } from "../../../../../src/support/storage/formats.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { compact, enqueue, grant, put, renew, revoke, smallLimits } from "../../../../support/store/driver.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";

@@ -7,7 +7,7 @@ import { recentCounts } from "../../../../../src/store/jobs/queues/throughput.ts
 import { stackKey } from "../../../../../src/store/jobs/storage/large-fields.ts";
 import { jobText, queueText, storedText } from "../../../../../src/store/jobs/storage/record.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
-import { NewerFormat, readableFormat } from "../../../../../src/support/formats.ts";
+import { NewerFormat, readableFormat } from "../../../../../src/support/storage/formats.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { done, failed, Jobs, released } from "../../../../support/store/job-driver.ts";
 import { backUp, newStore, restore } from "../../restore/driver.ts";

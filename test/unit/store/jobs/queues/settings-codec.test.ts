@@ -7,7 +7,7 @@ import {
   semanticsOfSetting,
   type SettingsOf,
 } from "../../../../../src/store/jobs/queues/settings-codec.ts";
-import { isCount } from "../../../../../src/support/json-shape.ts";
+import { isCount } from "../../../../../src/support/json/json-shape.ts";
 
 test("[L10] the compiler demands a version for a new setting, and for a new member of one", () => {
   type WithSetting = QueueSettings & { readonly added?: boolean };

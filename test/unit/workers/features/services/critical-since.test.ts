@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { agentNode } from "../../../../../src/services/keys.ts";
 import { findCheck } from "../../../../../src/services/lookup.ts";
 import type { NodeName } from "../../../../../src/services/model.ts";
-import type { Verdict } from "../../../../../src/support/check-progress.ts";
+import type { Verdict } from "../../../../../src/support/checks/check-progress.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { reportRun } from "../../../../../workers/features/services/check-duty.ts";
 import { checkOf } from "../../../../support/store/service-examples.ts";

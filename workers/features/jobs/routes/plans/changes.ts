@@ -10,7 +10,7 @@ import type { Operation } from "../../../../../src/store/shared/command.ts";
 import type { Entry } from "../../../../../src/store/shared/entry.ts";
 import type { Store } from "../../../../../src/store/store.ts";
 import type { ByteString } from "../../../../../src/support/brand.ts";
-import { sameValue } from "../../../../../src/support/json-equal.ts";
+import { sameValue } from "../../../../../src/support/json/json-equal.ts";
 import type { Plans } from "./declared.ts";
 
 /** J63: the region whose replica stores the plans. The leader would not do, because leadership moves between versions. */

@@ -3,7 +3,7 @@
  * may end or block the program, so all long-running commands and launchers print through here. A terminal gets
  * invisible characters escaped. A pipe or a file gets the exact bytes.
  */
-import { visibleLines } from "../support/visible.ts";
+import { visibleLines } from "../support/text/visible.ts";
 
 /** How many characters of log lines may wait for the reader. Further lines are dropped and only counted. */
 const maxWaitingCharacters = 64 * 1024;

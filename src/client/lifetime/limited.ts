@@ -3,7 +3,7 @@
  * settles through `limited`. It leaves no listener and no timer behind, so one signal can serve any number of calls.
  * Creates nothing before the first call, because Workers allow no timers and no `AbortController` at module level.
  */
-import { SynodError } from "./error.ts";
+import { SynodError } from "../error.ts";
 
 /** Holds the callbacks that end pending work when the client is closed. */
 export class Lifetime {

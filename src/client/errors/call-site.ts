@@ -4,9 +4,9 @@
  * throws a copy of the error, with the caller's stack and a message that names the call and a remedy.
  */
 import { adviceFor } from "./advice.ts";
-import { SynodError } from "./error.ts";
-import type { Operation } from "./keys/operation.ts";
-import { decodeValue } from "./keys/value.ts";
+import { SynodError } from "../error.ts";
+import type { Operation } from "../keys/operation.ts";
+import { decodeValue } from "../keys/value.ts";
 
 type Method = (this: object, ...args: unknown[]) => unknown;
 

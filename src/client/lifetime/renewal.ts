@@ -3,9 +3,9 @@
  * the sending of the last request that renewed it. The signal compares clocks whenever it is read, so it is right also
  * after a blocked event loop or a sleep of the machine, when no timer has fired yet.
  */
-import { SynodError } from "./error.ts";
+import { SynodError } from "../error.ts";
 import { after, checkOnRead, msSince, type Lifetime, type Moment } from "./limited.ts";
-import { backOff } from "./transport/transport.ts";
+import { backOff } from "../transport/transport.ts";
 
 export interface Renewed {
   readonly ttlMs: number;

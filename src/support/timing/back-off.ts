@@ -2,7 +2,7 @@
  * Exponential back-off: the pauses between repeated attempts. The callers pass their own limits, because the client
  * library uses this file too. The store's rows depend on these results, so they must never change (SPEC L3).
  */
-import type { Random } from "./random.ts";
+import type { Random } from "../random.ts";
 
 /** The pause after a number of failures: `firstMs` after none, and `factor` times longer after each, up to `maxMs`. */
 export function pauseAfter(failures: number, firstMs: number, maxMs: number, factor = 2): number {

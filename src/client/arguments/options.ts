@@ -2,9 +2,9 @@
  * Validates arguments and options, because JavaScript callers have no compiler. A method calls `knownOptions` first,
  * with one rule for each option, and uses only its result. `undefined` stands for an option that is left out.
  */
-import { invalid } from "./error.ts";
+import { invalid } from "../error.ts";
 import { remedyFor, warnOfMilliseconds } from "./mistakes.ts";
-import { warnOnce } from "./warning.ts";
+import { warnOnce } from "../errors/warning.ts";
 
 /** What a value must be, as in "must be a string", and the test for it. An option is converted before the test. */
 export type Rule = readonly [

@@ -4,7 +4,7 @@
  * process outside of the tree.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { pauseAfter } from "../../support/back-off.ts";
+import { pauseAfter } from "../../support/timing/back-off.ts";
 import { log } from "../output.ts";
 import { runningProcesses, unlessFailed, variablesOf, type ProcessEntry } from "./table.ts";
 

@@ -1,6 +1,6 @@
 /** Names this process for people who ask who holds a lock, leads an election or runs a job. */
-import { newIdentity } from "./transport/identity.ts";
-import { isInWorker } from "./transport/runtime.ts";
+import { newIdentity } from "./identity.ts";
+import { isInWorker } from "./runtime.ts";
 
 /** The globals of Node, Bun and Deno that are used here. Any of them may be missing. */
 interface Platform {

@@ -1,5 +1,5 @@
 /** A monotonic clock for replicas and gateways. It reads no clock itself: its callers pass the machine's time. */
-import { instant, type Instant } from "./brand.ts";
+import { instant, type Instant } from "../brand.ts";
 
 /**
  * A clock that never goes back, derived from a machine's clock that may be set back: only steps forward count. With the

@@ -3,7 +3,7 @@
  * whether a buffer must stop growing. The answer differs between the replicas of a namespace, so it may delay work or
  * refuse a command before the log, and must never change what a command does (SPEC L3).
  */
-import { limits } from "./limits.ts";
+import { limits } from "../limits.ts";
 
 const reserves = {
   commands: "reservedCommandBytes",

@@ -3,9 +3,9 @@
  * transaction, so that a migration happens completely or not at all. Never changes a store that a newer version wrote.
  * How to change a format: docs/internals/changing-a-stored-format.md.
  */
-import { assert } from "./assert.ts";
+import { assert } from "../assert.ts";
 import { hasTable, numberIn, textIn, type Sql } from "./sql.ts";
-import { version } from "./version.ts";
+import { version } from "../version.ts";
 
 /**
  * Migrates a store from the previous format to `to`. It runs in one event, so its time must not grow with the rows: it

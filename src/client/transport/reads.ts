@@ -1,8 +1,8 @@
 /** Reads with a level of consistency, and lists in pages. */
-import { invalid } from "./error.ts";
-import { callRules, is, type CallOptions } from "./options.ts";
-import type { Request, Transport } from "./transport/transport.ts";
-import { warnOnce } from "./warning.ts";
+import { invalid } from "../error.ts";
+import { callRules, is, type CallOptions } from "../arguments/options.ts";
+import type { Request, Transport } from "./transport.ts";
+import { warnOnce } from "../errors/warning.ts";
 
 /** The options with which a read chooses how up to date its result must be. */
 export interface ReadOptions extends CallOptions {

@@ -1,7 +1,11 @@
 /** Explains why a program cannot listen on an address. */
 import { isIPv4 } from "node:net";
 import { CommandError } from "./errors.ts";
-import type { Endpoint } from "./flags.ts";
+
+export interface Endpoint {
+  readonly address: string;
+  readonly port: number;
+}
 
 const reasons: Readonly<Record<string, string>> = {
   EADDRINUSE: "the port is in use",

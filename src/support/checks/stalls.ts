@@ -1,5 +1,5 @@
 /** Detects that this process stalled during a health check, so a failure may not be the target's fault (SPEC S7). */
-import { limits } from "./limits.ts";
+import { limits } from "../limits.ts";
 
 export interface Timers {
   /** This machine's clock in ms. */

@@ -1,5 +1,5 @@
 /** Shortens the stack of a failed attempt at a job. The library and the gateway both call it. Pure. */
-import { jobLimits } from "./limits/jobs.ts";
+import { jobLimits } from "../limits/jobs.ts";
 
 const gap = "\n… (shortened) …\n";
 

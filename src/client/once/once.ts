@@ -3,22 +3,30 @@
  * `KEY:once` runs the work, and stores the result with a fenced write. The others wait for that lock and watch the key, so
  * they all get the result together. Each read brings Synod's time, which decides whether the result is fresh.
  */
-import { utf8Length } from "../support/bytes.ts";
-import { callUser, causeOf } from "./call-site.ts";
-import { SynodError } from "./error.ts";
-import { timeOf } from "./interval.ts";
-import { op } from "./keys/operation.ts";
-import { SingleOperations } from "./keys/single-operations.ts";
-import type { Store } from "./keys/store.ts";
-import type { Entry } from "./keys/value.ts";
-import { limited, moment, msSince, onEnd, pause } from "./limited.ts";
-import type { Lock } from "./locks/held-lock.ts";
-import { takeLock } from "./locks/wait-list.ts";
-import { freshIn, textOf, type Stored } from "./once/stored.ts";
-import { Turns } from "./once/turns.ts";
-import { callRules, checkArgument, is, knownOptions, ttlRule, type CallOptions, type Rule } from "./options.ts";
-import { isInWorker } from "./transport/runtime.ts";
-import type { Transport } from "./transport/transport.ts";
+import { utf8Length } from "../../support/bytes.ts";
+import { callUser, causeOf } from "../errors/call-site.ts";
+import { SynodError } from "../error.ts";
+import { timeOf } from "../interval.ts";
+import { op } from "../keys/operation.ts";
+import { SingleOperations } from "../keys/single-operations.ts";
+import type { Store } from "../keys/store.ts";
+import type { Entry } from "../keys/value.ts";
+import { limited, moment, msSince, onEnd, pause } from "../lifetime/limited.ts";
+import type { Lock } from "../locks/held-lock.ts";
+import { takeLock } from "../locks/wait-list.ts";
+import { freshIn, textOf, type Stored } from "./stored.ts";
+import { Turns } from "./turns.ts";
+import {
+  callRules,
+  checkArgument,
+  is,
+  knownOptions,
+  ttlRule,
+  type CallOptions,
+  type Rule,
+} from "../arguments/options.ts";
+import { isInWorker } from "../transport/runtime.ts";
+import type { Transport } from "../transport/transport.ts";
 
 export interface OnceOptions extends CallOptions {
   /**

@@ -2,7 +2,7 @@
  * The recent refusals of rate limits, which a gateway and the library repeat without a request (SPEC K14). It never
  * allows a call, so no limit depends on it. Reads no clock.
  */
-import { rateLimitLimits } from "./limits/rate-limits.ts";
+import { rateLimitLimits } from "../limits/rate-limits.ts";
 import { Lru } from "./lru.ts";
 
 /** A call's demand: `cost` permits of `limit` in `perMs`. */

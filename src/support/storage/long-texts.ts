@@ -3,9 +3,9 @@
  * separate table, created when first needed, holds the other pieces. The column in the caller's row holds bytes if the
  * text was split, and text if it was not.
  */
-import { assert } from "./assert.ts";
-import { textOf, utf8 } from "./bytes.ts";
-import { limits } from "./limits.ts";
+import { assert } from "../assert.ts";
+import { textOf, utf8 } from "../bytes.ts";
+import { limits } from "../limits.ts";
 import { bytesIn, hasTable, numberIn, textIn, type Sql, type SqlRow } from "./sql.ts";
 
 export class LongTexts {

@@ -2,7 +2,7 @@
  * Small predicates for strict reading of JSON, used by all codecs. They never throw, because they read input from other
  * components. Invalid input becomes a `Malformed` value.
  */
-import { base64Of, packBytes } from "./bytes.ts";
+import { base64Of, packBytes } from "../bytes.ts";
 
 /** Invalid input. `reason` is for operators, not for programs. */
 export interface Malformed {

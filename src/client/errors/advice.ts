@@ -1,5 +1,5 @@
 /** What a caller of the library can do about an error. The server's message states the cause in the terms of HTTP. */
-import type { ErrorCode, SynodError } from "./error.ts";
+import type { ErrorCode, SynodError } from "../error.ts";
 
 const wrongPath = "Check that the url is Synod's address without a route such as /kv, and that Synod is up to date";
 

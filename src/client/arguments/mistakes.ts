@@ -1,5 +1,5 @@
 /** Recognises common mistakes in arguments, so that an error or a warning can name the remedy. */
-import { warnOnce } from "./warning.ts";
+import { warnOnce } from "../errors/warning.ts";
 
 const durations = ["ttl", "wait", "delay", "timeout", "per", "lockTtl"];
 

@@ -1,7 +1,7 @@
 /** Writes the JSON of a request that contains the data of a job. */
-import { invalid } from "./error.ts";
-import { warnOfLostContent } from "./mistakes.ts";
-import { warnOnce } from "./warning.ts";
+import { invalid } from "../error.ts";
+import { warnOfLostContent } from "../arguments/mistakes.ts";
+import { warnOnce } from "../errors/warning.ts";
 
 /**
  * Like `JSON.stringify`, but warns when `NaN` or `Infinity` becomes `null`.
