@@ -87,9 +87,15 @@ export interface Digest {
   readonly knows: number;
   readonly round?: DigestRound;
 }
-/** Asks for one page of a snapshot. Without `id`, the receiver opens a new snapshot. */
+/**
+ * Asks for a new snapshot whose rows were checked for damage by a rollback to an older release (L15). It is sent as an
+ * id, so that versions before 0.3.0, which do not check their rows, refuse it like any unknown id.
+ */
+export const newCheckedSnapshot = "checked";
+/** Asks for one page of a snapshot. */
 export interface SnapshotPage {
   readonly type: "snapshot";
+  /** The id from the previous page. For the first page: null or `newCheckedSnapshot`. */
   readonly id: string | null;
   readonly cursor: string | null;
   /** The lowest slot of a snapshot that the sender can use (L14). */

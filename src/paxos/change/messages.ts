@@ -91,7 +91,10 @@ export type ChangeRequest =
    * decided to keep it (M28).
    */
   | { readonly type: "seal"; readonly set: AcceptorSet; readonly part: Part; readonly kept?: true }
-  /** To the acceptors of the set with this digest: a page, merged from a majority of the sealed ones (M5, M6). */
+  /**
+   * Gives the new acceptors, whose set has the digest `set`, one page of the old acceptors' state. The sender has read
+   * that page from a majority of the old acceptors with `seal`, and has kept the highest votes and promises (M5, M6).
+   */
   | { readonly type: "inherit"; readonly set: string; readonly page: Page }
   /** Like `point`, and deletes some of the votes, which no acceptor needs any more (M10). */
   | { readonly type: "discard"; readonly set: AcceptorSet }

@@ -6,9 +6,8 @@ import { nextSlot, type Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import type { Store } from "../../store/store.ts";
 import type { Log } from "../consensus/log.ts";
-import type { PeerReply } from "../messages.ts";
+import { newCheckedSnapshot, type PeerReply } from "../messages.ts";
 import type { Peers } from "./peers.ts";
-import { checkedRows } from "./snapshot-server.ts";
 import type { Calls, Purpose, Step } from "../step.ts";
 
 export class CatchUp {
@@ -57,7 +56,7 @@ export class CatchUp {
     // L14: after a rollback to an older release, version 0.2.0 passes on outdated keys. Two replicas with such keys
     // would outvote a correct replica. So this replica asks for rows that were checked for a rollback.
     const takesAnyRows = reload.reason === "requested" || this.#peers.runsFirstVersion(region);
-    this.#page(step, region, takesAnyRows ? null : checkedRows, null);
+    this.#page(step, region, takesAnyRows ? null : newCheckedSnapshot, null);
   }
 
   #ask(step: Step, region: string): void {

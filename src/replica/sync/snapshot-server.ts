@@ -8,7 +8,7 @@ import { unshared, type MemoryShare } from "../../support/memory/memory-budget.t
 import { randomIdentity, type Random } from "../../support/random.ts";
 import type { Snapshot } from "../../store/snapshot/snapshot.ts";
 import type { Store } from "../../store/store.ts";
-import type { PeerReply, SnapshotPage } from "../messages.ts";
+import { newCheckedSnapshot, type PeerReply, type SnapshotPage } from "../messages.ts";
 
 /** How long an open snapshot is shared with further peers, in ms. */
 const shareMs = 60_000;
@@ -17,16 +17,20 @@ const unreadMs = 120_000;
 /** How long a peer counts as reading after its last page, in ms: the timeout of a page. */
 const readingMs = 2 * limits.log.callMs;
 
-/**
- * A special snapshot id. Sent in place of null, it asks for rows that were checked for damage by a rollback to an older
- * release (L15). Versions before 0.3.0 do not check their rows. They refuse this id, like any unknown id.
- */
-export const checkedRows = "checked";
+const refusal: PeerReply = { type: "no-snapshot" };
+
+type Page = Extract<ReturnType<Snapshot["page"]>, { type: "page" }>;
+
+interface OpenSnapshot {
+  readonly id: string;
+  readonly snapshot: Snapshot;
+  readonly openedAt: Instant;
+}
 
 export class SnapshotServer {
   readonly #store: Store;
   readonly #memory: MemoryShare;
-  #open: { readonly id: string; readonly snapshot: Snapshot; readonly openedAt: Instant } | null = null;
+  #open: OpenSnapshot | null = null;
   #readAt = 0;
   #readingUntil = 0;
 
@@ -50,43 +54,57 @@ export class SnapshotServer {
     this.#memory.hold("snapshot", 0);
   }
 
-  /** Returns one page. For a request without an id, it opens a new snapshot or shares a recent one. */
+  /** Answers a peer's request for one page. */
   page(request: SnapshotPage, now: Instant, random: Random): PeerReply {
-    const { cursor, atLeast = 1 } = request;
-    const id = request.id === checkedRows ? null : request.id;
-    const { reload, loading, appliedSlot } = this.#store;
+    const { reload } = this.#store;
     // L14: a replica that must reload its own rows, because they may be wrong, does not pass them on.
     if (reload !== null) return { type: "no-snapshot", state: reload };
     this.closeIfUnused(now);
-    // Refuses while another peer reads a snapshot that cannot be shared, or both would replace each other's for ever.
-    if (id === null && now < this.#readingUntil && this.#open?.snapshot.isComplete === false)
-      return { type: "no-snapshot" };
-    this.#readAt = now;
+    // This version always checks its rows, so both ways to ask for a new snapshot get the same one.
+    const isFirst = request.id === null || request.id === newCheckedSnapshot;
+    return isFirst ? this.#firstPage(request, now, random) : this.#laterPage(request, now);
+  }
+
+  /** Shares the open snapshot if it is recent enough, and otherwise opens a new one. */
+  #firstPage(request: SnapshotPage, now: Instant, random: Random): PeerReply {
+    const { cursor, atLeast = 1 } = request;
+    const { loading, appliedSlot } = this.#store;
     const earlier = this.#open;
-    if (id === null) {
-      if (loading) return { type: "no-snapshot" };
-      if (appliedSlot < atLeast) return { type: "no-snapshot", state: { slot: appliedSlot, reason: null } };
-      if (this.#open === null || now - this.#open.openedAt > shareMs || this.#open.snapshot.slot < atLeast) {
-        this.#close();
-        this.#open = { id: randomIdentity(random), snapshot: this.#store.openSnapshot(), openedAt: now };
-      }
-    } else if (id !== this.#open?.id) return { type: "no-snapshot" };
-    if (this.#open === null) return { type: "no-snapshot" };
-    const page = this.#open.snapshot.page(cursor);
-    if (page.type === "overtaken" && id !== null) return { type: "no-snapshot" };
-    if (page.type !== "page") {
-      const wasShared = id === null && this.#open === earlier;
-      this.#close();
-      // The shared snapshot has lost rows to a compaction. A new snapshot is complete.
-      return wasShared ? this.page(request, now, random) : { type: "no-snapshot" };
-    }
-    this.#readingUntil = page.next === null ? 0 : now + readingMs;
-    return {
-      type: "snapshot-page",
-      id: this.#open.id,
-      slot: this.#open.snapshot.slot,
-      rows: page.rows,
-      next: page.next,
-    };
+    // Refuses while another peer reads a snapshot that cannot be shared, or both would replace each other's for ever.
+    if (now < this.#readingUntil && earlier?.snapshot.isComplete === false) return refusal;
+    this.#readAt = now;
+    if (loading) return refusal;
+    if (appliedSlot < atLeast) return { type: "no-snapshot", state: { slot: appliedSlot, reason: null } };
+
+    const isShared = earlier !== null && now - earlier.openedAt <= shareMs && earlier.snapshot.slot >= atLeast;
+    const open = isShared ? earlier : this.#openNew(now, random);
+    const page = open.snapshot.page(cursor);
+    if (page.type === "page") return this.#reply(open, page, now);
+    this.#close();
+    // The shared snapshot has lost rows to a compaction. A new snapshot is complete.
+    return isShared ? this.#firstPage(request, now, random) : refusal;
+  }
+
+  /** Continues the snapshot that the peer has begun to read. After a refusal, the peer starts over. */
+  #laterPage({ id, cursor }: SnapshotPage, now: Instant): PeerReply {
+    this.#readAt = now;
+    const open = this.#open;
+    if (open === null || open.id !== id) return refusal;
+    const page = open.snapshot.page(cursor);
+    if (page.type === "page") return this.#reply(open, page, now);
+    // If a faster peer has overtaken this one, the snapshot stays open for the faster peer.
+    if (page.type !== "overtaken") this.#close();
+    return refusal;
+  }
+
+  #openNew(now: Instant, random: Random): OpenSnapshot {
+    this.#close();
+    this.#open = { id: randomIdentity(random), snapshot: this.#store.openSnapshot(), openedAt: now };
+    return this.#open;
+  }
+
+  #reply({ id, snapshot }: OpenSnapshot, { rows, next }: Page, now: Instant): PeerReply {
+    this.#readingUntil = next === null ? 0 : now + readingMs;
+    return { type: "snapshot-page", id, slot: snapshot.slot, rows, next };
   }
 }

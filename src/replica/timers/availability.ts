@@ -21,8 +21,9 @@ interface Observed {
 }
 
 /**
- * Until when a gap can affect a lease. It matters for ttls of up to eight times its length, and such a lease ends half
- * a ttl after its first checkpoint.
+ * Estimates when the last lease that a gap affects will end. A gap affects a lease only if it lasts longer than an
+ * eighth of the ttl (`couldRenew`). So a gap of 10 s affects ttls of up to 80 s. Such a lease ends at most 40 s after
+ * the checkpoint that it missed, which is four times the gap.
  */
 const mattersUntil = ([from, until]: Gap): number => until + 4 * (until - from);
 

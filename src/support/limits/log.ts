@@ -25,7 +25,7 @@ export const logLimits = {
   /** The slots that may be proposed and not yet chosen. More slots compensate for long round trips. */
   slotsInFlight: 8,
   /**
-   * The gap between two batches while earlier batches are in flight, in ms (`src/support/timing/call-pacing.ts`). A longer gap
+   * The gap between two batches while earlier batches are in flight, in ms (`call-pacing.ts`). A longer gap
    * gives larger batches. Measure a change with `npm run bench`.
    */
   batchGapMs: 20,

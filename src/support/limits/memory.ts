@@ -28,7 +28,10 @@ export const memoryLimits = {
   largeBodiesBytes: 8 * MiB,
   /** How often a waiting body checks whether there is room, in ms. */
   largeBodyLookMs: 20,
-  /** How long a body waits for room before it is refused, and how long it counts against later bodies, in ms. */
+  /**
+   * A gateway refuses a large body that has waited this many ms for room. A body that got its room this long ago no
+   * longer counts towards `largeBodiesBytes`, so a stalled upload cannot block the others.
+   */
   largeBodyMs: 5_000,
   /** A gateway reads another page of a large response only while other large responses need less memory than this. */
   largeResponsesBytes: 32 * MiB,

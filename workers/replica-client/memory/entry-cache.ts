@@ -3,6 +3,10 @@
  * have the same state (L2). So a cached entry is valid while its replica is still at that revision. For a moment, the
  * cache answers reads that allow stale data (`local`, `session`) without a call. It also answers linearizable reads,
  * once the reply to another linearizable read has confirmed the revision. Upholds R5.
+ *
+ * For example, `record` stores the key `a` at revision 7. A `local` read right afterwards gets it from `readStale`.
+ * Later, linearizable reads of `a` and `b` arrive together. `expectsHit` is true for `a`, so only `b` is sent. If its
+ * reply still has revision 7, `readConfirmed` returns `a`. If it has revision 8, the read of `a` must be sent too.
  */
 import { instant, revision as revisionOf, type Instant, type Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -13,7 +17,8 @@ import { Lru } from "../../../src/support/memory/lru.ts";
 
 type Result = Extract<ClientReply, { type: "result" }>;
 
-interface Known {
+/** What a key held at one revision of the store. `entry` is null if the key did not exist. */
+interface CachedEntry {
   readonly revision: Revision;
   readonly entry: Entry | null;
   readonly until: Instant;
@@ -34,7 +39,7 @@ export class EntryCache {
   readonly #quietMs: number;
   readonly #time = new SteadyTime();
   #clock = 0;
-  readonly #entries = new Lru<Known>(limits.gateway.cachedEntries, limits.gateway.cachedEntryBytes);
+  readonly #entries = new Lru<CachedEntry>(limits.gateway.cachedEntries, limits.gateway.cachedEntryBytes);
   readonly #positions = new Lru<ReplicaPosition>(limits.gateway.rememberedObjects);
 
   /** @param quietMs a store without changes for this time is expected not to change during one read. */
@@ -51,10 +56,10 @@ export class EntryCache {
   }
 
   /**
-   * The replica's answer as far as the cache knows it, or null.
+   * Answers a `local` or `session` read without a call. Null if the entry is not cached, or too old for this read.
    * @param replica its namespace and region. @param now a result of the method `now`.
    */
-  recall(replica: string, request: ClientRequest, now: Instant): Result | null {
+  readStale(replica: string, request: ClientRequest, now: Instant): Result | null {
     if (request.type !== "read" || request.query.type !== "get") return null;
     const { consistency, query } = request;
     const position = this.#positionOf(replica);
@@ -69,7 +74,7 @@ export class EntryCache {
   }
 
   /** True if the cache probably has the answer to a linearizable read that is sent now. */
-  canInfer(replica: string, request: ClientRequest, now: Instant): boolean {
+  expectsHit(replica: string, request: ClientRequest, now: Instant): boolean {
     if (request.type !== "read" || request.query.type !== "get") return false;
     if (request.consistency.type !== "linearizable") return false;
     const position = this.#positionOf(replica);
@@ -83,7 +88,7 @@ export class EntryCache {
    * Answers a linearizable read from the cache, at the revision of `confirming` (R5). Null if the entry is not cached.
    * @param confirming the same replica's reply to a linearizable read that was sent after `request` arrived.
    */
-  infer(replica: string, request: ClientRequest, confirming: Result): Result | null {
+  readConfirmed(replica: string, request: ClientRequest, confirming: Result): Result | null {
     if (request.type !== "read" || request.query.type !== "get") return null;
     if (hasLease(this.#entryAt(replica, request.query.key, confirming.revision))) return null;
     return this.#resultAt(replica, request.query.key, confirming.revision, confirming.ageMs);
@@ -94,23 +99,23 @@ export class EntryCache {
     return known === null ? null : { type: "result", result: { type: "entry", entry: known.entry }, revision, ageMs };
   }
 
-  #entryAt(replica: string, key: string, revision: Revision): Known | null {
+  #entryAt(replica: string, key: string, revision: Revision): CachedEntry | null {
     const known = this.#entries.get(nameOf(replica, key));
     return known !== null && known.revision === revision && known.until > this.#time.now ? known : null;
   }
 
   /** Stores a reply. `requestedAt` and `now` are results of the method `now`, from before and after the call. */
   record(replica: string, request: ClientRequest, reply: ClientReply, requestedAt: Instant, now: Instant): void {
-    if (reply.type === "outcome") return this.#changed(replica, reply.revision, now);
+    if (reply.type === "outcome") return this.#recordWriteRevision(replica, reply.revision, now);
     if (reply.type === "batch") {
       const newest = reply.replies.reduce(
         (last, one) => ("revision" in one && one.revision > last ? one.revision : last),
         0,
       );
-      return this.#changed(replica, revisionOf(newest), now);
+      return this.#recordWriteRevision(replica, revisionOf(newest), now);
     }
     if (reply.type !== "result") return;
-    this.#stood(replica, reply, requestedAt, now);
+    this.#recordReadRevision(replica, reply, requestedAt, now);
     const { result, revision } = reply;
     if (result.type !== "entry" || request.type !== "read" || request.query.type !== "get") return;
     const name = nameOf(replica, request.query.key);
@@ -120,13 +125,14 @@ export class EntryCache {
   }
 
   /** Records the revision of an applied write, so that its client gets no older state from this cache. */
-  #changed(replica: string, revision: Revision, now: Instant): void {
+  #recordWriteRevision(replica: string, revision: Revision, now: Instant): void {
     const position = this.#positions.get(replica);
     if (position !== null && position.revision >= revision) return;
     this.#positions.set(replica, { revision, since: now, requestedAt: instant(0), ageMs: null });
   }
 
-  #stood(replica: string, { revision, ageMs }: Result, requestedAt: Instant, now: Instant): void {
+  /** Records that the replica had this revision at some time after `requestedAt`. */
+  #recordReadRevision(replica: string, { revision, ageMs }: Result, requestedAt: Instant, now: Instant): void {
     const position = this.#positions.get(replica);
     if (position === null || position.revision < revision) {
       this.#positions.set(replica, { revision, since: now, requestedAt, ageMs });
@@ -150,4 +156,4 @@ const entryOverhead = 256;
 
 const nameOf = (replica: string, key: string): string => `${replica} ${key}`;
 
-const hasLease = (known: Known | null): boolean => (known?.entry?.lease ?? null) !== null;
+const hasLease = (known: CachedEntry | null): boolean => (known?.entry?.lease ?? null) !== null;

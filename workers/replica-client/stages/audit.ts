@@ -52,7 +52,10 @@ function auditWrites(context: RequestContext, written: readonly Written[]): void
 interface Written {
   readonly operation: string;
   readonly changed: readonly Need[];
-  /** The nodes (hosts of services) that the write changes. `changed` lacks them, because no permission names a node. */
+  /**
+   * The nodes (hosts of services) that the write changes, such as `web-1`. They need their own list, because `changed`
+   * is derived from the permissions that the write needs, and there is no permission for a single node.
+   */
   readonly nodes: readonly string[];
   readonly outcome: string;
   readonly revision?: number;

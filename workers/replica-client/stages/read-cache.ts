@@ -15,7 +15,7 @@ export function cachedReply(
 ): ReplicaReply["reply"] | null {
   if (request.type !== "read") return null;
   const { entries, counters } = context.memory;
-  const reply = entries.recall(replicaName(context, region), request, entries.now(now));
+  const reply = entries.readStale(replicaName(context, region), request, entries.now(now));
   if (reply !== null) counters.readsRemembered += 1;
   return reply;
 }
@@ -63,7 +63,7 @@ export function partitionReads(
   const replica = replicaName(context, region);
   const toSend: PendingRequest[] = [];
   const toInfer: PendingRequest[] = [];
-  for (const read of reads) (entries.canInfer(replica, read.request, now) ? toInfer : toSend).push(read);
+  for (const read of reads) (entries.expectsHit(replica, read.request, now) ? toInfer : toSend).push(read);
   const one = accompanied || toSend.length > 0 ? undefined : toInfer.pop();
   if (one !== undefined) toSend.push(one);
   return { toSend, toInfer };
@@ -81,7 +81,7 @@ export function inferredReply(
 ): ClientReply | null | "unknown" {
   if (confirming?.type !== "result") return confirming;
   const { entries, counters } = context.memory;
-  const reply = entries.infer(replicaName(context, region), request, confirming);
+  const reply = entries.readConfirmed(replicaName(context, region), request, confirming);
   if (reply === null) return "unknown";
   counters.readsInferred += 1;
   return reply;

@@ -38,7 +38,10 @@ export function restAfter(
   return { answeredAt: now, ms: restMs, hasSecondPause, singles };
 }
 
-/** The first pause. On a busy thread, its timer fires only when all watchers have been answered. */
+/**
+ * The first pause is the rest of the usual time for answering the watchers: 3 ms if that time is 5 ms, and the reply
+ * came 2 ms ago. If answering takes longer, the pause does too, because a timer cannot fire while the thread is busy.
+ */
 export const firstPauseMs = ({ answeredAt, ms }: Rest, now: number): number => Math.min(ms, answeredAt + ms - now);
 
 /** The second pause leaves the thread to writers for four times as long as notifying the watchers took. */

@@ -327,9 +327,11 @@ export class Leases {
   }
 
   /**
-   * E4: a lower bound of the first checkpoint (`checkpointsOf`) that a barrier at the time `after` does not cover, or
-   * Infinity. A barrier is a call to a majority. It shows that Synod is available, and covers up to ttl/16 ahead.
-   * @param exactUpTo a result up to this time is exact, which costs a read of the table.
+   * E4: when the replica must next show that Synod is available, or Infinity. It shows that with a barrier (a call to a
+   * majority) at each checkpoint of a lease (`checkpointsOf`), or up to ttl/16 earlier. For example, a ttl of 16 s has
+   * checkpoints at 8 s and 14 s. After a barrier at 6 s the result is 8 s, and after a barrier at 7 s it is 14 s.
+   * @param after the time of the last barrier.
+   * @param exactUpTo a result up to this time is read from the table. A later result may be cached, and too early.
    */
   nextCheckpoint(after: number, exactUpTo: number): number {
     if (this.#nextCheckpoint.after !== after || this.#nextCheckpoint.at <= exactUpTo) {

@@ -28,7 +28,10 @@ export class RegistryFormat {
     return this.#isCurrent;
   }
 
-  /** Called when a store is opened whose log has only commands that version 0.1.0 knows. */
+  /**
+   * Notes that version 0.1.0 has written everything up to `revision`. The checks of the agent's node that were created
+   * until then keep the rules of 0.1.0. The store calls this when it opens, unless its log has used newer semantics.
+   */
   openedAt(revision: number): void {
     if (!this.#isCurrent) this.originalRevision = revision;
   }

@@ -14,7 +14,7 @@ export const access: readonly Twin[] = [
     file: "workers/replica-client/stages/authorize.ts",
     find: "demand(context, needs);",
     replace:
-      'const { entries } = context.memory; const [region = ""] = context.regions; const reply = entries.recall(`${context.namespace}/${region}`, given, entries.now(context.now())); if (reply !== null) return (context.memory.counters.readsRemembered += 1), { region, reply, inDoubt: false }; demand(context, needs);',
+      'const { entries } = context.memory; const [region = ""] = context.regions; const reply = entries.readStale(`${context.namespace}/${region}`, given, entries.now(context.now())); if (reply !== null) return (context.memory.counters.readsRemembered += 1), { region, reply, inDoubt: false }; demand(context, needs);',
     check: holes,
     expected: /\[Z2\] a read that another token has put into the cache/,
   },

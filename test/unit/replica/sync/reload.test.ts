@@ -1,7 +1,7 @@
 /** Which snapshots a replica with wrong rows accepts, and which ones its peers supply. */
 import { expect, it } from "vitest";
-import type { PeerReply, RowsState } from "../../../../src/replica/messages.ts";
-import { checkedRows, SnapshotServer } from "../../../../src/replica/sync/snapshot-server.ts";
+import { newCheckedSnapshot, type PeerReply, type RowsState } from "../../../../src/replica/messages.ts";
+import { SnapshotServer } from "../../../../src/replica/sync/snapshot-server.ts";
 import type { Send } from "../../../../src/replica/step.ts";
 import type { ReloadReason } from "../../../../src/store/engine/meta/reload.ts";
 import { instant, slot } from "../../../../src/support/brand.ts";
@@ -69,7 +69,7 @@ function reloadingAmong(knows: number, reason: ReloadReason): ReplicaHarness {
   const replyTo = (message: Send["message"]): PeerReply => {
     if (message.type !== "snapshot") return { type: "progress", applied: slot(2), knows };
     // The releases know only the ids of their own snapshots.
-    if (knows < 3 && message.id === checkedRows) return { type: "no-snapshot" };
+    if (knows < 3 && message.id === newCheckedSnapshot) return { type: "no-snapshot" };
     return server.page(message, instant(harness.now), random);
   };
   for (let second = 0; second < 20; second += 1) {

@@ -151,7 +151,8 @@ function putsFor(
   const rows = seen.rows(key);
   const operations: TxnOperation[] = [];
   const kept = rows.pair !== null && after.value === before.pair?.value;
-  // Another API may have attached a locked key to a lease that this API token cannot name, so the put says "keep".
+  // A client of Synod's or etcd's API may have attached this key to its own lease. The caller's API token may have no
+  // right to use that lease. So the put does not name the lease, but says "keep", which leaves the key attached.
   const isTied = isClientsTie(pairKey(key), after.lease);
   operations.push(put(pairKey(key), kept ? null : after.value, isTied ? "keep" : after.lease));
   const held = after.session !== null;

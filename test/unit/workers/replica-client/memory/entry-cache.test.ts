@@ -49,7 +49,7 @@ describe("a key in the gateway's cache", () => {
     clock += 10;
     cache.record(replica, request, reply, requestedAt, cache.now(clock));
   }
-  const recall = (request: ClientRequest): ClientReply | null => cache.recall(replica, request, cache.now(clock));
+  const readStale = (request: ClientRequest): ClientReply | null => cache.readStale(replica, request, cache.now(clock));
 
   beforeEach(() => {
     cache = new EntryCache(limits.gateway.quietStoreMs);
@@ -59,60 +59,60 @@ describe("a key in the gateway's cache", () => {
   it("answers weak reads for a moment, and says how old it is", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     clock += 10;
-    expect(recall(get("a"))).toEqual(answer(3, entryOf("a", 3), 5 + 20));
-    expect(recall(get("b"))).toBeNull();
-    expect(recall(get("a", linearizable))).toBeNull();
-    expect(cache.recall("n/enam", get("a"), cache.now(clock))).toBeNull();
+    expect(readStale(get("a"))).toEqual(answer(3, entryOf("a", 3), 5 + 20));
+    expect(readStale(get("b"))).toBeNull();
+    expect(readStale(get("a", linearizable))).toBeNull();
+    expect(cache.readStale("n/enam", get("a"), cache.now(clock))).toBeNull();
     clock += limits.gateway.cachedEntryMs;
-    expect(recall(get("a"))).toBeNull();
+    expect(readStale(get("a"))).toBeNull();
   });
 
   it("is valid only while the replica stays at its revision", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     clock += limits.gateway.cachedEntryMs;
     hear(get("b"), answer(3, null));
-    expect(recall(get("a"))).toMatchObject({ revision: 3 });
-    expect(recall(get("b"))).toMatchObject({ result: { entry: null } });
+    expect(readStale(get("a"))).toMatchObject({ revision: 3 });
+    expect(readStale(get("b"))).toMatchObject({ result: { entry: null } });
     hear(get("b"), answer(4, null));
-    expect(recall(get("a"))).toBeNull();
+    expect(readStale(get("a"))).toBeNull();
   });
 
   it("is eventually read again, even without writes", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     clock += limits.gateway.cachedEntryLifeMs;
     hear(get("b"), answer(3, null));
-    expect(recall(get("a"))).toBeNull();
+    expect(readStale(get("a"))).toBeNull();
   });
 
   it("[R3] is not served to a session that has seen a later revision", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
-    expect(recall(get("a", { type: "session", atLeast: revision(3) }))).not.toBeNull();
-    expect(recall(get("a", { type: "session", atLeast: revision(4) }))).toBeNull();
+    expect(readStale(get("a", { type: "session", atLeast: revision(3) }))).not.toBeNull();
+    expect(readStale(get("a", { type: "session", atLeast: revision(4) }))).toBeNull();
   });
 
   it("[R4] is served under an age limit only if its age is known and within it", () => {
     hear(get("a"), answer(3, entryOf("a", 3), 5));
-    expect(recall(get("a", { type: "local", maxAgeMs: 15 }))).not.toBeNull();
-    expect(recall(get("a", { type: "local", maxAgeMs: 14 }))).toBeNull();
+    expect(readStale(get("a", { type: "local", maxAgeMs: 15 }))).not.toBeNull();
+    expect(readStale(get("a", { type: "local", maxAgeMs: 14 }))).toBeNull();
     hear(get("a"), answer(3, entryOf("a", 3), null));
-    expect(recall(get("a", { type: "local", maxAgeMs: 1_000_000 }))).toBeNull();
-    expect(recall(get("a"))).toMatchObject({ ageMs: null });
+    expect(readStale(get("a", { type: "local", maxAgeMs: 1_000_000 }))).toBeNull();
+    expect(readStale(get("a"))).toMatchObject({ ageMs: null });
   });
 
   it("[R4] is not used after the clock was set back, because its age is unknown", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     clock -= limits.gateway.cachedEntryMs + 1;
-    expect(recall(get("a"))).toBeNull();
+    expect(readStale(get("a"))).toBeNull();
     clock += limits.gateway.cachedEntryMs + 2;
-    expect(recall(get("a"))).toBeNull();
+    expect(readStale(get("a"))).toBeNull();
     hear(get("b"), answer(3, null));
-    expect(recall(get("a"))).not.toBeNull();
+    expect(readStale(get("a"))).not.toBeNull();
   });
 
   it("answers also requests whose clock stands still a little behind the others'", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     clock -= 5;
-    expect(recall(get("a"))).toMatchObject({ ageMs: 15 });
+    expect(readStale(get("a"))).toMatchObject({ ageMs: 15 });
   });
 
   it("is forgotten once something was written, also when an answer from before comes late", () => {
@@ -120,33 +120,33 @@ describe("a key in the gateway's cache", () => {
     const requestedAt = cache.now(clock);
     clock += 1;
     cache.record(replica, get("x"), written(4), requestedAt, cache.now(clock));
-    expect(recall(get("a"))).toBeNull();
+    expect(readStale(get("a"))).toBeNull();
     cache.record(replica, get("a"), answer(3, entryOf("a", 3)), requestedAt, cache.now(clock));
-    expect(recall(get("a"))).toBeNull();
+    expect(readStale(get("a"))).toBeNull();
   });
 
   it("is what a replica says that lies behind the one that wrote", () => {
     cache.record(replica, get("x"), written(9), cache.now(clock), cache.now(clock));
     clock += 1;
     hear(get("a"), answer(8, entryOf("a", 3)));
-    expect(recall(get("a"))).toMatchObject({ revision: 8 });
+    expect(readStale(get("a"))).toMatchObject({ revision: 8 });
   });
 
   it("[E17] is never predicted for a key with a lease, whose ttl may have passed", () => {
     hear(get("a", linearizable), answer(3, { ...entryOf("a", 3), lease: leaseId("7") }));
     clock += limits.gateway.quietStoreMs;
-    expect(cache.canInfer(replica, get("a", linearizable), cache.now(clock))).toBe(false);
-    expect(cache.infer(replica, get("a", linearizable), answer(3, null, 7))).toBeNull();
+    expect(cache.expectsHit(replica, get("a", linearizable), cache.now(clock))).toBe(false);
+    expect(cache.readConfirmed(replica, get("a", linearizable), answer(3, null, 7))).toBeNull();
   });
 
   it("[R5] is predicted while the store is idle, and confirmed by another read at the same revision", () => {
     hear(get("a", linearizable), answer(3, entryOf("a", 3)));
-    const foreseen = (key: string): boolean => cache.canInfer(replica, get(key, linearizable), cache.now(clock));
+    const foreseen = (key: string): boolean => cache.expectsHit(replica, get(key, linearizable), cache.now(clock));
     expect(foreseen("a")).toBe(false);
     clock += limits.gateway.quietStoreMs;
     expect([foreseen("a"), foreseen("b")]).toEqual([true, false]);
-    expect(cache.infer(replica, get("a", linearizable), answer(3, null, 7))).toEqual(answer(3, entryOf("a", 3), 7));
-    expect(cache.infer(replica, get("a", linearizable), answer(4, null, 7))).toBeNull();
-    expect(cache.infer(replica, get("b", linearizable), answer(3, null, 7))).toBeNull();
+    expect(cache.readConfirmed(replica, get("a", linearizable), answer(3, null, 7))).toEqual(answer(3, entryOf("a", 3), 7));
+    expect(cache.readConfirmed(replica, get("a", linearizable), answer(4, null, 7))).toBeNull();
+    expect(cache.readConfirmed(replica, get("b", linearizable), answer(3, null, 7))).toBeNull();
   });
 });
