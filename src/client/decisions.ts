@@ -10,6 +10,8 @@ import { newIdentity } from "./transport/identity.ts";
 import { sendAlone } from "./transport/shared-request.ts";
 import { Sharing } from "./transport/sharing.ts";
 import { segment, type Transport } from "./transport/transport.ts";
+import { remedies } from "./arguments/mistakes.ts";
+import { withAdvice } from "./errors/own-advice.ts";
 
 /** The result of `decide`. You can also read the chosen value with `bytes`, `text()` and `json()`. */
 export interface Decision extends Value {
@@ -62,7 +64,7 @@ export class Decisions {
   /** The proposal has the same idempotency key in every request, so `yours` is right whichever request has won. */
   async propose(id: string, value: Bytes, given: CallOptions): Promise<Decision> {
     const { signal } = knownOptions("decide", given, callRules);
-    const [bytes, path] = [bytesFrom(value, "the value"), pathOf(id)];
+    const [bytes, path] = [bytesFrom(value, "the value", remedies.value), pathOf(id)];
     const [idempotencyKey, began] = [newIdentity(), performance.now()];
     /** Whether an earlier request may have made the proposal. A later refusal then proves nothing (G7). */
     let isInDoubt = false;
@@ -74,6 +76,7 @@ export class Decisions {
       try {
         return decisionOf((await this.#transport.send(request)).json as DecisionJson);
       } catch (error) {
+        omitQuotaAdvice(error);
         throw isInDoubt && SynodError.is(error) && error !== signal?.reason ? error.withOutcome("unknown") : error;
       }
     };
@@ -90,6 +93,7 @@ export class Decisions {
     try {
       return await this.#sharing.send(route, { body, signal, resultOf, alone });
     } catch (error) {
+      omitQuotaAdvice(error);
       if (wasAlone || !lacksRoute(error)) throw error;
       this.#unsharedUntil = performance.now() + unsharedMs;
       isInDoubt = error.outcome === "unknown";
@@ -127,6 +131,11 @@ export class Decisions {
     for await (const { decisions } of readPages<DecisionPageJson>(this.#transport, route.path, { signal }, query))
       yield* decisions.map((json) => Object.assign(chosenIn(json), { id: json.id }));
   }
+}
+
+/** The usual advice is to delete data, which makes no room for decisions. */
+function omitQuotaAdvice(error: unknown): void {
+  if (SynodError.is(error, "quota-exceeded")) withAdvice(error, null);
 }
 
 const pathOf = (id: string): string => `/decisions/${segment(id, "the decision's id")}`;

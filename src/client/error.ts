@@ -4,6 +4,7 @@
  * a program may contain two copies of the class: one imported and one required, or one inside `synod/worker`.
  */
 import type { ProblemCodeJson } from "./json-types.ts";
+import { ownAdviceOf, withAdvice } from "./errors/own-advice.ts";
 
 /** The error codes that the library creates itself. All other codes come from the server. */
 export type ClientErrorCode =
@@ -107,7 +108,8 @@ export class SynodError extends Error {
   /** @internal The same error with another outcome. */
   withOutcome(outcome: Outcome | undefined): SynodError {
     const { code, message, status, retryable, details, cause } = this;
-    return outcome === this.outcome ? this : errorOf(code, message, { status, retryable, outcome, details, cause });
+    if (outcome === this.outcome) return this;
+    return withAdvice(errorOf(code, message, { status, retryable, outcome, details, cause }), ownAdviceOf(this));
   }
 
   /**

@@ -35,7 +35,7 @@ import {
   ttlRule,
   type CallOptions,
 } from "./arguments/options.ts";
-import { Limiter } from "./rate-limits/limiter.ts";
+import { Limiter, locateInLimit } from "./rate-limits/limiter.ts";
 import type { LimitOptions, LimitResult, PeekLimitOptions, RefundLimitOptions } from "./rate-limits/options.ts";
 import { read, readPages, readRules, type ReadOptions } from "./transport/reads.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
@@ -44,6 +44,7 @@ import { Service, type ServiceOptions } from "./services/service.ts";
 import { deploymentOf, locationOf, nearRule, treatsCallersAlike } from "./transport/binding.ts";
 import { Stream } from "./transport/stream.ts";
 import { segment, Transport, type Fetch } from "./transport/transport.ts";
+import { remedies } from "./arguments/mistakes.ts";
 
 /**
  * What a client in a Worker uses instead of an address. It is a service binding such as `env.SYNOD`, the result of
@@ -116,7 +117,7 @@ const bindingUrl = "http://synod";
  */
 export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   static {
-    traceMethods(this.prototype);
+    traceMethods(this.prototype, { limit: { locateInResult: locateInLimit } });
   }
 
   readonly #transport: Transport;
@@ -443,7 +444,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * passed.
    */
   close(): void {
-    this.#transport.lifetime.close("the client was closed");
+    this.#transport.lifetime.close("the client was closed", "Await all calls before `close`");
   }
 
   /**
@@ -457,7 +458,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 }
 
-const leasePath = (id: string): string => `/leases/${segment(id, "the lease")}`;
+const leasePath = (id: string): string => `/leases/${segment(id, "the lease", remedies.id)}`;
 
 /** A binding may have a `url`, too. It is then an instance of a class, or its `url` is not an address. */
 function isSettings(target: unknown): target is SynodSettings {

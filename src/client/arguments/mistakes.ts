@@ -5,40 +5,67 @@ const durations = ["ttl", "wait", "delay", "timeout", "per", "lockTtl"];
 
 const isPromise = (value: unknown): boolean => value instanceof Promise;
 
-/**
- * The remedy for a refused argument, as the end of a message, or "".
- * @param what names the argument, such as "the value" or "lock: ttl".
- */
-export function remedyFor(what: string, value: unknown): string {
-  const remedy = findRemedy(what, value);
-  return remedy === null ? "" : `: ${remedy}`;
-}
+/** Says how to correct a refused value. Null if the value is no common mistake. */
+export type Remedy = (value: unknown) => string | null;
 
-function findRemedy(what: string, value: unknown): string | null {
-  const fields = Object(value) as object;
-  if (isPromise(value)) return "add the missing await";
-  if (what === "the value") {
+const ifType =
+  (type: string, text: string): Remedy =>
+  (value) =>
+    typeof value === type ? text : null;
+
+const ifHas =
+  (field: string, text: string): Remedy =>
+  (value) =>
+    field in Object(value) ? text : null;
+
+/** The remedies for arguments. The code that checks an argument chooses one. */
+export const remedies = {
+  value: (value) => {
     if (value === undefined || value === null) return "to remove a key, call delete";
-    if ("keyBytes" in fields) return "pass entry.bytes";
+    if ("keyBytes" in Object(value)) return "pass entry.bytes";
     if (value instanceof ArrayBuffer) return "pass new Uint8Array(buffer)";
     return "pass json(value), and read it with entry.json()";
-  }
-  if (what === "the key" && typeof value === "number") return "pass String(key)";
-  if (what === "the key" && value === undefined) return "check where the key comes from, such as an unset variable";
-  if (/^the (job|run|lease)$/.test(what) && "id" in fields) return "pass its id";
-  if (what === "batch: the operations") return "pass a list such as [op.put(key, value), op.get(key)]";
-  if (/: (port|concurrency|attempts|priority|limit)$/.test(what) && typeof value === "string")
-    return "pass Number(text)";
-  if (what.endsWith("'s name") && fields === value) return "the name is the first argument";
-  if (what === "the prefix" && value === undefined) return 'pass "" for all keys';
-  if (what === "Synod: the options") return "call new Synod(url, { token })";
-  if (/^(lock|stand|lease): the options$/.test(what) && typeof value === "function")
-    return "it takes no callback, so do the work after the call, and then call release()";
-  if (what.endsWith(": lease") && "id" in fields) return "pass lease.id";
-  if (what.endsWith(": signal") && "signal" in fields) return "pass controller.signal";
-  if (what.endsWith(": if") && typeof value === "number") return `pass { if: { revision: ${value} } }`;
-  if (!durations.some((name) => what.endsWith(`: ${name}`)) || value === undefined) return null;
+  },
+  key: (value) => {
+    if (value === undefined) return "check where the key comes from, such as an unset variable";
+    return typeof value === "number" ? "pass String(key)" : null;
+  },
+  prefix: ifType("undefined", 'pass "" for all keys'),
+  id: ifHas("id", "pass its id"),
+  name: (value) => (Object(value) === value ? "the name is the first argument" : null),
+  operations: () => "pass a list such as [op.put(key, value), op.get(key)]",
+} satisfies Readonly<Record<string, Remedy>>;
+
+const seconds: Remedy = (value) => {
+  if (value === undefined) return null;
   return value instanceof Date ? "pass the seconds from now" : "pass a whole number of seconds";
+};
+
+const forAll = (names: readonly string[], remedy: Remedy): Readonly<Record<string, Remedy>> =>
+  Object.fromEntries(names.map((name) => [name, remedy]));
+
+/** The remedies for the value of an option, in any method. */
+export const remedyByOption: Readonly<Record<string, Remedy>> = {
+  ...forAll(durations, seconds),
+  ...forAll(["port", "concurrency", "attempts", "priority", "limit"], ifType("string", "pass Number(text)")),
+  lease: ifHas("id", "pass lease.id"),
+  signal: ifHas("signal", "pass controller.signal"),
+  if: (value) => (typeof value === "number" ? `pass { if: { revision: ${value} } }` : null),
+};
+
+/** The remedies for something else in the place of a method's options. */
+export const remedyByMethod: Readonly<Record<string, Remedy>> = {
+  Synod: () => "call new Synod(url, { token })",
+  ...forAll(
+    ["lock", "stand", "lease"],
+    ifType("function", "it takes no callback, so do the work after the call, and then call release()"),
+  ),
+};
+
+/** The remedy for a refused value as the end of a message, or "". */
+export function remedyText(value: unknown, remedy: Remedy | undefined): string {
+  const text = isPromise(value) ? "add the missing await" : remedy?.(value);
+  return text ? `: ${text}` : "";
 }
 
 /** Warns of a duration such as 30000. Few people mean 8 h 20 min by that, but they may, so it is not refused. */

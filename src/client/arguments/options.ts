@@ -3,7 +3,7 @@
  * with one rule for each option, and uses only its result. `undefined` stands for an option that is left out.
  */
 import { invalid } from "../error.ts";
-import { remedyFor, warnOfMilliseconds } from "./mistakes.ts";
+import { remedyByMethod, remedyByOption, remedyText, warnOfMilliseconds, type Remedy } from "./mistakes.ts";
 import { warnOnce } from "../errors/warning.ts";
 
 /** What a value must be, as in "must be a string", and the test for it. An option is converted before the test. */
@@ -97,10 +97,10 @@ function describe(value: unknown): string {
 const secretArguments = /^Synod: (the options|token|headers)$/;
 
 /** @param what the argument, such as "the revision". @throws {SynodError} `invalid-argument` */
-export function checkArgument(what: string, value: unknown, [expected, holds]: Rule): void {
+export function checkArgument(what: string, value: unknown, [expected, holds]: Rule, remedy?: Remedy): void {
   if (holds(value)) return;
   const given = value && secretArguments.test(what) ? `a value of the type ${kindOf(value)}` : describe(value);
-  throw invalid(`${what} must be ${expected}, not ${given}${remedyFor(what, value)}`);
+  throw invalid(`${what} must be ${expected}, not ${given}${remedyText(value, remedy)}`);
 }
 
 /**
@@ -124,7 +124,8 @@ export function knownOptions<Options extends object>(
     warnOnce(
       `${method}: a number in the place of the options is ignored${"ttl" in rules ? ": pass { ttl: SECONDS }" : ""}`,
     );
-  else if (options !== undefined && !("signal" in given)) checkArgument(`${method}: the options`, options, is.object);
+  else if (options !== undefined && !("signal" in given))
+    checkArgument(`${method}: the options`, options, is.object, remedyByMethod[method]);
   const isHolder = isJobOrLock(given);
   const known: Record<string, unknown> = {};
   for (const [name, rule] of Object.entries<Rule>(rules)) {
@@ -132,7 +133,7 @@ export function knownOptions<Options extends object>(
     const value = convert(given[name]);
     if (value === undefined && !(required as readonly string[]).includes(name)) continue;
     if (isHolder && typeof value === "number" && (name === "lease" || name === "deadline")) continue;
-    checkArgument(`${method}: ${name}`, value, rule);
+    checkArgument(`${method}: ${name}`, value, rule, remedyByOption[name]);
     if (typeof value === "number") warnOfMilliseconds(method, name, value);
     known[name] = value;
   }

@@ -1,5 +1,6 @@
 /** What a caller of the library can do about an error. The server's message states the cause in the terms of HTTP. */
 import type { ErrorCode, SynodError } from "../error.ts";
+import { ownAdviceOf } from "./own-advice.ts";
 
 const wrongPath = "Check that the url is Synod's address without a route such as /kv, and that Synod is up to date";
 
@@ -22,25 +23,22 @@ const adviceByCode: Readonly<Partial<Record<ErrorCode, string>>> = {
   forbidden: "Pass a `token` with this permission. `synod token create` makes one",
   "no-quorum": "Try again later. `synod status` shows the regions",
   conflict: "Read fewer keys in the transaction, or raise the client's `timeout`",
+  network: "Check that Synod runs and can be reached",
   deadline: "Check that Synod runs and can be reached, or raise the client's `timeout`",
 };
 
 /** @returns null if the error's own message is enough. */
 export function adviceFor(error: SynodError): string | null {
-  const advice = remedyFor(error);
+  const own = ownAdviceOf(error);
+  const advice = own === undefined ? usualAdvice(error) : own;
   if (error.outcome !== "unknown") return advice;
   return `The write may have been applied, so check that before you repeat it${advice === null ? "" : `. ${advice}`}`;
 }
 
-function remedyFor({ code, message, details: { owner } }: SynodError): string | null {
+function usualAdvice({ code, details: { owner } }: SynodError): string | null {
   if (code === "lock-held") {
     const holder = typeof owner === "string" ? `Its owner is ${JSON.stringify(owner)}. ` : "";
     return `${holder}Pass { wait: SECONDS } to wait for it, or catch the code "lock-held"`;
   }
-  if (code === "closed") return message === "the client was closed" ? "Await all calls before `close`" : null;
-  if (code === "invalid-body" && /^(delay|ttl|wait): /.test(message)) return "Pass seconds from now, not ms or a time";
-  // Deleting data makes no room for decisions.
-  if (code === "quota-exceeded" && message.startsWith("the decisions ")) return null;
-  if (code === "network") return /: check /.test(message) ? null : "Check that Synod runs and can be reached";
-  return message.includes("`timeout`") ? null : (adviceByCode[code] ?? null);
+  return adviceByCode[code] ?? null;
 }

@@ -5,8 +5,7 @@
  */
 import { adviceFor } from "./advice.ts";
 import { SynodError } from "../error.ts";
-import type { Operation } from "../keys/operation.ts";
-import { decodeValue } from "../keys/value.ts";
+import { ownAdviceOf, withAdvice } from "./own-advice.ts";
 
 type Method = (this: object, ...args: unknown[]) => unknown;
 
@@ -15,7 +14,18 @@ const engine = Error as { captureStackTrace?: (target: object, below: object) =>
 
 type Fail = (error: unknown) => never;
 /** @param part names the operation within the call. */
-type Locate = (error: SynodError, part?: string) => SynodError;
+export type Locate = (error: SynodError, part?: string) => SynodError;
+
+/** What a method can declare about its errors. Most methods declare nothing. */
+interface Tracing {
+  /** Shows the first argument in messages. Default: `nameText`. */
+  readonly argumentText?: (first: unknown) => string;
+  /** For a method that returns errors instead of throwing them: passes each error in the result through `locate`. */
+  locateInResult?(result: unknown, locate: Locate, first: unknown): unknown;
+}
+
+/** For a method whose first argument is the user's data, which no message may show. */
+export const hiddenArgument: Tracing = { argumentText: () => "" };
 
 /**
  * Recording a stack costs a tenth of a call that shares its request, so only this many calls in a second record theirs.
@@ -28,6 +38,7 @@ let countedSince = 0;
 /** The original of each copy. If one method calls another, the error names the outer call, which the user has made. */
 const originals = new WeakMap<SynodError, SynodError>();
 const kept = new WeakSet<SynodError>();
+const tracedObjects = new WeakSet<object>();
 const fixedMessages = new WeakSet<SynodError>();
 /** The calls that have returned objects with further methods, such as `queue("mail")`. */
 const origins = new WeakMap<object, string>();
@@ -54,54 +65,46 @@ export function withFixedMessage(error: SynodError): SynodError {
 /** Makes the errors of this object's methods begin with the call that made it. */
 export const setOrigin = (object: object, call: string): void => void origins.set(object, `${call}.`);
 
-/** Wraps the methods of a prototype or a plain object. @param internal the methods that users do not call. */
-export function traceMethods(target: object, ...internal: readonly string[]): void {
+/** Wraps the methods of a prototype or a plain object. A method that users do not call is declared as `internal`. */
+export function traceMethods<Target extends object>(
+  target: Target,
+  declared: { readonly [Name in keyof Target]?: Tracing | "internal" } = {},
+): void {
+  tracedObjects.add(target);
   for (const name of Object.getOwnPropertyNames(target)) {
     const method: unknown = Object.getOwnPropertyDescriptor(target, name)?.value;
-    if (typeof method !== "function" || name === "constructor" || internal.includes(name)) continue;
-    Object.assign(target, { [name]: traced(name, method as Method) });
+    const tracing: Tracing | "internal" = declared[name as keyof Target] ?? {};
+    if (typeof method !== "function" || name === "constructor" || tracing === "internal") continue;
+    Object.assign(target, { [name]: traced(name, method as Method, tracing) });
   }
 }
 
-function traced(name: string, method: Method): Method {
-  const returnsErrors = name === "batch" || name === "limit";
+function traced(name: string, method: Method, tracing: Tracing): Method {
+  const { argumentText = nameText } = tracing;
+  const returnsErrors = "locateInResult" in tracing;
+  /** Such as `queue("mail").find("a")`. */
+  const callText = (self: object | undefined, first: unknown): string =>
+    `${(self && origins.get(self)) ?? ""}${name}(${argumentText(first)})`;
   const wrapper: Method = function (...args) {
     let site = mayRecord() ? stackBelow(wrapper) : undefined;
     const locate = (top: object, error: SynodError, part = ""): SynodError =>
-      located(originals.get(error) ?? error, callText(this, name, args[0]) + part, (site ??= stackBelow(top)));
+      located(originals.get(error) ?? error, callText(this, args[0]) + part, (site ??= stackBelow(top)));
     const fail: Fail = (error) => {
       if (!SynodError.is(error) || kept.has(error) || args.some((one) => isReasonOf(one, error))) throw error;
       throw locate(fail, error);
     };
     const succeed = (value: unknown): unknown =>
-      withErrorsLocated(value, args[0], (error, part) => locate(succeed, error, part));
+      tracing.locateInResult?.(value, (error, part) => locate(succeed, error, part), args[0]);
     try {
       const result = method.apply(this, args);
       return result instanceof Promise
         ? result.then(returnsErrors ? succeed : undefined, fail)
-        : followed(result, callText(this, name, args[0]), fail);
+        : followed(result, callText(this, args[0]), fail);
     } catch (error) {
       return fail(error);
     }
   };
   return Object.defineProperties(wrapper, { name: { value: name }, length: { value: method.length } });
-}
-
-/** Covers the errors that are not thrown: those in the results of `batch`, and the member `error` of `limit`. */
-function withErrorsLocated(result: unknown, operations: unknown, locate: Locate): unknown {
-  if (Array.isArray(result)) {
-    const partAt = (at: number): string => `: ${operationText((operations as readonly Operation<unknown>[])[at])}`;
-    return result.map((one: unknown, at) => (SynodError.is(one) ? locate(one, partAt(at)) : one));
-  }
-  const { error } = result as { readonly error?: unknown };
-  return SynodError.is(error) ? { ...(result as object), error: locate(error) } : result;
-}
-
-/** Such as `op.put("a")`. */
-function operationText(operation: Operation<unknown> | undefined): string {
-  const [verb, fields] = Object.entries(operation?.body ?? {})[0] ?? [];
-  const { key = "", keyEncoding } = Object(fields) as { readonly key?: string; readonly keyEncoding?: "base64" };
-  return `op.${verb}(${nameText(decodeValue(key, keyEncoding), "")})`;
 }
 
 /** Also covers the later errors of what a method has returned: a loop, a worker, or an object with further methods. */
@@ -116,7 +119,7 @@ function followed(result: unknown, call: string, fail: Fail): unknown {
     });
   }
   if ("finished" in result && result.finished instanceof Promise) result.finished = result.finished.catch(fail);
-  if (Object.getPrototypeOf(result) === Object.prototype) traceMethods(result);
+  if (Object.getPrototypeOf(result) === Object.prototype && !tracedObjects.has(result)) traceMethods(result);
   setOrigin(result, call);
   return result;
 }
@@ -150,7 +153,7 @@ function located(error: SynodError, call: string, site: { readonly stack?: unkno
   const frames = String(site.stack).match(/^ {4}at (?!.*\bnode:internal\/).*/gm);
   if (frames !== null) copy.stack = [`SynodError: ${text}`, ...frames].join("\n");
   originals.set(copy, error);
-  return copy;
+  return withAdvice(copy, ownAdviceOf(error));
 }
 
 /** A message about an argument may begin with the method's name already, as in `queue.add: `. */
@@ -159,15 +162,8 @@ function withCall(message: string, call: string): string {
   return call.includes(`${method}(`) ? `${message} (in ${call})` : `${call}: ${message}`;
 }
 
-/** Such as `queue("mail").find("a")`. Shows only a first argument that is a name, because others are the user's data. */
-const callText = (self: object | undefined, method: string, first: unknown): string =>
-  `${(self && origins.get(self)) ?? ""}${method}(${method === "start" || method === "proclaim" ? "" : nameText(first, method)})`;
-
-export function nameText(name: unknown, method: string): string {
-  if (name instanceof Uint8Array) return nameText(new TextDecoder().decode(name.subarray(0, 200)), method);
-  if (typeof name === "string") return JSON.stringify(name.length > 100 ? `${name.slice(0, 100)}...` : name);
-  if (method !== "watch" && method !== "history") return "";
-  const range = Object(name) as Readonly<Record<string, unknown>>;
-  const field = ["key", "prefix", "from"].find((one) => range[one] !== undefined);
-  return field === undefined ? "" : `{ ${field}: ${nameText(range[field], "")} }`;
+/** Quotes a name or a key. Any other value gives "", because it may be the user's data. */
+export function nameText(name: unknown): string {
+  if (name instanceof Uint8Array) return nameText(new TextDecoder().decode(name.subarray(0, 200)));
+  return typeof name === "string" ? JSON.stringify(name.length > 100 ? `${name.slice(0, 100)}...` : name) : "";
 }

@@ -9,6 +9,9 @@ import { sendAlone } from "../transport/shared-request.ts";
 import { Sharing } from "../transport/sharing.ts";
 import { segment, type Fence, type Transport } from "../transport/transport.ts";
 import type { EnqueueOptions } from "./job-queue.ts";
+import { remedies } from "../arguments/mistakes.ts";
+import { SynodError } from "../error.ts";
+import { withAdvice } from "../errors/own-advice.ts";
 
 /** The result of `enqueue`. */
 export interface Added extends JobAddedJson {
@@ -21,13 +24,18 @@ export type Enqueue = (queue: string, data: unknown, options: EnqueueOptions & C
 export function enqueueThrough(transport: Transport, fence: Fence | undefined): Enqueue {
   const sharing = new Sharing(transport, fence);
   return (queue, data, { signal, ...options }) => {
-    const path = `/queues/${segment(queue, "the queue's name")}/jobs`;
+    const path = `/queues/${segment(queue, "the queue's name", remedies.name)}/jobs`;
     const body = jsonOf({ ...options, data });
     const alone = async (waitedMs: number): Promise<Added> => {
       const probe = { path, body, fence };
       const request = { headers: { "content-type": "application/json" }, body, fence, probe, signal, waitedMs };
-      const { status, json } = await exchange(transport, "POST", path, undefined, request);
-      return { ...(json as JobAddedJson), created: status === 201 };
+      try {
+        const { status, json } = await exchange(transport, "POST", path, undefined, request);
+        return { ...(json as JobAddedJson), created: status === 201 };
+      } catch (error) {
+        const isTooLate = SynodError.is(error, "invalid-body") && (options.delay ?? 0) > jobLimits.jobDelaySecondsMax;
+        throw isTooLate ? withAdvice(error, "Pass seconds from now, not ms or a time") : error;
+      }
     };
     if (!mayShare(options)) return alone(0);
     return sharing.send({ path, list: "jobs", repeatable: "once" }, { body, signal, resultOf, alone });

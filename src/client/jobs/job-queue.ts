@@ -15,6 +15,7 @@ import { callRules, checkArgument, is, knownOptions, type CallOptions, type Rule
 import type { Resource, WaitOptions } from "../transport/resource.ts";
 import type { Buildable, Options, Released } from "../released.ts";
 import { elementsOf, keyQuery, orderQuery, orderRules, plainMethods, type OrderOptions } from "./methods.ts";
+import { remedies } from "../arguments/mistakes.ts";
 
 export interface EnqueueOptions extends Options<Omit<NewJobJson, "data">> {}
 
@@ -138,7 +139,7 @@ export function jobQueue(call: Resource): QueueClient {
       return jobs.length === 0 ? [] : (await plain("add", "POST", "/jobs", { jobs })<AddResultsJson>(options)).results;
     },
     async find(key, options) {
-      checkArgument("the key", key, is.string);
+      checkArgument("the key", key, is.string, remedies.key);
       return (await plain("find", "GET", `/jobs${keyQuery(key)}`)<JobPageJson>(options)).jobs[0] ?? null;
     },
     async *jobs(state, given) {

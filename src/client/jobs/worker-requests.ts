@@ -10,6 +10,7 @@ import { emptyWrite } from "../transport/abandoned-writes.ts";
 import { newIdentity } from "../transport/identity.ts";
 import { segment, type Request, type Transport } from "../transport/transport.ts";
 import { Reports, type WorkerReport, type Reported } from "./reports.ts";
+import { remedies } from "../arguments/mistakes.ts";
 
 /** What the requests need from the worker: its free capacity, and a receiver for claimed jobs. */
 export interface Claimant {
@@ -48,7 +49,7 @@ export class WorkerRequests {
   constructor(transport: Transport, queue: string, worker?: string, claimant?: Claimant) {
     this.#transport = transport;
     this.#queue = queue;
-    this.#claimPath = `/queues/${segment(queue, "the queue's name")}/claims`;
+    this.#claimPath = `/queues/${segment(queue, "the queue's name", remedies.name)}/claims`;
     this.#worker = worker;
     this.#claimant = claimant;
   }

@@ -7,6 +7,8 @@ import type { Resource, WaitOptions } from "../transport/resource.ts";
 import type { CallOptions } from "../keys/store.ts";
 import type { Buildable, Released } from "../released.ts";
 import { segment } from "../transport/transport.ts";
+import { remedies } from "../arguments/mistakes.ts";
+import { hiddenArgument, traceMethods } from "../errors/call-site.ts";
 
 /** A step of one kind: the field that names the kind, and those that go with it. */
 type StepWith<Kind extends keyof StepJson, Others extends keyof StepJson = never> = Required<Pick<StepJson, Kind>> &
@@ -183,7 +185,7 @@ const deadlineRules = { ...callRules, deadline: is.integer(1) };
 /** @internal */
 export function workflow(call: Resource, runOf: (id: string) => Run): WorkflowClient {
   const plain = plainMethods("workflow", call);
-  return {
+  const client: WorkflowClient = {
     async put(steps, given) {
       const options = knownOptions("workflow.put", given, deadlineRules);
       return call("PUT", "", options, { steps, deadline: options?.deadline });
@@ -200,7 +202,7 @@ export function workflow(call: Resource, runOf: (id: string) => Run): WorkflowCl
       return runOf((await call<RunChangedJson>("POST", "/runs", options, { ...options, signal: undefined, input })).id);
     },
     async find(key, options) {
-      checkArgument("the key", key, is.string);
+      checkArgument("the key", key, is.string, remedies.key);
       return (await plain("find", "GET", `/runs${keyQuery(key)}`)<RunPageJson>(options)).runs[0] ?? null;
     },
     async *runs(given) {
@@ -213,6 +215,8 @@ export function workflow(call: Resource, runOf: (id: string) => Run): WorkflowCl
       });
     },
   };
+  traceMethods(client, { start: hiddenArgument });
+  return client;
 }
 
 /** @internal */

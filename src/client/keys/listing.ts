@@ -13,6 +13,7 @@ import {
 import type { Transport } from "../transport/transport.ts";
 import { sendTxn } from "./txn.ts";
 import { bytesFrom, Entry, percent, type Bytes } from "./value.ts";
+import { remedies } from "../arguments/mistakes.ts";
 
 /** The keys that `list` has read, or one page of `pages`. */
 export interface Listing {
@@ -57,7 +58,7 @@ export async function* listPages(
   options: PageOptions & TimedReadOptions,
 ): AsyncGenerator<Listing, void> {
   const query = {
-    prefix: percent(prefix, "the prefix"),
+    prefix: percent(prefix, "the prefix", remedies.prefix),
     limit: options.limit ?? pageLimit,
     revision: options.revision,
   };

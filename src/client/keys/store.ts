@@ -30,6 +30,8 @@ import { transact, type Transaction } from "./transaction.ts";
 import { sendTxn, type TxnResult } from "./txn.ts";
 import { prefixFields, type Bytes, type Entry } from "./value.ts";
 import { Watch, type DeleteChange, type PutChange, type WatchOptions, type Watched } from "./watch.ts";
+import { remedies } from "../arguments/mistakes.ts";
+import { locateInBatch, watchedText } from "./call-texts.ts";
 
 export type { CallOptions, Expiring, WriteOptions };
 
@@ -64,7 +66,11 @@ const operationRule: Rule = ["made by op", (value) => "resultOf" in Object(value
  */
 export class Store {
   static {
-    traceMethods(this.prototype);
+    traceMethods(this.prototype, {
+      batch: { locateInResult: locateInBatch },
+      history: { argumentText: watchedText },
+      watch: { argumentText: watchedText },
+    });
   }
 
   readonly #transport: Transport;
@@ -186,7 +192,7 @@ export class Store {
     operations: Operations,
     given: WriteOptions & ReadOptions = {},
   ): Promise<Results<Operations>> {
-    checkArgument("batch: the operations", operations, is.listOf(operationRule));
+    checkArgument("batch: the operations", operations, is.listOf(operationRule), remedies.operations);
     const options = knownOptions("batch", given, { ...writeRules, ...readRules });
     return (await sendBatch(this.#transport, this.#fence, operations, options)) as Results<Operations>;
   }

@@ -30,7 +30,7 @@ interface Read {
  */
 export class Transaction {
   static {
-    traceMethods(this.prototype, "commit");
+    traceMethods(this.prototype, { commit: "internal" });
   }
 
   readonly #transport: Transport;

@@ -5,7 +5,7 @@
 import { base64Of, bytesOf, isAscii, utf8 } from "../../support/bytes.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { EntryJson } from "../json-types.ts";
-import { warnOfLostContent } from "../arguments/mistakes.ts";
+import { remedies, warnOfLostContent, type Remedy } from "../arguments/mistakes.ts";
 import { checkArgument, is } from "../arguments/options.ts";
 
 /** A key or a value. A string is stored as UTF-8. */
@@ -106,8 +106,8 @@ export const decodeValue = (text: string, encoding: string | undefined): Uint8Ar
   encoding === undefined ? utf8(text) : bytesOf(atob(text));
 
 /** @throws {SynodError} */
-export function bytesFrom(value: Bytes, what: string): Uint8Array {
-  checkArgument(what, value, is.bytes);
+export function bytesFrom(value: Bytes, what: string, remedy: Remedy = remedies.key): Uint8Array {
+  checkArgument(what, value, is.bytes, remedy);
   if (typeof value !== "string") return value;
   if (!value.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair: pass bytes`);
   return encoder.encode(value);
@@ -117,10 +117,10 @@ export function bytesFrom(value: Bytes, what: string): Uint8Array {
 const hasFewEscapes = (text: string, bytes: number): boolean =>
   JSON.stringify(text).length - 2 <= text.length + bytes / 3;
 
-const fields = (name: string, encoding: string, value: Bytes): Readonly<Record<string, string>> => {
+const fields = (name: "key" | "prefix" | "value", encoding: string, value: Bytes): Readonly<Record<string, string>> => {
   // Most keys and values are ASCII, which needs no encoder.
   if (typeof value === "string" && isAscii(value) && hasFewEscapes(value, value.length)) return { [name]: value };
-  const bytes = bytesFrom(value, `the ${name}`);
+  const bytes = bytesFrom(value, `the ${name}`, remedies[name]);
   const text = decoder.decode(bytes);
   // The decoder replaces what is not UTF-8.
   const isText = !text.includes("\uFFFD") && hasFewEscapes(text, bytes.length);
@@ -133,5 +133,5 @@ export const prefixFields = (prefix: Bytes): Readonly<Record<string, string>> =>
 export const valueFields = (value: Bytes): Readonly<Record<string, string>> => fields("value", "encoding", value);
 
 /** Percent-encodes every byte, for a query string or a path. */
-export const percent = (bytes: Bytes, what: string): string =>
-  [...bytesFrom(bytes, what)].map((byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");
+export const percent = (bytes: Bytes, what: string, remedy?: Remedy): string =>
+  [...bytesFrom(bytes, what, remedy)].map((byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");

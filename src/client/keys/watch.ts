@@ -2,7 +2,7 @@
  * Watches: the changes of a key, a prefix or a range, each once and in order, across reconnections. Throws when a
  * change may have been missed: its history was deleted, or the store was emptied.
  */
-import { callUser, nameText } from "../errors/call-site.ts";
+import { callUser } from "../errors/call-site.ts";
 import { invalid, SynodError } from "../error.ts";
 import type {
   ChangeJson,
@@ -21,6 +21,7 @@ import type { Transport } from "../transport/transport.ts";
 import { warnOnce } from "../errors/warning.ts";
 import { encodedRange, readRange, type Range } from "./listing.ts";
 import { Entry, percent, type Bytes } from "./value.ts";
+import { watchedText } from "./call-texts.ts";
 
 /**
  * Selects one key, all keys with a prefix, or the keys from `from` up to but not including `to`. The prefix `""`
@@ -271,7 +272,7 @@ export async function* changesFrom(
   let position = start;
   const query = { ...encodedRange(range, percent), previous: previous === true || undefined, events: only, times };
   const path = (): string => `/watch${queryOf(transport, {}, { ...query, place: position ?? undefined })}`;
-  const subject = onState === undefined ? `the watch of ${nameText(range, "watch")}` : undefined;
+  const subject = onState === undefined ? `the watch of ${watchedText(range)}` : undefined;
   for await (const { event, data } of resumedEvents(transport, signal, path, onBreak, subject)) {
     const { next, events = [], revision, at, compactedRevision } = data as EventJson;
     if (event === "compacted") throw compacted(compactedRevision);

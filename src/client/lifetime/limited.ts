@@ -4,6 +4,7 @@
  * Creates nothing before the first call, because Workers allow no timers and no `AbortController` at module level.
  */
 import { SynodError } from "../error.ts";
+import { withAdvice } from "../errors/own-advice.ts";
 
 /** Holds the callbacks that end pending work when the client is closed. */
 export class Lifetime {
@@ -17,10 +18,10 @@ export class Lifetime {
     return () => this.#endings.delete(end);
   }
 
-  close(what: string): void {
-    this.#reason ??= new SynodError("closed", what, { outcome: "not-applied" });
+  close(what: string, advice?: string): void {
+    this.#reason ??= withAdvice(new SynodError("closed", what, { outcome: "not-applied" }), advice);
     // A write that is on its way may still take effect.
-    const interrupted = new SynodError("closed", what, { outcome: "unknown" });
+    const interrupted = withAdvice(new SynodError("closed", what, { outcome: "unknown" }), advice);
     for (const end of [...this.#endings]) end(interrupted);
   }
 }

@@ -1,5 +1,5 @@
 /** A held lock or leadership. Its writes carry the fencing token (SPEC K1), as no signal can stop a write in flight. */
-import { setOrigin, traceMethods } from "../errors/call-site.ts";
+import { hiddenArgument, setOrigin, traceMethods } from "../errors/call-site.ts";
 import { asyncDispose } from "../lifetime/dispose.ts";
 import type { Unchecked } from "../jobs/typed-queues.ts";
 import { JobsClient } from "../jobs/jobs-client.ts";
@@ -79,7 +79,7 @@ export class Lock<Jobs = Unchecked> extends HeldLock<Jobs> {}
  */
 export class Seat<Jobs = Unchecked> extends HeldLock<Jobs> {
   static {
-    traceMethods(this.prototype);
+    traceMethods(this.prototype, { proclaim: hiddenArgument });
   }
 
   readonly #hold: Hold;

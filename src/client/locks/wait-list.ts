@@ -16,6 +16,7 @@ import { jsonBody } from "../transport/request.ts";
 import { backOff, segment, type Request, type Transport } from "../transport/transport.ts";
 import { Lock, Seat, type Held, type Kind } from "./held-lock.ts";
 import { Hold, refreshed, releaseMs } from "./hold.ts";
+import { remedies } from "../arguments/mistakes.ts";
 
 export interface HoldOptions {
   /**
@@ -54,7 +55,8 @@ const ownerCharacters = 256;
 const anything: Rule = ["anything", () => true];
 const holdRules = { ...callRules, ttl: ttlRule, wait: orDigits(is.number(0)) };
 
-export const waitListPath = (kind: Kind, name: string): string => `/${kind}s/${segment(name, `the ${kind}'s name`)}`;
+export const waitListPath = (kind: Kind, name: string): string =>
+  `/${kind}s/${segment(name, `the ${kind}'s name`, remedies.name)}`;
 
 /**
  * @param awaitsWithdrawal a call that fails ends only after its first try to leave the wait list. A Worker would cancel

@@ -27,6 +27,7 @@ import {
 } from "../arguments/options.ts";
 import { isInWorker } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
+import { ownAdviceOf, withAdvice } from "../errors/own-advice.ts";
 
 export interface OnceOptions extends CallOptions {
   /**
@@ -239,5 +240,6 @@ export class Once {
 function withResult(error: SynodError, result: unknown): SynodError {
   const { code, status, retryable, outcome, cause, details } = error;
   const more = Object.defineProperty({ ...details }, "result", { value: result });
-  return new SynodError(code, causeOf(error), { status, retryable, outcome, cause, details: more });
+  const copy = new SynodError(code, causeOf(error), { status, retryable, outcome, cause, details: more });
+  return withAdvice(copy, ownAdviceOf(error));
 }

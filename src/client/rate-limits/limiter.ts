@@ -15,6 +15,7 @@ import { memoryFor, type LimitMemory, type Refill, type Reserve } from "./memory
 import { hashedName, isPlainName, pathOf } from "./names.ts";
 import { demandOf, limitRules, peekRules, refundRules, resultOf } from "./options.ts";
 import type { LimitOptions, LimitResult, PeekLimitOptions, RefundLimitOptions } from "./options.ts";
+import type { Locate } from "../errors/call-site.ts";
 
 /** A flood can cause these errors. They are not retried until the timeout, and `ifUnreachable` does not apply to them. */
 const final: readonly ErrorCode[] = ["rate-limited", "quota-exceeded"];
@@ -190,3 +191,7 @@ export class Limiter {
 
 const takenIn = (json: LimitResultJson): LimitTakenJson | SynodError =>
   "problem" in json ? problem({ ...json.problem }) : json;
+
+/** Makes the `error` in a result of `limit` point at the user's call. */
+export const locateInLimit = (result: LimitResult, locate: Locate): LimitResult =>
+  SynodError.is(result.error) ? { ...result, error: locate(result.error) } : result;

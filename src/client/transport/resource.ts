@@ -4,6 +4,7 @@ import { invalid, SynodError } from "../error.ts";
 import type { CallOptions } from "../arguments/options.ts";
 import { jsonBody } from "./request.ts";
 import { segment, type Fence, type ReceivedResponse, type Request, type Transport } from "./transport.ts";
+import { remedies } from "../arguments/mistakes.ts";
 
 export interface WaitOptions extends CallOptions {
   /**
@@ -24,8 +25,10 @@ export type Resource = <Result>(
 ) => Promise<Result>;
 
 /** @param kind in the singular, such as `queue`. */
-export const resource = (transport: Transport, kind: string, name: string, fence?: Fence): Resource =>
-  resourceAt(transport, `/${kind}s/${segment(name, `the ${kind}`)}`, fence);
+export function resource(transport: Transport, kind: string, name: string, fence?: Fence): Resource {
+  const remedy = kind === "job" || kind === "run" ? remedies.id : undefined;
+  return resourceAt(transport, `/${kind}s/${segment(name, `the ${kind}`, remedy)}`, fence);
+}
 
 export const resourceAt =
   (transport: Transport, path: string, fence?: Fence): Resource =>

@@ -12,6 +12,8 @@ import { checkArgument, type Rule } from "../arguments/options.ts";
 import { hasNextFetch, isNextInterruption, uncached } from "./next-js.ts";
 import { isProblem, isResponseTo } from "./recognition.ts";
 import type { ReceivedResponse, Request } from "./request.ts";
+import type { Remedy } from "../arguments/mistakes.ts";
+import { withAdvice } from "../errors/own-advice.ts";
 
 export { backOff } from "./attempts.ts";
 export type { Fence, ReceivedResponse, Request } from "./request.ts";
@@ -109,7 +111,8 @@ export class Transport {
     this.#wasReached ||= advice === undefined;
     const text = `${this.#base} cannot be reached: ${reason || code}${this.#wasReached ? "" : `: ${advice}`}`;
     const outcome = this.#wasReached ? "unknown" : "not-applied";
-    return new SynodError("network", text, { retryable: true, outcome, cause: error });
+    const failure = new SynodError("network", text, { retryable: true, outcome, cause: error });
+    return this.#wasReached ? failure : withAdvice(failure, null);
   }
 
   /** Whether to try again instead of reporting the error. An address that has never worked is probably wrong. */
@@ -200,9 +203,11 @@ export class Transport {
   /** The error for a call that has used up its time. @param noQuorum the response to an earlier attempt. */
   late(ms: number, waitedMs = 0, noQuorum?: SynodError): SynodError {
     const advice = ": the call spent most of that time behind other calls, so start fewer at once or raise `timeout`";
-    const text = `${this.#base} did not answer within ${Math.round(ms / 100) / 10} s${waitedMs > ms / 2 ? advice : ""}`;
+    const wasQueued = waitedMs > ms / 2;
+    const text = `${this.#base} did not answer within ${Math.round(ms / 100) / 10} s${wasQueued ? advice : ""}`;
     const cause = noQuorum === undefined ? "" : `. An earlier attempt found no majority: ${noQuorum.message}`;
-    return new SynodError("deadline", text + cause, { retryable: true, outcome: "unknown" });
+    const error = new SynodError("deadline", text + cause, { retryable: true, outcome: "unknown" });
+    return wasQueued ? withAdvice(error, null) : error;
   }
 
   /** @throws {SynodError} if the response is a problem, or not JSON. */
@@ -257,8 +262,8 @@ export function parsed(text: string): unknown {
 const nameRule: Rule = ["a string that is not empty", (value) => typeof value === "string" && value !== ""];
 
 /** A segment of a path. @throws {SynodError} for names that every URL parser would remove. */
-export function segment(name: string, what: string): string {
-  checkArgument(what, name, nameRule);
+export function segment(name: string, what: string, remedy?: Remedy): string {
+  checkArgument(what, name, nameRule, remedy);
   if (!name.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair`);
   if (name.split("/").some((part) => part === "." || part === "..")) {
     throw invalid(`${what} cannot be "${name}", because URLs cannot contain the segments . and ..`);

@@ -140,6 +140,34 @@ it("an unknown outcome is part of the message", async () => {
   expect(messageOf(await within(20_000, scripted(silent).client.put("a", "1")))).toContain("may have been applied");
 });
 
+describe("the advice does not depend on the wording of an error", () => {
+  it("for a delay that is a time", async () => {
+    const { client } = scripted(refuse(400, "invalid-body"));
+    expect(messageOf(await within(0, client.enqueue("q", 1, { delay: 1.8e12 })))).toContain("seconds from now");
+    expect(messageOf(await within(0, client.enqueue("q", 1, { delay: 5 })))).toBe('enqueue("q"): invalid-body');
+  });
+
+  it("for a full namespace, where deleting makes no room for decisions", async () => {
+    const { client } = scripted(refuse(403, "quota-exceeded"));
+    expect(messageOf(await within(0, client.put("a", "1")))).toContain("Delete data");
+    expect(messageOf(await within(0, client.decide("a", "1")))).toBe('decide("a"): quota-exceeded');
+  });
+
+  it("for a closed client", async () => {
+    const { client } = scripted(silent);
+    const messages = Promise.all([client.get("a").catch(messageOf), client.put("a", "1").catch(messageOf)]);
+    await vi.advanceTimersByTimeAsync(10);
+    client.close();
+    for (const message of await messages) expect(message).toContain("Await all calls");
+  });
+
+  it("for a wrong address, whose message has its own advice", async () => {
+    const fetch: Fetch = async () => Promise.reject(new Error("ECONNREFUSED"));
+    const error = await within(20_000, new Synod("http://127.0.0.1:1", { fetch }).get("a"));
+    expect(messageOf(error)).toMatch(/check the address, and that Synod runs$/);
+  });
+});
+
 describe("a common mistake", () => {
   /** The client as a JavaScript program sees it. */
   type Loose = Record<string, (...args: readonly unknown[]) => unknown>;

@@ -145,7 +145,9 @@ describe("a key in the gateway's cache", () => {
     expect(foreseen("a")).toBe(false);
     clock += limits.gateway.quietStoreMs;
     expect([foreseen("a"), foreseen("b")]).toEqual([true, false]);
-    expect(cache.readConfirmed(replica, get("a", linearizable), answer(3, null, 7))).toEqual(answer(3, entryOf("a", 3), 7));
+    expect(cache.readConfirmed(replica, get("a", linearizable), answer(3, null, 7))).toEqual(
+      answer(3, entryOf("a", 3), 7),
+    );
     expect(cache.readConfirmed(replica, get("a", linearizable), answer(4, null, 7))).toBeNull();
     expect(cache.readConfirmed(replica, get("b", linearizable), answer(3, null, 7))).toBeNull();
   });
