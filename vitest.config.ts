@@ -9,6 +9,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { buildApiDocument } from "./src/launcher/api-document.ts";
 import { buildConsole } from "./src/launcher/console.ts";
 import { ephemeralTimeKey } from "./src/launcher/time-key.ts";
 import { includedIn } from "./test/suites.ts";
@@ -55,8 +56,8 @@ const native = {
   ],
 };
 
-// The Worker imports it.
-await buildConsole();
+// The Worker imports both.
+await Promise.all([buildConsole(), buildApiDocument()]);
 
 export default defineConfig({
   test: {

@@ -1,7 +1,9 @@
 /** `npm run api`: writes the files that follow from the declarations of routes. */
 import { writeFileSync } from "node:fs";
+import { buildApiDocument } from "../src/launcher/api-document.ts";
 import { generatedFiles } from "./api/generated.ts";
 
+await buildApiDocument();
 for (const { path, current, generated } of await generatedFiles()) {
   if (current === generated) continue;
   writeFileSync(new URL(`../${path}`, import.meta.url), generated);

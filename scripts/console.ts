@@ -1,4 +1,5 @@
-/** `npm run build:console`: builds the web console for the Worker. Wrangler runs it before each of its builds. */
+/** `npm run build:console`: builds the web console and the OpenAPI document. Wrangler runs it before each build. */
+import { buildApiDocument } from "../src/launcher/api-document.ts";
 import { buildConsole } from "../src/launcher/console.ts";
 
-await buildConsole();
+await Promise.all([buildConsole(), buildApiDocument()]);

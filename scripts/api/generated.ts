@@ -1,4 +1,4 @@
-/** The generated files: the OpenAPI document, the client's JSON types, the library's reference, and the manual's tables. */
+/** The generated files in git: the client's JSON types, the library's reference, and the manual's tables. */
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { format } from "oxfmt";
@@ -15,23 +15,10 @@ export interface GeneratedFile {
 }
 
 const root = resolve(import.meta.dirname, "../..");
-const documentPath = "workers/features/openapi/routes/document.ts";
 const typesPath = "src/client/json-types.ts";
 const libraryPath = "docs/reference/library.md";
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
-
-/** JSON with one line for each value at this depth, so that a changed operation or schema is a changed line. */
-function inLines(value: unknown, depth: number): string {
-  if (depth === 0 || typeof value !== "object" || value === null || Array.isArray(value)) return JSON.stringify(value);
-  const lines = Object.entries(value).map(([name, inner]) => `${JSON.stringify(name)}:${inLines(inner, depth - 1)}`);
-  return `{\n${lines.join(",\n")}}`;
-}
-
-/** A string, because an object would slow the start of every isolate. */
-const documentModule = (document: object): string =>
-  `/** The text of \`/openapi.json\`. Do not edit: \`npm run api\` generates this file. */
-export const openApiText: string = \`${inLines(document, 3).replaceAll(/\\|`|\$\{/g, "\\$&")}\n\`;\n`;
 
 export async function generatedFiles(): Promise<readonly GeneratedFile[]> {
   const document = await apiDocument();
@@ -45,7 +32,6 @@ export async function generatedFiles(): Promise<readonly GeneratedFile[]> {
     .filter(({ current }) => current.includes("<!-- generated:"))
     .map((page) => ({ ...page, generated: withTables(document, page.current) }));
   return [
-    { path: documentPath, current: read(documentPath), generated: documentModule(document) },
     { path: typesPath, current: read(typesPath), generated: code },
     { path: libraryPath, current: read(libraryPath), generated: libraryPage(root, { [typesPath]: code }) },
     ...pages,

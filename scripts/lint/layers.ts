@@ -182,7 +182,7 @@ function judgePackage(layer: Layer, specifier: string): string | undefined {
 }
 
 function judgeFile(layer: Layer, file: string, target: string, isTypeOnly: boolean): string | undefined {
-  const isGenerated = target === "workers/console/files.js";
+  const isGenerated = ["workers/console/files.js", "workers/features/openapi/routes/document.js"].includes(target);
   if (!/\.tsx?$/.test(target) && !isGenerated) return `${file} must import ${target} with its extension .ts`;
   const allowed = [layer.folder, ...(layer.mayImport ?? []), ...(isTypeOnly ? (layer.typesFrom ?? []) : [])];
   return allowed.some((folder) => inLayer(target).startsWith(folder))

@@ -1,6 +1,7 @@
 /** Builds the files of the package into one folder. Called before packing, and by the tests of the package. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { buildApiDocument } from "../../src/launcher/api-document.ts";
 import { buildConsole } from "../../src/launcher/console.ts";
 import { bundleClient, bundleCommand, bundleEtcd, bundleKeeper, bundleWorkerModule, licencesIn } from "./bundles.ts";
 import { declarationsOf } from "./declarations.ts";
@@ -13,8 +14,8 @@ const modules = ["index", "pipeline", "time"] as const;
 export async function buildPackage(dist: string): Promise<void> {
   rmSync(dist, { recursive: true, force: true });
   mkdirSync(dist, { recursive: true });
-  // The Worker's module contains it.
-  const webConsole = await buildConsole();
+  // The Worker's module contains both.
+  const [webConsole] = await Promise.all([buildConsole(), buildApiDocument()]);
   const bundles = await Promise.all([
     bundleCommand(join(dist, "synod.js")),
     bundleEtcd(join(dist, "etcd.js")),

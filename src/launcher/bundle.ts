@@ -2,6 +2,7 @@
 import { build } from "esbuild";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { withApiDocument } from "./api-document.ts";
 import { withConsole } from "./console.ts";
 import { LauncherError } from "./errors.ts";
 import { writeFile } from "./files.ts";
@@ -23,7 +24,7 @@ export async function bundleWorker(entry: string, outfile: string): Promise<void
     target: "es2024",
     conditions: ["workerd", "worker", "browser"],
     external: ["cloudflare:*", "node:*"],
-    plugins: [withConsole],
+    plugins: [withConsole, withApiDocument],
     logLevel: "silent",
   }).catch((error: unknown) => {
     throw new LauncherError(`the worker does not build: ${(error as Error).message}`);

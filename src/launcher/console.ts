@@ -56,7 +56,7 @@ export async function buildConsole(root = repository): Promise<Metafile> {
  * Writes only a changed file, because `wrangler dev` rebuilds after each write. Writes atomically, because several
  * processes may build at once.
  */
-function replace(path: string, text: string): void {
+export function replace(path: string, text: string): void {
   if (existsSync(path) && readFileSync(path, "utf8") === text) return;
   const draft = `${path}.${process.pid}`;
   writeFileSync(draft, text);

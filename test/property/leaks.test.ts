@@ -5,7 +5,7 @@
  */
 import { expect, it } from "vitest";
 import { operationsOf, type ApiDocument } from "../../scripts/api/document.ts";
-import { openApiText } from "../../workers/features/openapi/routes/document.ts";
+import { openApiText } from "../../workers/features/openapi/routes/document.js";
 import { permissions as consul } from "../../workers/compat/consul/permissions.ts";
 import { calls as etcd } from "../../workers/compat/etcd/permissions.ts";
 import { generators, notGenerated } from "./leaks/requests.ts";

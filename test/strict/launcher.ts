@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { withApiDocument } from "../../src/launcher/api-document.ts";
 import { withConsole } from "../../src/launcher/console.ts";
 import { gatewayEntry } from "../../src/launcher/bundle.ts";
 import { startSingle } from "../../src/launcher/single.ts";
@@ -105,7 +106,7 @@ async function commonJsOf(path: string): Promise<string> {
     target: "es2024",
     conditions: ["workerd", "worker", "browser"],
     external: ["cloudflare:*"],
-    plugins: [withConsole],
+    plugins: [withConsole, withApiDocument],
     // The checkout of a release has no packages of its own.
     nodePaths: [pathOf("../../node_modules")],
     logLevel: "silent",

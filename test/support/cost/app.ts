@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { bundleClient } from "../../../scripts/package/bundles.ts";
+import { withApiDocument } from "../../../src/launcher/api-document.ts";
 import { withConsole } from "../../../src/launcher/console.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
 import { Client, inTurn, together } from "./client.ts";
@@ -43,7 +44,7 @@ export async function buildApp(directory: string): Promise<string> {
   };
   const [external, plugins] = [
     ["cloudflare:*", "node:*"],
-    [withConsole, builtLibrary],
+    [withConsole, withApiDocument, builtLibrary],
   ];
   await build({ entryPoints: [source], outfile, bundle: true, format: "esm", external, plugins });
   return outfile;

@@ -1,6 +1,7 @@
 /** Bundles a user's Worker, and gives Miniflare's options for it. `SYNOD_HOME` is not set, as in a deployment. */
 import { build } from "esbuild";
 import { compatibilityDate } from "../../../src/launcher/bundle.ts";
+import { withApiDocument } from "../../../src/launcher/api-document.ts";
 import { withConsole } from "../../../src/launcher/console.ts";
 
 export const token = "r".repeat(32);
@@ -18,7 +19,7 @@ export async function workerOf(name: string, entry: string, isSeparate: boolean)
     conditions: ["workerd", "worker", "browser"],
     external: ["cloudflare:*"],
     define: isSeparate ? { SEPARATE: "true" } : {},
-    plugins: [withConsole],
+    plugins: [withConsole, withApiDocument],
   });
   return {
     name,

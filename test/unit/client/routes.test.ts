@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { invoke } from "../../../src/cli/command.ts";
 import { commands } from "../../../src/cli/commands.ts";
 import { isResponseTo } from "../../../src/client/transport/recognition.ts";
-import { openApiText } from "../../../workers/features/openapi/routes/document.ts";
+import { openApiText } from "../../../workers/features/openapi/routes/document.js";
 import { table } from "./route-table.ts";
 import { problemOf, ScriptedServer, silent, useVirtualTime, within } from "./scripted-server.ts";
 

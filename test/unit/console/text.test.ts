@@ -18,7 +18,7 @@ import {
 import { nameInAddress, nameOf, nameOfBytes, path, queryOf } from "../../../console/state/names.ts";
 import { differenceOf } from "../../../console/views/keys/difference.ts";
 import { curlOf, fieldsOf, operationsOf, type Document } from "../../../console/views/openapi.ts";
-import { openApiText } from "../../../workers/features/openapi/routes/document.ts";
+import { openApiText } from "../../../workers/features/openapi/routes/document.js";
 
 it("keeps every byte of a name through an address, and of a value through hex", () => {
   fc.assert(

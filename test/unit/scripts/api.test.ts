@@ -2,9 +2,9 @@
 import SwaggerParser from "@apidevtools/swagger-parser";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, it } from "vitest";
-import { operationsOf, type ApiDocument, type Content } from "../../../scripts/api/document.ts";
+import { apiDocument, operationsOf, type ApiDocument, type Content } from "../../../scripts/api/document.ts";
 import { generatedFiles } from "../../../scripts/api/generated.ts";
-import { openApiText } from "../../../workers/features/openapi/routes/document.ts";
+import { openApiText } from "../../../workers/features/openapi/routes/document.js";
 
 const document = JSON.parse(openApiText) as ApiDocument;
 const operations = operationsOf(document);
@@ -12,6 +12,10 @@ const files = await generatedFiles();
 
 it.each(files)("$path is up to date; if not, run `npm run api`", ({ current, generated }) => {
   expect(current.split("\n")).toEqual(generated.split("\n"));
+});
+
+it("the Worker serves the document of the current routes", async () => {
+  expect(JSON.stringify(document)).toBe(JSON.stringify(await apiDocument()));
 });
 
 it("the manual lists every route", () => {

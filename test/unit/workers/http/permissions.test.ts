@@ -4,7 +4,7 @@
  */
 import { expect, it } from "vitest";
 import { operationsOf, type ApiDocument } from "../../../../scripts/api/document.ts";
-import { openApiText } from "../../../../workers/features/openapi/routes/document.ts";
+import { openApiText } from "../../../../workers/features/openapi/routes/document.js";
 import { permissions as consul } from "../../../../workers/compat/consul/permissions.ts";
 import { needsNoToken } from "../../../../workers/compat/etcd/public-paths.ts";
 import type { Permission } from "../../../../workers/http/routing/permissions.ts";

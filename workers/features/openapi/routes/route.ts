@@ -1,8 +1,8 @@
-/** `GET /openapi.json`. The document takes too long to build in a request, so `npm run api` generates it. */
+/** `GET /openapi.json`. The document takes too long to compute in a request, so the build generates it. */
 import * as v from "valibot";
 import { answerWith } from "../../../http/responses/responses.ts";
 import { route, served, type ResponseOf, type Served } from "../../../http/routing/routes.ts";
-import { openApiText } from "./document.ts";
+import { openApiText } from "./document.js";
 
 const documentRoute = route({
   id: "getOpenApi",

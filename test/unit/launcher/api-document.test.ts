@@ -1,0 +1,33 @@
+/** Each bundle of the Worker gets the OpenAPI document of its own sources. */
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { bundleWorker } from "../../../src/launcher/bundle.ts";
+
+const repository = resolve(import.meta.dirname, "../../..");
+
+it("builds the document of a fresh checkout, and again only after a change", { tags: "long" }, async () => {
+  const root = mkdtempSync(join(tmpdir(), "synod-checkout-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const path of ["package.json", "scripts/api", "src", "workers"])
+    cpSync(join(repository, path), join(root, path), { recursive: true, filter: (one) => !one.endsWith(".js") });
+  symlinkSync(join(repository, "node_modules"), join(root, "node_modules"));
+  const entry = join(root, "workers/features/openapi/routes/entry.js");
+  writeFileSync(entry, 'export * from "./document.js";');
+  const build = async (): Promise<string> => {
+    await bundleWorker(entry, join(root, "bundle.js"));
+    return readFileSync(join(root, "bundle.js"), "utf8");
+  };
+  expect(await build()).toContain("getOpenApi");
+
+  const route = join(entry, "../route.ts");
+  writeFileSync(route, readFileSync(route, "utf8").replace("getOpenApi", "changedId"));
+  expect(await build()).toContain("changedId");
+
+  // Without its packages, the generator fails whenever it runs.
+  rmSync(join(root, "node_modules"));
+  expect(await build()).toContain("changedId");
+  writeFileSync(route, "");
+  await expect(build()).rejects.toThrow("Cannot find package");
+});
