@@ -1,0 +1,45 @@
+/** Makes VitePress show plain Markdown as GitHub does. */
+import { resolve } from "node:path";
+import { defineConfig } from "vitepress";
+import { sitePages } from "../../scripts/docs/pages.ts";
+import { sidebarOf } from "../../scripts/docs/sidebar.ts";
+import { search } from "./search.ts";
+
+const site = resolve(import.meta.dirname, "..");
+
+export default defineConfig({
+  title: "Synod",
+  description: "The manual of Synod",
+  srcDir: "pages",
+  head: [["link", { rel: "icon", href: "data:," }]],
+  themeConfig: {
+    sidebar: sidebarOf(sitePages(resolve(site, ".."))),
+    outline: [2, 3],
+    search: { provider: "local", options: search },
+  },
+  markdown: {
+    html: false,
+    attrs: { disable: true },
+    languageAlias: { conf: "ini" },
+    anchor: {
+      slugify: (heading) =>
+        heading
+          .toLowerCase()
+          .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
+          .replaceAll(" ", "-"),
+    },
+    config({ renderer: { rules } }) {
+      // Vue would evaluate the text between double braces.
+      for (const name of ["text", "code_inline"]) {
+        const render = rules[name];
+        if (render !== undefined) rules[name] = (...args) => render(...args).replaceAll("{{", "&#123;&#123;");
+      }
+      const { fence } = rules;
+      rules.fence = (tokens, at, ...rest) =>
+        tokens[at]?.info === "mermaid"
+          ? `<Diagram source="${encodeURIComponent(tokens[at].content)}" />`
+          : (fence?.(tokens, at, ...rest) ?? "");
+    },
+  },
+  vite: { optimizeDeps: { exclude: ["mermaid"] } },
+});
