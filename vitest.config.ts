@@ -45,7 +45,8 @@ delete process.env["SYNOD_TOKEN_NEXT"];
 
 /** Node loads the modules itself. Vitest's loader turns each use of an import into a call, which slows long computations. */
 const native = {
-  experimental: { viteModuleRunner: false, nodeLoader: false },
+  // Only Vitest's loader can add the counters for coverage.
+  experimental: { viteModuleRunner: process.argv.includes("--coverage"), nodeLoader: false },
   setupFiles: ["test/support/compile-cache.ts"],
   // All cores are busy, so helper threads of the garbage collector only add work.
   execArgv: [
@@ -63,6 +64,14 @@ export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     maxWorkers: availableParallelism(),
+    coverage: {
+      // workerd does not offer the coverage of V8.
+      provider: "istanbul",
+      include: ["{src,workers}/**/*.ts"],
+      exclude: ["**/*.d.ts", "{bench,examples,test}/**"],
+      reporter: ["text-summary", "html"],
+      reportOnFailure: true,
+    },
     projects: [
       {
         test: {

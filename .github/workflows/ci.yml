@@ -1,0 +1,68 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+env:
+  WRANGLER_SEND_METRICS: "false"
+
+jobs:
+  checks:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    # `.ci/run` installs Debian's packages as root. The tests kill processes, and `--init` reaps their children.
+    container:
+      image: node:24-bookworm
+      options: --init --shm-size=2g
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # The tests of upgrades check out the releases.
+          fetch-depth: 0
+          persist-credentials: false
+      # Git refuses a checkout that belongs to another user.
+      - run: chown -R root:root .
+      - run: .ci/run
+
+  coverage:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run coverage
+      - uses: actions/upload-artifact@v6
+        if: ${{ !cancelled() }}
+        with:
+          name: coverage
+          path: coverage
+
+  docs:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run test:docs
+        env:
+          CHROMIUM: /usr/bin/google-chrome
