@@ -3,7 +3,15 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildApiDocument } from "../../src/launcher/api-document.ts";
 import { buildConsole } from "../../src/launcher/console.ts";
-import { bundleClient, bundleCommand, bundleEtcd, bundleKeeper, bundleWorkerModule, licencesIn } from "./bundles.ts";
+import {
+  bundleClient,
+  bundleCommand,
+  bundleEtcd,
+  bundleKeeper,
+  bundleTesting,
+  bundleWorkerModule,
+  licencesIn,
+} from "./bundles.ts";
 import { declarationsOf } from "./declarations.ts";
 import { templates } from "./templates.ts";
 
@@ -32,6 +40,11 @@ export async function buildPackage(dist: string): Promise<void> {
   const workerTypes = readFileSync(join(import.meta.dirname, "worker.d.ts"), "utf8");
   writeFileSync(join(dist, "worker.d.ts"), workerTypes.replace("../../src/client/index.ts", "./index.js"));
   writeFileSync(join(dist, "jobs.d.ts"), 'export { jobs } from "./worker.js";\n');
+  await bundleTesting(dist);
+  const typesIn = (file: string): string => readFileSync(join(import.meta.dirname, file), "utf8");
+  const testingTypes = typesIn("../../src/testing/types.d.ts").replace("../client/index.ts", "synod");
+  for (const name of ["testing.d.ts", "testing.d.cts"]) writeFileSync(join(dist, name), testingTypes);
+  writeFileSync(join(dist, "testing-worker.d.ts"), typesIn("testing-worker.d.ts"));
   writeFileSync(join(dist, "templates.json"), JSON.stringify(templates()));
   writeFileSync(join(dist, "LICENCES.txt"), licencesIn([...bundles, webConsole]));
 }

@@ -41,19 +41,20 @@ const withoutGrpc: Plugin = {
 /** Nothing is minified, and long strings are split, because Node and Wrangler print the line where an error arose. */
 const readable = { lineLimit: 160 } as const satisfies BuildOptions;
 
+const pinned = (): Pinned => ({ version: manifest.devDependencies.workerd, compatibilityDate: compatibilityDate() });
+
 /**
  * The command line: one file for Node. `synod start` also needs `worker.js` and `keeper.js` beside it, and `synod etcd`
  * needs `etcd.js`.
  */
 export async function bundleCommand(outfile: string): Promise<Metafile> {
-  const pinned: Pinned = { version: manifest.devDependencies.workerd, compatibilityDate: compatibilityDate() };
   const { metafile } = await build({
     ...forNode,
     entryPoints: ["src/cli/main.ts"],
     outfile,
     ...readable,
     plugins: [installed, withoutGrpc],
-    define: { PINNED_RUNTIME: JSON.stringify(pinned) },
+    define: { PINNED_RUNTIME: JSON.stringify(pinned()) },
   });
   chmodSync(outfile, 0o755);
   return metafile;
@@ -114,6 +115,39 @@ export async function bundleWorkerModule(outfile: string, entry = "workers/packa
     ...readable,
   });
   return metafile;
+}
+
+/** Makes the modules for tests import the package's library and Worker, instead of containing copies. */
+const fromPackage: Plugin = {
+  name: "from-package",
+  setup(bundler) {
+    bundler.onResolve({ filter: /^\.\.\/client\/index\.ts$/ }, () => ({ path: "synod", external: true }));
+    bundler.onResolve({ filter: /^\.\.\/package\.ts$/ }, () => ({ path: "./worker.js", external: true }));
+  },
+};
+
+/** `synod/testing` for `import` and `require`, the Worker that it starts, and `synod/testing/worker`. */
+export async function bundleTesting(outdir: string): Promise<void> {
+  const define = { PINNED_RUNTIME: JSON.stringify(pinned()) };
+  const inNode = { ...forNode, entryPoints: ["src/testing/index.ts"], plugins: [installed, fromPackage] };
+  await Promise.all([
+    build({ ...inNode, outfile: join(outdir, "testing.js"), define }),
+    build({
+      ...inNode,
+      outfile: join(outdir, "testing.cjs"),
+      format: "cjs",
+      define: { ...define, "import.meta.url": "moduleUrl" },
+      banner: { js: '"use strict";\nconst moduleUrl = require("node:url").pathToFileURL(__filename).href;' },
+    }),
+    build({
+      ...shared,
+      entryPoints: { "testing-server": "workers/testing/server.ts", "testing-worker": "workers/testing/vitest.ts" },
+      outdir,
+      target: "es2024",
+      external: ["cloudflare:*"],
+      plugins: [fromPackage],
+    }),
+  ]);
 }
 
 /** The licences of all packages inside the bundles, each once. */

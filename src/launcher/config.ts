@@ -8,6 +8,8 @@ export interface RuntimeConfig {
   readonly compatibilityDate: string;
   /** The bundled Worker, relative to the configuration file. */
   readonly module: string;
+  /** The modules that it imports, in the same directory. */
+  readonly imports?: readonly string[];
   readonly bindings: Readonly<Record<string, string>>;
   readonly sockets: readonly SocketConfig[];
   /** The addresses of the other regions: `host:port`. */
@@ -43,6 +45,7 @@ const objects: readonly (readonly [binding: string, className: string, uniqueKey
 
 export function writeConfig(config: RuntimeConfig): string {
   const peers = Object.entries(config.peers);
+  const imports = (config.imports ?? []).map((name) => `, (name = ${quote(name)}, esModule = embed ${quote(name)})`);
   return `using Workerd = import "/workerd/workerd.capnp";
 
 const config :Workerd.Config = (
@@ -58,7 +61,7 @@ ${config.sockets.map(writeSocket).join("")}  ],
 );
 
 const worker :Workerd.Worker = (
-  modules = [(name = "gateway", esModule = embed ${quote(config.module)})],
+  modules = [(name = "gateway", esModule = embed ${quote(config.module)})${imports.join("")}],
   compatibilityDate = ${quote(config.compatibilityDate)},
   # As in wrangler.toml.
   compatibilityFlags = ["enable_request_signal", "no_web_socket_compression", "no_nodejs_global_timers", "global_fetch_strictly_public"],

@@ -38,6 +38,10 @@ export class Keeper {
     child.stdin?.on("error", () => undefined);
   }
 
+  get child(): ChildProcess {
+    return this.#process;
+  }
+
   keep(pid: number): void {
     this.#pids.add(pid);
     this.#process.stdin?.write(`+${pid}\n`);

@@ -84,6 +84,10 @@ export class RuntimeProcess {
     }
   }
 
+  get child(): ChildProcess {
+    return this.#child;
+  }
+
   get alive(): boolean {
     return this.#alive;
   }

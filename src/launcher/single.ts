@@ -1,8 +1,9 @@
 /** Starts a local Synod with all regions in one process. */
-import { rmSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
+import { readFileSync, rmSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { bundleWorker, compatibilityDate, gatewayEntry } from "./bundle.ts";
 import { writeConfig } from "./config.ts";
 import { openDataDirectory, type DataDirectory, type Requested } from "./data-directory.ts";
@@ -22,6 +23,8 @@ export interface SingleOptions extends LauncherSettings, Omit<Requested, "spare"
   readonly port: number;
   /** The Worker's entry file. Default: `workers/gateway.ts`, as in a deployment. */
   readonly entry?: string;
+  /** The files of built modules that the entry imports as `./NAME`. */
+  readonly imports?: readonly string[];
   readonly log?: (line: string) => void;
 }
 
@@ -33,6 +36,8 @@ export interface Single {
   /** Resolves with a description when the runtime has ended for any reason. */
   readonly ended: Promise<string>;
   readonly lastOutput: () => string;
+  /** The runtime and its keeper. */
+  readonly children: readonly ChildProcess[];
   readonly stop: () => Promise<void>;
 }
 
@@ -64,16 +69,18 @@ async function startIn(
   options: SingleOptions,
   settings: Readonly<Record<string, string>>,
 ): Promise<Single> {
-  const { host = "127.0.0.1", port, entry = gatewayEntry, log = () => undefined } = options;
+  const { host = "127.0.0.1", port, entry = gatewayEntry, imports = [], log = () => undefined } = options;
   const hostInUrl = isIPv6(host) ? `[${host}]` : host;
   const storageDirectory = join(data.path, "objects");
   const runtimeDirectory = join(data.path, "runtime");
   for (const directory of [storageDirectory, runtimeDirectory]) makeDirectory(directory);
   await bundleWorker(entry, join(runtimeDirectory, "gateway.js"));
+  for (const file of imports) writeFile(join(runtimeDirectory, basename(file)), readFileSync(file));
   const configFile = join(runtimeDirectory, "synod.capnp");
   const config = writeConfig({
     compatibilityDate: compatibilityDate(),
     module: "gateway.js",
+    imports: imports.map((file) => basename(file)),
     bindings: {
       SYNOD_REGIONS: listsOf(data).join(";"),
       SYNOD_CLUSTER: data.cluster,
@@ -109,6 +116,7 @@ async function startIn(
     regions: data.regions,
     ended: runtime.ended,
     lastOutput: () => runtime.lastOutput,
+    children: [runtime.child, keeper.child],
     stop,
   };
 }

@@ -59,8 +59,8 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 describe("the package", () => {
   it("is small, and contains no source", () => {
     const paths = packed.files.map(({ path }) => path);
-    expect(paths.length).toBeLessThan(30);
-    expect(packed.size).toBeLessThan(1_850_000);
+    expect(paths.length).toBeLessThan(40);
+    expect(packed.size).toBeLessThan(1_930_000);
     expect(paths.filter((path) => /(?<!\.d)\.ts$/.test(path))).toEqual([]);
     expect(paths).toEqual(expect.arrayContaining(["LICENSE", "README.md", "dist/LICENCES.txt"]));
     expect(readFileSync(join(installed, "dist/LICENCES.txt"), "utf8")).toMatch(/^preact$/m);

@@ -18,6 +18,7 @@ import type { Bindings } from "../bindings.ts";
 import { AcceptorExecutor } from "./acceptor-executor.ts";
 import { BacklogWorker } from "./backlog-worker.ts";
 import { HeldInquiries } from "./held-inquiries.ts";
+import { showToTests } from "./observed.ts";
 
 export class Acceptor extends DurableObject<Bindings> {
   readonly #executor: AcceptorExecutor;
@@ -26,6 +27,7 @@ export class Acceptor extends DurableObject<Bindings> {
 
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
+    showToTests({ object: this, ctx, objects: env.ACCEPTOR });
     this.#executor = new AcceptorExecutor({
       sql: sqlOf(ctx.storage.sql),
       random: platformRandom,

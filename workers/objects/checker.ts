@@ -10,12 +10,14 @@ import { ObjectTimers } from "../adapters/timers.ts";
 import type { Bindings } from "../bindings.ts";
 import { contextFrom } from "../arrival.ts";
 import { CheckerExecutor } from "./checker-executor.ts";
+import { showToTests } from "./observed.ts";
 
 export class Checker extends DurableObject<Bindings> {
   readonly #executor: CheckerExecutor;
 
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
+    showToTests({ object: this, ctx, objects: env.CHECKER });
     const { storage } = ctx;
     const { after } = new ObjectTimers();
     this.#executor = new CheckerExecutor({

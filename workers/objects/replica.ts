@@ -31,6 +31,7 @@ import { PlanKeeper } from "./plan-keeper.ts";
 import { Pusher, type Handlers } from "./pusher.ts";
 import { ReplicaExecutor, type ReplicaPlatform, type Running } from "./replica-executor.ts";
 import { WatchSockets } from "./watch-sockets.ts";
+import { showToTests } from "./observed.ts";
 
 /** The memory budget that all replicas of this isolate share for their buffers. */
 export const isolateBudget = new MemoryBudget(limits.memory.isolateBufferBytes);
@@ -63,6 +64,7 @@ export class Replica extends DurableObject<Bindings> {
 
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
+    showToTests({ object: this, ctx, objects: env.REPLICA, executor: () => this.#executor });
     const memory = isolateBudget.share(ctx.id.toString(), Date.now());
     this.#sockets = new WatchSockets(ctx, memory, env.SYNOD_HIBERNATE === "false" ? this : null);
     this.#executor = new ReplicaExecutor(this.#platform(memory));

@@ -46,4 +46,10 @@ app.post("/orders/:item", async (c) => {
   return c.json({ run: id }, 202);
 });
 
+// A workflow that sleeps: a trial of 14 days, with a reminder after 11. Its test skips that time.
+app.post("/trials/:user", async (c) => {
+  const { id } = await c.var.synod.workflow("trial").start({ user: c.req.param("user") });
+  return c.json({ run: id }, 202);
+});
+
 export default app;

@@ -1,8 +1,9 @@
-/** The background work of the app: a handler for each queue, a workflow and a schedule. */
+/** The background work of the app: a handler for each queue, two workflows and a schedule. */
 import type { RunningJob, StepData } from "synod";
 import { jobs } from "synod/worker";
 
 type OrderStep = RunningJob<StepData<{ item: string }>>;
+type TrialStep = RunningJob<StepData<{ user: string }>>;
 
 // A handler that throws is tried again. What it returns is the result of the job.
 export const Jobs = jobs(
@@ -16,6 +17,10 @@ export const Jobs = jobs(
     },
     charge: async (job: OrderStep) => `charged for ${job.data.input.item}`,
     ship: async (job: OrderStep) => `shipped ${job.data.input.item}`,
+    remind: async (job: TrialStep) => `reminded ${job.data.input.user}`,
+    expire: async (job: TrialStep) => {
+      await job.store.put(`plans/${job.data.input.user}`, "free");
+    },
     report: async (job: RunningJob) => {
       await job.store.put("last-report", new Date().toISOString());
     },
@@ -27,6 +32,14 @@ export const Jobs = jobs(
         steps: {
           charge: { queue: "charge" },
           ship: { queue: "ship", after: ["charge"] },
+        },
+      },
+      trial: {
+        steps: {
+          use: { sleep: 11 * 86_400 },
+          remind: { queue: "remind", after: ["use"] },
+          decide: { sleep: 3 * 86_400, after: ["remind"] },
+          expire: { queue: "expire", after: ["decide"] },
         },
       },
     },

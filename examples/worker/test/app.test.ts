@@ -1,7 +1,8 @@
-/** These tests run in Cloudflare's runtime, with the real Synod and an empty store. */
+/** These tests run in Cloudflare's runtime, with the real Synod. Each begins with an empty store. */
 import { exports } from "cloudflare:workers";
 import { Synod } from "synod";
-import { expect, it } from "vitest";
+import { advance, reset } from "synod/testing/worker";
+import { beforeEach, expect, it } from "vitest";
 // Loads the Worker now, and not during the first request.
 import "../src/index.ts";
 
@@ -15,9 +16,17 @@ const synod = new Synod("https://app.test/synod", {
 const post = async <Body>(path: string): Promise<Body> =>
   (await app.fetch(`https://app.test${path}`, { method: "POST" })).json<Body>();
 
+const day = 86_400;
+
+beforeEach(reset);
+
 it("gives each ticket another number", async () => {
   expect(await post("/tickets")).toEqual({ ticket: 1 });
   expect(await post("/tickets")).toEqual({ ticket: 2 });
+});
+
+it("begins with ticket 1", async () => {
+  expect(await post("/tickets")).toEqual({ ticket: 1 });
 });
 
 it("refuses a user's sixth login, and says when to try again", async () => {
@@ -31,6 +40,8 @@ it("refuses a user's sixth login, and says when to try again", async () => {
     const { status, headers } = await login(user);
     expect([status, headers.get("RateLimit")]).toEqual([200, '"5-in-60s";r=4;t=60']);
   }
+  await advance(61);
+  expect((await login("ada")).status).toBe(200);
 });
 
 it("sends a mail", async () => {
@@ -41,6 +52,15 @@ it("sends a mail", async () => {
 it("charges for an order, and ships it", async () => {
   const { run } = await post<{ run: string }>("/orders/book");
   expect(await synod.run(run).ended()).toMatchObject({ state: "done", steps: { ship: { result: "shipped book" } } });
+});
+
+it("reminds a user after 11 days, and ends the trial after 14", async () => {
+  const { run } = await post<{ run: string }>("/trials/ada");
+  await advance(11 * day);
+  expect(await synod.run(run).get()).toMatchObject({ steps: { remind: { result: "reminded ada" } } });
+  expect(await synod.get("plans/ada")).toBeNull();
+  await advance(3 * day);
+  expect((await synod.get("plans/ada"))?.text()).toBe("free");
 });
 
 it("writes a report", async () => {

@@ -11,6 +11,7 @@ import { isInWorker } from "../transport/runtime.ts";
 import { Sharing } from "../transport/sharing.ts";
 import type { Transport } from "../transport/transport.ts";
 import { warnOfFailure } from "../errors/warning.ts";
+import { testEpoch } from "../../support/test-hooks.ts";
 import { memoryFor, type LimitMemory, type Refill, type Reserve } from "./memory.ts";
 import { hashedName, isPlainName, pathOf } from "./names.ts";
 import { demandOf, limitRules, peekRules, refundRules, resultOf } from "./options.ts";
@@ -29,7 +30,7 @@ const refillMs = 2_000;
 export class Limiter {
   readonly #transport: Transport;
   readonly #sharing: Sharing;
-  readonly #memory: LimitMemory;
+  #memory: LimitMemory;
   /** False with a program's own `fetch`, which may send each caller to another tenant. */
   readonly #repeatsRefusals: boolean;
   /** With the number of a call it forms that call's idempotency key. */
@@ -53,6 +54,7 @@ export class Limiter {
     lifetime.add(() => undefined)();
     signal?.throwIfAborted();
     if (demand.limit === 0) return resultOf(standingAtZero(demand));
+    if (this.#memory.epoch !== testEpoch()) this.#memory = memoryFor(this.#transport);
     this.#memory.notePeriod(name, options.per);
     const permits = reserve > 0 && demand.cost > 0 ? this.#memory.reserveOf(name, demand) : null;
     const known = this.#fromMemory(name, demand, permits);

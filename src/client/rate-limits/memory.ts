@@ -10,6 +10,7 @@ import { isInWorker } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
 import { warnOnce } from "../errors/warning.ts";
 import { Floods } from "./floods.ts";
+import { testEpoch } from "../../support/test-hooks.ts";
 
 /** Permits of one response. They may be handed out for `lifeMs` after the moment before their request. */
 interface Lot {
@@ -88,6 +89,7 @@ export class Reserve {
 }
 
 export class LimitMemory {
+  readonly epoch = testEpoch();
   readonly refusals = new RefusalMemory();
   readonly floods = new Floods();
   /** By name, and then by `limit` and `per`. */
@@ -131,7 +133,8 @@ const shared = new WeakMap<object, Lru<LimitMemory>>();
 export function memoryFor({ origin }: Transport): LimitMemory {
   if (origin === null || !isInWorker()) return new LimitMemory();
   const memories = shared.get(origin.through) ?? new Lru<LimitMemory>(sharedMemories);
-  const memory = memories.get(origin.address) ?? new LimitMemory();
+  const known = memories.get(origin.address);
+  const memory = known?.epoch === testEpoch() ? known : new LimitMemory();
   memories.set(origin.address, memory);
   shared.set(origin.through, memories);
   return memory;

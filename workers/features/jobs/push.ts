@@ -22,6 +22,7 @@ import { claimedJobOf, claimedToJson } from "./claimed-job.ts";
 import type { FoundJob } from "./jobs.ts";
 import { signatureHeaders } from "./push-signature.ts";
 import type { AttemptUpdate } from "../../../src/store/jobs/queues/job-commands.ts";
+import { testObserver } from "../../../src/support/test-hooks.ts";
 
 /** @returns why this deployment does not call the URL, or null. */
 export const pushFault = ({ url, headers }: Push, allowed: Allowed): string | null =>
@@ -122,7 +123,8 @@ export async function deliver(
     if (push.strict) headers.set("synod-strict", "true");
     const [body, signal] = [bodyOf(job, push.timeoutMs), AbortSignal.any([stop, timeout.signal])];
     if (push.secrets !== undefined) {
-      const signed = await signatureHeaders(push.secrets, { id: webhookIdOf(job), nowMs: Date.now(), body });
+      const nowMs = testObserver()?.outsideNow() ?? Date.now();
+      const signed = await signatureHeaders(push.secrets, { id: webhookIdOf(job), nowMs, body });
       for (const [name, value] of Object.entries(signed)) headers.set(name, value);
     }
     const response = await fetch(push.url, { method: "POST", headers, body, redirect: "manual", signal });

@@ -1,0 +1,22 @@
+/**
+ * What production code reads of `synod/testing`. Only that module sets these globals, and no production module contains
+ * it (decision 0075). The keys are registered symbols, because the modules are separate bundles.
+ */
+
+export interface TestObserver<Created> {
+  /** Called by the constructor of a Durable Object before it reads its storage. */
+  created(object: Created): void;
+  /** The clock of the servers that receive pushed jobs, which does not skip. */
+  outsideNow(): number;
+}
+
+export const observerKey = /* @__PURE__ */ Symbol.for("synod.test-observer");
+const epochKey = /* @__PURE__ */ Symbol.for("synod.test-epoch");
+
+export const testObserver = <Created>(): TestObserver<Created> | undefined =>
+  Reflect.get(globalThis, observerKey) as TestObserver<Created> | undefined;
+
+/** Changes when a test skips time or deletes all data. What a client remembers of Synod is then outdated. */
+export const testEpoch = (): number => (Reflect.get(globalThis, epochKey) as number | undefined) ?? 0;
+
+export const beginTestEpoch = (): void => void Reflect.set(globalThis, epochKey, testEpoch() + 1);

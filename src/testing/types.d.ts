@@ -1,0 +1,22 @@
+import type { Synod } from "../client/index.ts";
+
+/** A running Synod with a temporary store. It needs no token. */
+export interface TestSynod extends AsyncDisposable {
+  /** The address on 127.0.0.1, for the clients of your app. */
+  readonly url: string;
+  /** A client. `stop` closes it. */
+  readonly synod: Synod;
+  /**
+   * Skips time for Synod, but not for this process. Resolves when everything that became due has been applied, and the
+   * running workers have finished the due jobs. Locks and leases end if their ttl is skipped.
+   * @param options `wait` is how many real seconds a running attempt gets before time moves on without it. Default: 10.
+   */
+  readonly advance: (seconds: number, options?: { readonly wait?: number | undefined }) => Promise<void>;
+  /** Deletes the data of all namespaces, and returns to the real time. The address stays, and workers keep running. */
+  readonly reset: () => Promise<void>;
+  /** Ends Synod and deletes its files. That also happens when this process ends in any way. */
+  readonly stop: () => Promise<void>;
+}
+
+/** Starts the real Synod on a free port. If the project has no `workerd`, the first call downloads it. */
+export declare function startSynod(): Promise<TestSynod>;

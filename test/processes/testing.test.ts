@@ -1,0 +1,184 @@
+/** `synod/testing` and `synod/testing/worker`, from the built package. */
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { buildPackage } from "../../scripts/package/build.ts";
+import { Synod, type RunningJob } from "../../src/client/index.ts";
+import { gatewayEntry } from "../../src/launcher/bundle.ts";
+import { startSingle } from "../../src/launcher/single.ts";
+import type { startSynod, TestSynod } from "../../src/testing/types.d.ts";
+
+const root = resolve(import.meta.dirname, "../..");
+const project = mkdtempSync(join(tmpdir(), "synod-testing-"));
+const dist = join(project, "node_modules/synod/dist");
+const day = 86_400;
+const guide = readFileSync(join(root, "docs/guides/testing.md"), "utf8");
+const [inNode = "", inWorker = ""] = [...guide.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code);
+
+async function node(...args: readonly string[]): Promise<string> {
+  const env = { ...process.env, NO_COLOR: "1" };
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { cwd: project, env });
+  return stdout + stderr;
+}
+
+beforeAll(async () => {
+  await buildPackage(dist);
+  cpSync(join(root, "package.json"), join(dist, "../package.json"));
+  for (const name of ["workerd", "vitest", "hono", "@cloudflare"])
+    symlinkSync(join(root, "node_modules", name), join(project, "node_modules", name));
+  writeFileSync(join(project, "package.json"), '{ "type": "module" }');
+});
+afterAll(() => rmSync(project, { recursive: true, force: true }));
+
+describe("startSynod", () => {
+  let test: TestSynod;
+  let synod: Synod;
+
+  beforeAll(async () => {
+    test = await ((await import(join(dist, "testing.js"))) as { startSynod: typeof startSynod }).startSynod();
+    synod = new Synod(test.url, { timeout: 120 });
+  });
+  beforeEach(async () => test.reset());
+  afterAll(async () => {
+    synod.close();
+    await test.stop();
+  });
+
+  function work(queue: string, handler: (job: RunningJob) => unknown): void {
+    const worker = synod.work(queue, { onFailure: () => undefined }, handler);
+    onTestFinished(async () => worker.stop());
+  }
+
+  it("runs a delayed job, and its retry after the back-off", async () => {
+    const attempts: number[] = [];
+    work("mail", ({ attempt }) => {
+      if (attempts.push(attempt) === 1) throw Object.assign(new Error("busy"), { after: 3600 });
+    });
+    const { id } = await synod.enqueue("mail", {}, { delay: day });
+    await test.advance(day - 3600);
+    expect(attempts).toEqual([]);
+    await test.advance(3600);
+    expect(attempts).toEqual([1]);
+    await test.advance(3600);
+    expect(await synod.job(id)).toMatchObject({ state: "done" });
+  });
+
+  it("fires a schedule on each skipped day", async () => {
+    let fired = 0;
+    work("report", () => (fired += 1));
+    const cron = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
+    await synod.schedule("report").put({ cron, zone: "UTC", job: { queue: "report" } });
+    await test.advance(5 * day);
+    expect(fired).toBe(5);
+  });
+
+  it("ends keys, locks and the refusals that a client remembers", async () => {
+    const isAllowed = async (): Promise<boolean> => (await synod.limit("login", { limit: 1, per: 1800 })).allowed;
+    await synod.put("code", "1234", { ttl: 3600 });
+    const lock = await synod.lock("report", { ttl: 3600 });
+    expect([await isAllowed(), await isAllowed()]).toEqual([true, false]);
+    await test.advance(3600);
+    expect([await isAllowed(), await synod.get("code")]).toEqual([true, null]);
+    expect((await synod.lockInfo("report")).holder).toBeNull();
+    await expect(lock.put("late", "write")).rejects.toThrow(/lock/);
+  });
+
+  it("moves on without an attempt that hangs", async () => {
+    const [began, end] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    await synod.queue("slow").update({ attempts: 1 });
+    work("slow", async () => {
+      began.resolve();
+      await end.promise;
+    });
+    const { id } = await synod.enqueue("slow", {});
+    await began.promise;
+    await test.advance(3600, { wait: 0 });
+    const { state } = await synod.job(id);
+    end.resolve();
+    expect(state).toBe("dead");
+  });
+
+  it("signs a pushed job with the time of its receiver", async () => {
+    const ages: number[] = [];
+    const server = createServer(({ headers, method }, response) => {
+      if (method === "POST") ages.push(Date.now() / 1000 - Number(headers["webhook-timestamp"]));
+      response.end();
+    }).listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+    await synod.queue("hook").update({ push: { url, secret: `whsec_${"abcd".repeat(11)}` } });
+    await synod.enqueue("hook", {}, { delay: day });
+    await test.advance(day);
+    expect(ages.map((age) => age > -3600)).toEqual([true]);
+  });
+
+  it("resets keys, decisions and time, and workers continue", async () => {
+    const seen: unknown[] = [];
+    work("mail", ({ data }) => seen.push(data));
+    await Promise.all([synod.put("key", "old"), synod.decide("winner", "old")]);
+    await synod.enqueue("mail", "old", { delay: 2 * day });
+    await test.advance(day);
+    expect((await synod.now()).latest).toBeGreaterThan(Date.now() + day * 500);
+    await test.reset();
+    expect([await synod.get("key"), await synod.decision("winner")]).toEqual([null, null]);
+    expect((await synod.now()).latest).toBeLessThan(Date.now() + day * 500);
+    await synod.enqueue("mail", "new", { delay: day });
+    await test.advance(3 * day);
+    expect(seen).toEqual(["new"]);
+  });
+
+  it("refuses what is no duration", async () => {
+    for (const seconds of [-1, NaN, Infinity, "60", 14 * day * 1000])
+      await expect(test.advance(seconds as number)).rejects.toThrow("seconds must be a number of seconds");
+  });
+});
+
+it.each([
+  ["ends without stop", ""],
+  ["is killed", 'process.kill(process.pid, "SIGKILL")'],
+])("ends Synod if the test's process %s", async (_, last) => {
+  const code = `require("synod/testing").startSynod().then(({ url }) => { console.log(url); ${last} })`;
+  const child = spawn(process.execPath, ["--input-type=commonjs", "-e", code], { cwd: project });
+  const url = (await child.stdout.toArray()).join("").trim();
+  expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/);
+  await expect.poll(async () => fetch(`${url}/version`).catch(() => "gone")).toBe("gone");
+});
+
+it("passes the guide's test in Node", async () => {
+  writeFileSync(join(project, "trial.mjs"), inNode);
+  expect(await node("trial.mjs")).toMatch(/pass 1\b/);
+});
+
+it("passes the tests of the starter and of the guide in a Worker", async () => {
+  for (const name of ["src", "test", "vitest.config.ts", "wrangler.jsonc"])
+    cpSync(join(root, "examples/worker", name), join(project, name), { recursive: true });
+  writeFileSync(join(project, "test/guide.test.js"), inWorker);
+  const printed = await node("node_modules/vitest/vitest.mjs", "run");
+  expect(printed).toContain("2 passed (2)");
+  expect(printed).not.toMatch(/exception|error/i);
+});
+
+it.each([
+  ["a deployment from the repository", gatewayEntry],
+  ["synod/worker and synod start", join(dist, "worker.js")],
+])("no request moves the time of the Worker of %s", async (_, entry) => {
+  const server = await startSingle({ dataDir: null, port: 0, entry });
+  onTestFinished(server.stop);
+  const synod = new Synod(server.url, { timeout: 120 });
+  await synod.put("key", "value", { ttl: 3600 });
+  for (const action of ["advance", "reset"]) {
+    const response = await fetch(`${server.url}/_test/${action}`, { method: "POST", body: `{"seconds":${day}}` });
+    expect(response.ok).toBe(false);
+  }
+  expect((await synod.get("key"))?.text()).toBe("value");
+  const movesTime = /Date\.now = |globalThis\.Date = |Reflect\.set\(globalThis/;
+  expect(readFileSync(join(dist, "testing-server.js"), "utf8")).toMatch(movesTime);
+  expect(movesTime.test(readFileSync(join(server.dataDir, "runtime/gateway.js"), "utf8"))).toBe(false);
+});

@@ -1,0 +1,128 @@
+/**
+ * Keeps track of the Durable Objects of an isolate under test: runs their alarms by the test's clock, notes their
+ * unfinished work, and deletes their data.
+ */
+import { beginTestEpoch, observerKey, type TestObserver } from "../../src/support/test-hooks.ts";
+import type { Observed } from "../objects/observed.ts";
+import { realNow, replaceDate, rewind } from "./clock.ts";
+import { forgetWorkers, noteWorkers } from "./workers.ts";
+
+/** An object's timers notice skipped time only when a timer of the runtime fires, so those are kept this short. */
+const objectTimerMaxMs = 10;
+/** How long `reset` waits for unfinished work, such as a handler that hangs. */
+const idleWaitMs = 3000;
+const longestTimerMs = 2 ** 31 - 1;
+
+/** The latest instance of each object, by id. */
+const instances = new Map<string, Instance>();
+/** The functions that are on their way into an object. RPC would run them outside of it. */
+const visits = new Map<number, () => unknown>();
+let lastVisit = 0;
+
+export class Instance {
+  readonly observed: Observed;
+  /** The promises of `waitUntil` and of the alarm that have not settled. */
+  readonly unfinished = new Set<Promise<unknown>>();
+  alarmAt: number | null = null;
+  isDeleted = false;
+  #timer: ReturnType<typeof setTimeout> | null = null;
+
+  constructor(observed: Observed) {
+    this.observed = observed;
+    const { ctx } = observed;
+    const { storage } = ctx;
+    const transactionSync = storage.transactionSync.bind(storage);
+    ctx.waitUntil = (work) => {
+      this.unfinished.add(work);
+      void work.finally(() => this.unfinished.delete(work));
+    };
+    storage.getAlarm = async () => this.alarmAt;
+    storage.setAlarm = async (at) => this.setAlarm(Number(at));
+    storage.deleteAlarm = async () => this.setAlarm(null);
+    storage.transactionSync = (work) => {
+      this.endIfDeleted();
+      return transactionSync(work);
+    };
+  }
+
+  /** Must be called inside the object, and again after each skip. */
+  setAlarm(at: number | null): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.alarmAt = at;
+    this.#timer = at === null ? null : setTimeout(() => this.#ring(), Math.min(at - Date.now(), longestTimerMs));
+  }
+
+  #ring(): void {
+    this.endIfDeleted();
+    this.alarmAt = null;
+    this.observed.ctx.waitUntil(this.observed.object.alarm());
+  }
+
+  endIfDeleted(): void {
+    if (this.isDeleted) this.observed.ctx.abort("a test has reset Synod");
+  }
+
+  /** Runs `work` inside the object. It gets another instance if the runtime has evicted this one. */
+  async visit<Result>(work: (current: Instance) => Result): Promise<Result> {
+    const { objects, ctx } = this.observed;
+    const visit = (lastVisit += 1);
+    visits.set(visit, () => work(instances.get(ctx.id.toString()) ?? this));
+    try {
+      return await (objects.get(ctx.id) as { visit(visit: number): Promise<Result> }).visit(visit);
+    } finally {
+      visits.delete(visit);
+    }
+  }
+}
+
+export const liveInstances = (): readonly Instance[] => [...instances.values()].filter(({ isDeleted }) => !isDeleted);
+
+function created(observed: Observed): void {
+  const { ctx, object, limits, executor } = observed;
+  const [earlier, instance] = [instances.get(ctx.id.toString()), new Instance(observed)];
+  if (earlier?.isDeleted === true) dropTables(ctx.storage.sql);
+  else instance.setAlarm(earlier?.alarmAt ?? null);
+  instances.set(ctx.id.toString(), instance);
+  // RPC reaches only the methods of a prototype.
+  Object.assign(Object.getPrototypeOf(object) as object, { visit: (visit: number) => visits.get(visit)?.() });
+  Object.assign(limits.memory, { objectTimerMaxMs });
+  if (executor !== undefined) queueMicrotask(() => noteWorkers(executor()));
+}
+
+/** A constructor cannot wait for `deleteAll`. Tables whose names begin with an underscore are the runtime's. */
+function dropTables(sql: SqlStorage): void {
+  const tables = sql.exec<{ name: string }>("SELECT name FROM sqlite_master WHERE type = 'table'").toArray();
+  for (const { name } of tables) if (!/^(_|sqlite_)/.test(name)) sql.exec(`DROP TABLE "${name}"`);
+}
+
+/** Must be called before the first request. */
+export function takeOver(): void {
+  replaceDate();
+  Reflect.set(globalThis, observerKey, { created, outsideNow: realNow } satisfies TestObserver<Observed>);
+}
+
+/** Calls and handlers that are still on their way would otherwise reach the empty objects of the next test. */
+async function untilIdle(): Promise<void> {
+  const until = realNow() + idleWaitMs;
+  for (let idlePolls = 0; idlePolls < 3 && realNow() < until;) {
+    await scheduler.wait(objectTimerMaxMs);
+    idlePolls = liveInstances().some(({ unfinished }) => unfinished.size > 0) ? 0 : idlePolls + 1;
+  }
+}
+
+/** The calls fail, because they end the objects. */
+const endEach = async (deleted: readonly Instance[]): Promise<unknown> =>
+  Promise.allSettled(deleted.map(async (one) => one.visit((current) => current.endIfDeleted())));
+
+/** Marks all objects at once, so that none passes old data to a new one. Each drops its tables at its next start. */
+export async function reset(end: (deleted: readonly Instance[]) => Promise<unknown> = endEach): Promise<void> {
+  await untilIdle();
+  const deleted = liveInstances();
+  for (const instance of deleted) instance.isDeleted = true;
+  rewind();
+  forgetWorkers();
+  await end(deleted);
+  const memory = deleted[0]?.observed.memory;
+  if (memory !== undefined) Object.assign(memory, Reflect.construct(memory.constructor, []));
+  beginTestEpoch();
+}
