@@ -47,7 +47,7 @@ describe.each(["README.md"])("the commands of %s", (page) => {
   it("give the documented answers", () => {
     const commands = commandsOf(page).flat();
     const lines = commands.map(
-      ({ line }) => `${line.replace(/http:\/\/127\.0\.0\.1:8787(\/ns\/try)?/, namespace(name))}\nprintf '\\036'`,
+      ({ line }) => `${line.replace(/http:\/\/127\.0\.0\.1:8787/, namespace(name))}\nprintf '\\036'`,
     );
     const script = ['curl() { command curl -sS -i "$@"; }', ...lines].join("\n");
     const shell = { cwd: directory, env: environment(namespace(name)), encoding: "utf8", stdio: "pipe" } as const;
