@@ -14,11 +14,11 @@ const traffics: Readonly<Record<string, Traffic>> = {
 };
 
 function totalsOf({ counts, times, awakeObjects }: AppCost): readonly string[] {
-  const [calls, rows] = [requestsIn(counts) / times, rowsWrittenIn(counts) / times];
-  const within = (plan: { readonly objectRequests: number; readonly rowsWritten: number }): string =>
-    Math.min(plan.objectRequests / calls, plan.rowsWritten / rows).toFixed(0);
+  const [calls, rows, read] = [requestsIn(counts) / times, rowsWrittenIn(counts) / times, rowsReadIn(counts) / times];
+  const within = (plan: Readonly<Record<keyof typeof prices.freeEachDay, number>>): string =>
+    Math.min(plan.objectRequests / calls, plan.rowsWritten / rows, plan.rowsRead / read).toFixed(0);
   return [
-    ...[calls, rows, rowsReadIn(counts) / times].map((n) => n.toFixed(1)),
+    ...[calls, rows, read].map((n) => n.toFixed(1)),
     ...[dollarsPerMillion(counts, times), awakeObjects].map((n) => n.toFixed(2)),
     ...[prices.freeEachDay, prices.included].map(within),
   ];

@@ -43,7 +43,7 @@ export const Jobs = jobs(
         },
       },
     },
-    // Each firing writes about 150 rows, and Cloudflare's free plan allows 100,000 a day.
+    // A schedule that fires every minute would use up Cloudflare's free plan.
     schedules: {
       report: { cron: "0 9 * * *", zone: "Europe/Berlin", job: { queue: "report" } },
     },
