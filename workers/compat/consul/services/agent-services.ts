@@ -106,7 +106,7 @@ async function register(call: Call): Promise<Response> {
   const requested = call.parameter("replace-existing-checks");
   const before = await registerService(call, sent, requested !== "" && requested !== "true");
   // The agent that all machines share cannot tell a moved service from another machine with the same ID, so it warns.
-  if (before !== null && before.address !== sent.record.address && sameNode(call.agent, agentNode)) {
+  if (isReadable(call.context, before) && before.address !== sent.record.address && sameNode(call.agent, agentNode)) {
     from.warnings.unshift(
       `this ID had the address ${before.address}: if that is another machine, use /agent/{node}/v1`,
     );

@@ -101,3 +101,12 @@ describe.each([
     expect(await statusOf(gateway)).toBe("passing");
   });
 });
+
+it.each([false, true])("[Z26] a registration names the former address only to a reader: %s", async (mayRead) => {
+  const gateway = new Gateway();
+  const register = "PUT /v1/agent/service/register";
+  await gateway.root.must(register, { Name: "web", Address: "127.0.0.2" });
+  const writer = gateway.token(rule("services", "write", "web"), rule("services", "read", mayRead ? "web" : "other"));
+  const { status, headers } = await writer.send(register, { Name: "web", Address: "127.0.0.1" });
+  expect([status, new Headers(headers).get("synod-warning")?.includes("127.0.0.2") ?? false]).toEqual([200, mayRead]);
+});
