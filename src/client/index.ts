@@ -41,6 +41,7 @@ export type { Bytes, Entry, Schema, Value } from "./keys/value.ts";
 export type { Effects } from "./jobs/effects.ts";
 export type { FailureHook, JobFailure } from "./jobs/failures.ts";
 export type { JobHandler, JobHandlers, QueueHandler } from "./jobs/handlers.ts";
+export type { StatusShown } from "./status.ts";
 export type { HasHandlers, JobData, QueueName } from "./jobs/typed-queues.ts";
 export { serve } from "./jobs/serve.ts";
 export type { Served, ServeOptions } from "./jobs/serve.ts";

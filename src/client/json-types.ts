@@ -856,7 +856,7 @@ export interface JobChangedJson {
   readonly id: string;
   /** The state of the job after the request. */
   readonly state: JobStateJson;
-  /** When the job's `delay` ends, in milliseconds since 1970. Present only if you retry a job that is still waiting for its `delay`, because a retry does not shorten that delay. */
+  /** When the job's delay ends, in milliseconds since 1970. Present only if the request has kept that delay. A retry keeps the `delay` of a new job. A promotion keeps the delay with which a schedule prevents an overlap. */
   readonly readyAt?: number;
 }
 

@@ -7,7 +7,7 @@ import { Decisions, type Decision, type DecisionOptions, type ListedDecision } f
 import { asyncDispose } from "./lifetime/dispose.ts";
 import { invalid, nullIf } from "./error.ts";
 import { timeOf, type Interval } from "./interval.ts";
-import type { Unchecked } from "./jobs/typed-queues.ts";
+import type { Unchecked, WorkData } from "./jobs/typed-queues.ts";
 import { JobsClient } from "./jobs/jobs-client.ts";
 import type { RunningJob } from "./jobs/running-job.ts";
 import { Work, type Handler, type WorkOptions } from "./jobs/work.ts";
@@ -42,6 +42,7 @@ import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
 import { Service, type ServiceOptions } from "./services/service.ts";
 import { deploymentOf, locationOf, nearRule, treatsCallersAlike } from "./transport/binding.ts";
+import type { StatusShown } from "./status.ts";
 import { Stream } from "./transport/stream.ts";
 import { segment, Transport, type Fetch } from "./transport/transport.ts";
 import { remedies } from "./arguments/mistakes.ts";
@@ -416,7 +417,20 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * If the handler throws, Synod retries the job. To prevent the retry, throw an error with the property
    * `retry: false`. To retry after 60 seconds, for example, throw an error with the property `after: 60`.
    */
-  work<Data = unknown>(queue: string, options: WorkOptions, handler: (job: RunningJob<Data>) => unknown): Work {
+  work<Data = unknown, Queue extends string = string>(
+    queue: Queue,
+    handler: ((job: RunningJob<Data & WorkData<Jobs, Queue>>) => unknown) & WorkOptions,
+    ..._none: never[]
+  ): Work;
+  /** Starts a worker with options, such as the number of jobs that it runs at the same time. */
+  work<Data = unknown, Queue extends string = string>(
+    queue: Queue,
+    options: WorkOptions,
+    handler: (job: RunningJob<Data & WorkData<Jobs, Queue>>) => unknown,
+  ): Work;
+  // With `& WorkOptions` and `_none`, a subclass or a test double that has only the second form still compiles.
+  work(queue: string, options: WorkOptions, handler?: (job: never) => unknown): Work {
+    if (typeof options === "function" && handler === undefined) return this.work(queue, {}, options);
     return new Work(this.#transport, queue, handler as Handler, options);
   }
 
@@ -433,6 +447,10 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * Reads the state of Synod's own Durable Objects in each region, for monitoring and troubleshooting.
    * @returns The response of `GET /status`. The manual's page on metrics explains its fields.
    */
+  status<Shown extends object = StatusShown>(options?: StatusOptions): Promise<Shown>;
+  /** Reads the same state as a plain record. */
+  status(options?: StatusOptions): Promise<Readonly<Record<string, unknown>>>;
+  // With the type parameter and the second form, a test double that returns only some fields still compiles.
   async status(given: StatusOptions = {}): Promise<Readonly<Record<string, unknown>>> {
     const options = knownOptions("status", given, { ...callRules, digest: is.boolean, checkers: is.boolean });
     return read(this.#transport, "/status", options, { digest: options.digest, checkers: options.checkers });

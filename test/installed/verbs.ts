@@ -84,7 +84,7 @@ export const verbs: Scenarios = {
     await shell.run("synod queue pause mail");
     const id = await shell.run("synod enqueue mail hello --key ada");
     await shell.run("synod queue find mail ada", /hello/);
-    for (const verb of ["get", "cancel", "retry"]) await shell.run(`synod job ${verb} ${id}`);
+    for (const verb of ["get", "cancel", "retry", "promote"]) await shell.run(`synod job ${verb} ${id}`);
     await shell.run("synod queue list", /mail/);
     for (const verb of ["get", "jobs", "retry", "resume"]) await shell.run(`synod queue ${verb} mail`);
     const worker = shell.start("synod work mail -- echo sent");

@@ -75,7 +75,10 @@ const step = fc.oneof(
     action: fc.constantFrom("retry" as const, "retry" as const, "delete" as const),
     state: fc.constantFrom(...(["waiting", "running", "dead", "cancelled"] as const)),
   }),
-  fc.record({ type: fc.constantFrom("cancel" as const, "retry" as const, "abort" as const), which: fc.nat(50) }),
+  fc.record({
+    type: fc.constantFrom("cancel" as const, "retry" as const, "promote" as const, "abort" as const),
+    which: fc.nat(50),
+  }),
   fc.record({
     type: fc.constant("wait" as const),
     ms: fc.constantFrom(1, 600, 2400, 4000, 11_000, beyondEveryLeaseMs),
@@ -117,6 +120,7 @@ class Judge {
         return this.#report(one.which, one.update, one.isOld);
       case "cancel":
       case "retry":
+      case "promote":
       case "abort":
         return this.#change(one.type, this.#pick(one.which));
       case "bulk":
@@ -152,10 +156,10 @@ class Judge {
     for (const { name, state } of this.plain.values()) expect(this.jobs.find(name)?.state ?? state).toBe(state);
   }
 
-  #change(type: "cancel" | "retry" | "abort", found: PlainJob | undefined): void {
+  #change(type: "cancel" | "retry" | "promote" | "abort", found: PlainJob | undefined): void {
     if (found === undefined) return;
     const isOpen = found.state === "waiting" || found.state === "running";
-    found.isCancelled ||= type !== "retry";
+    found.isCancelled ||= type === "cancel" || type === "abort";
     if (type === "abort") return expect(this.jobs.abort(found.name)).toBe(isOpen ? "cancelled" : found.state);
     this.jobs.change(type, found.name);
     if (type === "cancel") this.#tellToStop(found, "cancel");

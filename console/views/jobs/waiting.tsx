@@ -62,6 +62,14 @@ export function WaitingNotice({ of }: Props): VNode | null {
             done={`${job} is ready`}
           />
         )}
+        {reason === "delay" && job !== undefined && (
+          <Action
+            label="Run now"
+            request={{ method: "POST", path: path`/jobs/${job}/promote` }}
+            question={`Run the job ${job} now?`}
+            done={`${job} starts as soon as it can`}
+          />
+        )}
         {job !== undefined && job !== name?.text && (
           <a class="button" href={linkTo("jobs", job)}>
             Open job

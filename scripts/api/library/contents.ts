@@ -151,7 +151,7 @@ export const sections: readonly Section[] = [
     module: "synod",
     introduction:
       "An attempt is one execution of a job's handler. A job is dead when it has failed and gets no further attempt. See also the [guide to jobs](../guides/jobs.md).",
-    entries: [...client("enqueue job cancelJob retryJob"), "JobShown"],
+    entries: [...client("enqueue job cancelJob retryJob promoteJob"), "JobShown"],
   },
   {
     title: "Running jobs",

@@ -61,7 +61,9 @@ export interface Parameter {
 
 /** The parameters that a user passes. The source calls options `given` until it has validated them. */
 export const parametersOf = (module: Module, { params }: Signature): readonly Parameter[] =>
-  params.map((pattern) => parameterOf(module, pattern)).filter(({ name }) => !name.startsWith("_"));
+  params
+    .filter((pattern) => !/^(\.{3})?_/.test(textOf(module, pattern)))
+    .map((pattern) => parameterOf(module, pattern));
 
 function parameterOf(module: Module, pattern: ParamPattern): Parameter {
   const target = pattern.type === "AssignmentPattern" ? pattern.left : pattern;

@@ -48,9 +48,9 @@ ${connectionNotes}`,
 
 export const job = command({
   name: "job",
-  about: "show, cancel or retry a job",
-  usage: ["get|wait|cancel|retry ID", "cancel ID --force"],
-  verbs: ["get", "wait", "cancel", "retry"],
+  about: "show, cancel or retry a job, or run a delayed job now",
+  usage: ["get|wait|cancel|retry|promote ID", "cancel ID --force"],
+  verbs: ["get", "wait", "cancel", "retry", "promote"],
   words: [2, 2],
   flags: {
     force: { about: "end a running job at once, without waiting for its worker" },
@@ -59,6 +59,7 @@ export const job = command({
   },
   notes: `get says in "waiting" why a job waits. synod queue find looks a job up by its key.
 wait prints the job when it has ended. Its exit code is 1 unless the job is done.
+promote ends the job's delay. Its exit code is 1 if the job is dead or cancelled, or keeps its delay.
 ${connectionNotes}`,
   run: async ({ values, switches, words: [verb, id = ""] }) =>
     explained(async () => {
@@ -67,6 +68,13 @@ ${connectionNotes}`,
       const synod = clientOf(values);
       if (verb === "cancel") return printResponse(await synod.cancelJob(id, { force }));
       if (verb === "retry") return printResponse(await synod.retryJob(id));
+      if (verb === "promote") {
+        const changed = await synod.promoteJob(id);
+        return printResponse(
+          changed,
+          changed.readyAt === undefined && ["waiting", "running", "done"].includes(changed.state),
+        );
+      }
       if (verb === "get") return printResponse(await synod.job(id));
       for (;;) {
         const shown = await synod.job(id, { wait: 30 });

@@ -6,7 +6,7 @@ import { traceMethods } from "../errors/call-site.ts";
 import type { JobData, QueueName, Unchecked } from "./typed-queues.ts";
 import { enqueueThrough, type Added, type Enqueue } from "./enqueue.ts";
 import { jobQueue, type EnqueueOptions, type QueueClient } from "./job-queue.ts";
-import { elementsOf } from "./methods.ts";
+import { elementsOf, readWhenEnded } from "./methods.ts";
 import { schedule, type ScheduleClient } from "./schedule.ts";
 import { run, workflow, type Run, type WorkflowClient } from "./workflow.ts";
 import type { JobChangedJson, JobJson, QueuePageJson, SchedulePageJson, WorkflowVersionJson } from "../json-types.ts";
@@ -80,8 +80,8 @@ export class JobsClient<Jobs = Unchecked> extends Store {
    * example done jobs after 7 days.
    */
   async job(id: string, given?: WaitOptions): Promise<JobShown> {
-    const options = knownOptions("job", given, { ...callRules, wait: orDigits(is.integer(0, 60)) });
-    return this.#resource("job", id)("GET", "", options);
+    const options = knownOptions("job", given, { ...callRules, wait: orDigits(is.integer(0)) });
+    return readWhenEnded(this.#resource("job", id), options);
   }
 
   /**
@@ -104,11 +104,21 @@ export class JobsClient<Jobs = Unchecked> extends Store {
 
   /**
    * Runs a dead or cancelled job again. If the job is waiting for its next attempt after a failure, the call ends that
-   * pause, so that the attempt can start at once.
+   * pause, so that the attempt can start at once. To end the `delay` of a new job, use `promoteJob`.
    */
   async retryJob(id: string, given?: CallOptions): Promise<JobChangedJson> {
     const options = knownOptions("retryJob", given, callRules);
     return this.#resource("job", id)("POST", "/retry", options);
+  }
+
+  /**
+   * Runs a delayed job now. The call ends the job's `delay`, its snooze, or its pause after a failed attempt. The job
+   * still needs a worker, and the queue's limits still apply.
+   * @returns The job's `state`. A job that is not delayed stays as it is, so the call never repeats a finished job.
+   */
+  async promoteJob(id: string, given?: CallOptions): Promise<JobChangedJson> {
+    const options = knownOptions("promoteJob", given, callRules);
+    return this.#resource("job", id)("POST", "/promote", options);
   }
 
   /** Returns the methods of one queue. This call sends no request. */

@@ -1,6 +1,6 @@
 /** Builds the methods that queues, schedules, workflows and runs have in common. */
 import { callRules, is, knownOptions, type CallOptions } from "../arguments/options.ts";
-import type { Resource } from "../transport/resource.ts";
+import type { Resource, WaitOptions } from "../transport/resource.ts";
 import { pagesOf, type Paged } from "../transport/reads.ts";
 
 /** Builds methods whose only option is `signal`. Error messages name a method as `kind.name`. */
@@ -11,6 +11,25 @@ export const plainMethods =
     const options = knownOptions(`${kind}.${name}`, given, callRules);
     return call(method, rest, options, body);
   };
+
+/** The longest `wait` that the server accepts in one request. */
+const requestWaitSeconds = 60;
+const openStates: readonly string[] = ["waiting", "running", "cancelling"];
+
+/** Reads a job or a run once it has ended, or once `wait` has passed. A long wait takes several requests. */
+export async function readWhenEnded<Shown extends { readonly state: string }>(
+  call: Resource,
+  options: WaitOptions = {},
+): Promise<Shown> {
+  let { wait } = options;
+  const until = performance.now() + 1000 * (wait ?? 0);
+  while (wait !== undefined && wait > requestWaitSeconds) {
+    const shown = await call<Shown>("GET", "", { ...options, wait: requestWaitSeconds });
+    wait = Math.ceil((until - performance.now()) / 1000);
+    if (wait <= 0 || !openStates.includes(shown.state)) return shown;
+  }
+  return call("GET", "", { ...options, wait });
+}
 
 export interface OrderOptions extends CallOptions {
   /**

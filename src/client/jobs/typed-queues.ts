@@ -41,3 +41,13 @@ export type QueueName<Jobs> = unknown extends Jobs ? string : keyof HandlersOf<J
 export type JobData<Jobs, Queue> = unknown extends Jobs
   ? unknown
   : DataOf<HandlersOf<Jobs>[Queue & keyof HandlersOf<Jobs>]>;
+
+/**
+ * The type of the data that a worker receives. If you create the client with `new Synod<typeof handlers>(...)`, it is
+ * the type that the queue's handler expects. For any other queue it is `unknown`.
+ */
+export type WorkData<Jobs, Queue> = unknown extends Jobs
+  ? unknown
+  : Queue extends QueueName<Jobs>
+    ? JobData<Jobs, Queue>
+    : unknown;

@@ -1,5 +1,13 @@
 /** Workflows and their runs. A workflow is data: its steps name queues, and ordinary workers do their jobs. */
-import { elementsOf, keyQuery, orderQuery, orderRules, plainMethods, type OrderOptions } from "./methods.ts";
+import {
+  elementsOf,
+  keyQuery,
+  orderQuery,
+  orderRules,
+  plainMethods,
+  readWhenEnded,
+  type OrderOptions,
+} from "./methods.ts";
 import { callRules, checkArgument, is, knownOptions, orDigits } from "../arguments/options.ts";
 import type { EnqueueOptions } from "./job-queue.ts";
 import type { PartJson, RunChangedJson, RunJson, RunPageJson, StepJson } from "../json-types.ts";
@@ -226,7 +234,7 @@ export function run(call: Resource, id: string): Run {
     id,
     async get(given) {
       const options = knownOptions("run.get", given, { ...callRules, wait: orDigits(is.integer(0)) });
-      return call("GET", "", options);
+      return readWhenEnded(call, options);
     },
     async ended(given) {
       const options = knownOptions("run.ended", given, callRules);

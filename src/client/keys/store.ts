@@ -230,8 +230,8 @@ export class Store {
    * Follows the changes of a key, a prefix or a range. The watch yields each change once and in order, and reconnects
    * after every interruption. The watch stops when you leave the loop or close the client.
    *
-   * The watch connects only when your loop starts. It skips all changes before that moment, unless you pass `initial`,
-   * `after` or `place`.
+   * The watch connects when your loop starts, or when you await `watch.ready`. It skips all earlier changes, unless you
+   * pass `initial`, `after` or `place`.
    * @throws {SynodError} `revision-compacted` in your loop, if Synod has already deleted the next changes from its
    * history.
    * @throws {SynodError} `reset` in your loop, if the namespace's data was deleted and the numbering of revisions has

@@ -171,6 +171,8 @@ export function checkedRange(method: string, watched: Watched): Range {
 /** The result of `watch`: a `Stream` of changes, which you read with `for await`. */
 export class Watch extends Stream<Change> implements WatchState {
   #state: WatchState = { connected: false, caughtUp: false };
+  #onConnected: () => void = () => undefined;
+  readonly #hasConnected = new Promise<void>((resolve) => (this.#onConnected = resolve));
 
   /** @internal */
   constructor(transport: Transport, watched: Watched, given: WatchOptions & CallOptions) {
@@ -180,11 +182,24 @@ export class Watch extends Stream<Change> implements WatchState {
       const setState = (connected: boolean, caughtUp: boolean): void => {
         if (connected === this.connected && caughtUp === this.caughtUp) return;
         this.#state = { connected, caughtUp };
+        if (connected) this.#onConnected();
         notify(options.onState, this.#state);
       };
       signal.addEventListener("abort", () => setState(false, false));
       return followed(transport, range, options, signal, setState);
     });
+  }
+
+  /**
+   * Starts the watch, even before your loop, and resolves once the watch will yield every later change. Await it before
+   * a write that the watch must see. It waits through an outage, and rejects if the watch is refused or stopped first.
+   * If no loop follows, stop the watch with `return()` or `await using`.
+   */
+  get ready(): Promise<void> {
+    const ready = Promise.race([this.#hasConnected, this.firstArrival()]);
+    // The loop gets the same error, so a program need not handle it twice.
+    ready.catch(() => undefined);
+    return ready;
   }
 
   /** True while the watch has a connection to Synod. */

@@ -8,10 +8,10 @@ import { remedies } from "../arguments/mistakes.ts";
 
 export interface WaitOptions extends CallOptions {
   /**
-   * The longest time that the call waits, in whole seconds up to 60. `synod.job` and `run.get` wait for the job or the
-   * run to finish. A method of a queue waits until Synod has retried or deleted all selected jobs. If the time passes
-   * first, the call does not fail, but returns the current state. Default: 30 for the methods of a queue, and otherwise
-   * 0.
+   * The longest time that the call waits, in whole seconds. `synod.job` and `run.get` wait for the job or the run to
+   * finish. A method of a queue accepts at most 60, and waits until Synod has retried or deleted all selected jobs. If
+   * the time passes first, the call does not fail, but returns the current state. Default: 30 for the methods of a
+   * queue, and otherwise 0.
    */
   readonly wait?: number | undefined;
 }

@@ -26,6 +26,10 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
   } | null = null;
   readonly #isFinite: boolean;
   #isClosed = false;
+  /** The first item, from its request until the loop takes it. */
+  #first: Promise<IteratorResult<Item, void>> | undefined;
+  /** Settles when the first item has arrived, or the stream has failed before that. */
+  #arrival: Promise<void> | undefined;
 
   /** @internal Nothing starts before the first item is asked for. */
   constructor(lifetime: Lifetime, signal: AbortSignal | undefined, generate: Generate<Item>, isFinite = false) {
@@ -46,7 +50,9 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
     try {
       const { items, signal } = this.#start();
       signal.throwIfAborted();
-      const { done, value } = await items.next();
+      const next = this.#first ?? items.next();
+      this.#first = undefined;
+      const { done, value } = await next;
       if (done !== true) return { done: false, value: value as Item };
       this.#finish();
     } catch (error) {
@@ -68,6 +74,13 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
     this.#finish();
   }
 
+  /** @internal Starts the stream, and waits for its first item without taking it from the loop. */
+  protected async firstArrival(): Promise<void> {
+    if (!this.#isClosed) this.#start();
+    if (this.#arrival === undefined) throw new SynodError("closed", "the stream was stopped before it started");
+    return this.#arrival;
+  }
+
   #start() {
     if (this.#running !== null) return this.#running;
     this.#signal?.throwIfAborted();
@@ -78,6 +91,10 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
       controller.abort(reason);
     };
     this.#running = { items: this.#generate(controller.signal), signal: controller.signal, end };
+    this.#first = this.#running.items.next();
+    this.#arrival = this.#first.then(() => undefined);
+    // There may be no loop that ends the stream after a failure.
+    this.#arrival.catch(end);
     return this.#running;
   }
 

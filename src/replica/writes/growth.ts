@@ -128,6 +128,7 @@ function ofJobCommand(store: View, command: JobCommand): Growth {
     case "claim":
     case "cancel":
       return "nothing";
+    case "promote":
     case "retry":
     case "configure":
       return "progress";

@@ -19,6 +19,7 @@ import { JobBudget } from "./storage/budget.ts";
 import type { JobResult, JobCommand } from "./commands.ts";
 import { applyToQueue, configure } from "./queues/queue-operations.ts";
 import { addJobs, claimJobs, hasRoomFor } from "./queues/queues.ts";
+import { promote } from "./queues/promote.ts";
 import { retry } from "./queues/retry.ts";
 import { readJob, type JobRecord } from "./storage/record.ts";
 import { JobWork } from "./queues/work.ts";
@@ -169,6 +170,8 @@ export class JobOperations {
         if (work.hasRulesOf040 && work.job(command.queue, command.job)?.voidedBy === "deletion")
           return { type: "changed", state: null };
         return command.type === "cancel" ? cancel(work, command) : retry(work, command);
+      case "promote":
+        return promote(work, command);
       case "configure":
         return configure(work, command.queue, command.settings);
       case "queue":

@@ -34,6 +34,14 @@ it("replaces, finds, cancels, retries and deletes jobs", async () => {
   expect((await synod("queue find mail a+b")).code).toBe(1);
 });
 
+it("runs a delayed job now, and fails for a job that will not run", async () => {
+  const { id } = await client().enqueue("later", 1, { delay: 86_400 });
+  expect((await synod(`job promote ${id}`)).code).toBe(0);
+  expect((await client().job(id)).waiting?.reason).not.toBe("delay");
+  await client().cancelJob(id);
+  expect((await synod(`job promote ${id}`)).code).toBe(1);
+});
+
 it("finds jobs and runs by key, lists the newest first, and prints why they wait", async () => {
   await synod("queue pause held");
   const { id: job } = await client().enqueue("held", 1);

@@ -35,6 +35,17 @@ it("leads from the queues to why a job died, and retries one job or all", async 
   await expect.poll(async () => rows.locator(".number").last().innerText()).toMatch(/^\d+ (s|min)/);
 });
 
+it("runs a delayed job now, in a worker that waits", async () => {
+  const { show, button, confirm, synod } = await createFixture();
+  const { id } = await synod.enqueue("mail", 3, { delay: 86_400 });
+  const work = synod.work<number>("mail", ({ data }) => 2 * data);
+  await show(`jobs/${id}`);
+  await confirm("Run now");
+  await expect.poll(async () => button("Run now").count()).toBe(0);
+  expect(await synod.job(id, { wait: 120 })).toMatchObject({ state: "done", result: 6 });
+  await work.stop();
+});
+
 it("pauses a queue, cancels a job, and deletes only the jobs of one state", async () => {
   const fixture = await createFixture();
   const { show, button, confirm, ask } = fixture;

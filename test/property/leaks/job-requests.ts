@@ -52,6 +52,7 @@ export const jobRequests: Generators = {
   reportAttempts: (d) => ["POST /attempts", report(d)],
   getJob: (d) => [`GET /jobs/${id(d)}`],
   cancelJob: (d) => [`DELETE /jobs/${id(d)}${d.query({ force: "true" })}`],
+  promoteJob: (d) => [`POST /jobs/${id(d)}/promote`],
   retryJob: (d) => [`POST /jobs/${id(d)}/retry`],
   listWorkflows: (d) => [`GET /workflows${d.page()}`],
   getWorkflow: (d) => [`GET /workflows/${name(d)}`],

@@ -67,7 +67,7 @@ export class Jobs extends Driver {
     return this.answer({ type: "report", reports }, "reported").reports[0] ?? "";
   }
 
-  change(type: "cancel" | "retry", job: string): string | null {
+  change(type: "cancel" | "retry" | "promote", job: string): string | null {
     return this.answer({ type, queue: this.queue, job }, "changed").state;
   }
 

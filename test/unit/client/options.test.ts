@@ -32,7 +32,7 @@ async function expectRefusal(path: string, args: readonly unknown[], cause: stri
 const signatures: readonly (readonly [readonly unknown[], string])[] = [
   [[], "lease grantLease leases services now status queues schedules workflows"],
   [["a"], "get delete deletePrefix list pages lock stand leader lockInfo electionInfo breakLock breakElection"],
-  [["a"], "renewLease revokeLease leaseInfo register service decision job cancelJob retryJob"],
+  [["a"], "renewLease revokeLease leaseInfo register service decision job cancelJob retryJob promoteJob"],
   [["a", "1"], "put decide enqueue run.send service.maintenance service.report"],
   [[{ key: "a" }], "watch history"],
   [[[op.get("a")]], "batch"],

@@ -11,7 +11,9 @@ import type {
   RunningJob,
   Schedule,
   Store,
+  Synod,
   Watched,
+  WorkOptions,
   Workflow,
 } from "../../../src/client/index.ts";
 import { batchOf, scripted, silent, written } from "./scripted-server.ts";
@@ -89,4 +91,19 @@ it("a job stands for the options of a call, and its lease and deadline are none"
     { operations: [{ put: { key: "a", value: "1" } }] },
     { steps: {} },
   ]);
+});
+
+it("a test builds `work` and `status` as in 0.4.0, and a program casts the status", async () => {
+  const inferred: Pick<Synod, "work" | "status"> = {
+    work: (queue, options, handler) => client.work(queue, { concurrency: options.concurrency }, handler),
+    status: async () => ({ leader: "a" }),
+  };
+  const annotated: Pick<Synod, "work" | "status"> = {
+    work: <Data>(queue: string, options: WorkOptions, handler: (job: RunningJob<Data>) => unknown) =>
+      inferred.work(queue, options, handler),
+    status: async (): Promise<Readonly<Record<string, unknown>>> => ({ replicas: [], other: 1 }),
+  };
+  const status = await annotated.status();
+  const { leader } = (await inferred.status()) as { leader: string };
+  expect([leader, status["replicas"] as { region: string }[], status["other"]]).toEqual(["a", [], 1]);
 });

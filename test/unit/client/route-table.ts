@@ -105,6 +105,7 @@ export const table: Readonly<Record<string, readonly [library: Method | Reason, 
   reportAttempts: [(synod) => synod.work("a", { sigterm: false }, () => 1).finished, { during: "work" }],
   getJob: [(synod) => synod.job(job), `job get ${job}`],
   cancelJob: [(synod) => synod.cancelJob(job), `job cancel ${job}`],
+  promoteJob: [(synod) => synod.promoteJob(job), `job promote ${job}`],
   retryJob: [(synod) => synod.retryJob(job), `job retry ${job}`],
 
   listWorkflows: [(synod) => synod.workflows().next(), "workflow list"],

@@ -93,3 +93,25 @@ it("an explicit type of env leaves the queues unchecked", () => {
   // @ts-expect-error -- env is missing
   compiles(async () => served(new Request("http://app.test")));
 });
+
+it("a worker gets the data of its queue, with or without options", () => {
+  compiles(async () => {
+    synod.work("mail", ({ data }) => expectTypeOf(data).toEqualTypeOf<Mail>());
+    synod.work("resize", { concurrency: 2 }, ({ data }) => expectTypeOf(data.width).toEqualTypeOf<number>());
+    synod.work("other", ({ data }) => expectTypeOf(data).toBeUnknown());
+    synod.work<string>("mail", {}, ({ data }) => expectTypeOf(data).toEqualTypeOf<string>());
+    synod.work("other", {}, (job: RunningJob<Mail>) => job.data.to);
+    synod.work("mail", (job: Job<Mail>) => job.data.to);
+    // @ts-expect-error -- no handler
+    synod.work("mail", {});
+    return <Data>(queue: string, handler: (job: Job<Data>) => unknown) => synod.work(queue, {}, handler);
+  });
+});
+
+it("the status has the types of its fields", () => {
+  compiles(async () => {
+    const { leader, replicas } = await synod.status();
+    expectTypeOf(leader).toEqualTypeOf<string | null>();
+    expectTypeOf(replicas.map(({ region }) => region)).toEqualTypeOf<string[]>();
+  });
+});

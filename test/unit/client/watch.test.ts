@@ -106,3 +106,36 @@ it("pages are read on demand, and do not seem complete when the client is closed
   await expect(pages.next()).rejects.toMatchObject({ code: "closed" });
   expect(server.requests).toHaveLength(1);
 });
+
+describe("`ready` of a watch", () => {
+  it("waits through an outage, and shares the connection of a loop that has started", async () => {
+    const server = scripted(broken);
+    const watch = server.client.watch(all);
+    const next = watch.next();
+    expect(await within(1000, watch.ready)).toBe("pending");
+    const failures = server.inTurn(events(ready(1, 2))).requests.length;
+    expect([await within(3000, watch.ready), await within(0, next)]).toEqual([undefined, "pending"]);
+    await watch.return();
+    expect([await watch.ready, server.requests.length]).toEqual([undefined, failures + 1]);
+  });
+
+  it("leaves the existing keys to the loop", async () => {
+    const watch = scripted(page(4)).client.watch(all, { initial: true });
+    await watch.ready;
+    await watch.ready;
+    expect((await watch.next()).value).toMatchObject({ revision: 4 });
+  });
+
+  it("rejects with a refusal, which the loop gets too", async () => {
+    const watch = scripted(refuse(403, "forbidden")).client.watch(all);
+    await expect(watch.ready).rejects.toMatchObject({ code: "forbidden" });
+    await expect(watch.next()).rejects.toMatchObject({ code: "forbidden" });
+  });
+
+  it.each([false, true])("rejects if the watch is stopped first; it had started: %s", async (hasStarted) => {
+    const watch = scripted(broken).client.watch(all);
+    if (hasStarted) await within(0, watch.ready);
+    await watch.return();
+    expect(await within(0, watch.ready)).toMatchObject({ code: "closed" });
+  });
+});

@@ -127,3 +127,35 @@ it("the result of `once` is deleted after its ttl", async () => {
   await vi.advanceTimersByTimeAsync(70_000);
   expect(await synod.get("report")).toBeNull();
 });
+
+describe("a delayed job", () => {
+  it("ends a wait of several requests when it is cancelled, and a promotion does not revive it", async () => {
+    const synod = deployment()();
+    const { id } = await synod.enqueue("mail", 3, { delay: 86_400 });
+    const ended = synod.job(id, { wait: 600 });
+    expect(await within(130_000, ended)).toBe("pending");
+    await synod.cancelJob(id);
+    expect(await within(30_000, ended)).toMatchObject({ state: "cancelled" });
+    expect(await synod.promoteJob(id)).toEqual({ id, state: "cancelled" });
+    await expect(synod.promoteJob("mail:999-0")).rejects.toMatchObject({ code: "job-not-found" });
+  });
+
+  it("is returned as it is at the end of a long wait, and so is a run", async () => {
+    const synod = deployment()();
+    const { id } = await synod.enqueue("mail", 3, { delay: 86_400 });
+    await synod.workflow("w").put({ only: { queue: "mail" } });
+    const run = await synod.workflow("w").start();
+    const both = [synod.job(id, { wait: 130 }), run.get({ wait: 130 })];
+    expect(await within(129_000, Promise.race(both))).toBe("pending");
+    expect(await within(2000, Promise.all(both))).toMatchObject([{ state: "waiting" }, { state: "running" }]);
+  });
+});
+
+it.each([{}, { initial: true }])("a watch with %o yields every write after `ready`", async (options) => {
+  const synod = deployment()();
+  const watch = synod.watch({ key: "a" }, options);
+  expect(await within(1000, watch.ready)).toBeUndefined();
+  for (const { revision } of [await synod.put("a", "1"), await synod.put("a", "2")])
+    expect(await within(30_000, watch.next())).toMatchObject({ value: { revision } });
+  await watch.return();
+});

@@ -174,6 +174,7 @@ export function needsOfJobCommand(command: JobCommand): readonly Need[] {
     case "exchange":
       return [command.report, command.claim].flatMap((one) => (one === null ? [] : needsOfJobCommand(one)));
     case "cancel":
+    case "promote":
     case "retry":
     case "configure":
       return [onName("jobs:manage", command.queue)];

@@ -92,6 +92,7 @@ export type QueueJobCommand =
   | ReportCommand
   | JobExchange
   | { readonly type: "cancel"; readonly queue: string; readonly job: JobName }
+  | { readonly type: "promote"; readonly queue: string; readonly job: JobName }
   | { readonly type: "retry"; readonly queue: string; readonly job: JobName };
 
 export interface JobExchange extends ExchangeOf<ReportCommand, ClaimCommand> {}
@@ -241,6 +242,7 @@ export const queueJobCommands: CodecTable<QueueJobCommand, Malformed> & VersionT
     "job",
     variant("cancel", "x", logSemantics.jobsAndAtomic, { queue: isQueueName, job: isJobName }),
   ),
+  promote: orMalformed("job", variant("promote", "p", logSemantics.rulesOf050, { queue: isQueueName, job: isJobName })),
   retry: orMalformed("job", variant("retry", "y", logSemantics.jobsAndAtomic, { queue: isQueueName, job: isJobName })),
 };
 

@@ -19,7 +19,11 @@ export function delayUntilStopped(work: JobWork, earlier: string, queueName: str
   if (record?.state !== "waiting" || hasStarted(record)) return true;
   const queue = work.queue(queueName);
   work.write(work.queue(name.queue), name.job, stopping, { ...stopping, replacedBy: jobId(queueName, job) });
-  work.write(queue, job, record, { ...record, readyAt: Math.max(record.readyAt, stopping.deadline) });
+  work.write(queue, job, record, {
+    ...record,
+    isReplacement: work.hasRulesOf050,
+    readyAt: Math.max(record.readyAt, stopping.deadline),
+  });
   work.list(queue, record.group);
   return true;
 }

@@ -55,6 +55,8 @@ export interface JobRecord {
   readonly waitsFor: string | null;
   /** J39: the id of the job that a schedule has delayed until this running one has stopped, or null. */
   readonly replacedBy: string | null;
+  /** J92: a schedule has delayed this job's first attempt until another job has stopped. From semantics 8 on. */
+  readonly isReplacement: boolean;
   readonly group: string;
   /** Jobs with a higher priority start first. */
   readonly priority: number;
@@ -106,6 +108,7 @@ const newJob: JobRecord = {
   lostKey: null,
   waitsFor: null,
   replacedBy: null,
+  isReplacement: false,
   group: "",
   priority: limits.jobs.jobPriority,
   createdAt: 0,

@@ -149,6 +149,17 @@ export const queues: readonly Twin[] = [
     expected: /\[J42\] is added once/,
   },
   {
+    name: "promotes-a-job-beside-the-one-that-it-replaces",
+    area,
+    rule: "J92",
+    wrong: "After a promotion, two jobs of a schedule without overlaps run at the same time.",
+    file: "src/store/jobs/queues/promote.ts",
+    find: "record.isReplacement && !hasStarted(record)",
+    replace: "false",
+    check: unit("promote"),
+    expected: /\[J92\] keeps the delay of a schedule/,
+  },
+  {
     name: "takes-the-age-of-a-retried-job",
     area,
     rule: "J43",

@@ -1,4 +1,4 @@
-/** Single jobs at `/jobs/{id}`: showing, cancelling and retrying one. */
+/** Single jobs at `/jobs/{id}`: showing, cancelling, retrying and promoting one. */
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import type { JobCommand } from "../../../../src/store/jobs/commands.ts";
@@ -30,8 +30,8 @@ const changedSchema = named(
     id: about("The job's id", v.string()),
     state: about("The state of the job after the request", jobStateSchema),
     readyAt: about(
-      "When the job's `delay` ends, in milliseconds since 1970. Present only if you retry a job that is still " +
-        "waiting for its `delay`, because a retry does not shorten that delay",
+      "When the job's delay ends, in milliseconds since 1970. Present only if the request has kept that delay. A retry " +
+        "keeps the `delay` of a new job. A promotion keeps the delay with which a schedule prevents an overlap",
       v.optional(timestamp),
     ),
   }),
@@ -128,10 +128,32 @@ const retryRoute = route({
   },
 });
 
+const promoteRoute = route({
+  id: "promoteJob",
+  method: "POST",
+  path: `${path}/promote`,
+  segments,
+  about: "run a delayed job now: end its `delay`, its snooze, or its pause after a failed attempt",
+  permission: needs("path", "jobs:manage"),
+  headers: writeHeaders,
+  body: noBody,
+  responses: {
+    200: { about: "The state of the job after the request", json: changedSchema, headers: writeResponseHeaders },
+  },
+  problems: [...writeCodes, "job-not-found"],
+  example: {
+    after: ["addJobs"],
+    url: "/jobs/encode:2-0/promote",
+    status: 200,
+    response: { id: "encode:2-0", state: "waiting" },
+  },
+});
+
 export const jobRoutes: readonly Served[] = [
   served(getRoute, get),
   served(cancelRoute, async (call) => change(call, call.query.get(forceParameter) === true ? "abort" : "cancel")),
   served(retryRoute, async (call) => change(call, "retry")),
+  served(promoteRoute, async (call) => change(call, "promote")),
 ];
 
 async function get({ request, params, query, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
@@ -147,8 +169,8 @@ async function get({ request, params, query, context }: Call<typeof getRoute>): 
 }
 
 async function change(
-  { request, params, context }: Call<typeof cancelRoute | typeof retryRoute>,
-  type: "cancel" | "abort" | "retry",
+  { request, params, context }: Call<typeof cancelRoute | typeof retryRoute | typeof promoteRoute>,
+  type: "cancel" | "abort" | "retry" | "promote",
 ): Responds<typeof cancelRoute> {
   const { id, queue, job } = params.id;
   const command: JobCommand =
