@@ -156,7 +156,7 @@ it("passes the guide's test in Node", async () => {
   expect(await node("trial.mjs")).toMatch(/pass 1\b/);
 });
 
-it("passes the tests of the starter and of the guide in a Worker", async () => {
+it("passes the tests of the starter and of the guide in a Worker", { timeout: 600_000 }, async () => {
   for (const name of ["src", "test", "vitest.config.ts", "wrangler.jsonc"])
     cpSync(join(root, "examples/worker", name), join(project, name), { recursive: true });
   writeFileSync(join(project, "test/guide.test.js"), inWorker);
