@@ -41,5 +41,6 @@ export default defineConfig({
           : (fence?.(tokens, at, ...rest) ?? "");
     },
   },
-  vite: { optimizeDeps: { exclude: ["mermaid"] } },
+  // Vite warns of a line in the search box of VitePress, which concerns only hot reloading.
+  vite: { logLevel: "error", optimizeDeps: { exclude: ["mermaid"] } },
 });
