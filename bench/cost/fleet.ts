@@ -128,6 +128,8 @@ async function count(instance: Instance, setting: string) {
       living.push(life);
       await pause(Math.max(0, began + ((at + 1) * everyMs) / instances - performance.now()));
     }
+    // A digest writes the pending rows of the registrations, which would otherwise count as a cost of renewals.
+    await new Client(synod.url, namespace).ask("GET", "/status?digest=true");
     await pause(everyMs / 2);
     const [before, from] = [await synod.reading(), performance.now()];
     await pause(countedMs);

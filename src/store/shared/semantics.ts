@@ -27,6 +27,7 @@ export const logSemantics = {
   /**
    * 0.5.0: a put or an add can have a ttl (E15, E16). Permits can be refunded (K17), and a free lock takes one write (K20).
    * Jobs can snooze (J85), steps have `otherwise` (J83), and paused time does not count for `startWithin` (J84).
+   * An operator can promote a delayed job (J92).
    * A push can be strict (J75), and a queue with a handler backs off like one with a URL (J28).
    * Runs and schedules are rows without history (J89). A store may keep changed rows in the row of their batch (L28).
    */
