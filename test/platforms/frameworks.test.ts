@@ -35,6 +35,8 @@ const env = {
   DENO_NO_UPDATE_CHECK: "1",
   DO_NOT_TRACK: "1",
   pnpm_config_update_notifier: "false",
+  // A cached list of versions may be older than the lockfile.
+  npm_config_prefer_offline: "false",
 };
 cpSync(join(import.meta.dirname, "frameworks"), project, { recursive: true });
 await run(project, ["npm", "install", tarball], env);
