@@ -132,8 +132,13 @@ export const invalid = (message: string): SynodError =>
 /** How servers before 0.4.0 refuse an add in a batch, a transaction or the writes of a job. */
 const unknownAdd = /\b(operations|then|else|writes)\.\d+\.add: /;
 
+const tokenHint = " (option `token`)";
+
+/** Replaces the library's hint in the message of `unauthorized`, for a program that takes the API token in another way. */
+export const withTokenHint = (message: string, hint: string): string => message.replace(tokenHint, hint);
+
 function hintFor(code: unknown, detail: string): string {
-  if (code === "unauthorized") return " (option `token`)";
+  if (code === "unauthorized") return tokenHint;
   if (isUnknownTtl({ code: String(code), message: detail }))
     return ". The server is too old for a `ttl` in this place: upgrade Synod to 0.5.0 or later";
   const isOldServer = code === "invalid-body" && unknownAdd.test(detail) && detail.includes("not known here");

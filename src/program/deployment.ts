@@ -1,5 +1,5 @@
 /** Requests to the deployment that `--from` names. A failed request becomes a one-line error with exit code 1. */
-import { SynodError } from "../client/error.ts";
+import { SynodError, withTokenHint } from "../client/error.ts";
 import { Transport } from "../client/transport/transport.ts";
 import { CommandError, UsageError } from "./errors.ts";
 
@@ -19,6 +19,6 @@ export async function getJson(from: string, path: string, token: string | undefi
   } catch (error) {
     if (!SynodError.is(error)) throw error;
     const answered = error.status === 0 ? "" : `${from}${path} answered ${error.status} ${error.code}: `;
-    throw new CommandError(`${answered}${error.message.replace("option `token`", "set SYNOD_TOKEN")}`);
+    throw new CommandError(`${answered}${withTokenHint(error.message, " (set SYNOD_TOKEN)")}`);
   }
 }

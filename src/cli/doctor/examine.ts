@@ -1,7 +1,7 @@
 /** Runs the checks of `synod doctor`, and cleans up afterwards. The checks that mostly wait run concurrently. */
 import * as v from "valibot";
 import { causeOf } from "../../client/errors/call-site.ts";
-import { SynodError } from "../../client/error.ts";
+import { SynodError, withTokenHint } from "../../client/error.ts";
 import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { appRegionFinding, checkHandlers } from "./app-checks.ts";
@@ -56,7 +56,7 @@ export const isMisdirected = ({ code, status }: SynodError): boolean =>
 export function findingOf(error: unknown, advice: string = platformAdvice): Finding {
   if (!SynodError.is(error)) throw error;
   return failed(
-    `${causeOf(error).replace(" (option `token`)", "")} (${error.code})`,
+    `${withTokenHint(causeOf(error), "")} (${error.code})`,
     (error.code === "network" ? adviceByStatus[error.status ?? 0] : undefined) ?? adviceByCode[error.code] ?? advice,
   );
 }

@@ -1,5 +1,6 @@
 /** Errors name the call and a remedy, and their stack begins at the caller. */
 import { describe, expect, it, vi } from "vitest";
+import { explained } from "../../../src/cli/verbs/client.ts";
 import { json, op, Synod, SynodError, type Fetch } from "../../../src/client/index.ts";
 import {
   batchOf,
@@ -55,6 +56,7 @@ describe("the stack of an error begins at the caller", () => {
     ['workflow("w").start()', async (synod) => synod.workflow("w").start("private")],
     ['service("s").pick()', async (synod) => synod.service("s").pick()],
     ['watch({ prefix: "p" })', async (synod) => synod.watch({ prefix: "p" }).next()],
+    ['history({ key: "k" })', async (synod) => synod.history({ key: "k" }).next()],
     ["leases()", async (synod) => synod.leases().next()],
     ["limits()", async (synod) => synod.limits().next()],
     ['add("c")', async (synod) => synod.add("c", 1)],
@@ -136,6 +138,19 @@ it("an error that the user's callback throws is not replaced", async () => {
   ).toBe(own);
 });
 
+it("the error of `proclaim` does not show the value", async () => {
+  const { client } = scripted(() => ({ name: "a", token: 2 }), refuse(403, "forbidden"));
+  const seat = await client.stand("a", { value: "1" });
+  expect(messageOf(await within(0, seat.proclaim("private")))).toContain(".proclaim(): forbidden");
+  client.close();
+});
+
+it("the command names its variable in the place of the library's option `token`", async () => {
+  const { client } = scripted(refuse(401, "unauthorized"));
+  await expect(client.get("a")).rejects.toThrow("(option `token`)");
+  await expect(explained(async () => client.get("a"))).rejects.toThrow("unauthorized (set SYNOD_TOKEN) (");
+});
+
 it("an unknown outcome is part of the message", async () => {
   expect(messageOf(await within(20_000, scripted(silent).client.put("a", "1")))).toContain("may have been applied");
 });
@@ -159,6 +174,10 @@ describe("the advice does not depend on the wording of an error", () => {
     await vi.advanceTimersByTimeAsync(10);
     client.close();
     for (const message of await messages) expect(message).toContain("Await all calls");
+  });
+
+  it("for a broken connection", async () => {
+    expect(messageOf(await within(20_000, scripted(broken).client.get("a")))).toContain("Check that Synod runs");
   });
 
   it("for a wrong address, whose message has its own advice", async () => {
@@ -191,6 +210,8 @@ describe("a common mistake", () => {
     ["enqueue", [{ to: "a" }, "mail"], "first argument"],
     ["enqueue", ["mail", 1, { delay: new Date(0) }], "seconds from now"],
     ["job", [{ id: "q:1-0" }], "its id"],
+    ["renewLease", [{ id: "7" }], "its id"],
+    ["lock", [{ ttl: 5 }], "first argument"],
     ["work", ["q", { concurrency: "4" }, () => 1], "Number(text)"],
   ])("in %s %j is refused with %s", async (method, args, remedy) => {
     await expect(call(method, args)).rejects.toThrow(remedy);

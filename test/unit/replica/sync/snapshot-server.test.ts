@@ -1,5 +1,6 @@
 /** Two peers that want a snapshot of a busy queue from the same replica. */
 import { expect, it } from "vitest";
+import { newCheckedSnapshot } from "../../../../src/replica/messages.ts";
 import { SnapshotServer } from "../../../../src/replica/sync/snapshot-server.ts";
 import { instant } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
@@ -48,4 +49,22 @@ it("[L7] a peer that stops reading keeps others waiting only for the timeout of 
   expect(read(start, 2 * limits.log.callMs - 1)).toBeNull();
   expect(read(start, 2 * limits.log.callMs)?.id).toBeTypeOf("string");
   expect(read(faster, 2 * limits.log.callMs)).toBeNull();
+});
+
+it("[L7] a snapshot stays open for a peer that reads slowly", () => {
+  const { read, faster } = overtaken();
+  expect(read(read(faster, 100_000), 200_000)).toMatchObject({ id: faster?.id });
+});
+
+it.each([null, newCheckedSnapshot])("[L7] the id %s shares a snapshot only if it has the required slot", (id) => {
+  const jobs = new Jobs();
+  const [server, random] = [new SnapshotServer(jobs.store), seededRandom(1)];
+  jobs.add({});
+  const earlier = jobs.store.appliedSlot;
+  const open = (atLeast: typeof earlier) =>
+    server.page({ type: "snapshot", id, cursor: null, atLeast }, instant(0), random);
+  open(earlier);
+  jobs.add({});
+  expect(open(earlier)).toMatchObject({ slot: earlier });
+  expect(open(jobs.store.appliedSlot)).toMatchObject({ slot: jobs.store.appliedSlot });
 });
