@@ -15,6 +15,14 @@ it("sends each call alone and uncached, without the option that older Workers re
   expect(fetch.mock.lastCall?.[1]).not.toHaveProperty("cache");
 });
 
+it("shares requests if the program asks for it", async () => {
+  const fetch = vi.fn<Fetch>(async () => Response.json({ results: [written, written] }));
+  vi.stubGlobal("fetch", Object.assign(fetch, { __nextPatched: true }));
+  const synod = new Synod("http://127.0.0.1", { share: true });
+  await Promise.all([synod.put("a", "1"), synod.put("a", "2")]);
+  expect(fetch).toHaveBeenCalledTimes(1);
+});
+
 it.each([{ digest: "DYNAMIC_SERVER_USAGE" }, { code: "NEXT_STATIC_GEN_BAILOUT" }])(
   "passes on the error %o without a retry",
   async (fields) => {

@@ -72,6 +72,22 @@ test.each([target.name, "other"])("[J92] keeps the delay of a schedule that prev
   expect(claim()).toEqual([job]);
 });
 
+test("[J92] ends the pause of a schedule's replacement that has failed", () => {
+  const schedules = new Schedules();
+  const { job, stop } = replaced(schedules, target.name);
+  stop();
+  schedules.report(job, schedules.claim().token, failed({ afterMs: delayMs }));
+  schedules.answer({ type: "promote", queue: target.name, job }, "changed");
+  expect(schedules.claim().jobs).toEqual([job]);
+});
+
+test("[J92] a job counts as missing while its deletion is in progress", () => {
+  const jobs = new Jobs();
+  const all = Array.from({ length: 12 }, () => jobs.add(...Array.from({ length: 100 }, () => ({ delayMs })))).flat();
+  jobs.bulk("delete", "all");
+  expect(jobs.change("promote", all.at(-1) ?? "")).toBeNull();
+});
+
 test("[L10] a promotion needs semantics 8, and earlier records stay as version 0.4.0 writes them", () => {
   const schedules = new Schedules().upgrade(7);
   const { job } = replaced(schedules, target.name);
