@@ -65,8 +65,6 @@ function hopsOf({ headers }: Request): number {
   return left !== null && /^\d{1,2}$/.test(left) ? Math.max(0, limits.log.chainInvocations - Number(left)) : 0;
 }
 
-const tokens = tokenMemoryOf({ memory: isolateMemory });
-
 /** Calls `respond` once the fair scheduler, which shares this isolate among clients, lets the request start. */
 export function inTurn(
   request: Request,
@@ -76,6 +74,7 @@ export function inTurn(
 ): Promise<Response> {
   const { headers } = request;
   const { clients } = isolateMemory;
+  const tokens = tokenMemoryOf({ memory: isolateMemory });
   // A request counts for an API token only if its secret is known to be valid, so strangers cannot slow the token down.
   const principal = tokens.isUsed ? tokens.get(secretOf(request) ?? "")?.principal : null;
   const [name, now] = [clientOf(headers, principal ?? root), time.arrived(Date.now())];

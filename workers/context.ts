@@ -153,3 +153,11 @@ export const disconnected = async (signal: AbortSignal): Promise<"disconnected">
     if (signal.aborted) resolve("disconnected");
     signal.addEventListener("abort", () => resolve("disconnected"), { once: true });
   });
+
+/** Declares a module's own part of the gateway's memory. @returns a function that creates it at its first use. */
+export const memoryPart =
+  <Part>(create: () => Part) =>
+  ({ memory: { parts } }: Pick<RequestContext, "memory">): Part => {
+    if (!parts.has(create)) parts.set(create, create());
+    return parts.get(create) as Part;
+  };

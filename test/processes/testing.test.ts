@@ -134,6 +134,22 @@ describe("startSynod", () => {
     expect(seen).toEqual(["new"]);
   });
 
+  it("forgets an API token at a reset", async () => {
+    const body = JSON.stringify({ name: "app", rules: [{ ns: "default", on: "keys", may: ["read"] }] });
+    const headers = { "content-type": "application/json" };
+    const created = await fetch(`${test.url}/tokens`, { method: "POST", headers, body });
+    const { secret } = (await created.json()) as { secret: string };
+    const app = new Synod(test.url, { token: secret, timeout: 120 });
+    expect([created.status, await app.get("key")]).toEqual([201, null]);
+    await test.reset();
+    await expect(app.get("key")).rejects.toMatchObject({ status: 401 });
+  });
+
+  it("takes no order from a web page", async () => {
+    const headers = { origin: "http://127.0.0.1:1" };
+    expect((await fetch(`${test.url}/_test/reset`, { method: "POST", headers, body: "{}" })).ok).toBe(false);
+  });
+
   it("refuses what is no duration", async () => {
     for (const seconds of [-1, NaN, Infinity, "60", 14 * day * 1000])
       await expect(test.advance(seconds as number)).rejects.toThrow("seconds must be a number of seconds");
@@ -151,6 +167,17 @@ it.each([
   await expect.poll(async () => fetch(`${url}/version`).catch(() => "gone")).toBe("gone");
 });
 
+it("stops at the end of `await using`, in a loader that cannot require an ES module", async () => {
+  const code = `(async () => {
+    await using test = await require("synod/testing").startSynod();
+    await test.synod.job("mail:9-0").catch((error) => console.log(error instanceof require("synod").SynodError));
+    return test.url;
+  })().then(fetch).catch((error) => console.log(error.message))`;
+  expect(await node("--no-experimental-require-module", "--input-type=commonjs", "-e", code)).toBe(
+    "true\nfetch failed\n",
+  );
+});
+
 it("passes the guide's test in Node", async () => {
   writeFileSync(join(project, "trial.mjs"), inNode);
   expect(await node("trial.mjs")).toMatch(/pass 1\b/);
@@ -159,7 +186,12 @@ it("passes the guide's test in Node", async () => {
 it("passes the tests of the starter and of the guide in a Worker", { timeout: 600_000 }, async () => {
   for (const name of ["src", "test", "vitest.config.ts", "wrangler.jsonc"])
     cpSync(join(root, "examples/worker", name), join(project, name), { recursive: true });
-  writeFileSync(join(project, "test/guide.test.js"), inWorker);
+  const ofDate = `it("moves new Date()", async () => {
+    const before = Date.now();
+    await advance(${day});
+    expect(new Date() - new Date(before)).toBeGreaterThan(${day * 500});
+  });`;
+  writeFileSync(join(project, "test/guide.test.js"), inWorker + ofDate);
   const printed = await node("node_modules/vitest/vitest.mjs", "run");
   expect(printed).toContain("2 passed (2)");
   expect(printed).not.toMatch(/exception|error/i);

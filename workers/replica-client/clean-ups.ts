@@ -5,7 +5,7 @@
  */
 import { limits } from "../../src/support/limits.ts";
 import { Problem, problemDocument } from "../http/responses/problems.ts";
-import { pause, type RequestContext } from "../context.ts";
+import { memoryPart, pause, type RequestContext } from "../context.ts";
 import { actingAs } from "../http/permissions/permit.ts";
 import { system } from "../http/permissions/principal.ts";
 
@@ -27,16 +27,8 @@ interface CleanUp {
   isContinued: boolean;
 }
 
-const unfinished = new WeakMap<RequestContext["memory"], Set<CleanUp>>();
-
 /** The unfinished clean-ups of a gateway, in the order of their last attempts. */
-export function cleanUpsOf({ memory }: RequestContext): Set<CleanUp> {
-  const known = unfinished.get(memory);
-  if (known !== undefined) return known;
-  const created = new Set<CleanUp>();
-  unfinished.set(memory, created);
-  return created;
-}
+export const cleanUpsOf = memoryPart(() => new Set<CleanUp>());
 
 /** Repeats `attempt` until it succeeds, is refused permanently, or has taken too long. Never rejects. */
 export async function cleanUp(context: RequestContext, attempt: Attempt): Promise<void> {

@@ -125,6 +125,8 @@ export class Memory {
     readsRemembered: 0,
     readsInferred: 0,
   };
+  /** What other modules remember, by the function that creates it. Public, so that a test's `reset` replaces it. */
+  readonly parts = new Map<() => unknown, unknown>();
 
   constructor(
     quietMs: number = limits.gateway.quietStoreMs,

@@ -6,7 +6,7 @@ import { textOf } from "../../../src/support/bytes.ts";
 import { parseJson } from "../../../src/support/json/json-shape.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
-import type { RequestContext } from "../../context.ts";
+import { memoryPart, type RequestContext } from "../../context.ts";
 import { bytesWithin } from "../../http/bodies/bodies.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { within } from "./lookup.ts";
@@ -32,11 +32,10 @@ interface KeySet {
   fetching: Promise<void> | null;
 }
 
-const caches = new WeakMap<RequestContext["memory"], Lru<KeySet>>();
+const cacheOf = memoryPart(() => new Lru<KeySet>(limits.tokens.cachedIssuers));
 
-function keySetOf({ memory }: RequestContext, { issuer, jwksUrl = issuer }: Trust): KeySet {
-  const cache = caches.get(memory) ?? new Lru<KeySet>(limits.tokens.cachedIssuers);
-  caches.set(memory, cache);
+function keySetOf(context: RequestContext, { issuer, jwksUrl = issuer }: Trust): KeySet {
+  const cache = cacheOf(context);
   const empty = { keys: null, ids: [], fetchedAt: -Infinity, triedAt: -Infinity, failure: null, fetching: null };
   const set = cache.get(jwksUrl) ?? empty;
   cache.set(jwksUrl, set);

@@ -5,7 +5,7 @@
 import type { NeedJson } from "../../../src/tokens/needs.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
-import type { Client, RequestContext } from "../../context.ts";
+import { memoryPart, type Client, type RequestContext } from "../../context.ts";
 import type { Problem } from "../responses/problems.ts";
 import { partsOf } from "../routing/paths.ts";
 import type { Rule } from "../../../src/tokens/rules.ts";
@@ -124,13 +124,7 @@ function print(context: RequestContext, text: string): void {
   console.log(text);
 }
 
-const logs = new WeakMap<RequestContext["memory"], AuditLog>();
-
-function logOf({ memory }: RequestContext): AuditLog {
-  const log = logs.get(memory) ?? new AuditLog();
-  logs.set(memory, log);
-  return log;
-}
+const logOf = memoryPart(() => new AuditLog());
 
 /** Masks secrets in a request's path, because a client may send a secret where an id belongs. */
 function withoutSecrets(context: RequestContext, sent: string): string {

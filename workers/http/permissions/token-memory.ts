@@ -3,7 +3,7 @@ import type { Credential } from "../../../src/tokens/token-record.ts";
 import type { Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
-import type { Principal, RequestContext } from "../../context.ts";
+import { memoryPart, type Principal } from "../../context.ts";
 import { Buckets } from "./rates.ts";
 
 export interface TokenPrincipal extends Principal {
@@ -61,12 +61,4 @@ class TokenMemory {
   }
 }
 
-const memories = new WeakMap<RequestContext["memory"], TokenMemory>();
-
-export function tokenMemoryOf({ memory }: Pick<RequestContext, "memory">): TokenMemory {
-  const known = memories.get(memory);
-  if (known !== undefined) return known;
-  const created = new TokenMemory();
-  memories.set(memory, created);
-  return created;
-}
+export const tokenMemoryOf = memoryPart(() => new TokenMemory());
