@@ -40,4 +40,13 @@ export const questions: Readonly<Record<string, RegExp>> = {
   "environment variables": /settings|command/,
   "wait for an event in a workflow": /guides\/workflows/,
   "Are reads linearizable?": /consistency/,
+  "run a job in 3 days": /guides\/jobs/,
+  "cancel a scheduled job": /guides\/jobs/,
+  "prevent duplicate webhook processing": /guides\/jobs/,
+  "reset local data": /getting-started/,
+  "How do I change the port?": /getting-started|settings/,
+  "how do I test without waiting": /guides\/testing/,
+  "cron with timezone": /schedules/,
+  "rate limit per user": /rate-limits/,
+  "see failed jobs and retry them": /guides\/retries/,
 };

@@ -26,6 +26,7 @@ function tokenize(question: string): string[] {
     [/\bback(ing)? up\b/, "backup"],
     [/\b(go(es)?|is|are) down\b/, "down outage fails"],
     [/\bdelay(ed)?\b/, "delay later"],
+    [/\bin (\d+|an?) (second|minute|hour|day|week)s?\b/, "delay later"],
     [/\bttl\b/, "ttl expire"],
     [/\bstuck\b/, "stuck waits"],
     [/\bauthenticat\w+/, "require token"],

@@ -190,7 +190,8 @@ async function change(
       const detail = "a later job has taken this job's key, so this job does not run again: add a new job";
       throw new Problem("job-key-reused", detail, { headers });
     }
-    throw new Problem("run-conflict", "the job belongs to a run: use POST /runs/{id}/retry", { headers });
+    const detail = `the job belongs to a run: use POST /runs/{id}/retry, or \`synod run retry RUN\`. \`synod job get ${id}\` names the run`;
+    throw new Problem("run-conflict", detail, { headers });
   }
   const { state, readyAt } = answer;
   return jsonResponse({ id, state, ...(readyAt === undefined ? {} : { readyAt }) }, 200, headers);
