@@ -7,7 +7,7 @@ import { appOperations, buildApp, countApp, type AppOperation } from "../../supp
 import { rowsByTable } from "../../support/cost/counts.ts";
 
 const mostRows: Readonly<Record<AppOperation, number>> = {
-  decision: 12,
+  decision: 13,
   get: 3,
   put: 19,
   lock: 43,

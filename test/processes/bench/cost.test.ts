@@ -91,6 +91,8 @@ it("a scrape initializes no namespace, writes no row, and makes three calls for 
   );
   const client = await led("scraped");
   await inTurn(5, async (at) => client.ask("POST", `/queues/q-${at}/jobs`, { data: at }));
+  // J81: a moment after several adds, a follower asks the acceptors whether it has missed one.
+  await expect.poll(async () => (await synod.reading()).timers).toBe(0);
   const counts = await synod.count(async () => client.ask("GET", "/metrics"), "scraped");
   expect([withoutGossip(counts), rowsWrittenIn(counts)]).toEqual([19, 0]);
 });

@@ -8,7 +8,7 @@ import { storedText } from "../../../../../src/store/jobs/storage/record.ts";
 import { ReplacedRows } from "../../../../../src/store/jobs/storage/replaced-rows.ts";
 import { resultKey, runKey, stepKey } from "../../../../../src/store/jobs/workflows/keys.ts";
 import type { Entry } from "../../../../../src/store/shared/entry.ts";
-import { jobPrefixes } from "../../../../../src/store/shared/key-space.ts";
+import { inSpace, jobPrefixes } from "../../../../../src/store/shared/key-space.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { prefixRange } from "../../../../../src/store/shared/transaction.ts";
 import { revision, type Revision } from "../../../../../src/support/brand.ts";
@@ -190,7 +190,10 @@ it.for([jobRulesOf040, rulesOf050])(
 
 it("[J91] a restore refuses a run in the form of a row, as version 0.4.0 does", () => {
   const flows = storeOf(jobRulesOf040);
-  const line = { type: "job-row", space: "run-counts", key: workflow, value: "{}", modRevision: 2 } as const;
-  const commands = commandsOf({ revision: revision(2), time: flows.now, pages: [[line]] });
+  // The reader of backups refuses such a line too, so the row is encoded here.
+  const rows = [["j", inSpace("run-counts", workflow), 2, "{}"]];
+  const commands = commandsOf({ revision: revision(2), time: flows.now, pages: [[]] }).map((command) =>
+    command.type === "rows" ? { ...command, rows } : command,
+  );
   expect(commands.map((command) => step(flows, command))).toEqual(["ok", "invalid-rows", "not-running"]);
 });
