@@ -18,6 +18,14 @@ const removedCandidate =
 
 export const differing: readonly Differing[] = [
   {
+    versions: ["0.4.0"],
+    file: "test/processes/manual.test.ts",
+    tests: ["the examples print what the page shows > docs/guides/rate-limits.md"],
+    wrong:
+      "A client took its whole `reserve` at its first call, so other clients were refused far below the limit. " +
+      "The example prints the permits that are left for them.",
+  },
+  {
     versions: ["0.3.0", "0.4.0"],
     file: "test/unit/client/holds.test.ts",
     tests: [

@@ -83,23 +83,19 @@ it("[E18] a key that nobody reads gets no grace after an outage, unlike a lease"
   expect(leases()).toEqual([1, 1, 1]);
 });
 
-it(
-  "[E17] after many keys have expired at once, reads see none of them, and all are deleted",
-  { tags: "long" },
-  async () => {
-    const { world, send, outage, leases } = start();
-    for (const part of ["a", "b", "c"]) {
-      const operations = Array.from({ length: 900 }, (_, at) => ({ put: { key: `${part}${at}`, value: "", ttl: 20 } }));
-      await send("POST", "/batch", { operations });
-    }
-    expect(leases()).toContain(10);
-    await outage(25_000);
-    expect((await send("GET", "/kv/c899")).status).toBe(404);
-    expect(JSON.parse((await send("GET", "/kv?prefix=c")).text)).toMatchObject({ keys: [] });
-    await world.run(10_000);
-    expect(leases()).toEqual([0, 0, 0]);
-  },
-);
+it("[E17] after many keys have expired at once, reads see none of them, and all are deleted", async () => {
+  const { world, send, outage, leases } = start();
+  for (const part of ["a", "b", "c"]) {
+    const operations = Array.from({ length: 900 }, (_, at) => ({ put: { key: `${part}${at}`, value: "", ttl: 20 } }));
+    await send("POST", "/batch", { operations });
+  }
+  expect(leases()).toContain(10);
+  await outage(25_000);
+  expect((await send("GET", "/kv/c899")).status).toBe(404);
+  expect(JSON.parse((await send("GET", "/kv?prefix=c")).text)).toMatchObject({ keys: [] });
+  await world.run(10_000);
+  expect(leases()).toEqual([0, 0, 0]);
+});
 
 it("[E20] while a region runs 0.4.0, a put gets an ordinary lease, and an add with a ttl is refused", async () => {
   const { world, cluster, send, leases } = start();
