@@ -55,10 +55,20 @@ export async function announce(failure: JobFailure, hook: FailureHook | undefine
   }
 }
 
-function log({ error, id, queue, attempt, attemptLimit, next }: JobFailure): void {
+/** The id of the run, if `data` is the `StepData` of a workflow's job. A claimed job names its run nowhere else. */
+function runIn(data: unknown): string | null {
+  const { run, step, results } = Object(data) as Readonly<Record<string, unknown>>;
+  const isOfStep = typeof run === "string" && typeof step === "string" && typeof results === "object";
+  return isOfStep && /^[\w.-]+:[\d-]+$/.test(run) ? run : null;
+}
+
+function log({ error, id, queue, data, attempt, attemptLimit, next }: JobFailure): void {
+  const run = runIn(data);
+  // Synod refuses to retry one job of a run. A step with `tolerate` can succeed despite a dead job.
+  const remedy = run === null ? `To run it again: synod job retry ${id}` : `If its run fails: synod run retry ${run}`;
   const outlook = {
     retry: "The job will be tried again",
-    dead: `The job is dead. To run it again: synod job retry ${id}`,
+    dead: `The job is dead. ${remedy}`,
     unknown: `To see what follows: synod job get ${id}`,
   }[next];
   const count = `${attempt}${attemptLimit === undefined ? "" : ` of ${attemptLimit}`}`;

@@ -35,6 +35,19 @@ describe("a handler of a worker", () => {
     expect(console.error).toHaveBeenCalledExactlyOnceWith(line, boom);
   });
 
+  it.each([
+    [{ run: "w:7-0", step: "a", input: null, results: {} }, "synod run retry w:7-0\n"],
+    [{ run: "w:7-0" }, "synod job retry q:1-0\n"],
+    [{ run: "in the park", step: "a", results: {} }, "synod job retry q:1-0\n"],
+    [null, "synod job retry q:1-0\n"],
+  ])("whose job with the data %j is dead gets the advice %j", async (data, advice) => {
+    const queue = queueWithLimit(3);
+    queue.more = { ...queue.more, data };
+    queue.work(throwing);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(console.error).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(advice), boom);
+  });
+
   it("[J74] that hangs is logged once, when Synod has ended the attempt", async () => {
     const queue = new Queue();
     queue.renewals = () => ({ results: [{ id: "q:1-0", status: 412, code: "attempt-lost" }] });
