@@ -92,11 +92,15 @@ function bindValues(names: readonly string[], args: readonly string[]): string[]
   return bound;
 }
 
+/** The end of the message for a refused value such as `5m` or `2 days`. */
+const unitHint = (text: string): string =>
+  /\d ?(ms|[smhdw]|(sec|min|hour|day|week)[a-z]*)$/.test(text) ? ": durations are in seconds" : "";
+
 /** Reads a non-negative number, such as `30` or `0.5`. */
 export function readNumber(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^(\d+|\d*\.\d+|Infinity)$/.test(text.trim())) return Number(text);
-  throw new UsageError(`${flag} must be a number without a unit, as 30, not "${text}"`);
+  throw new UsageError(`${flag} must be a number without a unit, as 30, not "${text}"${unitHint(text)}`);
 }
 
 /** Reads an integer of at least `least`, such as a revision or a fencing token. */
@@ -106,7 +110,7 @@ export function readInteger(flag: string, text: string | undefined, least = 0): 
   if (text === undefined) return undefined;
   const value = /^-?\d+(\.0+)?$/.test(text.trim()) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(value) && value >= least) return value;
-  throw new UsageError(`${flag} must be an integer from ${least}, not "${text}"`);
+  throw new UsageError(`${flag} must be an integer from ${least}, not "${text}"${unitHint(text)}`);
 }
 
 export function readChoice<const Choice extends string>(

@@ -13,7 +13,13 @@ const levelParameter = choiceParameter("consistency", "How fresh the response mu
 
 const atLeastParameter = wholeParameter("at-least", "With `session`: a revision that the response must include", 0);
 
-const maxAgeParameter = wholeParameter("max-age", "With `local`: how old the state may be, in milliseconds", 0);
+const maxAgeParameter = wholeParameter(
+  "max-age",
+  "With `local`: how old the state may be, in milliseconds",
+  0,
+  Number.MAX_SAFE_INTEGER,
+  "milliseconds",
+);
 
 export const consistencyParameters: readonly Parameter<unknown>[] = [levelParameter, atLeastParameter, maxAgeParameter];
 

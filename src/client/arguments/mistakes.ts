@@ -46,7 +46,7 @@ const forAll = (names: readonly string[], remedy: Remedy): Readonly<Record<strin
 
 /** The remedies for the value of an option, in any method. */
 export const remedyByOption: Readonly<Record<string, Remedy>> = {
-  ...forAll(durations, seconds),
+  ...forAll([...durations, "deadline", "maxAge"], seconds),
   ...forAll(["port", "concurrency", "attempts", "priority", "limit"], ifType("string", "pass Number(text)")),
   lease: ifHas("id", "pass lease.id"),
   signal: ifHas("signal", "pass controller.signal"),

@@ -201,6 +201,7 @@ describe("a common mistake", () => {
     ["put", ["a", "1", { ttl: "30s" }], "seconds"],
     ["put", ["a", "1", { lease: { id: "7" } }], "lease.id"],
     ["put", ["a", "1", { if: 3 }], "{ revision: 3 }"],
+    ["get", ["a", { maxAge: "5m" }], "seconds"],
     ["get", [undefined], "unset variable"],
     ["get", [7], "String(key)"],
     ["get", ["a", { signal: new AbortController() }], "controller.signal"],

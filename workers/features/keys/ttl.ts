@@ -3,13 +3,13 @@ import * as v from "valibot";
 import type { KeyTtl } from "../../../src/store/shared/transaction.ts";
 import { leaseId, type LeaseId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
+import { invalid, secondsSchema } from "../../http/bodies/fields.ts";
 import { about } from "../../http/bodies/schemas.ts";
 
 export const aboutTtl = "The time to live in seconds, after which Synod deletes the key. It excludes `lease`";
 
 export const ttlField = (text: string = aboutTtl) =>
-  about(text, v.optional(wholeSchema(limits.store.leaseSecondsMin, limits.store.leaseSecondsMax)));
+  about(text, v.optional(secondsSchema(limits.store.leaseSecondsMin, limits.store.leaseSecondsMax)));
 
 /** An id of the root token. `own-leases.ts` maps it for other tokens. */
 const ownedLike = leaseId(String(1n << 62n));

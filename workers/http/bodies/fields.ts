@@ -14,14 +14,16 @@ import { about } from "./schemas.ts";
 export const encodingSchema = v.optional(v.literal("base64", `the encoding must be "base64", or left out`));
 type Encoding = v.InferOutput<typeof encodingSchema>;
 
-export const wholeSchema = (low: number, high: number = Number.MAX_SAFE_INTEGER) => {
-  const message = `must be a whole number from ${low} to ${high}`;
+export const wholeSchema = (low: number, high: number = Number.MAX_SAFE_INTEGER, unit?: string) => {
+  const message = `must be a whole number${unit ? ` of ${unit}` : ""} from ${low} to ${high}`;
   return v.pipe(v.number(message), v.safeInteger(message), v.minValue(low, message), v.maxValue(high, message));
 };
 
+export const secondsSchema = (low: number, high: number) => wholeSchema(low, high, "seconds");
+
 export const ttlSchema = about(
   "The time to live in seconds. The lease, lock or leadership expires if you do not renew it within this time",
-  wholeSchema(limits.store.leaseSecondsMin, limits.store.leaseSecondsMax),
+  secondsSchema(limits.store.leaseSecondsMin, limits.store.leaseSecondsMax),
 );
 
 export const invalid = (at: string, detail: string): Problem => new Problem("invalid-body", `${at}: ${detail}`);

@@ -58,6 +58,7 @@ export function wholeParameter(
   about: string,
   low: number,
   high: number = Number.MAX_SAFE_INTEGER,
+  unit?: string,
 ): Parameter<number> {
   return {
     name,
@@ -67,10 +68,13 @@ export function wholeParameter(
       const text = bytes.length > numberCharacters ? "" : (textOf(bytes) ?? "");
       const value = Number(text);
       if (/^(0|[1-9][0-9]*)$/.test(text) && Number.isSafeInteger(value) && value >= low && value <= high) return value;
-      throw invalidQuery(`${name} must be a whole number from ${low} to ${high}`);
+      throw invalidQuery(`${name} must be a whole number${unit ? ` of ${unit}` : ""} from ${low} to ${high}`);
     },
   };
 }
+
+export const secondsParameter = (name: string, about: string, low: number, high?: number): Parameter<number> =>
+  wholeParameter(name, about, low, high, "seconds");
 
 export const flagParameter = (name: string, about: string): Parameter<boolean> => ({
   name,

@@ -8,7 +8,7 @@ import { hexDigest, idempotencyKey } from "../../../http/identity.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { decisionIdIn } from "../../../http/routing/names.ts";
-import { wholeParameter } from "../../../http/routing/parameters.ts";
+import { secondsParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { decisionCacheControl } from "../decision-cache.ts";
@@ -25,7 +25,7 @@ const segments = {
     resource: (id: string) => id,
   },
 };
-const waitParameter = wholeParameter(
+const waitParameter = secondsParameter(
   "wait",
   "Delays the response until a value is chosen, for at most this many seconds",
   0,

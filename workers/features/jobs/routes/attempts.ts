@@ -5,7 +5,7 @@ import { limits } from "../../../../src/support/limits.ts";
 import type { JobCommand } from "../../../../src/store/jobs/commands.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { Problem } from "../../../http/responses/problems.ts";
-import { invalid, wholeSchema } from "../../../http/bodies/fields.ts";
+import { invalid, secondsSchema, wholeSchema } from "../../../http/bodies/fields.ts";
 import { about, fields, integer, named, type Json } from "../../../http/bodies/schemas.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { oncePerBody, route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
@@ -43,7 +43,7 @@ const failedSchema = v.strictObject({
   after: about(
     "The pause before the next attempt, in seconds. Without this field, the queue's setting `backoff` determines " +
       "the pause",
-    v.optional(wholeSchema(0, limits.jobs.jobDelaySecondsMax)),
+    v.optional(secondsSchema(0, limits.jobs.jobDelaySecondsMax)),
   ),
 });
 const followUpSchema = named(
@@ -84,7 +84,7 @@ const attemptSchema = named(
     failed: about("Reports that the attempt has failed", v.optional(failedSchema)),
     snoozed: about(
       "Lets the job wait for this many seconds, and then run again. The attempt does not count, and is no failure",
-      v.optional(wholeSchema(1, limits.jobs.jobDelaySecondsMax)),
+      v.optional(secondsSchema(1, limits.jobs.jobDelaySecondsMax)),
     ),
     released: about(
       "Returns the unfinished job to the queue. The attempt does not count as a failure",

@@ -4,7 +4,7 @@ import { limits } from "../../../../src/support/limits.ts";
 import { clientOf } from "../../../http/permissions/fair-scheduler.ts";
 import { root } from "../../../http/permissions/principal.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";
-import { wholeSchema } from "../../../http/bodies/fields.ts";
+import { secondsSchema, wholeSchema } from "../../../http/bodies/fields.ts";
 import { about, named } from "../../../http/bodies/schemas.ts";
 import { claimIdentity } from "../../../http/identity.ts";
 import { needs } from "../../../http/routing/permissions.ts";
@@ -22,7 +22,7 @@ export const claimFields = {
   ),
   wait: about(
     "If no job can start, the request waits up to this many seconds for a job",
-    v.optional(wholeSchema(0, limits.jobs.claimWaitSeconds), 0),
+    v.optional(secondsSchema(0, limits.jobs.claimWaitSeconds), 0),
   ),
   worker: about(
     "A name for the worker, which appears in the job and in the history of its attempts",

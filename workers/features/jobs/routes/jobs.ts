@@ -6,7 +6,7 @@ import { noBody } from "../../../http/bodies/bodies.ts";
 import { about, fields, named, revisionField, timestamp } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
-import { flagParameter, wholeParameter } from "../../../http/routing/parameters.ts";
+import { flagParameter, secondsParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import * as jobs from "../jobs.ts";
@@ -47,7 +47,7 @@ const segments = {
     resource: ({ queue }: ReturnType<typeof jobNamedBy>) => queue,
   },
 };
-const waitParameter = wholeParameter(
+const waitParameter = secondsParameter(
   "wait",
   "Delays the response until the job is `done`, `dead` or `cancelled`, for at most this many seconds",
   0,

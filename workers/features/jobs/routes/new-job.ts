@@ -2,7 +2,7 @@
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import { jobId } from "../../../../src/store/jobs/storage/keys.ts";
-import { invalid, wholeSchema } from "../../../http/bodies/fields.ts";
+import { invalid, secondsSchema } from "../../../http/bodies/fields.ts";
 import { about, named, type Json } from "../../../http/bodies/schemas.ts";
 import { jsonTextOf } from "./job-json.ts";
 import type { addResultSchema } from "./queue-schemas.ts";
@@ -24,7 +24,7 @@ export const jobFields = {
   ...orderSchemas,
   delay: about(
     "The time in whole seconds before the job may start",
-    v.optional(wholeSchema(0, limits.jobs.jobDelaySecondsMax), 0),
+    v.optional(secondsSchema(0, limits.jobs.jobDelaySecondsMax), 0),
   ),
   attempts: attemptsSchema,
 };

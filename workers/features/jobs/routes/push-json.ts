@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import { isReservedHeader } from "../../../../src/services/checks/check-target.ts";
 import type { Push } from "../../../../src/store/jobs/storage/record.ts";
-import { wholeSchema } from "../../../http/bodies/fields.ts";
+import { secondsSchema, wholeSchema } from "../../../http/bodies/fields.ts";
 import { about, fields, integer, named, seconds, type Json } from "../../../http/bodies/schemas.ts";
 import { recordSchema } from "./requests.ts";
 
@@ -50,7 +50,7 @@ export const pushSchema = named(
     timeout: about(
       `The time in seconds that the URL has to respond, up to ${limits.jobs.pushSecondsMax}. By default ` +
         `\`${limits.jobs.pushSeconds}\``,
-      v.optional(wholeSchema(1, limits.jobs.pushSecondsMax)),
+      v.optional(secondsSchema(1, limits.jobs.pushSecondsMax)),
     ),
   }),
 );

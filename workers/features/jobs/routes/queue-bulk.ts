@@ -5,7 +5,7 @@ import { jobStates, type BulkChange } from "../../../../src/store/jobs/storage/r
 import { noBody } from "../../../http/bodies/bodies.ts";
 import { about, fields, integer, named } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
-import { choiceParameter, invalidQuery, wholeParameter } from "../../../http/routing/parameters.ts";
+import { choiceParameter, invalidQuery, secondsParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import * as jobs from "../jobs.ts";
@@ -30,7 +30,7 @@ const bulkSchema = named(
   }),
 );
 
-const waitParameter = wholeParameter(
+const waitParameter = secondsParameter(
   "wait",
   "Delays the response until Synod has retried or deleted all of the jobs, for at most this many seconds. By " +
     `default ${limits.jobs.bulkWaitSeconds}`,

@@ -3,11 +3,11 @@ import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import { defaultSettings } from "../../../../src/store/jobs/storage/record.ts";
 import type { Backoff, QueueSettings, StartRate } from "../../../../src/store/jobs/storage/record.ts";
-import { invalid, wholeSchema } from "../../../http/bodies/fields.ts";
+import { invalid, secondsSchema, wholeSchema } from "../../../http/bodies/fields.ts";
 import { about, fields, integer, named, seconds, type FieldsJson } from "../../../http/bodies/schemas.ts";
 import { pushResponseSchema, pushSchema, pushToJson } from "./push-json.ts";
 
-const durationSchema = (least: number) => wholeSchema(least, limits.jobs.jobDelaySecondsMax);
+const durationSchema = (least: number) => secondsSchema(least, limits.jobs.jobDelaySecondsMax);
 
 const rateSchema = named(
   "Rate",
@@ -58,7 +58,7 @@ export const settingsSchema = named(
       "While a job runs, its worker regularly tells Synod that it is alive (it renews the job's lease). The attempt " +
         "fails if Synod gets no renewal for this many seconds, for example after a crash. " +
         `By default \`${limits.jobs.jobLeaseSeconds}\``,
-      v.optional(wholeSchema(limits.jobs.jobLeaseSecondsMin, limits.jobs.jobLeaseSecondsMax)),
+      v.optional(secondsSchema(limits.jobs.jobLeaseSecondsMin, limits.jobs.jobLeaseSecondsMax)),
     ),
     timeout: about(
       "The longest time that one attempt may run, in seconds. After this time, Synod tells the worker to stop, " +

@@ -12,7 +12,7 @@ import { jsonResponse } from "../../../http/responses/responses.ts";
 import { jsonOrDefaults } from "../../../http/bodies/bodies.ts";
 import { suggestion } from "../../../http/bodies/did-you-mean.ts";
 import { about, anyJson, cursorField, fields, named, revisionField } from "../../../http/bodies/schemas.ts";
-import { flagParameter, wholeParameter } from "../../../http/routing/parameters.ts";
+import { flagParameter, secondsParameter } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
@@ -44,7 +44,7 @@ const idAsSent = {
   read: (text: string): string => text,
   resource: (text: string) => runIn(text).workflow,
 };
-const waitParameter = wholeParameter(
+const waitParameter = secondsParameter(
   "wait",
   "Delays the response until the run is `done`, `failed` or `cancelled`, for at most this many seconds",
   0,

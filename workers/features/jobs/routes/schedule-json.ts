@@ -6,7 +6,7 @@ import { parsePattern } from "../../../../src/planning/cron.ts";
 import type { ScheduleCommand } from "../../../../src/store/jobs/schedules/commands.ts";
 import { missedPolicies, offsetOf, overlapPolicies, plannedText } from "../../../../src/store/jobs/schedules/record.ts";
 import type { ScheduleRecord, ScheduleSettings, ScheduleTarget } from "../../../../src/store/jobs/schedules/record.ts";
-import { invalid, wholeSchema } from "../../../http/bodies/fields.ts";
+import { invalid, secondsSchema } from "../../../http/bodies/fields.ts";
 import { about, anyJson, fields, integer, named, seconds, type FieldsJson } from "../../../http/bodies/schemas.ts";
 import { jsonTextOf } from "./job-json.ts";
 import { attemptsSchema, nameSchema, orderSchemas, shortText } from "./requests.ts";
@@ -34,7 +34,7 @@ export const scheduleSchema = named(
       "The time between two planned times, in seconds. The planned times do not depend on when you create the " +
         "schedule: they are the multiples of this interval since the start of 1970. For example, 3600 means each " +
         "full hour in UTC. Use this field instead of `cron`",
-      v.optional(wholeSchema(1, limits.jobs.jobDelaySecondsMax)),
+      v.optional(secondsSchema(1, limits.jobs.jobDelaySecondsMax)),
     ),
     zone: about(
       "The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`",
@@ -45,7 +45,7 @@ export const scheduleSchema = named(
     jitter: about(
       "Keeps many schedules from starting at the same moment. Synod derives a fixed delay from the schedule's " +
         "name, and adds it to every planned time. The delay is less than this many seconds",
-      v.optional(wholeSchema(0, limits.jobs.jitterSecondsMax), 0),
+      v.optional(secondsSchema(0, limits.jobs.jitterSecondsMax), 0),
     ),
     job: about(
       "The job that the schedule adds at each planned time",

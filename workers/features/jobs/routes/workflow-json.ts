@@ -12,7 +12,7 @@ import type {
   StepDefinition,
   Workflow,
 } from "../../../../src/store/jobs/workflows/definition.ts";
-import { invalid, wholeSchema } from "../../../http/bodies/fields.ts";
+import { invalid, secondsSchema, wholeSchema } from "../../../http/bodies/fields.ts";
 import { suggestion } from "../../../http/bodies/did-you-mean.ts";
 import { about, anyJson, named } from "../../../http/bodies/schemas.ts";
 import { jsonTextOf } from "./job-json.ts";
@@ -27,7 +27,7 @@ const pathSchema = v.pipe(
   shortText("a path", limits.jobs.jobKeyBytes),
   v.regex(/^[^.]+(\.[^.]+)*$/, "must be input or a step, and then fields, such as slice.parts"),
 );
-const secondsSchema = wholeSchema(1, limits.jobs.jobDelaySecondsMax);
+const durationSchema = secondsSchema(1, limits.jobs.jobDelaySecondsMax);
 
 export const stepSchema = named(
   "Step",
@@ -64,14 +64,14 @@ export const stepSchema = named(
     event: about("The step waits until you send the run an event with this name", v.optional(nameSchema)),
     within: about(
       "With `event`, the step fails if the event has not arrived after this many seconds, unless it has `otherwise`",
-      v.optional(secondsSchema),
+      v.optional(durationSchema),
     ),
     otherwise: about(
       "With `within`, any JSON value. If the event does not arrive in time, this value becomes the step's result, " +
         "and the run continues. Later steps can test it with `if` or `unless`",
       v.optional(anyJson),
     ),
-    sleep: about("The step waits for this many seconds", v.optional(secondsSchema)),
+    sleep: about("The step waits for this many seconds", v.optional(durationSchema)),
     until: about(
       "The step waits until the time at this path, such as `input.publishAt`. The time must include its offset " +
         "from UTC, as in `2027-03-28T09:00:00+02:00`",
@@ -101,7 +101,7 @@ type SentStep = v.InferOutput<typeof stepSchema>;
 export const deadlineSchema = about(
   "A run fails if it has not ended this many seconds after its start. A deadline that you give when you start a " +
     "run replaces the deadline of the workflow",
-  v.optional(secondsSchema),
+  v.optional(durationSchema),
 );
 
 export const workflowSchema = v.strictObject({

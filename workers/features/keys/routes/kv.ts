@@ -12,7 +12,7 @@ import { deletionFields, putFields, deletionToJson, putToJson } from "../entries
 import { aboutTtl, describeExpiry, ttlOf, type KeyExpiry } from "../ttl.ts";
 import type { Query } from "../../../http/routing/query.ts";
 import { keyIn, leaseIdOf, type NamedKey } from "../../../http/routing/names.ts";
-import { invalidQuery, parsedParameter, textParameter, wholeParameter } from "../../../http/routing/parameters.ts";
+import { invalidQuery, parsedParameter, secondsParameter, textParameter } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
@@ -45,7 +45,7 @@ const leaseParameter = parsedParameter(
   ),
   leaseNamed,
 );
-const ttlParameter = wholeParameter("ttl", aboutTtl, limits.store.leaseSecondsMin, limits.store.leaseSecondsMax);
+const ttlParameter = secondsParameter("ttl", aboutTtl, limits.store.leaseSecondsMin, limits.store.leaseSecondsMax);
 const pastOrPresent = [revisionParameter, ...consistencyParameters];
 
 const getRoute = route(

@@ -7,7 +7,7 @@ import type { ByteString, Revision } from "../../../../src/support/brand.ts";
 import { byteString } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { entryKey } from "../../../../src/store/locks/wait-list.ts";
-import { wholeSchema } from "../../../http/bodies/fields.ts";
+import { secondsSchema } from "../../../http/bodies/fields.ts";
 import { about, base64Mark, fields, integer, named } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { bytesField } from "../../../../src/wire/bytes-field.ts";
@@ -55,7 +55,7 @@ export const waitingCountField = about(
 );
 export const waitField = about(
   "The maximum number of seconds that the request waits if another client holds the lock, or is the leader of the election",
-  v.optional(wholeSchema(0, limits.store.lockWaitSeconds), 0),
+  v.optional(secondsSchema(0, limits.store.lockWaitSeconds), 0),
 );
 
 export const nameToJson = ({ name }: Pick<WaitList, "name">) => bytesField("name", "nameEncoding", name);

@@ -9,7 +9,13 @@ import { failureFields } from "../../../http/responses/problem-schema.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";
 import { invalid } from "../../../http/bodies/fields.ts";
 import { about, fields, named, revisionField } from "../../../http/bodies/schemas.ts";
-import { invalidQuery, repeatable, textParameter, wholeParameter } from "../../../http/routing/parameters.ts";
+import {
+  invalidQuery,
+  repeatable,
+  secondsParameter,
+  textParameter,
+  wholeParameter,
+} from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { Problem, problemDocument } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
@@ -36,7 +42,7 @@ const sinceParameter = wholeParameter(
   "The `revision` of an earlier response. The request then waits until the list of checks changes",
   0,
 );
-const waitParameter = wholeParameter(
+const waitParameter = secondsParameter(
   "wait",
   "How long a request with `since` waits for a change, in seconds. The default is 30",
   0,

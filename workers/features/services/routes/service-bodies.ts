@@ -34,6 +34,7 @@ const textField = checkedLater({ type: "string" });
 const textsField = checkedLater({ type: "object", additionalProperties: { type: "string" } });
 const statusField = checkedLater({ type: "string", enum: ["passing", "warning", "critical"] });
 
+const secondsField = v.number("must be a number of seconds");
 const checkCommon = {
   id: about(
     "The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on",
@@ -43,7 +44,7 @@ const checkCommon = {
   notes: about("A description of the check. Synod only stores and returns this text", v.optional(textField, "")),
   deregisterAfter: about(
     "Synod removes the instance when this check has been critical for this many seconds",
-    v.optional(v.number()),
+    v.optional(secondsField),
   ),
   status: about(
     "The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field",
@@ -52,10 +53,10 @@ const checkCommon = {
   output: about("The text that explains the check's status until its first result arrives", v.optional(textField)),
 };
 const active = {
-  interval: about("The time between two runs of the check, from 1 to 3,600 seconds", v.number()),
+  interval: about("The time between two runs of the check, from 1 to 3,600 seconds", secondsField),
   timeout: about(
     "How long one run of the check may take, in seconds. The timeout can be at most 60, and at most `interval`. The default is 10, or `interval` if that is shorter",
-    v.optional(v.number()),
+    v.optional(secondsField),
   ),
   successBeforePassing: about(
     "How many runs in a row must succeed before a critical check stops being critical, up to 100. With 0 or 1, one run is enough",
@@ -76,7 +77,7 @@ const checkSchema = named(
         ...checkCommon,
         ttl: about(
           "The check becomes critical if no status is reported for this many seconds, from 1 to 86,400",
-          v.number(),
+          secondsField,
         ),
       }),
       v.strictObject({
@@ -161,7 +162,7 @@ export const instanceFields = {
   ),
   ttl: about(
     "The instance expires if it is not renewed for this many seconds, from 1 to 86,400. Fractions are allowed. Required if the instance has no `checks`",
-    v.optional(v.number()),
+    v.optional(secondsField),
   ),
   region: about(
     "The region in which the instance runs, so that lookups can list nearby instances first. If you leave it out for a new instance, Synod uses whichever of its own regions is nearest to the client. An instance that is already registered keeps its region",

@@ -22,6 +22,7 @@ import {
   invalidQuery,
   parsedParameter,
   repeatable,
+  secondsParameter,
   textParameter,
   wholeParameter,
   type Parameter,
@@ -102,7 +103,7 @@ const indexParameter = wholeParameter(
   "The `index` of an earlier response. The request then waits until the service has changed since that response",
   0,
 );
-const waitParameter = wholeParameter(
+const waitParameter = secondsParameter(
   "wait",
   "How long a request with `index` waits for a change, in seconds. The default is 30",
   0,

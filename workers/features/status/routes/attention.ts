@@ -11,7 +11,7 @@ import { actingAs, isDenial, may } from "../../../http/permissions/permit.ts";
 import { system } from "../../../http/permissions/principal.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
-import { wholeParameter } from "../../../http/routing/parameters.ts";
+import { secondsParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { regionsOf } from "../../../replica-client/current-regions.ts";
@@ -26,7 +26,7 @@ import { mostAdvanced } from "./summary.ts";
 
 const rights = ["jobs:read", "services:read", "locks:read", "store:read"] as const;
 
-const longWaitParameter = wholeParameter(
+const longWaitParameter = secondsParameter(
   "long-wait",
   `A lock is listed if a client has waited for it for this many seconds. The default is ${limits.requests.longWaitSeconds}`,
   0,

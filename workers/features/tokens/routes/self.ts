@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import { isStored } from "../../../http/permissions/token-memory.ts";
 import { jsonOrDefaults } from "../../../http/bodies/bodies.ts";
-import { invalid, wholeSchema } from "../../../http/bodies/fields.ts";
+import { invalid, secondsSchema } from "../../../http/bodies/fields.ts";
 import { about, fields, integer, named, revisionField, timestamp } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { route, served, type Call, type ResponseOf, type Responds, type Served } from "../../../http/routing/routes.ts";
@@ -84,7 +84,7 @@ const exchangeRoute = route({
       ),
       ttl: about(
         "How long the new secret is valid, in seconds",
-        v.optional(wholeSchema(1, limits.tokens.exchangedSeconds), limits.tokens.exchangedSeconds),
+        v.optional(secondsSchema(1, limits.tokens.exchangedSeconds), limits.tokens.exchangedSeconds),
       ),
       format: formatField,
     }),

@@ -6,7 +6,7 @@ import type { Revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../context.ts";
 import { jsonBody, jsonOrDefaults } from "../../../http/bodies/bodies.ts";
-import { wholeSchema } from "../../../http/bodies/fields.ts";
+import { secondsSchema } from "../../../http/bodies/fields.ts";
 import { about, cursorField, fields, revisionField } from "../../../http/bodies/schemas.ts";
 import { tagOf, writeCondition } from "../../../http/conditions.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
@@ -165,7 +165,7 @@ const rotateRoute = route({
     v.strictObject({
       overlap: about(
         "How long the old secret stays valid beside the new one, in seconds. With 0, all old secrets stop working. A token with `trust` ignores this field, and always loses all its secrets",
-        v.optional(wholeSchema(0, limits.tokens.overlapSecondsMax), limits.tokens.overlapSeconds),
+        v.optional(secondsSchema(0, limits.tokens.overlapSecondsMax), limits.tokens.overlapSeconds),
       ),
       replace: about(
         "If the token still has two secrets from an earlier rotation, `true` replaces the newer one. Use it if the response to that rotation was lost",
