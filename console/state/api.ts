@@ -2,7 +2,7 @@
  * Requests of the console, through the transport of the client library. Each is sent once, so that the user sees a
  * failure at once. Polling repeats reads, and the user repeats writes.
  */
-import { invalid, SynodError } from "../../src/client/error.ts";
+import { invalid, SynodError, withTokenHint } from "../../src/client/error.ts";
 import { newIdentity } from "../../src/client/transport/identity.ts";
 import { Transport } from "../../src/client/transport/transport.ts";
 import { refresh } from "./activity.ts";
@@ -43,7 +43,7 @@ export function transportOf(): Transport {
 /** Turns any failure into a `SynodError`, and asks for another API token after a 401. */
 export function failureOf(error: unknown): SynodError {
   if (!SynodError.is(error)) return new SynodError("internal", String(error));
-  if (error.status === 401) session.update({ refusal: error.message.replace(" (option `token`)", "") });
+  if (error.status === 401) session.update({ refusal: withTokenHint(error.message, "") });
   return error;
 }
 

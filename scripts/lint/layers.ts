@@ -140,7 +140,7 @@ const layers: readonly Layer[] = [
   { folder: "src/", mayImport: [], packages: [] },
   {
     folder: "console/",
-    mayImport: ["src/client/", "src/tokens/rules.ts", "src/support/text/visible.ts"],
+    mayImport: ["src/client/", "src/tokens/rules.ts", "src/support/text/"],
     packages: ["preact", "preact/hooks"],
   },
   { folder: "workers/console/", mayImport: ["workers/http/"], packages: [] },

@@ -132,6 +132,9 @@ export const invalid = (message: string): SynodError =>
 /** How servers before 0.4.0 refuse an add in a batch, a transaction or the writes of a job. */
 const unknownAdd = /\b(operations|then|else|writes)\.\d+\.add: /;
 
+/** Ends the refusal of a URL with a password. `synod doctor` replaces it, because it has no such option. */
+export const passTokenAdvice = "pass the option token";
+
 const tokenHint = " (option `token`)";
 
 /** Replaces the library's hint in the message of `unauthorized`, for a program that takes the API token in another way. */

@@ -32,6 +32,7 @@ import {
   is,
   knownOptions,
   orDigits,
+  secret,
   ttlRule,
   type CallOptions,
 } from "./arguments/options.ts";
@@ -495,11 +496,11 @@ function fetchOf(settings: SynodSettings): Fetch | undefined {
 
 function transportTo(target: string | URL | Binding, given: SynodOptions): Transport {
   const rules = {
-    token: is.string,
+    token: secret(is.string),
     namespace: is.string,
     timeout: orDigits(is.number(0)),
     fetch: is.function,
-    headers: is.strings,
+    headers: secret(is.strings),
     share: is.boolean,
     near: nearRule,
   };

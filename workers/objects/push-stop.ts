@@ -6,6 +6,7 @@
 import type { AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
 import { reportOfStop } from "../features/jobs/push.ts";
 import type { HandlersPlatform } from "./handled-queues.ts";
+import { jobErrorPhrases } from "../../src/support/text/phrases.ts";
 
 type Clock = Pick<HandlersPlatform, "now" | "after">;
 
@@ -48,7 +49,7 @@ export class PushStop {
       this.#controller.abort(
         timeoutAt <= trustedUntil
           ? "timeout: the attempt ran longer than the queue allows"
-          : "push: the request was closed, because its replica could not renew the lease",
+          : `${jobErrorPhrases.push}the request was closed, because its replica could not renew the lease`,
       );
     });
   }

@@ -9,6 +9,7 @@ import { tagOf } from "../http/conditions.ts";
 import { outcomeOf, type WriteOutcome } from "../http/responses/outcome.ts";
 import { Problem, withRecovery } from "../http/responses/problems.ts";
 import type { FailedReply } from "./stages/stage.ts";
+import { recoverCommand } from "../../src/support/text/phrases.ts";
 
 /** Failures after which no other replica is asked, because it would answer the same, or would only get more load. */
 const final: readonly Failure[] = [
@@ -126,7 +127,7 @@ export function refusedProblem(
     case "attempt-lost":
       return new Problem(why, "the attempt has ended, or another one has begun", { headers });
     case "awaits-restore":
-      return new Problem(why, "the namespace has lost its majority, and waits for synod recover", { headers });
+      return new Problem(why, `the namespace has lost its majority, and waits for ${recoverCommand}`, { headers });
     case "jobs-full":
       return new Problem(
         "queue-full",

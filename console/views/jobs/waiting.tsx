@@ -8,6 +8,7 @@ import { address, linkTo } from "../../state/address.ts";
 import { commandIn, relativeText, timeText } from "../../state/format.ts";
 import { path } from "../../state/names.ts";
 import { settings } from "../../state/settings.ts";
+import { missingHandlerPhrase } from "../../../src/support/text/phrases.ts";
 
 interface Props {
   readonly of: WaitingJson | undefined;
@@ -47,7 +48,7 @@ export function WaitingNotice({ of }: Props): VNode | null {
       <Icon name={toneOf(of)} />
       <div>
         <bdi>{wordsOf(of)}</bdi>
-        {reason === "no-worker" && !of.message.includes("Jobs has no handler") && (
+        {reason === "no-worker" && !of.message.includes(missingHandlerPhrase) && (
           <p class="muted">
             Start a worker with <code>synod.work("{queue}", …)</code> or{" "}
             <code>{commandIn(namespace, `synod work ${queue} -- COMMAND`)}</code>.

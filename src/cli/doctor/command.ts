@@ -1,6 +1,6 @@
 /** `synod doctor`: the command line, the printed report, and the exit code. */
 import { unescape } from "node:querystring";
-import { SynodError } from "../../client/error.ts";
+import { passTokenAdvice, SynodError } from "../../client/error.ts";
 import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { version } from "../../support/version.ts";
 import { command } from "../command.ts";
@@ -87,7 +87,7 @@ function sessionOf(
     return new DoctorSession(url, token, timeoutMs, signal);
   } catch (error) {
     throw SynodError.is(error)
-      ? new UsageError(redact(error.message).replace("pass the option token", "set SYNOD_TOKEN"))
+      ? new UsageError(redact(error.message).replace(passTokenAdvice, "set SYNOD_TOKEN"))
       : error;
   }
 }

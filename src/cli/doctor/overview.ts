@@ -13,6 +13,7 @@ import {
   type Finding,
 } from "./finding.ts";
 import type { ReportedStatus } from "./status.ts";
+import { warningPhrases } from "../../support/text/phrases.ts";
 
 /** No round trip between two regions should take this long, in ms. */
 const longRoundTripMs = 600;
@@ -59,15 +60,15 @@ export const silentParts = ({ acceptors, replicas, clocks }: ReportedStatus): re
 export function regionsFinding(status: ReportedStatus): Finding {
   const { acceptors, warnings } = status;
   const silent = silentParts(status);
+  const { sharedDataCentre, clock, halted, retired, lostData, fullDisk, disputed, accountLimit } = warningPhrases;
   // Warnings about data centres and clocks are left out, because other findings report them.
-  const others = warnings.filter((text) => !/does not answer$|share the data centre|the median/.test(text));
-  const detail = [...silent, ...others].join("; ");
-  const isBroken = others.some((text) =>
-    /has stopped|is retired|lost its data|is full|differ, and no majority/.test(text),
+  const others = warnings.filter(
+    (text) => !text.endsWith(warningPhrases.silent) && !text.includes(sharedDataCentre) && !text.includes(clock),
   );
+  const detail = [...silent, ...others].join("; ");
+  const isBroken = [halted, retired, lostData, fullDisk, disputed].some((phrase) => detail.includes(phrase));
   const runbook = "See the runbook in the manual's page on operations.";
-  if (others.some((text) => text.includes("the Cloudflare account has reached a limit")))
-    return failed(detail, planAdvice);
+  if (detail.includes(accountLimit)) return failed(detail, planAdvice);
   if (silent.length > 0) return failed(detail, `Synod tolerates fewer failures until it answers. ${platformAdvice}`);
   if (others.length > 0) return (isBroken ? failed : warning)(detail, runbook);
   const epoch = status.set?.epoch ?? 0;

@@ -8,6 +8,7 @@ import { Transport, type Request } from "../../client/transport/transport.ts";
 import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { nextPause } from "../../support/timing/back-off.ts";
 import { statusSchema, type ReportedStatus } from "./status.ts";
+import { warningPhrases } from "../../support/text/phrases.ts";
 
 /** The default time for all checks together, in seconds. With the clean-up, a run then ends within two minutes. */
 export const defaultTimeout = 100;
@@ -25,7 +26,7 @@ export const leftoverTtl = 300;
 const mostSlots = 2_000;
 
 const isLostMajority = (warning: string): boolean =>
-  /^a majority of the acceptors has lost|^the namespace has new acceptors/.test(warning);
+  warning.startsWith(warningPhrases.lostMajority) || warning.startsWith(warningPhrases.closed);
 
 type Method = Request["method"];
 type Options = Partial<Pick<Request, "headers" | "repeatable" | "waitMs" | "timeoutMs" | "final">>;

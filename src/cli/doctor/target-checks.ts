@@ -6,6 +6,7 @@ import * as v from "valibot";
 import { SynodError } from "../../client/error.ts";
 import { failed, ok, platformAdvice, seconds, warning, type Finding } from "./finding.ts";
 import { leftoverTtl, type DoctorSession } from "./session.ts";
+import { checkPhrases, jobErrorPhrases } from "../../support/text/phrases.ts";
 
 export interface DoctorTarget {
   /** The URL of `--target`, without user name and password. */
@@ -22,7 +23,7 @@ const sameZone = failed(
   'Add "global_fetch_strictly_public" to the compatibility_flags of the Worker that runs Synod, and deploy again.',
 );
 const unreached = (why: string): Finding =>
-  /\berror 1042\b/.test(why)
+  why.includes(checkPhrases.sameZone)
     ? sameZone
     : failed(
         `Synod did not reach the target: ${why}`,
@@ -55,16 +56,18 @@ export async function checkPush(session: DoctorSession, { url, headers }: Doctor
   const jobSchema = v.object({ state: v.string(), errors: v.optional(v.array(v.object({ message: v.string() })), []) });
   const job = await session.poll(waitMs, async () => {
     const found = await session.ask(jobSchema, "GET", `/jobs/${id}`);
-    const failure = found.errors.find(({ message }) => message.startsWith("push: "))?.message.slice("push: ".length);
+    const failure = found.errors
+      .find(({ message }) => message.startsWith(jobErrorPhrases.push))
+      ?.message.slice(jobErrorPhrases.push.length);
     return found.state === "done" || failure !== undefined ? { failure } : null;
   });
   const took = seconds(performance.now() - startedAt);
   if (job === null)
     return failed(`a job was not pushed within ${took}`, `See the finding on alarms. ${platformAdvice}`);
   const { failure: message } = job;
-  if (message === undefined || message.startsWith("the result has more than"))
+  if (message === undefined || message.startsWith(jobErrorPhrases.largeResult))
     return ok(`the target accepted a job within ${took}`);
-  const [, status] = /^HTTP (\d+)/.exec(message) ?? [];
+  const [, status] = new RegExp(`^${jobErrorPhrases.status}(\\d+)`).exec(message) ?? [];
   return status === undefined ? unreached(message) : answered("the POST of a job", status, message);
 }
 
@@ -89,7 +92,7 @@ export async function checkHealthCheck(session: DoctorSession, { url, headers }:
   }
   if (result.status === "passing") return ok(`the target passed a health check within ${took}`);
   // Drop the output's advice to run `synod check`: it is meant for real services, and names the dummy address.
-  const output = result.output.replace(/^HTTP GET \S+: /, "").replace(/\. Run `synod check .*/, "");
+  const [output = ""] = result.output.replace(/^HTTP GET \S+: /, "").split(`. Run \`${checkPhrases.command} `);
   const [, status] = /^(\d{3})\b/.exec(output) ?? [];
   return status === undefined ? unreached(output) : answered("the GET of a health check", status, output);
 }

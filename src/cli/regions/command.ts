@@ -12,6 +12,7 @@ import { log, print } from "../../program/output.ts";
 import { clearProgress, counted, showProgress } from "../progress.ts";
 import { pages } from "../tokens/requests.ts";
 import { changeSet, describeProgress, readSet, regionsAfter, type ChangeOptions, type Wanted } from "./change.ts";
+import { recoverCommand } from "../../support/text/phrases.ts";
 
 const changeFlags = "[--force] [--allow-shared-data-centre] [--wait SECONDS]";
 const forms = [`replace REGION [--with REGION] ${changeFlags}`, `set A,B,C ${changeFlags}`] as const;
@@ -156,7 +157,7 @@ function notesOf(state: State): readonly string[] {
     ...lost.map((region) => `${region} has lost its data`),
     ...silent.map((region) => `${region} does not answer`),
     ...(change === null ? [] : [`the change from ${change.from.join(",")} waits for ${change.waitingFor.join(", ")}`]),
-    ...(lacksMajority(state) ? [`the majority is lost: ${next} synod recover DIR`] : []),
+    ...(lacksMajority(state) ? [`the majority is lost: ${next} ${recoverCommand} DIR`] : []),
   ];
 }
 
@@ -173,7 +174,7 @@ function summaryOf(
   isAll: boolean,
 ): readonly string[] {
   const failures = errors.length;
-  const next = errors.some(({ message }) => message.includes("synod recover"))
+  const next = errors.some(({ message }) => message.includes(recoverCommand))
     ? "Regions cannot be changed without a majority: see synod recover --help"
     : "Run the command again";
   const changed = rows.filter((row) => row.changed).length;

@@ -57,9 +57,11 @@ function settingsOf(values: ClientValues, fencing: Fencing): [url: string, optio
   return [url, options];
 }
 
-function adviceOn({ code, message }: SynodError): string {
+function adviceOn({ code, details }: SynodError): string {
   if (code === "no-quorum") return ". See `synod status`. Reads that take --consistency local need no majority";
-  const mayBeElsewhere = code === "forbidden" && message.includes("the namespace default");
+  const missing = details["missing"] as { readonly ns?: string; readonly on?: string } | undefined;
+  // Another namespace does not help if the request needs the root token.
+  const mayBeElsewhere = code === "forbidden" && missing?.ns === "default" && missing.on !== "everything";
   return mayBeElsewhere ? ". For another namespace, pass --namespace or set SYNOD_NAMESPACE" : "";
 }
 

@@ -10,7 +10,8 @@ import { warnOnce } from "../errors/warning.ts";
 export type Rule = readonly [
   expected: string,
   holds: (value: unknown) => boolean,
-  convert?: (value: unknown) => unknown,
+  convert?: ((value: unknown) => unknown) | undefined,
+  isSecret?: boolean,
 ];
 
 /** A rule for each option. The compiler reports a missing rule. */
@@ -27,6 +28,9 @@ export const orDigits = ([expected, holds]: Rule): Rule => [
   holds,
   (value) => (typeof value === "string" && value.trim() !== "" && holds(Number(value)) ? Number(value) : value),
 ];
+
+/** For a value that may contain an API token. A message names only its type. */
+export const secret = ([expected, holds, convert]: Rule): Rule => [expected, holds, convert, true];
 
 const range = (least: number, most: number): string => `from ${least}${most === Infinity ? "" : ` to ${most}`}`;
 
@@ -93,13 +97,15 @@ function describe(value: unknown): string {
   return Object(value) === value || typeof value === "bigint" ? `a value of the type ${kindOf(value)}` : String(value);
 }
 
-/** The arguments in which a mistake may put an API token, as `new Synod(url, token)` does. Messages do not quote them. */
-const secretArguments = /^Synod: (the options|token|headers)$/;
-
 /** @param what the argument, such as "the revision". @throws {SynodError} `invalid-argument` */
-export function checkArgument(what: string, value: unknown, [expected, holds]: Rule, remedy?: Remedy): void {
+export function checkArgument(
+  what: string,
+  value: unknown,
+  [expected, holds, , isSecret]: Rule,
+  remedy?: Remedy,
+): void {
   if (holds(value)) return;
-  const given = value && secretArguments.test(what) ? `a value of the type ${kindOf(value)}` : describe(value);
+  const given = value && isSecret ? `a value of the type ${kindOf(value)}` : describe(value);
   throw invalid(`${what} must be ${expected}, not ${given}${remedyText(value, remedy)}`);
 }
 
@@ -124,8 +130,11 @@ export function knownOptions<Options extends object>(
     warnOnce(
       `${method}: a number in the place of the options is ignored${"ttl" in rules ? ": pass { ttl: SECONDS }" : ""}`,
     );
-  else if (options !== undefined && !("signal" in given))
-    checkArgument(`${method}: the options`, options, is.object, remedyByMethod[method]);
+  else if (options !== undefined && !("signal" in given) && !isObject(options)) {
+    // A secret option may stand in the place of the options, as in `new Synod(url, token)`.
+    const hasSecret = Object.values<Rule>(rules).some(([, , , isSecret]) => isSecret);
+    checkArgument(`${method}: the options`, options, hasSecret ? secret(is.object) : is.object, remedyByMethod[method]);
+  }
   const isHolder = isJobOrLock(given);
   const known: Record<string, unknown> = {};
   for (const [name, rule] of Object.entries<Rule>(rules)) {

@@ -147,7 +147,7 @@ const isReasonOf = (options: unknown, error: SynodError): boolean =>
 function located(error: SynodError, call: string, site: { readonly stack?: unknown }): SynodError {
   const { code, status, retryable, outcome, details, cause } = error;
   const advice = adviceFor(error);
-  const text = `${withCall(error.message, call)}${advice === null ? "" : `. ${advice}`}`;
+  const text = `${withCall(error, call)}${advice === null ? "" : `. ${advice}`}`;
   const message = fixedMessages.has(error) ? error.message : text;
   const copy = new SynodError(code, message, { status, retryable, outcome, details, cause });
   const frames = String(site.stack).match(/^ {4}at (?!.*\bnode:internal\/).*/gm);
@@ -156,11 +156,9 @@ function located(error: SynodError, call: string, site: { readonly stack?: unkno
   return withAdvice(copy, ownAdviceOf(error));
 }
 
-/** A message about an argument may begin with the method's name already, as in `queue.add: `. */
-function withCall(message: string, call: string): string {
-  const method = /^(?:\w+\.)?(\w+): /.exec(message)?.[1];
-  return call.includes(`${method}(`) ? `${message} (in ${call})` : `${call}: ${message}`;
-}
+/** A message about an argument begins with that argument, as in `queue.add: delay must be`, so the call follows it. */
+const withCall = ({ code, message }: SynodError, call: string): string =>
+  code === "invalid-argument" ? `${message} (in ${call})` : `${call}: ${message}`;
 
 /** Quotes a name or a key. Any other value gives "", because it may be the user's data. */
 export function nameText(name: unknown): string {

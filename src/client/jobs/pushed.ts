@@ -19,6 +19,7 @@ import type { Synod } from "../synod.ts";
 import { utf8Length } from "../../support/bytes.ts";
 import { jobLimits } from "../../support/limits/jobs.ts";
 import type { Outcome, PushOutcome } from "../../wire/job-outcome.ts";
+import { jobErrorPhrases } from "../../support/text/phrases.ts";
 
 /** The body of a push. Servers before 0.4.0 send only the claimed job. Times are in seconds. */
 export interface Push extends ClaimedJobJson {
@@ -55,7 +56,7 @@ export async function runPushed<Env>(push: Push, app: App<Env>, replica: Calling
   const { namespace, lease = usualLease, pushTimeout = jobLimits.pushSecondsMax, attemptLimit, ...job } = push;
   const queue = queueOf(job);
   const handler = handlerFor(app.handlers, queue);
-  if (handler === undefined) return { type: "refused", message: `this code has no handler for the queue ${queue}` };
+  if (handler === undefined) return { type: "refused", message: `this code ${jobErrorPhrases.noHandler} ${queue}` };
   const synod = app.synod(namespace);
   const transport = synod[transportKey];
   const onError = (error: unknown): void => {
@@ -118,7 +119,7 @@ async function forReplica(
     return outcome;
   }
   if (utf8Length(outcome.result) > jobLimits.jobDataBytes)
-    return failure(`the result has more than ${jobLimits.jobDataBytes} bytes`, false);
+    return failure(`${jobErrorPhrases.largeResult} ${jobLimits.jobDataBytes} bytes`, false);
   if (!attempt.hasEffects && !stop.aborted) return outcome;
   // G10: the replica gets the result only after Synod has applied its effects.
   return sendFirst(outcome, attempt);

@@ -5,6 +5,7 @@ import type { CallOptions } from "../arguments/options.ts";
 import { jsonBody } from "./request.ts";
 import { segment, type Fence, type ReceivedResponse, type Request, type Transport } from "./transport.ts";
 import { remedies } from "../arguments/mistakes.ts";
+import { mistypedPhrases } from "../../support/text/phrases.ts";
 
 export interface WaitOptions extends CallOptions {
   /**
@@ -40,7 +41,7 @@ export const resourceAt =
   };
 
 /** Matches the server's messages about a field that is unknown or has the wrong type. */
-const mistyped = /not known here|quotes|must be (a number|a list|an object|true)/;
+const mistyped = new RegExp(Object.values(mistypedPhrases).join("|"));
 
 /**
  * A request with a JSON body, whose nested fields the server validates.

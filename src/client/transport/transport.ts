@@ -6,7 +6,7 @@
 import { newIdentity } from "./identity.ts";
 import { AbandonedWrites } from "./abandoned-writes.ts";
 import { Attempts } from "./attempts.ts";
-import { invalid, problem, SynodError } from "../error.ts";
+import { invalid, passTokenAdvice, problem, SynodError } from "../error.ts";
 import { Lifetime, limited } from "../lifetime/limited.ts";
 import { checkArgument, type Rule } from "../arguments/options.ts";
 import { hasNextFetch, isNextInterruption, uncached } from "./next-js.ts";
@@ -283,7 +283,7 @@ function baseOf(text: string): string {
   }
   // The messages do not quote the URL, because it may contain a secret.
   if (url.search || url.hash) throw invalid("the url must have no query or fragment");
-  if (url.username || url.password) throw invalid("the url must hold no password: pass the option token");
+  if (url.username || url.password) throw invalid(`the url must hold no password: ${passTokenAdvice}`);
   return url.href.replace(/\/+$/, "");
 }
 

@@ -7,6 +7,7 @@ import type { Ballot } from "../ballot.ts";
 import type { AcceptorSet, SetObjects } from "../membership.ts";
 import type { AcceptorReply, CreateIncarnation, Identify } from "../messages.ts";
 import type { AbandonedPlan, ChangeReply, ChangeRequest, Report } from "./messages.ts";
+import { recoverCommand } from "../../support/text/phrases.ts";
 
 export interface Place {
   readonly cluster: string;
@@ -129,7 +130,7 @@ const refusals: Readonly<Record<Refusal, string>> = {
     "a restart needs a majority of acceptors that answer and have lost their data; these may still have theirs",
 };
 
-const recovery = ". If they are lost for good, run synod recover";
+const recovery = `. If they are lost for good, run ${recoverCommand}`;
 
 /** The reason of a refusal, for the operator. */
 export const describeRefusal = ({ why, regions }: DriverResult & { readonly type: "refused" }): string =>

@@ -12,6 +12,7 @@ import { expiredState } from "../health.ts";
 import { agentNode, sameNode } from "../keys.ts";
 import type { CheckDefinition, CheckState, CheckView, NodeName, Probe } from "../model.ts";
 import { isRejected, rejected, type Rejected } from "../validation.ts";
+import { checkPhrases } from "../../support/text/phrases.ts";
 
 type Input = Readonly<Record<string, unknown>>;
 
@@ -67,7 +68,7 @@ export function awaitingState(
   if (probe === null) return null;
   const machine =
     sameNode(node, agentNode) && address !== "" ? `--address ${quoted(address)}` : `--node ${quoted(node)}`;
-  const command = `synod check ${machine}${probe.kind === "command" ? " --commands" : ""}`;
+  const command = `${checkPhrases.command} ${machine}${probe.kind === "command" ? " --commands" : ""}`;
   const advice = `Run \`${command}\` on the service's host, or let the service report to a ttl check`;
   return { status: "critical", output: `${notCalled}${reasonOf(probe, allowed)}. ${advice}` };
 }

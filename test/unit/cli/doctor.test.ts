@@ -16,6 +16,8 @@ import { findingOf } from "../../../src/cli/doctor/examine.ts";
 import { DoctorSession } from "../../../src/cli/doctor/session.ts";
 import { checkLock } from "../../../src/cli/doctor/store-checks.ts";
 import { served } from "../../support/served.ts";
+import { invoke } from "../../../src/cli/command.ts";
+import { doctor } from "../../../src/cli/doctor/command.ts";
 
 const parts = ["wnam", "enam", "weur"].map((region) => ({ region, reachable: true }));
 const clocks = parts.map((part) => ({ ...part, offsetMs: 0, delayMs: 100 }));
@@ -132,4 +134,8 @@ it("a lock that expires before a slow deployment has confirmed it is taken again
   const { detail } = await checkLock(new DoctorSession(url, undefined, 100_000, test.signal), "lease");
   expect(ttls).toEqual([2, 6]);
   expect(detail).toMatch(/^a lock with a ttl of 6 s had not passed/);
+});
+
+it("a URL with a password is refused with the command's way to pass a token", async () => {
+  await expect(invoke(doctor, ["--url", "http://me:hush@127.0.0.1:1"])).rejects.toThrow("no password: set SYNOD_TOKEN");
 });

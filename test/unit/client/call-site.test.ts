@@ -128,6 +128,32 @@ it.each<readonly unknown[]>([
   expect(construct).not.toThrow("hush");
 });
 
+it("the constructor quotes a wrong option, unless it is a secret", () => {
+  expect(() => new Synod("http://127.0.0.1", { token: 1234 as never })).toThrow(/not a value of the type Number$/);
+  expect(() => new Synod("http://127.0.0.1", { namespace: 1234 as never })).toThrow(/not 1234$/);
+});
+
+it("the code of an error, not its wording, decides where the message names the call", async () => {
+  const { client } = scripted(refuse(400, "invalid-body", { detail: "put: no" }));
+  await expect(client.put("a", "1", { ttl: 0 })).rejects.toThrow(/^put: ttl must .* \(in put\("a"\)\)$/);
+  await expect(client.put("a", 1 as never)).rejects.toThrow(/ \(in put\("a"\)\)$/);
+  expect(messageOf(await within(0, client.put("a", "1")))).toBe('put("a"): put: no');
+});
+
+it.each([
+  [{ ns: "default", on: "keys" }, true],
+  [{ ns: "default-2", on: "keys" }, false],
+  [{ ns: "default", on: "everything" }, false],
+  [undefined, false],
+])("for the missing permission %j, the command suggests --namespace: %s", async (missing, isSuggested) => {
+  const { client } = scripted(refuse(403, "forbidden", { missing }));
+  const error = await within(
+    0,
+    explained(async () => client.get("a")),
+  );
+  expect(messageOf(error).includes("--namespace")).toBe(isSuggested);
+});
+
 it("an error that the user's callback throws is not replaced", async () => {
   const own = new SynodError("conflict", "mine");
   expect(

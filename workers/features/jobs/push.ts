@@ -23,6 +23,7 @@ import type { FoundJob } from "./jobs.ts";
 import { signatureHeaders } from "./push-signature.ts";
 import type { AttemptUpdate } from "../../../src/store/jobs/queues/job-commands.ts";
 import { testObserver } from "../../../src/support/test-hooks.ts";
+import { jobErrorPhrases } from "../../../src/support/text/phrases.ts";
 
 /** @returns why this deployment does not call the URL, or null. */
 export const pushFault = ({ url, headers }: Push, allowed: Allowed): string | null =>
@@ -48,7 +49,8 @@ const whySilent = (error: unknown, timeout: AbortSignal, timeoutMs: number): str
     ? `no answer within ${timeoutMs / 1000} s`
     : `the connection failed (${error instanceof Error ? error.message : String(error)})`;
 
-const messageOf = (why: string): string => `push: ${why}`.slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
+const messageOf = (why: string): string =>
+  `${jobErrorPhrases.push}${why}`.slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
 
 const failure = (why: string, retry: boolean, afterMs: number | null = null) =>
   ({ type: "failed", message: messageOf(why), retry, afterMs }) as const;
@@ -229,7 +231,7 @@ export async function reportOf(response: Response, isStrict = false): Promise<At
   // Cloudflare refused the request before it reached the target, so the job is not at fault.
   if (fault !== null) return refusal(fault);
   const { message, stack } = Object(isFailure && parseJson(text)) as Readonly<Record<string, unknown>>;
-  const why = `HTTP ${status} ${typeof message === "string" ? message : text}`.trim();
+  const why = `${jobErrorPhrases.status}${status} ${typeof message === "string" ? message : text}`.trim();
   // J75: a proxy also sends a server error if the handler has crashed or is slow, so that attempt counts.
   if (isUnmarked) return refusal(`no handler has responded: ${why}`, status >= 500 && status !== 503, pauseIn(headers));
   if (status === 401 || status === 407) return refusal(why);
@@ -253,7 +255,7 @@ async function beginningOf({ body }: Response, bytes: number): Promise<string> {
 
 /** The report for a successful push. A body that is not JSON is kept as text. One that is too large fails the job. */
 function resultOf(text: string): AttemptUpdate {
-  const tooLarge = failure(`the result has more than ${limits.jobs.jobDataBytes} bytes`, false);
+  const tooLarge = failure(`${jobErrorPhrases.largeResult} ${limits.jobs.jobDataBytes} bytes`, false);
   if (utf8Length(text) > limits.jobs.jobDataBytes) return tooLarge;
   const parsed = strictJson(text === "" ? "null" : text);
   const result = JSON.stringify(parsed.ok ? keepDigits(parsed.value, text) : text);

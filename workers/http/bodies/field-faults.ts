@@ -4,6 +4,7 @@
  */
 import * as v from "valibot";
 import { suggestion } from "./did-you-mean.ts";
+import { mistypedPhrases } from "../../../src/support/text/phrases.ts";
 
 type Schema<T> = v.GenericSchema<unknown, T>;
 type Issue = v.BaseIssue<unknown>;
@@ -41,16 +42,16 @@ const isOwn = ({ message }: Issue): boolean => !message.startsWith("Invalid ");
 function typeMessage({ expected, type, requirement }: Issue & { readonly requirement?: unknown }): string {
   switch (type) {
     case "string":
-      return "must be text, in double quotes";
+      return `must be text, in double ${mistypedPhrases.quotes}`;
     case "number":
-      return "must be a number";
+      return mistypedPhrases.number;
     case "boolean":
-      return "must be true or false";
+      return `${mistypedPhrases.boolean} or false`;
     case "array":
-      return "must be a list";
+      return mistypedPhrases.list;
     case "object":
     case "strict_object":
-      return "must be an object";
+      return mistypedPhrases.object;
     case "min_length":
       return `must not be shorter than ${String(requirement)}`;
     case "max_length":
@@ -65,7 +66,7 @@ export function quotesHint({ type, input }: Pick<Issue, "type" | "input">): stri
   if (typeof input !== "string") return "";
   const isMeant =
     type === "number" ? /^-?\d+(\.\d+)?$/.test(input) : type === "boolean" && /^(true|false)$/.test(input);
-  return isMeant ? `: write ${input} without quotes` : "";
+  return isMeant ? `: write ${input} without ${mistypedPhrases.quotes}` : "";
 }
 
 /** @param value the whole body. */
@@ -91,7 +92,7 @@ function faultOf(issue: Issue, schema: unknown, value: unknown): FieldFault {
 
 function unknownField(name: string, known: readonly string[]): string {
   const hint = suggestion(name, known) || (known.length === 0 ? "" : `; known are ${known.join(", ")}`);
-  return `this field is not known here${hint}`;
+  return `this field is ${mistypedPhrases.unknown}${hint}`;
 }
 
 export type Read<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly fault: FieldFault };

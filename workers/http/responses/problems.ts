@@ -4,6 +4,7 @@
  */
 import type { NeedJson } from "../../../src/tokens/needs.ts";
 import { outcomeOf, type WriteOutcome } from "./outcome.ts";
+import { recoverCommand } from "../../../src/support/text/phrases.ts";
 
 interface Kind {
   readonly status: number;
@@ -540,7 +541,7 @@ export function asPartialFailure(error: unknown): Problem {
   return new Problem(code, message, { ...options, outcome: "unknown" });
 }
 
-const recovery = ". If most regions are lost for good, run synod recover";
+const recovery = `. If most regions are lost for good, run ${recoverCommand}`;
 
 /** Adds the advice to run `synod recover` to the message of a failure for lack of a majority. */
 export const withRecovery = (detail: string): string => detail + recovery;

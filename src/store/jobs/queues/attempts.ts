@@ -30,6 +30,7 @@ import type {
   ReportStatus,
   AttemptUpdate,
 } from "./job-commands.ts";
+import { jobErrorPhrases } from "../../../support/text/phrases.ts";
 
 type Of<Type extends QueueJobCommand["type"]> = Extract<QueueJobCommand, { readonly type: Type }>;
 
@@ -198,7 +199,9 @@ function readyReplacement(work: JobWork, id: string): void {
 /** The record after an unfinished attempt: the job waits again, unless it was cancelled or has lost its key (J38). */
 function afterwards(work: JobWork, record: JobRecord): JobRecord {
   if (!record.cancelling && record.lostKey === null) return { ...record, state: "waiting", startedAt: 0 };
-  const errors = record.cancelling ? record.errors : withError(work, record, "replaced: a later job has its key");
+  const errors = record.cancelling
+    ? record.errors
+    : withError(work, record, `${jobErrorPhrases.replaced}a later job has its key`);
   return { ...record, errors, state: "cancelled", startedAt: 0, endedAt: work.now, cancelling: false };
 }
 
@@ -288,7 +291,11 @@ export function leaseEnded(work: JobWork, lease: LeaseId): number {
   const jobs = work.jobsOf(lease);
   for (const { queue: name, job } of jobs) {
     const record = work.job(name, job);
-    const silent = { message: "lease-expired: the worker did not report in time", retry: true, afterMs: null };
+    const silent = {
+      message: `${jobErrorPhrases.leaseExpired}the worker did not report in time`,
+      retry: true,
+      afterMs: null,
+    };
     const failure = record?.voidedBy === "timeout" ? overdueFailure(record) : silent;
     // The token is cleared, so that a late report is not mistaken for a repeated one.
     if (record !== null) failed(work, work.queue(name), job, { ...record, token: 0 }, failure);
@@ -343,7 +350,7 @@ export function giveUpKey(work: JobWork, queue: OpenQueue, job: JobName, heir: J
   const lease = record.state === "running" ? leaseOfClaim(queue.name, revision(record.token)) : null;
   work.write(queue, job, record, keyless, lease);
   if (heir === null || record.state !== "waiting") return false;
-  const errors = withError(work, record, `replaced: by ${jobId(queue.name, heir)}`);
+  const errors = withError(work, record, `${jobErrorPhrases.replaced}by ${jobId(queue.name, heir)}`);
   abort(work, queue, job, { ...keyless, errors });
   return true;
 }

@@ -26,6 +26,7 @@ import { predecessorOf } from "./successors.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 import type { AddedJob, ExchangeResult, QueueResult, QueueJobCommand, NewJob } from "./job-commands.ts";
 import { nextJobIn020 } from "./version-0.2.ts";
+import { jobErrorPhrases } from "../../../support/text/phrases.ts";
 
 type Of<Type extends QueueJobCommand["type"]> = Extract<QueueJobCommand, { readonly type: Type }>;
 
@@ -202,7 +203,11 @@ function isTooOld({ hasJobRows, now }: JobWork, { settings, state }: OpenQueue, 
   return now > since + pausedMsSince(state, since) + settings.startWithinMs;
 }
 
-const expired = (at: number) => ({ attempt: 0, at, message: "expired: no worker took the job in time" });
+const expired = (at: number) => ({
+  attempt: 0,
+  at,
+  message: `${jobErrorPhrases.expired}no worker took the job in time`,
+});
 
 /** The time at which a claim that found no job should be repeated, if nothing changes before. Null: never. */
 function nextTime(work: JobWork, queue: OpenQueue): number | null {

@@ -9,6 +9,7 @@ import { about, fields, integer, named, timestamp, type Json } from "../../../ht
 import { readJobRecords } from "../job-records.ts";
 import { shownMessage } from "../error-message.ts";
 import type { FoundJob } from "../jobs.ts";
+import { jobErrorPhrases } from "../../../../src/support/text/phrases.ts";
 
 const attemptSchema = named(
   "JobAttempt",
@@ -44,7 +45,8 @@ export const historyField = about(
 
 /** Synod also records an error when it replaces or expires a job. No worker had the job then. */
 const isOfAttempt = ({ startedAt, message }: JobError): boolean =>
-  startedAt !== undefined || !/^(?:replaced|expired): /.test(message);
+  startedAt !== undefined ||
+  ![jobErrorPhrases.replaced, jobErrorPhrases.expired].some((start) => message.startsWith(start));
 
 /** @param revision at which the job was read. @returns no member if no attempt has begun. */
 export async function historyOf(

@@ -2,6 +2,7 @@
 import { limits } from "../../../../src/support/limits.ts";
 import { durationText, type Item } from "./attention-item.ts";
 import type { StatusJson } from "./schema.ts";
+import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
 type Status = Pick<StatusJson, "set" | "acceptors" | "replicas" | "backup" | "warnings">;
 
@@ -28,7 +29,7 @@ export function serverItems({ acceptors, replicas, backup, warnings }: Status): 
     return { kind: "lost-region", severity: "warning", name, message, command: "synod regions" };
   });
   const ofWarnings = warnings
-    .filter((warning) => !lost.some((region) => warning.endsWith(` in ${region} does not answer`)))
+    .filter((warning) => !lost.some((region) => warning.endsWith(` in ${region} ${warningPhrases.silent}`)))
     .map(warningItem);
   // `/status` warns only of an overdue schedule, so that monitors stay quiet about a backup that was made by hand.
   const last = backup?.last;
@@ -40,10 +41,10 @@ export function serverItems({ acceptors, replicas, backup, warnings }: Status): 
 
 function warningItem(warning: string): Item {
   const message = warning.replaceAll("`", '"');
-  if (warning.includes("majority of the acceptors"))
+  if (warning.includes(warningPhrases.noMajority) || warning.includes(warningPhrases.lostMajority))
     return { kind: "no-majority", severity: "critical", message, command: commandIn(warning) };
-  if (warning.includes("scheduled backup"))
+  if (warning.includes(warningPhrases.backup))
     return { kind: "old-backup", severity: "warning", message, command: "synod backup DIR" };
-  const command = warning.includes("writes that add data") ? "synod quota" : commandIn(warning);
+  const command = warning.includes(warningPhrases.quota) ? "synod quota" : commandIn(warning);
   return { kind: "server", severity: "warning", message, command };
 }

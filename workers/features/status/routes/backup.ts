@@ -5,6 +5,7 @@ import type { RequestContext } from "../../../context.ts";
 import { about, fields, integer, named, timestamp } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { backupRecord, type BackupRecord, type BackupStatus } from "../../backup/records.ts";
+import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
 const last = fields({ time: timestamp, ageMs: integer, revision: integer, by: v.picklist(["command", "schedule"]) });
 const failure = fields({ time: timestamp, message: v.string() });
@@ -53,18 +54,18 @@ export function backupWarnings(backup: BackupStatus | null, replicas: readonly o
   const isOverdue = failed === null && last?.by === "schedule" && last.ageMs > limits.backup.overdueBackupMs;
   return [
     ...(isOverdue
-      ? [`the last scheduled backup is from ${new Date(last.time).toISOString()}: check the cron trigger`]
+      ? [`the last ${warningPhrases.backup} is from ${new Date(last.time).toISOString()}: check the cron trigger`]
       : []),
     ...(failed === null
       ? []
-      : [`the scheduled backup of ${new Date(failed.time).toISOString()} failed: ${failed.message}`]),
+      : [`the ${warningPhrases.backup} of ${new Date(failed.time).toISOString()} failed: ${failed.message}`]),
     // A replica that is behind can still show a restore that has ended, so a majority must show it.
     ...(replicas.filter((one) => "restoring" in one).length > replicas.length / 2
       ? ["a restore has not finished: it uses space, and can delay snapshots. If it was interrupted, run it again"]
       : []),
     ...(replicas.some((one) => "closed" in one)
       ? [
-          "the namespace has new acceptors, and waits for synod restore or `synod recover DIR`: run the interrupted command again",
+          `${warningPhrases.closed}, and waits for synod restore or \`synod recover DIR\`: run the interrupted command again`,
         ]
       : []),
   ];

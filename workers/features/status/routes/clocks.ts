@@ -1,5 +1,6 @@
 /** Finds a wrong clock by comparing each region's and this gateway's with the regions' median (SPEC T4). Pure. */
 import { limits } from "../../../../src/support/limits.ts";
+import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
 export interface ClockSummary {
   readonly region: string;
@@ -31,5 +32,5 @@ export function leadsOf(clocks: readonly ClockSummary[]) {
 function warningOf(whose: string, leadMs: number, delayMs: number): readonly string[] {
   if (Math.abs(leadMs) - delayMs / 2 <= limits.store.maxSkewMs) return [];
   const seconds = (Math.abs(leadMs) / 1000).toFixed(1);
-  return [`${whose} is ${seconds} s ${leadMs > 0 ? "ahead of" : "behind"} the median of the regions`];
+  return [`${whose} is ${seconds} s ${leadMs > 0 ? "ahead of" : "behind"} ${warningPhrases.clock} of the regions`];
 }

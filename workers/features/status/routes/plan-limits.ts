@@ -1,6 +1,7 @@
 /** The warnings of `/status` about full disks and the limits of Cloudflare's plans. Pure. */
 import { limits } from "../../../../src/support/limits.ts";
 import type { AccountLimit, Ages } from "../../../adapters/exhausted-limits.ts";
+import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
 /** For each region or limit, the seconds since its latest failure. @param seen the ages that isolates report. */
 function newestOf(seen: readonly Ages[]): readonly (readonly [name: string, seconds: number])[] {
@@ -11,7 +12,7 @@ function newestOf(seen: readonly Ages[]): readonly (readonly [name: string, seco
 export const fullDiskWarnings = (seen: readonly Ages[]): readonly string[] =>
   newestOf(seen).map(
     ([region, seconds]) =>
-      `a write in ${region} failed ${seconds} s ago, because its disk or its database is full. ` +
+      `a write in ${region} failed ${seconds} s ago, because its disk or its database ${warningPhrases.fullDisk}. ` +
       "Cloudflare allows an object 10 GB, or on the free plan 1 GB, and 5 GB for the whole account",
   );
 
@@ -32,7 +33,7 @@ export const accountWarnings = (seen: readonly Ages[]): readonly string[] =>
   newestOf(seen).map(([limit, seconds]) => {
     // A newer replica may report a limit that this gateway does not know.
     const explanation = Object.hasOwn(explanations, limit) ? explanations[limit as AccountLimit] : limit;
-    return `a call failed ${seconds} s ago, because the Cloudflare account has reached a limit: ${explanation}`;
+    return `a call failed ${seconds} s ago, because ${warningPhrases.accountLimit}: ${explanation}`;
   });
 
 /**

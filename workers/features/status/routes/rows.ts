@@ -2,6 +2,7 @@
 import { limits } from "../../../../src/support/limits.ts";
 import type { ReplicaDetails } from "../../../../src/replica/messages.ts";
 import type { ReloadReason } from "../../../../src/store/engine/meta/reload.ts";
+import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
 export type DetailsJson = {
   readonly [Field in Exclude<keyof ReplicaDetails, "usage">]?: NonNullable<ReplicaDetails[Field]>;
@@ -48,7 +49,7 @@ export function rowWarnings(replicas: readonly ReplicaJson[], now: number): read
       warnings.add(`the replica in ${region} ${end}, and may have given wrong answers: ${causes[lastReload.reason]}`);
     }
     if (disputed !== undefined)
-      warnings.add(`the rows of the replicas in ${disputed.regions.join(", ")} differ, and no majority agrees`);
+      warnings.add(`the rows of the replicas in ${disputed.regions.join(", ")} ${warningPhrases.disputed} agrees`);
   }
   return [...warnings, ...digestWarnings(replicas)];
 }

@@ -4,6 +4,7 @@ import type { ReplicaStatus } from "../../../../src/replica/messages.ts";
 import { sizeText, stateOf, usageStates, usageText } from "../../../../src/store/settings/usage.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { about, fields, integer, named, type Json } from "../../../http/bodies/schemas.ts";
+import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
 export const storageSchema = named(
   "Storage",
@@ -36,7 +37,7 @@ export function storageOf(replicas: readonly (Pick<ReplicaStatus, "applied" | "d
 export function storageWarnings(storage: Storage | null): readonly string[] {
   if (storage === null) return [];
   const { state, usedBytes } = storage;
-  const ofQuota = `${usageText(storage)}: writes that add data ${state === "near" ? "will soon be" : "are"} refused`;
+  const ofQuota = `${usageText(storage)}: ${warningPhrases.quota} ${state === "near" ? "will soon be" : "are"} refused`;
   const ofSize = `a replica stores more than ${sizeText(limits.store.reloadableBytes)}: if its rows are ever wrong, it may have no room to reload them`;
   return [...(state === "ok" ? [] : [ofQuota]), ...(usedBytes > limits.store.reloadableBytes ? [ofSize] : [])];
 }

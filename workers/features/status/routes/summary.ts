@@ -1,6 +1,7 @@
 /** Summarizes the state of all objects for operators: the leader, the lag of each replica, and warnings. Pure. */
 import type { setToJson } from "../../regions/survey.ts";
 import type { StatusJson } from "./schema.ts";
+import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
 type RegionSet = ReturnType<typeof setToJson>;
 
@@ -57,19 +58,24 @@ export function warningsOf(
   for (const [location, sharing] of locations) {
     if (sharing.length < 2) continue;
     const names = sharing.map(({ region }) => region).join(", ");
-    warnings.push(`the acceptors of ${names} share the data centre ${location}: one failure can stop all of them`);
+    warnings.push(
+      `the acceptors of ${names} ${warningPhrases.sharedDataCentre} ${location}: one failure can stop all of them`,
+    );
   }
   const founded = acceptors.some(({ identity }) => identity === "enrolled");
   for (const { region, identity, reachable } of acceptors) {
-    if (!reachable) warnings.push(`the acceptor in ${region} does not answer`);
-    if (identity === "retired") warnings.push(`the acceptor in ${region} is retired and no longer takes part`);
+    if (!reachable) warnings.push(`the acceptor in ${region} ${warningPhrases.silent}`);
+    if (identity === "retired")
+      warnings.push(`the acceptor in ${region} ${warningPhrases.retired} and no longer takes part`);
     // An acceptor that has lost its data reports `empty`, or `moved` once a change of regions is planned.
     if ((identity === "empty" || identity === "moved") && founded)
-      warnings.push(`the acceptor in ${region} is empty, although others are initialized: it has lost its data`);
+      warnings.push(
+        `the acceptor in ${region} is empty, although others are initialized: it has ${warningPhrases.lostData}`,
+      );
   }
   for (const { region, reachable, halted } of replicas) {
-    if (!reachable) warnings.push(`the replica in ${region} does not answer`);
-    if (halted !== undefined) warnings.push(`the replica in ${region} has stopped: ${halted}`);
+    if (!reachable) warnings.push(`the replica in ${region} ${warningPhrases.silent}`);
+    if (halted !== undefined) warnings.push(`the replica in ${region} ${warningPhrases.halted}: ${halted}`);
   }
   return warnings;
 }
@@ -87,10 +93,10 @@ export function setWarnings({
 
 function repairOf(regions: number, lost: readonly string[], silent: readonly string[]): readonly string[] {
   const recover = "run `synod recover DIR`, with your backups in DIR";
-  if (2 * lost.length > regions) return [`a majority of the acceptors has lost its data: ${recover}`];
+  if (2 * lost.length > regions) return [`${warningPhrases.lostMajority} its data: ${recover}`];
   if (2 * (lost.length + silent.length) > regions)
     return [
-      `no majority of the acceptors can vote: bring back ${silent.join(", ")}. If that is impossible, ${recover}`,
+      `${warningPhrases.noMajority} can vote: bring back ${silent.join(", ")}. If that is impossible, ${recover}`,
     ];
   return lost
     .slice(0, 1)
