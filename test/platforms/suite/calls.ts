@@ -91,7 +91,9 @@ export const calls: Cases = {
     for (let round = 0; round < 200; round += 1) {
       await Promise.all(Array.from({ length: 5 }, async () => client.decision("a", { signal })));
     }
-    same([added > 1_000, listeners.size], [true, 0]);
+    // The proposal, the calls, and their 10 retries.
+    same((await control.statuses("/decisions")).length, 1_011);
+    same([added >= 1_000, listeners.size], [true, 0]);
   },
 
   async "the runtime's fetch can be passed as it is"({ url, namespace }) {
