@@ -160,24 +160,21 @@ describe("npm start", () => {
     expect(synod.stderr()).toBe("synod: /proc/synod cannot be created: no such file or directory\n");
   });
 
-  it.skipIf(!existsSync("/dev/full"))(
-    "says in one line what cannot be written on a full disk",
-    { tags: "long" },
-    async () => {
-      const first = await up();
-      first.process.kill("SIGINT");
-      await first.exit;
-      const written = join(data, "runtime", "gateway.js.new");
-      symlinkSync("/dev/full", written);
-      const synod = launch("start", "--port", "0", "--data", data);
-      expect(await synod.exit).toBe(1);
-      expect(synod.stderr()).toBe(
-        `synod: ${join(data, "runtime", "gateway.js")} cannot be written: no space left on device\n`,
-      );
-    },
-  );
+  it("says in one line what cannot be written on a full disk", { tags: "long" }, async ({ skip }) => {
+    skip(!existsSync("/dev/full"));
+    const first = await up();
+    first.process.kill("SIGINT");
+    await first.exit;
+    const written = join(data, "runtime", "gateway.js.new");
+    symlinkSync("/dev/full", written);
+    const synod = launch("start", "--port", "0", "--data", data);
+    expect(await synod.exit).toBe(1);
+    expect(synod.stderr()).toBe(
+      `synod: ${join(data, "runtime", "gateway.js")} cannot be written: no space left on device\n`,
+    );
+  });
 
-  it("refuses a port that is taken", async () => {
+  it("refuses a port that is taken", { tags: "long" }, async () => {
     const server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;
@@ -198,7 +195,7 @@ describe("npm start", () => {
     [["--data"], "--data"],
     [["--colour", "red"], "Unknown option '--colour'"],
     [["stray"], "Unexpected argument 'stray'"],
-  ])("refuses %j before anything is made", async (flags, complaint) => {
+  ])("refuses %j before anything is made", { tags: "long" }, async (flags, complaint) => {
     const synod = launch("start", ...(flags.includes("--data") ? [] : ["--data", data]), ...flags);
     expect(await synod.exit).toBe(2);
     expect(synod.stderr()).toContain(complaint);

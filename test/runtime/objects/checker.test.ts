@@ -256,7 +256,7 @@ async function costsOf(ns: string): Promise<Costs> {
 }
 
 describe.concurrent("the cost of checks with unchanged results", () => {
-  it("is a request each, one alarm for all of a moment, and a look now and then", { tags: "long" }, async () => {
+  it("is one alarm for each round, no row, and few requests to a replica", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const targets = Array.from({ length: 5 }, freshTarget);
     for (const target of targets) await steer(target, { status: 200, body: "" });

@@ -51,7 +51,7 @@ describe("an acceptor", () => {
     expect(await jsonIn(await put(`${ns}/decisions/colour`, "blue"))).toMatchObject({ value: "red", yours: false });
   });
 
-  it("has one row for each batch, and the counter in it", async () => {
+  it("has one row for each batch, and the counter in it", { tags: "long" }, async () => {
     const afterThreeWrites = async () => {
       const ns = freshNamespace();
       const counter = async () => JSON.stringify(await rows("ACCEPTOR", ns, "wnam", "SELECT counter FROM acceptor"));
@@ -139,7 +139,7 @@ describe("a replica", () => {
     expect((await get(`${ns}/kv/a`)).headers.get("etag")).toBe('"2"');
   });
 
-  it("[L9] writes keys behind their batches and is found whole after its end", async () => {
+  it("[L9] writes keys behind their batches and is found whole after its end", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const operations = Array.from({ length: 1000 }, (_, n) => ({ put: { key: `k${n % 10}`, value: String(n) } }));
     expect((await postJson(`${ns}/batch`, { operations })).status).toBe(200);

@@ -83,48 +83,52 @@ describe("the history in a backup", { timeout: 300_000 }, () => {
   });
 });
 
-describe.each([false, true])("after all regions were lost (old backup: %s)", { timeout: 300_000 }, (isOld) => {
-  it("[Y16] a recovery fails if clients have overtaken the backup's revision, and its advice works", async () => {
-    const { http, must, wipe, put, backUp, refuses } = withHistories();
-    await put("old\u0000\u0001");
-    const { name } = await backUp("b", isOld);
-    await put("later");
-    await must("recover b --yes");
-    wipe();
-    await put("new", 3);
-    const advice = await refuses(name);
-    expect(await http("GET n/kv/k")).toBe("new");
-    await must(advice);
-    expect([await http("GET n/kv/k"), readdirSync("synod-rescue/n").length]).toEqual(["old\u0000\u0001", 1]);
-    await must("recover b");
-  });
-
-  it.each(["saved", "other"])("[Y16] a backup with only decisions counts after a proposal for %s", async (id) => {
-    const { http, must, wipe, backUp, refuses } = withHistories();
-    for (const one of ["saved", "second"]) await http(`PUT n/decisions/${one}`, "ada");
-    const { name } = await backUp("b", isOld);
-    await must("recover b");
-    wipe();
-    await http(`PUT n/decisions/${id}`, "eve");
-    await must(id === "saved" ? await refuses(name) : "recover b --yes");
-    expect(await http("PUT n/decisions/second", "eve")).toContain('"ada"');
-    await must("recover b");
-  });
-
-  it("[Y16] one directory serves through further losses", async () => {
-    const { lost, http, must, wipe, put, backUp } = withHistories();
-    for (const [round, regions] of [first, lost, first].entries()) {
-      await put(`v${round}`);
-      await backUp("b", isOld && round === 0);
-      wipe(regions);
+describe.each([false, true])(
+  "after all regions were lost (old backup: %s)",
+  { tags: "long", timeout: 300_000 },
+  (isOld) => {
+    it("[Y16] a recovery fails if clients have overtaken the backup's revision, and its advice works", async () => {
+      const { http, must, wipe, put, backUp, refuses } = withHistories();
+      await put("old\u0000\u0001");
+      const { name } = await backUp("b", isOld);
+      await put("later");
       await must("recover b --yes");
-      expect(await http("GET n/kv/k")).toBe(`v${round}`);
+      wipe();
+      await put("new", 3);
+      const advice = await refuses(name);
+      expect(await http("GET n/kv/k")).toBe("new");
+      await must(advice);
+      expect([await http("GET n/kv/k"), readdirSync("synod-rescue/n").length]).toEqual(["old\u0000\u0001", 1]);
       await must("recover b");
-    }
-  });
-});
+    });
 
-describe("a backup without a history", { timeout: 300_000 }, () => {
+    it.each(["saved", "other"])("[Y16] a backup with only decisions counts after a proposal for %s", async (id) => {
+      const { http, must, wipe, backUp, refuses } = withHistories();
+      for (const one of ["saved", "second"]) await http(`PUT n/decisions/${one}`, "ada");
+      const { name } = await backUp("b", isOld);
+      await must("recover b");
+      wipe();
+      await http(`PUT n/decisions/${id}`, "eve");
+      await must(id === "saved" ? await refuses(name) : "recover b --yes");
+      expect(await http("PUT n/decisions/second", "eve")).toContain('"ada"');
+      await must("recover b");
+    });
+
+    it("[Y16] one directory serves through further losses", async () => {
+      const { lost, http, must, wipe, put, backUp } = withHistories();
+      for (const [round, regions] of [first, lost, first].entries()) {
+        await put(`v${round}`);
+        await backUp("b", isOld && round === 0);
+        wipe(regions);
+        await must("recover b --yes");
+        expect(await http("GET n/kv/k")).toBe(`v${round}`);
+        await must("recover b");
+      }
+    });
+  },
+);
+
+describe("a backup without a history", { tags: "long", timeout: 300_000 }, () => {
   it.each(["key", "compacted key", "job"])("[Y16] is not passed over if the namespace lacks its %s", async (lacked) => {
     const { http, must, wipe, put, post, backUp, refuses } = withHistories();
     await put("written at each start");
@@ -177,7 +181,7 @@ describe("a backup without a history", { timeout: 300_000 }, () => {
   });
 });
 
-describe("a recovery", { timeout: 300_000 }, () => {
+describe("a recovery", { tags: "long", timeout: 300_000 }, () => {
   it.each([1, 5])(
     "[Y16] does not choose between a backup and another history's survivor of %i writes",
     async (writes) => {

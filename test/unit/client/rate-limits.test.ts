@@ -182,15 +182,19 @@ describe("a reserve", () => {
     { limit: 125, per: 1, clients: 1, mostRequests: 350 },
     { limit: 1000, per: 1, clients: 1, mostRequests: 50 },
     { limit: 100, per: 60, clients: 1, mostRequests: 120 },
-  ])("[K19] refuses none of 80 calls in a period: %j", async ({ limit, per, clients, mostRequests }) => {
-    const server = new Server();
-    const all = Array.from({ length: clients }, () => new Synod(server));
-    for (let call = 0; call < 400; call += 1) {
-      expect(await all[call % clients]?.limit("a", { limit, per, reserve: 10 })).toMatchObject({ allowed: true });
-      server.pass((12 + (call % 2)) * per);
-    }
-    expect(server.requests).toBeLessThanOrEqual(mostRequests);
-  });
+  ])(
+    "[K19] refuses none of 80 calls in a period: %j",
+    { tags: "long" },
+    async ({ limit, per, clients, mostRequests }) => {
+      const server = new Server();
+      const all = Array.from({ length: clients }, () => new Synod(server));
+      for (let call = 0; call < 400; call += 1) {
+        expect(await all[call % clients]?.limit("a", { limit, per, reserve: 10 })).toMatchObject({ allowed: true });
+        server.pass((12 + (call % 2)) * per);
+      }
+      expect(server.requests).toBeLessThanOrEqual(mostRequests);
+    },
+  );
 
   it("is dropped by a reset, because the store no longer counts its permits", async () => {
     const synod = new Synod(new Server());

@@ -77,7 +77,7 @@ describe("a restore in place", () => {
       expect([await response.text(), response.headers.get("x-consul-index")]).toEqual(["old", revision]);
   });
 
-  it("starts the health checks of a namespace that had none", async () => {
+  it("starts the health checks of a namespace that had none", { tags: "long" }, async () => {
     const [source, target, server] = [freshNamespace(), freshNamespace(), inject("checkedServer")];
     const name = `restored-${crypto.randomUUID()}`;
     const steer = async (status: number) =>
@@ -140,7 +140,7 @@ it("[Y8] a later page of another state than the first is refused", async () => {
   expect(await (await pageOf({})).json()).toMatchObject({ revision: 3 });
 });
 
-it("the largest value passes, also if JSON makes it six times as long", async () => {
+it("the largest value passes, also if JSON makes it six times as long", { tags: "long" }, async () => {
   const [source, target] = [freshNamespace(), freshNamespace()];
   await put(`${source}/kv/k`, new Uint8Array(limits.requests.valueBytes));
   await restore(target, await backUp(source));

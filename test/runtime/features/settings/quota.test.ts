@@ -91,7 +91,7 @@ it("[O3] beyond the quota every API refuses new data, and everything else goes o
   await compactUntilWritable(ns);
 });
 
-it("[O5] jobs count, and deleting them frees their space", async () => {
+it("[O5] jobs count, and deleting them frees their space", { tags: "long" }, async () => {
   const ns = await limited();
   await fill(async () => postJson(`${ns}/queues/q/jobs`, { jobs: [{ data: "x".repeat(50_000) }] }));
   expect((await send("DELETE", `${ns}/queues/q`)).status).toBe(200);

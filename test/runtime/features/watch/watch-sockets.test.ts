@@ -200,7 +200,7 @@ describe("a replica with sockets", () => {
     for (const socket of sockets) expect(socket.pending).toBe(0);
   });
 
-  it("asks whether it missed something when its alarm rings, and sets it again", async () => {
+  it("asks whether it missed something when its alarm rings, and sets it again", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns);
     await put(`${ns}/kv/a`, "1");
@@ -285,7 +285,7 @@ describe("a client that does not acknowledge", () => {
     expect(revisionsIn(await socket.events())).toEqual([4]);
   });
 
-  it("is eventually disconnected, with the position to resume from", async () => {
+  it("is eventually disconnected, with the position to resume from", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns);
     const quick = await Socket.open(ns);

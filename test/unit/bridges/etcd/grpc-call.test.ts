@@ -74,7 +74,7 @@ it("a call ends at its deadline", async () => {
   expect(await statusOf(sessionAt(bridge.url), framed(Buffer.alloc(0), 0), { "grpc-timeout": "20m" })).toBe("4");
 });
 
-it("a connection outlasts 1,200 cancelled streams", async () => {
+it("a connection outlasts 1,200 cancelled streams", { tags: "long" }, async () => {
   const session = sessionAt((await bridged()).bridge.url);
   const streams = Array.from({ length: 1200 }, () => session.request({ ...headersOf("/grpc.health.v1.Health/Watch") }));
   for (const stream of streams) stream.on("error", () => undefined).write(framed(Buffer.alloc(0), 0));

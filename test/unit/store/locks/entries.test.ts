@@ -54,23 +54,27 @@ it("[K21] the cache of wait lists returns the same page as the table", () => {
   fc.assert(property, { numRuns: 20 });
 });
 
-it.each([0, 1])("[K21] a store that restarts for each holder skips the former ones, with %i waiting", (waiting) => {
-  const driver = new Driver();
-  const tokens: Revision[] = [];
-  let start: ByteString = queue;
-  for (let holder = 0; holder < 80; holder += 1) {
-    driver.reopen();
-    driver.one(enqueue("busy", `h${holder}`));
-    tokens.push(driver.store.revision);
-    driver.reopen();
-    using each = vi.spyOn(Ranges.prototype, "each");
-    const page = driver.store.waitListPage(allOf(prefixRange(queue)), { limit: 9, maxBytes: 999 });
-    expect(page?.entries.map(({ createRevision }) => createRevision)).toEqual(tokens.slice(-1 - waiting));
-    start = each.mock.calls[0]?.[0].key ?? queue;
-    driver.one({ type: "revoke", lease: leaseId(`h${holder - waiting}`) });
-  }
-  expect(tokens.filter((token) => entryKey(queue, token) < start)).toHaveLength(64);
-});
+it.each([0, 1])(
+  "[K21] a store that restarts for each holder skips the former ones, with %i waiting",
+  { tags: "long" },
+  (waiting) => {
+    const driver = new Driver();
+    const tokens: Revision[] = [];
+    let start: ByteString = queue;
+    for (let holder = 0; holder < 80; holder += 1) {
+      driver.reopen();
+      driver.one(enqueue("busy", `h${holder}`));
+      tokens.push(driver.store.revision);
+      driver.reopen();
+      using each = vi.spyOn(Ranges.prototype, "each");
+      const page = driver.store.waitListPage(allOf(prefixRange(queue)), { limit: 9, maxBytes: 999 });
+      expect(page?.entries.map(({ createRevision }) => createRevision)).toEqual(tokens.slice(-1 - waiting));
+      start = each.mock.calls[0]?.[0].key ?? queue;
+      driver.one({ type: "revoke", lease: leaseId(`h${holder - waiting}`) });
+    }
+    expect(tokens.filter((token) => entryKey(queue, token) < start)).toHaveLength(64);
+  },
+);
 
 it("[K21] the cache of wait lists does not answer a read of the past", () => {
   const driver = new Driver();

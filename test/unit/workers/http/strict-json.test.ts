@@ -128,22 +128,26 @@ const isWrittenByAProgram = (text: string): boolean => {
 };
 
 describe("strict JSON", () => {
-  it("rejects exactly duplicate members and excessive nesting, and otherwise equals JSON.parse", () => {
-    const seen = { quick: 0, slow: 0, refused: 0 };
-    fc.assert(
-      fc.property(document, fc.constantFrom("", "", " ", "\n\t"), (document, blank) => {
-        const text = written(document, blank);
-        fc.pre(!hasBackslashInName(text));
-        const answer = alike(text);
-        expect(answer.ok).toBe(!saysTwice(document) && depthOf(document) <= limits.requests.jsonDepth);
-        if (answer.ok) expect(shape(answer.value)).toBe(shape(JSON.parse(text)));
-        seen[answer.ok ? (isWrittenByAProgram(text) ? "quick" : "slow") : "refused"] += 1;
-      }),
-      { numRuns: 3_000 },
-    );
-    // Coverage: each of the three cases occurred often.
-    expect(Math.min(...Object.values(seen))).toBeGreaterThan(50);
-  });
+  it(
+    "rejects exactly duplicate members and excessive nesting, and otherwise equals JSON.parse",
+    { tags: "long" },
+    () => {
+      const seen = { quick: 0, slow: 0, refused: 0 };
+      fc.assert(
+        fc.property(document, fc.constantFrom("", "", " ", "\n\t"), (document, blank) => {
+          const text = written(document, blank);
+          fc.pre(!hasBackslashInName(text));
+          const answer = alike(text);
+          expect(answer.ok).toBe(!saysTwice(document) && depthOf(document) <= limits.requests.jsonDepth);
+          if (answer.ok) expect(shape(answer.value)).toBe(shape(JSON.parse(text)));
+          seen[answer.ok ? (isWrittenByAProgram(text) ? "quick" : "slow") : "refused"] += 1;
+        }),
+        { numRuns: 3_000 },
+      );
+      // Coverage: each of the three cases occurred often.
+      expect(Math.min(...Object.values(seen))).toBeGreaterThan(50);
+    },
+  );
 
   it("accepts any output of JSON.stringify", () => {
     fc.assert(
@@ -156,7 +160,7 @@ describe("strict JSON", () => {
     );
   });
 
-  it("both paths agree on corrupted texts", () => {
+  it("both paths agree on corrupted texts", { tags: "long" }, () => {
     const piece = fc.constantFrom(
       ...unitsOf('{}[]",:\\ \t\n-+.eE019ntf\ufeff\u0000\u2028\ud800é'),
       '"a":1,',

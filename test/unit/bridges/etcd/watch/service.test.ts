@@ -82,7 +82,7 @@ describe("requests", () => {
     expect([synod.open.size, vi.getTimerCount(), client.error]).toEqual([0, 0, null]);
   });
 
-  it("create at most 10,000 watches", async () => {
+  it("create at most 10,000 watches", { tags: "long" }, async () => {
     const client = fixture().connect();
     const lines = await client.watch(...Array.from({ length: 10_001 }, () => key("a"))).lines(1_000);
     expect(lines.slice(-2)).toEqual([

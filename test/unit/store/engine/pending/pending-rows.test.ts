@@ -164,7 +164,7 @@ it("[L31] a large batch writes directly", () => {
   expect(storing(jobs)).toBe(0);
 });
 
-it("[L31] a flood stores a limited amount of changes in a minute", () => {
+it("[L31] a flood stores a limited amount of changes in a minute", { tags: "long" }, () => {
   const jobs = new Jobs().upgrade();
   for (let batch = 0; batch < 400; batch += 1)
     jobs.add(...Array.from({ length: 10 }, () => ({ data: "x".repeat(200) })));

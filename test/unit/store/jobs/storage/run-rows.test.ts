@@ -103,6 +103,7 @@ const interruptions: Readonly<Record<string, (flows: Schedules) => Schedules>> =
 
 it.for(Object.entries(interruptions))(
   "[J89] a run continues across the upgrade, with %s after each step",
+  { tags: "long" },
   ([, interrupt]) => {
     for (const upgradeAt of [0, 2, 4, 7, 12]) {
       const keys = after(upgradeAt, jobRulesOf040);

@@ -284,7 +284,7 @@ it("keeps a name as text in a command line", () => {
   expect(withName("synod locks get", "--url")).toBe("synod locks get -- --url");
 });
 
-it("finds the one dead job among 10,000 queues with a few messages", { timeout: 120_000 }, async () => {
+it("finds the one dead job among 10,000 queues with a few messages", { tags: "long", timeout: 120_000 }, async () => {
   const site = new Site();
   for (let at = 1; at < 10_000; at += 1) {
     site.store.do({

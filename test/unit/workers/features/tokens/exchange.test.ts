@@ -147,7 +147,7 @@ describe("[Z17] an exchanged secret", () => {
     expect(await codeFrom(async () => exchange(await sign()))).toBe("forbidden");
   });
 
-  it("is issued 200 times at once, and then twice a second", async () => {
+  it("is issued 200 times at once, and then twice a second", { tags: "long" }, async () => {
     const { synod, sign, exchange } = await trusting();
     const jwt = await sign();
     for (let n = 0; n < 200; n += 1) await exchange(jwt);
