@@ -2,6 +2,7 @@
 import { useData, type Theme } from "vitepress";
 import DefaultTheme from "vitepress/theme";
 import { defineComponent, h, ref, watchEffect } from "vue";
+import "./style.css";
 
 let drawn = 0;
 
