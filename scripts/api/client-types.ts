@@ -2,7 +2,8 @@
 import type { JsonSchema } from "./json-schema.ts";
 import { nameIn, type ApiDocument } from "./document.ts";
 
-const header = `/** The JSON of the HTTP API, as far as the client uses it. Do not edit: \`npm run api\` generates this file. */`;
+const header =
+  "// The JSON of the HTTP API, as far as the client uses it. Do not edit: `npm run api` generates this file.";
 
 const commentOf = ({ description }: JsonSchema): string =>
   description === undefined ? "" : `/** ${description}. */\n`;

@@ -1,4 +1,4 @@
-/** The JSON of the HTTP API, as far as the client uses it. Do not edit: `npm run api` generates this file. */
+// The JSON of the HTTP API, as far as the client uses it. Do not edit: `npm run api` generates this file.
 
 export interface AcceptorStatusJson {
   readonly region: string;

@@ -59,7 +59,10 @@ export interface PipelineOptions {
   readonly mostWaiting?: number;
   /** The time in milliseconds after which a call without a response fails with `timed-out`. Default: 15,000. */
   readonly timeoutMs?: number;
-  /** The function that opens the WebSocket. Default: the global `WebSocket`. */
+  /**
+   * The function that opens the WebSocket. On Node 20, import `WebSocket` from the package `ws`, and pass
+   * `(url, protocols) => new WebSocket(url, [...protocols])`. Default: the global `WebSocket`.
+   */
   readonly open?: (url: string, protocols: readonly string[]) => PipelineSocket;
   /**
    * The source of random numbers for idempotency keys and for the pauses before reconnecting. Default: `Math.random`.
@@ -88,7 +91,7 @@ const timeoutCheckMs = 250;
 /**
  * A client that sends many small reads and writes over one WebSocket. It sends a request without waiting for the
  * responses to earlier ones, so many requests can be in flight at once.
- * The pipeline runs in browsers, in Workers, and in Node 22 or later.
+ * The pipeline runs in browsers, in Workers, and in Node 22 or later. Node 20 needs the option `open`.
  */
 export class Pipeline {
   readonly #options: Required<Omit<PipelineOptions, "namespace" | "token">>;
@@ -115,7 +118,7 @@ export class Pipeline {
       window: Math.min(gatewayLimits.pipelineUnanswered, Math.max(1, options.window ?? requestLimits.batchOperations)),
       mostWaiting: options.mostWaiting ?? 65_536,
       timeoutMs: options.timeoutMs ?? 15_000,
-      open: options.open ?? ((url, protocols) => new WebSocket(url, [...protocols]) as PipelineSocket),
+      open: options.open ?? openGlobalSocket,
       random: options.random ?? { next: () => Math.random() },
     };
     const { url, namespace, token } = options;
@@ -227,7 +230,16 @@ export class Pipeline {
   }
 
   #connect(): void {
-    this.#connection = new PipelineConnection(this.#options.open(this.#address, this.#protocols), {
+    let socket: PipelineSocket;
+    try {
+      socket = this.#options.open(this.#address, this.#protocols);
+    } catch (error) {
+      // This runs in a microtask or a timer, where an exception would end the process.
+      const detail = `the connection cannot be opened: ${error instanceof Error ? error.message : String(error)}`;
+      for (const call of this.#waiting.splice(0)) fail(call, "connection-lost", detail);
+      return;
+    }
+    this.#connection = new PipelineConnection(socket, {
       opened: () => this.#flush(),
       answered: (connection) => this.#answered(connection),
       lost: (connection) => this.#lost(connection),
@@ -288,6 +300,14 @@ export class Pipeline {
     this.#timeoutTimer = null;
   }
 }
+
+/* oxlint-disable no-restricted-globals -- this function checks that the global exists */
+function openGlobalSocket(url: string, protocols: readonly string[]): PipelineSocket {
+  if (typeof WebSocket === "undefined")
+    throw new Error("there is no global WebSocket. Use Node 22 or later, or pass the option open");
+  return new WebSocket(url, [...protocols]) as PipelineSocket;
+}
+/* oxlint-enable no-restricted-globals */
 
 /**
  * The WebSocket subprotocol that carries the API token. A subprotocol allows fewer characters than a token may have

@@ -1,7 +1,7 @@
 /** The type of the result of `synod.status`. */
 import type { StatusJson } from "./json-types.ts";
 
-/** Programs for 0.4.0 cast the fields to their own types, and a readonly array cannot be cast to a mutable one. */
+/** The same type without `readonly`, so that a program can cast its arrays to its own mutable types. */
 type Mutable<Json> = { -readonly [Name in keyof Json]: Mutable<Json[Name]> };
 
 /** The response of `GET /status`. The manual's page on metrics explains its fields. */

@@ -1,5 +1,5 @@
 /** The pipeline client over a fake socket: frames, windows, lost connections and timeouts. */
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Pipeline, PipelineError, type PipelineOptions, type PipelineSocket } from "../../../src/client/pipeline.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { seededRandom } from "../../../src/support/random.ts";
@@ -304,4 +304,17 @@ describe("a pipeline", () => {
     client.close();
     await call;
   });
+});
+
+it("fails its calls if there is no global WebSocket, as on Node 20", async () => {
+  vi.stubGlobal("WebSocket", undefined);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const client = new Pipeline({ url: "http://127.0.0.1:1" });
+  for (const key of ["a", "b"]) {
+    const call = client.put(key, "1");
+    await expect(call).rejects.toMatchObject({ code: "connection-lost", outcome: "not-applied" });
+    await expect(call).rejects.toThrow("pass the option open");
+  }
+  expect(client.unanswered).toBe(0);
+  client.close();
 });
