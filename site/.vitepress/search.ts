@@ -4,15 +4,20 @@
  */
 import type { DefaultTheme } from "vitepress";
 
-/** Leaves out the words that any question has, and gives "retry", "retries" and "retried" one form. */
+/** Leaves out the words that any question has. Gives one form to "retry", "retries" and "retried", and to synonyms. */
 function processTerm(term: string): string | null {
-  const fillers = `a about an and are at be by can could do does for from happen happens have i if in into is it its me
-    much my of on or our s should so that the there this to use using want we what when where which will with you your how`;
+  const fillers = `a about an and are at be by can could do does for from happen happens have how i if in into is it its me
+    mean means much my of on or our s should so that the there this to use using want we what when where whether which
+    will with you your`;
   const word = term.toLowerCase();
   if (fillers.split(/\s+/).includes(word)) return null;
-  // The operating system is not the window of a rate limit.
-  if (word === "windows") return word;
+  // These are an operating system and a member of a decision, and not plurals.
+  if (word === "windows" || word === "yours") return word;
   return word
+    .replace(/^max$/, "maximum")
+    .replace(/^kept$/, "keep")
+    .replace(/^(big|larg)(e|g?er|g?est)?$/, "size")
+    .replace(/(?<=....)(?<!p)ly$/, "")
     .replace(/(?<=..)ie[sd]$/, "y")
     .replace(/(?<=..[^su])s$/, "")
     .replace(/(?<=...)(ing|ed)$|(?<=.....)(ment|ion|al)$/, "")
@@ -25,19 +30,9 @@ function tokenize(question: string): string[] {
   const terms = [
     [/\bback(ing)? up\b/, "backup"],
     [/\b(go(es)?|is|are) down\b/, "down outage fails"],
-    [/\bdelay(ed)?\b/, "delay later"],
     [/\bin (\d+|an?) (second|minute|hour|day|week)s?\b/, "delay later"],
-    [/\bttl\b/, "ttl expire"],
-    [/\bstuck\b/, "stuck waits"],
-    [/\bauthenticat\w+/, "require token"],
     [/\b(every (night|day)|nightly|daily)\b/, "schedule day"],
-    [/\benv(ironment)? var\w*/, "settings variables"],
-    [/\bhow (big|large)\b/, "maximum size limits"],
-    [/(?<!grafana )\b(dashboard|g?ui)\b/, "web console"],
-    [/\blocally\b/, "getting started"],
-    [/\btransactions?\b/, "transaction together"],
     [/\bproduction.ready\b|\bready for production\b/, "was not tested"],
-    [/\bmax\b/, "maximum"],
   ] as const;
   const text = terms.reduce((rest, [expression, term]) => rest.replace(expression, term), question.toLowerCase());
   return text.match(/[\p{L}\p{N}]+/gu) ?? [];
@@ -48,7 +43,7 @@ function boostDocument(id: string, term: string, section?: Record<string, unknow
   const weights = [
     [/CHANGELOG|SPEC|\/internals\//, 0.25],
     [/\/reference\/(library|api)|\/upgrading.*\d|ARCHITECTURE|\/examples\//, 0.4],
-    [/\/reference\/(?!limits|settings)|CONTRIBUTING/, 0.6],
+    [/\/reference\/(?!glossary|limits|settings)|CONTRIBUTING/, 0.7],
   ] as const;
   const beginsPage = (section?.["titles"] as readonly string[] | undefined)?.length === 0;
   const namesPage = id.includes(`/${term}`) && term.length > 2;
@@ -62,11 +57,11 @@ export const search: DefaultTheme.LocalSearchOptions = {
   miniSearch: {
     options: { processTerm },
     searchOptions: {
-      boost: { title: 2, titles: 1, text: 1.5 },
+      boost: { title: 1.4, titles: 1.4, text: 1 },
       boostDocument,
       tokenize,
       // These verbs say little about the subject of a question.
-      boostTerm: (term) => (/^(add|chang|get|mak|run|see|send|set|work)$/.test(term) ? 0.4 : 1),
+      boostTerm: (term) => (/^(add|chang|get|mak|run|see|send|set|show|view|work)$/.test(term) ? 0.4 : 1),
       // Only the last word can be unfinished.
       prefix: (_term, at, terms) => at === terms.length - 1,
       fuzzy: (term) => (term.length > 5 ? 1 : false),
