@@ -13,9 +13,8 @@ function processTerm(term: string): string | null {
   if (fillers.split(/\s+/).includes(word)) return null;
   // These are an operating system and a member of a decision, and not plurals.
   if (word === "windows" || word === "yours") return word;
-  return word
-    .replace(/^max$/, "maximum")
-    .replace(/^kept$/, "keep")
+  const synonyms = { gui: "ui", kept: "keep", max: "maximum" };
+  return (new Map(Object.entries(synonyms)).get(word) ?? word)
     .replace(/^(big|larg)(e|g?er|g?est)?$/, "size")
     .replace(/(?<=....)(?<!p)ly$/, "")
     .replace(/(?<=..)ie[sd]$/, "y")
@@ -29,9 +28,9 @@ function processTerm(term: string): string | null {
 function tokenize(question: string): string[] {
   const terms = [
     [/\bback(ing)? up\b/, "backup"],
-    [/\b(go(es)?|is|are) down\b/, "down outage fails"],
     [/\bin (\d+|an?) (second|minute|hour|day|week)s?\b/, "delay later"],
     [/\b(every (night|day)|nightly|daily)\b/, "schedule day"],
+    [/\benv vars?\b/, "environment variables"],
     [/\bproduction.ready\b|\bready for production\b/, "was not tested"],
   ] as const;
   const text = terms.reduce((rest, [expression, term]) => rest.replace(expression, term), question.toLowerCase());
@@ -60,8 +59,8 @@ export const search: DefaultTheme.LocalSearchOptions = {
       boost: { title: 1.4, titles: 1.4, text: 1 },
       boostDocument,
       tokenize,
-      // These verbs say little about the subject of a question.
-      boostTerm: (term) => (/^(add|chang|get|mak|run|see|send|set|show|view|work)$/.test(term) ? 0.4 : 1),
+      // These words say little about the subject of a question.
+      boostTerm: (term) => (/^(add|get|mak|many|run|see|send|set|show|view|work)$/.test(term) ? 0.4 : 1),
       // Only the last word can be unfinished.
       prefix: (_term, at, terms) => at === terms.length - 1,
       fuzzy: (term) => (term.length > 5 ? 1 : false),
