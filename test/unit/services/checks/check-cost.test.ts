@@ -1,6 +1,6 @@
 /**
  * Counts the cost of one hour of active checks with constant results, by stepping the Checker's plan. The table in
- * docs/operating/cost.md shows these numbers. test/runtime/objects/checker.test.ts verifies that the object does no more than its plan.
+ * docs/reference/checks.md shows these numbers. test/runtime/objects/checker.test.ts verifies that the object does no more than its plan.
  */
 import { expect, it } from "vitest";
 import { CheckPlan, type PlanEvent, type PlanOutcome } from "../../../../src/services/checks/check-plan.ts";
@@ -75,10 +75,6 @@ it.each([
   [1, 60, "forgets", { runs: 60, alarms: 60, questions: 120 }],
   [100, 10, "remembers", { runs: 36_000, alarms: 2880, questions: 720 }],
   [100, 60, "forgets", { runs: 6000, alarms: 480, questions: 960 }],
-] as const)(
-  "an hour of %d checks, every %d s, by an object that %s between",
-  { tags: "long" },
-  (count, seconds, memory, expected) => {
-    expect(hourOf(count, seconds * 1000, memory === "forgets")).toEqual({ ...expected, rows: 0, writes: 0 });
-  },
-);
+] as const)("an hour of %d checks, every %d s, by an object that %s between", (count, seconds, memory, expected) => {
+  expect(hourOf(count, seconds * 1000, memory === "forgets")).toEqual({ ...expected, rows: 0, writes: 0 });
+});
