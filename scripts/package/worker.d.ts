@@ -165,9 +165,9 @@ type Fixed<Name> = [Name][Name extends unknown ? 0 : never];
 /** The options of `jobs` that declare workflows and schedules. Synod stores them, and follows each deployment. */
 export interface DeclaredPlans<Queue extends string = string, Name extends string = string> {
   /** The workflows by name. Runs that have started keep their steps when you change a workflow. Default: none. */
-  readonly workflows?: Readonly<Record<Name, DeclaredWorkflow<Queue>>> | undefined;
+  readonly workflows?: Readonly<Record<Name, DeclaredWorkflow<Fixed<Queue>>>> | undefined;
   /** The schedules by name. A schedule stops when you remove it from this object. Default: none. */
-  readonly schedules?: Readonly<Record<string, DeclaredSchedule<Queue, Fixed<Name>>>> | undefined;
+  readonly schedules?: Readonly<Record<string, DeclaredSchedule<Fixed<Queue>, Fixed<Name>>>> | undefined;
 }
 
 /**

@@ -201,6 +201,10 @@ describe("its types", () => {
     const workflows = { order: { steps: { a: { queue: "ship" }, b: { sleep: 1, after: ["a"] } } } } as const;
     jobs({ ship }, { workflows, schedules: { a: { every: 9, run: { workflow: "order", input: 1 } } } });
     jobs({ ship }, { schedules: { a: { cron: "@daily", zone: "UTC", job: { queue: "ship", data: 1 } } } });
+    jobs({ ship: async (job, env, synod) => synod.get(job.id) }, { workflows });
+    jobs({ ship: async (job) => job.id }, { schedules: { a: { every: 9, job: { queue: "ship" } } } });
+    // @ts-expect-error
+    jobs({ other: async (job) => job.id }, { workflows });
     jobs({ ship }, {} as import("synod/worker").JobsOptions<SynodBindings>);
     // @ts-expect-error
     jobs({ ship }, { workflows: { order: { steps: { a: { queue: "shipp" } } } } });
