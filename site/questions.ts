@@ -25,6 +25,7 @@ export const questions: Readonly<Record<string, RegExp>> = {
   "What happens when a region goes down?": /how-it-works|operations|region-is-down|outage|regions/,
   "How do I back up my data?": /operating\/backup/,
   "restore a backup": /operating\/backup/,
+  "how do I protect the API with a password": /guides\/tokens/,
   "How do I create an API token?": /guides\/tokens/,
   authentication: /tokens|api.*authentication/,
   "How do I watch a key for changes?": /guides\/watch/,

@@ -17,7 +17,11 @@ export const Jobs = jobs(
     },
     charge: async (job: OrderStep) => `charged for ${job.data.input.item}`,
     ship: async (job: OrderStep) => `shipped ${job.data.input.item}`,
-    remind: async (job: TrialStep) => `reminded ${job.data.input.user}`,
+    // The mail is a separate job, so the trial ends on time even if the mail fails.
+    remind: async (job: TrialStep) => {
+      job.withResult({ jobs: [{ queue: "mail", data: { to: job.data.input.user } }] });
+      return `reminded ${job.data.input.user}`;
+    },
     expire: async (job: TrialStep) => {
       await job.store.put(`plans/${job.data.input.user}`, "free");
     },

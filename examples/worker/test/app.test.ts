@@ -58,6 +58,7 @@ it("reminds a user after 11 days, and ends the trial after 14", async () => {
   const { run } = await post<{ run: string }>("/trials/ada");
   await advance(11 * day);
   expect(await synod.run(run).get()).toMatchObject({ steps: { remind: { result: "reminded ada" } } });
+  expect(await synod.queue("mail").get()).toMatchObject({ jobs: { done: 1 } });
   expect(await synod.get("plans/ada")).toBeNull();
   await advance(3 * day);
   expect((await synod.get("plans/ada"))?.text()).toBe("free");
