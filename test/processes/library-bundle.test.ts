@@ -30,7 +30,7 @@ it("has readable names in stack traces and in printed objects", () => {
     console.log(error.constructor.name);
     synod.close();`);
   expect(printed.match(/^\w+/gm)).toEqual(["Synod", "Entry", "Lock", "SynodError", "SynodError"]);
-  expect(printed).toMatch(/SynodError: get\(\): .+\n +at .+\[eval1\]:3:/);
+  expect(printed).toMatch(/SynodError: .+ \(in get\(\)\)\n +at .+\[eval1\]:3:/);
 });
 
 it("leaves the client out of a bundle that uses only errors, operations and JSON", async () => {
