@@ -83,4 +83,6 @@ export const questions: Readonly<Record<string, RegExp>> = {
   "latency of a write": /performance/,
   "How many writes per second can it handle?": /performance/,
   "How do I check that the cluster is healthy?": /monitoring|doctor/,
+  "DNS lookup of a service": /reference\/dns/,
+  "How large can a proposed value be?": /guides\/decisions/,
 };
