@@ -107,18 +107,17 @@ class Batcher {
 
   #flush(): void {
     this.#timerAt = Infinity;
-    if (this.#waiting.length === 0 && this.#requests === 0) return this.#onIdle();
     const now = performance.now();
-    if (now < this.#pausedUntil) return this.#flushWithin(0);
     this.#waiting = this.#waiting.filter(({ signal, expiresAt, reject }) => {
       const isWanted = !signal.aborted && expiresAt > now;
       if (!isWanted) reject(failing.timedOut());
       return isWanted;
     });
+    if (this.#waiting.length === 0 && this.#requests === 0) return this.#onIdle();
+    if (now < this.#pausedUntil) return this.#flushWithin(0);
     while (this.#waiting.length > 0 && this.#requests < etcdLimits.keepAliveRequests) {
       void this.#send(this.#waiting.splice(0, etcdLimits.keepAliveBatch));
     }
-    if (this.#requests === 0) this.#onIdle();
   }
 
   async #send(batch: readonly KeepAlive[]): Promise<void> {

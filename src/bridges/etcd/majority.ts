@@ -22,6 +22,7 @@ export class Majority {
   #failingSince: number | null = null;
   #isLost = false;
   #isChecking = false;
+  #isStopped = false;
 
   constructor(check: Check) {
     this.#check = check;
@@ -55,6 +56,11 @@ export class Majority {
     return () => void this.#streams.delete(stream);
   }
 
+  /** Ends the checks for good. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
   async #keepChecking(): Promise<void> {
     if (this.#isChecking) return;
     this.#isChecking = true;
@@ -65,7 +71,7 @@ export class Majority {
       const [oldest] = this.#streams;
       if (this.#doubter !== null && this.#doubter.until < performance.now()) this.#doubter = null;
       const asking = oldest ?? this.#doubter;
-      if (asking === null) break;
+      if (asking === null || this.#isStopped) break;
       if (isFailing || performance.now() - this.#confirmedAt >= etcdLimits.majorityCheckMs)
         await this.#ask(asking.token);
     }

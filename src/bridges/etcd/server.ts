@@ -90,6 +90,7 @@ export async function serveEtcd({
     },
     async stop() {
       dispatcher.stop();
+      majority.stop();
       for (const session of sessions) session.close();
       http1.close();
       // The listener closes after the last call.

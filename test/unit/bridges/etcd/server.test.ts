@@ -1,5 +1,6 @@
 /** The bridge's calls, with a scripted HTTP server that fails as Synod rarely does. */
 import type { ServerResponse } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { bridged, limit, type Script } from "./bridged.ts";
 
@@ -114,6 +115,18 @@ describe("hasleader", () => {
     await expect(client.call("Put")).rejects.toThrow(timedOut);
     await expect(client.call("Put", {}, needsLeader)).rejects.toThrow("14 etcdserver: no leader");
     expect(lines).toEqual([expect.stringContaining("cannot be reached: connect ECONNREFUSED")]);
+  });
+
+  it("a stopped bridge no longer checks for a majority", async () => {
+    limit({ retryMs: 10 });
+    const { bridge, client, seen } = await bridged((response) => failWith(response, 503, 14, "etcdserver: no leader"));
+    await expect(client.call("Put", {}, needsLeader)).rejects.toThrow("14 etcdserver: no leader");
+    await expect.poll(() => seen.at(-1)?.path).toBe("/ns/a/readyz");
+    await bridge.stop();
+    const before = seen.length;
+    await sleep(200);
+    // One check may have been under way.
+    expect(seen.length - before).toBeLessThanOrEqual(1);
   });
 
   it("[I6] without a majority only streams and calls with it are refused, until it is back", async () => {
