@@ -3,6 +3,7 @@
  * between two requests, lose an answer or make the replicas unreachable. Time advances only when no other work can
  * proceed. Watches wait for changes, and lease expiry is optional.
  */
+import { expect } from "vitest";
 import type { ClientReply, ClientRequest, WatchRequest } from "../../../src/replica/messages.ts";
 import { answer } from "../../../src/replica/reads/query.ts";
 import type { Operation, Outcome } from "../../../src/store/shared/command.ts";
@@ -46,6 +47,8 @@ export class OneStore {
   #now = startTime;
   #timers: readonly Timer[] = [];
   #ticking = false;
+  /** Time stops after this test file. Otherwise an open stream would keep setting timers during later files. */
+  readonly #file = expect.getState().testPath;
   readonly #after = new Set<Promise<unknown>>();
 
   constructor() {
@@ -168,7 +171,7 @@ export class OneStore {
     setImmediate(() => {
       this.#ticking = false;
       const [next, ...later] = this.#timers;
-      if (next === undefined) return;
+      if (next === undefined || expect.getState().testPath !== this.#file) return;
       this.#timers = later;
       this.#now = Math.max(this.#now, next.at);
       next.ring();
