@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { commonOptions, head, modulePaths, sections, shownAs, type Entry } from "./contents.ts";
-import { distinct, exportsOf, lookUp, membersOf, membersOfType, moduleAt, textOf } from "./source.ts";
+import { distinct, exportsOf, forgetModules, lookUp, membersOf, membersOfType, moduleAt, textOf } from "./source.ts";
 import type { Declaration, Item, Member, Module } from "./source.ts";
 import { anchorOf, block, code, docOf, noteText, parametersOf, signatureText, table, tagText } from "./text.ts";
 import { typeText, withDefault } from "./text.ts";
@@ -219,6 +219,7 @@ function partText(homes: Homes, { title, blocks, mentioned }: Part): string {
 
 /** @param generated the new text of generated modules, by their paths below `root`. The files may still be stale. */
 export function libraryPage(root: string, generated: Readonly<Record<string, string>>): string {
+  forgetModules();
   for (const [path, text] of Object.entries(generated)) moduleAt(join(root, path), text);
   const moduleNamed = (name: keyof typeof modulePaths): Module => moduleAt(join(root, modulePaths[name]));
   const client = required(moduleNamed("synod"), "Synod");

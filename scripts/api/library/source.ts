@@ -46,7 +46,9 @@ export interface Member extends Item {
 
 const modules = new Map<string, Module>();
 
-/** @param given the text to parse instead of the file. It also applies to later calls. */
+export const forgetModules = (): void => modules.clear();
+
+/** @param given the text to parse instead of the file. It also applies to later calls, until `forgetModules`. */
 export function moduleAt(path: string, given?: string): Module {
   const known = modules.get(path);
   if (known !== undefined && given === undefined) return known;

@@ -29,3 +29,8 @@ it("names a method of the client that is in no section", () => {
     /synod\.ts:\d+: add synod\.paint to/,
   );
 });
+
+it("does not use a changed copy for the next page", () => {
+  expect(pageWith("interface SynodOptions {", "/** The colour. */\nreadonly colour?: string;")).toContain("`colour`");
+  expect(libraryPage(root, {})).not.toContain("`colour`");
+});
