@@ -30,9 +30,9 @@ it("shows the leader and failing regions, and repeats a refused save under its k
     await ask(method, path, body);
   await show("");
   await sees("All 3 regions work");
-  /** A leader rests after a pause, and a region lags only while writes go on. */
+  /** A leader rests after a pause, and a region that lags catches up even in a short pause between writes. */
   const writeUntil = async (shown: Locator): Promise<void> =>
-    expect.poll(async () => synod.put("other", "").then(async () => shown.count()), { interval: 200 }).toBe(1);
+    expect.poll(async () => synod.put("other", "").then(async () => shown.count()), { interval: 1 }).toBe(1);
   await writeUntil(card("wnam").getByText("Leader"));
 
   // weur then gets the log only from enam, and late.
