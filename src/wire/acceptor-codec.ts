@@ -19,7 +19,6 @@ import {
   whole,
   type Decoded,
 } from "./envelope.ts";
-import { decodeFastAcceptorReply, decodeFastAcceptorRequest } from "./acceptor-fast-path.ts";
 import { changeReplySchema, changeRequestSchema } from "./change-codec.ts";
 import { moreIn, withMore } from "./extension.ts";
 
@@ -90,7 +89,7 @@ const groupRequest = v.variant("type", [
   }),
 ]);
 
-export const requestSchema = v.variant("type", [
+const requestSchema = v.variant("type", [
   v.strictObject({ type: v.literal("protocol"), address, body: protocolRequest }),
   v.strictObject({ type: v.literal("group"), address, body: groupRequest }),
   v.strictObject({ type: v.literal("founding"), namespace: name, region: regionSchema, body: initializationRequest }),
@@ -133,7 +132,7 @@ const identity = v.variant("type", [
   v.strictObject({ type: v.literal("moved"), set: setSchema }),
 ]);
 
-export const replySchema = v.variant("type", [
+const replySchema = v.variant("type", [
   v.strictObject({ type: v.literal("protocol"), counter: whole, body: protocolReply }),
   v.strictObject({ type: v.literal("group"), counter: whole, replies: v.array(v.nullable(protocolReply)) }),
   v.strictObject({
@@ -207,7 +206,7 @@ export function encodeAcceptorRequest(request: AcceptorRequest): string {
 }
 
 export function decodeAcceptorRequest(message: unknown): Decoded<AcceptorRequest> {
-  const decoded = decode<AcceptorRequest>(requestSchema, message, decodeFastAcceptorRequest);
+  const decoded = decode<AcceptorRequest>(requestSchema, message);
   if (!decoded.ok || decoded.more === undefined) return decoded;
   const request = decoded.body;
   if (request.type === "protocol" && request.body.type === "inquire")
@@ -234,7 +233,7 @@ export function encodeAcceptorReply(reply: AcceptorReply, clock: number | null =
 }
 
 export function decodeAcceptorReply(message: unknown): Decoded<AcceptorReply> {
-  const decoded = decode<AcceptorReply>(replySchema, message, decodeFastAcceptorReply);
+  const decoded = decode<AcceptorReply>(replySchema, message);
   if (!decoded.ok || decoded.more === undefined) return decoded;
   const reply = decoded.body;
   if (reply.type === "identity") return { ...decoded, body: { ...reply, ...moreIn(decoded, identityMore) } };

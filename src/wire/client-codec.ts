@@ -4,7 +4,7 @@ import { logTime } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import type { AcceptorSet } from "../paxos/membership.ts";
 import type { ClaimRequest, ClientReply, ClientRequest, ReadRequest, WriteRequest } from "../replica/messages.ts";
-import { encodeCommand } from "../store/commands/command-codec.ts";
+import { decodeCommand, encodeCommand } from "../store/commands/command-codec.ts";
 import type { EventQuery } from "../store/engine/history/events.ts";
 import { packOutcome } from "../store/commands/outcome-codec.ts";
 import { packRange, readRange } from "../store/engine/transactions/transaction-codec.ts";
@@ -25,7 +25,6 @@ import {
 import { moreIn, withMore } from "./extension.ts";
 import { status, withDetails } from "./status-codec.ts";
 import { fitToMessage } from "./message-size.ts";
-import { listOf, readWrite, decodeFastReply, decodeFastRequest } from "./fast-path.ts";
 import { queryCodec } from "./query-table.ts";
 import { eventPosition, resultCodec } from "./result-table.ts";
 import { SEMANTICS } from "../store/shared/semantics.ts";
@@ -35,6 +34,15 @@ const consistency = v.variant("type", [
   v.strictObject({ type: v.literal("session"), atLeast: revisionSchema }),
   v.strictObject({ type: v.literal("local"), maxAgeMs: v.nullable(whole) }),
 ]);
+
+/** Decodes a write, which is sent as its command. Deadline 0 means that the replica sets one. */
+function readWrite(encoded: unknown): WriteRequest | null {
+  if (typeof encoded !== "string") return null;
+  const command = decodeCommand(encoded);
+  if ("type" in command) return null;
+  const { deadline, ...rest } = command;
+  return deadline === 0 ? { type: "write", ...rest } : { type: "write", ...rest, deadline, encoded };
+}
 
 const writeSchema = v.strictObject({ type: v.literal("write"), command: readBy(readWrite, "a command") });
 const readSchema = v.strictObject({ type: v.literal("read"), consistency, query: queryCodec.schema });
@@ -74,7 +82,7 @@ const single = v.variant("type", [writeSchema, readSchema]);
 const unpackSingle = (request: v.InferOutput<typeof single>): WriteRequest | ReadRequest =>
   request.type === "write" ? request.command : request;
 
-export const requestSchema = v.pipe(
+const requestSchema = v.pipe(
   v.variant("type", [
     writeSchema,
     readSchema,
@@ -83,7 +91,7 @@ export const requestSchema = v.pipe(
     v.strictObject({
       type: v.literal("batch"),
       requests: v.pipe(
-        listOf(decodeFastRequest, v.pipe(single, v.transform(unpackSingle))),
+        v.array(v.pipe(single, v.transform(unpackSingle))),
         v.minLength(1),
         v.maxLength(limits.log.batchCommands),
       ),
@@ -158,7 +166,7 @@ export const withReadHints = (message: string, request: ClientRequest | undefine
 const readHints = v.object({ inParts: v.literal(true) });
 
 export function decodeClientRequest(message: unknown): Decoded<ClientRequest> {
-  const decoded = decode<ClientRequest>(requestSchema, message, decodeFastRequest);
+  const decoded = decode<ClientRequest>(requestSchema, message);
   if (!decoded.ok || decoded.body.type !== "read" || decoded.body.query.type !== "range") return decoded;
   return { ...decoded, body: { ...decoded.body, query: { ...decoded.body.query, ...moreIn(decoded, readHints) } } };
 }
@@ -195,9 +203,9 @@ const singleReply = [
     detail: text(1024),
   }),
 ] as const;
-export const replySchema = v.variant("type", [
+const replySchema = v.variant("type", [
   ...singleReply,
-  v.strictObject({ type: v.literal("batch"), replies: listOf(decodeFastReply, v.variant("type", singleReply)) }),
+  v.strictObject({ type: v.literal("batch"), replies: v.array(v.variant("type", singleReply)) }),
 ]);
 
 /**
@@ -239,4 +247,4 @@ function packReply(reply: ClientReply): object {
   }
 }
 export const decodeClientReply = (message: unknown): Decoded<ClientReply> =>
-  withDetails(decode<ClientReply>(replySchema, message, decodeFastReply));
+  withDetails(decode<ClientReply>(replySchema, message));

@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { parseJson } from "../support/json/json-shape.ts";
 import { limits } from "../support/limits.ts";
 import type { AcceptorSet } from "../paxos/membership.ts";
-import { packOutcome, readOutcome } from "../store/commands/outcome-codec.ts";
+import { packOutcome } from "../store/commands/outcome-codec.ts";
 import { fitTables } from "../store/tables/page-digest.ts";
 import { reloadReasons } from "../store/engine/meta/reload.ts";
 import type { PeerReply, PeerRequest } from "../replica/messages.ts";
@@ -24,7 +24,6 @@ import {
 } from "./envelope.ts";
 import { moreIn, withMore } from "./extension.ts";
 import { withoutResponses } from "./message-size.ts";
-import { listOf } from "./fast-path.ts";
 
 const entries = v.pipe(
   v.array(
@@ -53,7 +52,7 @@ const peerRequest = v.variant("type", [
 const peerReply = v.variant("type", [
   v.strictObject({
     type: v.literal("results"),
-    outcomes: listOf(readOutcome, outcome),
+    outcomes: v.array(outcome),
     slot: slotSchema,
     revision: revisionSchema,
     leader,
