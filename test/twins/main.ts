@@ -6,7 +6,6 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { buildApiDocument } from "../../src/launcher/api-document.ts";
-import { buildConsole } from "../../src/launcher/console.ts";
 import { catalogue } from "./catalogue/all.ts";
 import { isSimulation, judgeAll } from "./judge.ts";
 import { judgeModels } from "./models.ts";
@@ -98,8 +97,8 @@ async function main(plan: Plan): Promise<number> {
   }
   const isComplete = plan.only.length === 0 && !plan.share;
   const budget = { seeds: plan.seeds, timeoutMs: plan.seconds * 1_000 };
-  // The Worker imports both.
-  await Promise.all([buildConsole(), buildApiDocument()]);
+  // `test/property/leaks.test.ts` imports the document.
+  await buildApiDocument();
   // CI has simulated the unchanged code before it runs the share.
   if (!plan.share) await checkUnchangedCode(twins, budget.timeoutMs);
   say(`\n${head()}`);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as v from "valibot";
 import { runNode } from "./process.ts";
-import { runsInWorkerd, type TestFile, type Twin } from "./twin.ts";
+import type { TestFile, Twin } from "./twin.ts";
 import type { Verdict } from "./verdict.ts";
 
 /** What is read of Vitest's report. */
@@ -28,18 +28,11 @@ export async function runTests(
 ): Promise<Verdict> {
   const folder = mkdtempSync(join(tmpdir(), "synod-twin-"));
   try {
-    const args = [...optionsFor(file, timeoutMs), file, ...flags];
+    const args = ["--config=test/twins/vitest.config.ts", `--testTimeout=${timeoutMs}`, file, ...flags];
     return await runReporting(twin, args, timeoutMs, join(folder, "report.json"));
   } finally {
     rmSync(folder, { recursive: true });
   }
-}
-
-function optionsFor(file: TestFile, timeoutMs: number): readonly string[] {
-  if (runsInWorkerd(file)) return ["--config=test/twins/runtime.config.ts"];
-  // A twin may make a unit test wait forever. That test must fail before the whole process is ended.
-  const testMs = file.startsWith("test/unit/") ? timeoutMs / 10 : timeoutMs;
-  return ["--config=test/twins/vitest.config.ts", `--testTimeout=${testMs}`];
 }
 
 async function runReporting(

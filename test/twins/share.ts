@@ -4,7 +4,6 @@ import { hash } from "node:crypto";
 import { isSimulation } from "./judge.ts";
 import { recordedSeed } from "./seeds.ts";
 import { root, sourceOf, sources } from "./sources.ts";
-import { runsInWorkerd } from "./twin.ts";
 import type { Twin } from "./twin.ts";
 
 /** This many twins take about 90 s of processor time. */
@@ -16,9 +15,8 @@ export function commitHash(): string {
   return git.status === 0 ? git.stdout.trim() : hash("sha1", sources().toSorted().map(sourceOf).join(""));
 }
 
-/** Tests in workerd can time out on a slow machine, and the search for a seed can take many minutes. */
-const fitsShare = ({ name, check }: Twin): boolean =>
-  isSimulation(check) ? recordedSeed(name) !== undefined : !runsInWorkerd(check);
+/** The search for a seed can take many minutes. */
+const fitsShare = ({ name, check }: Twin): boolean => !isSimulation(check) || recordedSeed(name) !== undefined;
 
 export function shareOf(twins: readonly Twin[], commit: string): readonly Twin[] {
   const rank = ({ name }: Twin): string => hash("sha256", `${commit} ${name}`);

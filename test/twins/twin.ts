@@ -1,6 +1,6 @@
 /**
  * A twin is the real code with one deliberate mistake, inserted while the module is loaded (mutation testing). The
- * check that it names must catch it. Production code never refers to twins.
+ * simulation, model or property that it names must catch it. Production code never refers to twins.
  */
 import { placesOf } from "./anchor.ts";
 
@@ -31,7 +31,8 @@ export const simulations = {
   "clock simulation": ["--clocks", "wrong"],
 } as const;
 
-export type TestFile = `test/${string}.test.ts`;
+/** A file that runs a model, a property or a simulation. An ordinary test needs no twin. */
+export type TestFile = `test/${"model" | "property" | "sim"}/${string}.test.ts`;
 
 export interface Twin extends Edit {
   readonly name: string;
@@ -47,8 +48,6 @@ export interface Twin extends Edit {
   /** The failure message must match, so that an unrelated failure does not count. */
   readonly expected: RegExp;
 }
-
-export const runsInWorkerd = (check: Twin["check"]): boolean => check.startsWith("test/runtime/");
 
 export const editsOf = (twin: Twin): readonly Edit[] => [twin, ...(twin.also ?? [])];
 

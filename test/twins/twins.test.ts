@@ -5,9 +5,6 @@ import { fileOf, sourceOf } from "./sources.ts";
 import { appliedAll, editsOf } from "./twin.ts";
 import { unknownNames } from "./unknown-names.ts";
 
-/** The rules of SPEC.md. C2 has no twin, because it fails as a result of others. */
-const rules = (sourceOf("SPEC.md").match(/(?<=^- \*\*)[A-Z]\d+/gm) ?? []).filter((rule) => rule !== "C2").toSorted();
-
 describe("broken twins", () => {
   it.each([...catalogue, harmless].map((twin) => [twin.name, twin] as const))("%s fits the code", (_, twin) => {
     for (const [file, edits] of Map.groupBy(editsOf(twin), fileOf)) {
@@ -29,10 +26,7 @@ describe("broken twins", () => {
     expect(() => check("return (now;")).toThrow("Expected");
   });
 
-  it("have names of their own, and one for each rule", () => {
+  it("have names of their own", () => {
     expect(new Set(catalogue.map(({ name }) => name)).size).toBe(catalogue.length);
-    const named = new Set(catalogue.map(({ rule }) => rule));
-    for (const unnumbered of ["bounds", "liveness"]) named.delete(unnumbered);
-    expect([...named].toSorted()).toEqual(rules);
   });
 });

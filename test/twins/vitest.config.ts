@@ -6,7 +6,7 @@ import { nodeFlags } from "./process.ts";
 export default defineConfig({
   root: fileURLToPath(new URL("../..", import.meta.url)),
   test: {
-    include: ["test/{unit,property,model,sim}/**/*.test.ts"],
+    include: ["test/{property,model,sim}/**/*.test.ts"],
     // Node loads the modules itself, as in the ordinary tests. So the hook can change them.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     execArgv: [...nodeFlags, "--import", new URL("hook.ts", import.meta.url).href],

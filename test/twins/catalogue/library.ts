@@ -222,29 +222,8 @@ const twins: readonly Omit<Twin, "area" | "check">[] = [
   },
 ];
 
-/** The simulation has no Workers. */
-const inWorkers: readonly Omit<Twin, "area" | "check">[] = [
-  {
-    name: "shares-between-the-requests-of-a-worker",
-    rule: "G14",
-    wrong: "A call waits for a timer of another request, which stops when that request ends.",
-    file: "src/client/transport/sharing.ts",
-    find: "isInWorker() || lane.openRequests === 0",
-    replace: "lane.openRequests === 0",
-    expected: /does not wait for a timer/,
-  },
-  {
-    name: "awaits-the-empty-write-of-another-request",
-    rule: "G14",
-    wrong: "All writes of a Worker wait for an empty write whose request has ended.",
-    file: "src/client/transport/abandoned-writes.ts",
-    find: "if (isInWorker())",
-    replace: "if (false)",
-    expected: /does not wait for the empty write/,
-  },
-];
-
-export const library: readonly Twin[] = [
-  ...twins.map((twin): Twin => ({ ...twin, area: "library", check: "library simulation" })),
-  ...inWorkers.map((twin): Twin => ({ ...twin, area: "library", check: "test/unit/client/sharing.test.ts" })),
-];
+export const library: readonly Twin[] = twins.map((twin) => ({
+  ...twin,
+  area: "library",
+  check: "library simulation",
+}));

@@ -1,4 +1,4 @@
-/** The store's rules under random orders of commands. Their twins are in `test/twins/catalogue` (outcomes, expiry). */
+/** The store's rules under random orders of commands. */
 import { expect, test } from "vitest";
 import { isMassExpiry, isMissing } from "../../../src/store/engine/leases/rules.ts";
 import { leaseId, logTime } from "../../../src/support/brand.ts";

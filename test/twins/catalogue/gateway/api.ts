@@ -1,18 +1,8 @@
 /** Twins of whole requests: responses of the public API disagree with the log. */
 import type { Twin } from "../../twin.ts";
-import { gateway } from "./gateway.ts";
-import { log } from "../paxos/log.ts";
-import { outcomes } from "../store/outcomes.ts";
 
 const area = "API";
 const check = "API simulation";
-
-/** Reuses a twin of another area, which the API simulation must also catch. */
-function noticed(twins: readonly Twin[], name: string, expected: RegExp): Twin {
-  const twin = twins.find((one) => one.name === name);
-  if (twin === undefined) throw new Error(`no twin is called ${name}`);
-  return { ...twin, name: `${name}-in-a-cluster`, area, check, expected };
-}
 
 const forms = "workers/replica-client/stages/choose-version.ts";
 
@@ -149,10 +139,71 @@ export const api: readonly Twin[] = [
     check: "API simulation",
     expected: /\[U1\] apiValues/,
   },
-  noticed(outcomes, "remembers-a-moment-for-a-day", /\[(L3|V3)\] oracle/),
-  noticed(outcomes, "answers-a-later-attempt-by-the-refusal-of-the-first", /\[X6\] apiLocks/),
-  noticed(log, "fills-a-hole-in-the-newest-form", /\[L10\] holes/),
-  noticed(gateway, "registers-a-node-in-parts", /\[X1\] apiChanges/),
-  noticed(gateway, "takes-a-lost-client-for-a-fault", /\[U1\] apiFaults/),
-  noticed(gateway, "ignores-headers-that-a-route-does-not-take", /\[K1\] apiLocks/),
+  {
+    name: "remembers-a-moment-for-a-day",
+    area,
+    rule: "X6",
+    wrong: "A temporary rejection is repeated for a day to retries with the same key.",
+    file: "src/store/tables/outcomes.ts",
+    find: "command.again === true && isLaterAttempt",
+    replace: "command.again === null && isLaterAttempt",
+    check,
+    expected: /\[(L3|V3)\] oracle/,
+  },
+  {
+    name: "answers-a-later-attempt-by-the-refusal-of-the-first",
+    area,
+    rule: "X6",
+    wrong: "The replica answers `not-applied` itself, and another copy of the same attempt is judged anew and applied.",
+    file: "src/replica/writes/known-outcomes.ts",
+    find: "if (known !== null && !isLaterAttempt({ deadline }, known)) return",
+    replace: "if (known !== null) return",
+    check,
+    expected: /\[X6\] apiLocks/,
+  },
+  {
+    name: "fills-a-hole-in-the-newest-form",
+    area,
+    rule: "L10",
+    wrong: "During an upgrade a new leader stops every replica of the previous version.",
+    file: "src/replica/consensus/log.ts",
+    find: "const hole = encodeBatch(logTime(0), [], oldestSemantics);",
+    replace: "const hole = encodeBatch(logTime(0), [], 2);",
+    check,
+    expected: /\[L10\] holes/,
+  },
+  {
+    name: "registers-a-node-in-parts",
+    area,
+    rule: "U2",
+    wrong: "The node is written, and the next write finds no majority: a part of the registration stays.",
+    file: "workers/features/services/services.ts",
+    find: "onlyResult(await changeByReads(context, [request], author,",
+    replace:
+      "onlyResult(await changeByReads(context, [...(request.record ? [{ node: request.node, record: request.record }] : []), { ...request, record: null }], author,",
+    check,
+    expected: /\[X1\] apiChanges/,
+  },
+  {
+    name: "takes-a-lost-client-for-a-fault",
+    area,
+    rule: "U1",
+    wrong: "A truncated request body is reported as a failure of the gateway.",
+    file: "workers/http/bodies/bodies.ts",
+    find: 'throw new Problem("invalid-body", "the body is incomplete");',
+    replace: 'throw new Error("the body broke off");',
+    check,
+    expected: /\[U1\] apiFaults/,
+  },
+  {
+    name: "ignores-headers-that-a-route-does-not-take",
+    area,
+    rule: "K1",
+    wrong: "A decision that was to be made only under a lock is made without it, and is final.",
+    file: "workers/http/routing/dispatch.ts",
+    find: "refuseHeaders(headers, refused);",
+    replace: 'refuseHeaders(headers, refused.filter(({ name }) => name !== "if-lock"));',
+    check,
+    expected: /\[K1\] apiLocks/,
+  },
 ];

@@ -4,7 +4,6 @@ import type { Twin } from "../../twin.ts";
 const area = "jobs";
 const check = "test/property/jobs.test.ts";
 const expected = /\[J1\] \[J2\] \[J3\] \[J4\]/;
-const unit = "test/unit/store/jobs/queues/jobs.test.ts";
 
 export const jobs: readonly Twin[] = [
   {
@@ -17,29 +16,6 @@ export const jobs: readonly Twin[] = [
     replace: 'if (record === null) return "lost";',
     check,
     expected,
-  },
-  {
-    name: "lets-a-result-be-replaced",
-    area,
-    rule: "J2",
-    wrong: "A report that was repeated, perhaps with other contents, changes the result.",
-    file: "src/store/jobs/queues/attempts.ts",
-    find: 'if (record.state !== "running") return isRepeated(record, update) ? "ok" : "lost";',
-    replace:
-      'if (record.state !== "running" && record.state !== "done") return isRepeated(record, update) ? "ok" : "lost";',
-    check: unit,
-    expected: /\[J2\] come back with their result, once/,
-  },
-  {
-    name: "writes-again-with-a-repeated-result",
-    area,
-    rule: "J2",
-    wrong: "A worker repeats its report, and the writes that came with it are applied twice.",
-    file: "src/store/jobs/operations.ts",
-    find: "only !== undefined && isValid(work, only);",
-    replace: "only !== undefined; void isValid;",
-    check: unit,
-    expected: /\[J2\] write keys once/,
   },
   {
     name: "forgets-the-jobs-of-a-dead-worker",

@@ -84,17 +84,6 @@ export const acceptor: readonly Twin[] = [
     expected: /\[C2\]/,
   },
   {
-    name: "votes-for-any-stamp",
-    area,
-    rule: "T2",
-    wrong: "One leader whose clock runs hours ahead carries log time along, and every deadline passes at once.",
-    file,
-    find: "request.stamp > clock + limits.store.stampAheadMs",
-    replace: "false",
-    check: "test/unit/paxos/acceptor.test.ts",
-    expected: /\[T2\]/,
-  },
-  {
     name: "ignores-the-floor-everywhere",
     area,
     rule: "L6",

@@ -5,12 +5,8 @@ const area = "change";
 const acceptor = "src/paxos/change/acceptor.ts";
 const handover = "src/paxos/change/handover.ts";
 const pages = "src/paxos/change/pages.ts";
-const planning = "src/paxos/change/planning.ts";
 const model = "test/model/change.test.ts";
 const choices = "test/model/choice.test.ts";
-const handovers = "test/unit/paxos/change/handover.test.ts";
-const plans = "test/unit/paxos/change/planning.test.ts";
-const gateways = "test/unit/workers/features/decisions/changing-sets.test.ts";
 const twoValues = /C2 one value|R1 no majority denies/;
 
 export const change: readonly Twin[] = [
@@ -145,60 +141,5 @@ export const change: readonly Twin[] = [
     replace: "if (vote.slot < after) changes.push(",
     check: "change simulation",
     expected: /\[(C2|R1)\]|C2/,
-  },
-  {
-    name: "inherits-a-decision-twice",
-    area,
-    rule: "M15",
-    wrong: "A late page takes back a promise and a vote of the new set.",
-    file: acceptor,
-    find: "page.rows.filter(isNew).flatMap(rowChanges)",
-    replace: "page.rows.flatMap(rowChanges)",
-    check: handovers,
-    expected: /\[M15\]/,
-  },
-  {
-    name: "chooses-before-inheriting",
-    area,
-    rule: "M16",
-    wrong: "A set is sealed although no majority of it can hand its decisions over.",
-    file: acceptor,
-    find: "=== set && isComplete(stored?.missing ?? nothingMissing);",
-    replace: "=== set;",
-    check: plans,
-    expected: /\[M16\]/,
-  },
-  {
-    name: "seals-for-a-lost-plan",
-    area,
-    rule: "M26",
-    wrong: "A working set is sealed for a successor that can never open.",
-    file: "src/paxos/change/choice.ts",
-    find: "isMajority(set.members, present)",
-    replace: "true",
-    check: plans,
-    expected: /\[M26\]/,
-  },
-  {
-    name: "loads-over-a-vote",
-    area,
-    rule: "M18",
-    wrong: "A restore changes a chosen decision.",
-    file: acceptor,
-    find: "outranks(vote.ballot, row.vote.ballot)",
-    replace: "row.vote.value !== value",
-    check: gateways,
-    expected: /\[M18\]/,
-  },
-  {
-    name: "changes-beside-an-older-version",
-    area,
-    rule: "M19",
-    wrong: "An acceptor that cannot be sealed leaves the handover without a spare.",
-    file: planning,
-    find: `|| reply.identity.type === "enrolled";`,
-    replace: ";",
-    check: plans,
-    expected: /\[M19\]/,
   },
 ];

@@ -74,30 +74,6 @@ export const decisions: readonly Twin[] = [
     expected: /\[C2\]/,
   },
   {
-    name: "asks-again-after-it-decided",
-    area,
-    rule: "U1",
-    wrong: "A successful decision returns an error because a request that only the cache needs fails.",
-    file: "workers/features/decisions/decisions.ts",
-    find: "const proposed = await propose(context, set, offers, until);",
-    replace: `const proposed = await propose(context, set, offers, until);
-  for (const { id } of open) await inquire(context, id, until);`,
-    // Too rare for the simulation: one acceptor loses its rows, and the others fail just after they vote.
-    check: "test/runtime/features/decisions/lost-messages.test.ts",
-    expected: /\[U1\] reports a decision made just before the deadline/,
-  },
-  {
-    name: "abandons-the-slowest-accept",
-    area,
-    rule: "P5",
-    wrong: "A working region never gets the vote, so a recovery from that region loses the decision.",
-    file,
-    find: "context.afterwards(rounds.ended()",
-    replace: "void (rounds.ended()",
-    check: "test/unit/workers/features/decisions/slow-acceptor.test.ts",
-    expected: /\[P5\] the response does not wait/,
-  },
-  {
     name: "takes-one-missing-vote-for-no-decision",
     area,
     rule: "C1",

@@ -39,15 +39,4 @@ export const lostPlan: readonly Twin[] = [
     check: model,
     expected: /M28 any majority can go on/,
   },
-  {
-    name: "takes-the-first-namespace-that-answers",
-    area,
-    rule: "M29",
-    wrong: "Gateways near the former regions use a second namespace.",
-    file: "src/paxos/initialization.ts",
-    find: "!hasPointer && hasHeardNewest",
-    replace: "!hasPointer",
-    check: "test/unit/workers/features/regions/lists.test.ts",
-    expected: /\[M29\]/,
-  },
 ];

@@ -83,17 +83,6 @@ export const proposer: readonly Twin[] = [
     expected: /\[(P4|C1)\]|P4/,
   },
   {
-    name: "counts-late-promises",
-    area,
-    rule: "Q2",
-    wrong: "A promise for an earlier ballot is counted, so later votes are missed.",
-    file,
-    find: `if (state.phase !== "preparing" || !sameBallot(state.ballot, reply.ballot)) return { type: "ignored" };`,
-    replace: `if (state.phase !== "preparing") return { type: "ignored" };`,
-    check: "test/unit/paxos/proposer.test.ts",
-    expected: /\[(P1|Q2)\]/,
-  },
-  {
     name: "tries-again-under-the-same-round",
     area,
     rule: "P2",

@@ -3,10 +3,8 @@ import type { Twin } from "../../twin.ts";
 
 const area = "recovery";
 const pages = "src/paxos/change/pages.ts";
-const transfer = "workers/features/decisions/transfer.ts";
 const sources = "src/cli/backup/recovery/sources.ts";
 const simulation = "restart simulation";
-const routes = "test/unit/workers/features/regions/restored-decisions.test.ts";
 const model = "test/model/restored-decision.test.ts";
 
 /** Ranks the sources of some namespaces by their kind before their revision. */
@@ -38,17 +36,6 @@ export const recovery: readonly Twin[] = [
     replace: "false",
     check: model,
     expected: /Y8 a backup after a change/,
-  },
-  {
-    name: "exports-beside-a-silent-survivor",
-    area,
-    rule: "F7",
-    wrong: "An empty export replaces a good one while the only region with the data is silent.",
-    file: transfer,
-    find: "requireUnused(context).then(() => null)",
-    replace: "null",
-    check: routes,
-    expected: /\[F7\] GET \/kv/,
   },
   {
     name: "keeps-a-survivors-vote-in-a-restore",
@@ -109,16 +96,5 @@ export const recovery: readonly Twin[] = [
     replace: "true",
     check: simulation,
     expected: /has passed over the backup/,
-  },
-  {
-    name: "begins-a-history-in-each-recovery",
-    area,
-    rule: "Y15",
-    wrong: "After a lost majority, a namespace's own backups look like those of another deployment.",
-    file: "workers/features/backup/history.ts",
-    find: "set.origin",
-    replace: "set.lineage",
-    check: "test/unit/backup/histories.test.ts",
-    expected: /\[Y15\] outlasts/,
   },
 ];

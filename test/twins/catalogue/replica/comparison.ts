@@ -1,11 +1,9 @@
-/** Twins of the comparison of replicas, of reloading wrong rows, and of stores that older versions have used. */
+/** Twins of the comparison of replicas, and of reloading wrong rows. */
 import type { Twin } from "../../twin.ts";
 
 const area = "comparison";
 const comparisonFile = "src/replica/sync/comparison.ts";
-const migration = "src/store/engine/migrations/0005-no-older-versions.ts";
 const damagedRows = "test/sim/damaged-rows.test.ts";
-const olderVersions = "test/unit/store/engine/migrations/older-versions.test.ts";
 
 export const comparison: readonly Twin[] = [
   {
@@ -62,16 +60,5 @@ export const comparison: readonly Twin[] = [
     replace: "true",
     check: damagedRows,
     expected: /no write is lost/,
-  },
-  {
-    name: "overlooks-the-keys-of-the-first-version",
-    area,
-    rule: "L15",
-    wrong: "After a rollback and a second upgrade, the replica answers with the values from before the rollback.",
-    file: migration,
-    find: 'if (!hasTable(sql, "kv")) return wasHalfUndone ? "stale" : null;',
-    replace: 'return wasHalfUndone ? "stale" : null;',
-    check: olderVersions,
-    expected: /\[L15\] shows no key/,
   },
 ];

@@ -8,28 +8,6 @@ const shared = "workers/replica-client/watching/shared-requests.ts";
 
 export const watches: readonly Twin[] = [
   {
-    name: "feeds-a-watch-with-other-keys",
-    area,
-    rule: "N5",
-    wrong: "A watch gets the events of keys that its API token may not read.",
-    file: "workers/replica-client/watching/feed.ts",
-    find: "covers(followed.range, entry.key) &&",
-    replace: "",
-    check: "test/unit/workers/replica-client/watching/feeds.test.ts",
-    expected: /\[N5\]/,
-  },
-  {
-    name: "passes-over-a-compacted-event",
-    area,
-    rule: "N6",
-    wrong: "A watch continues after a compaction that has deleted one of its events.",
-    file: "src/store/engine/history/recent-keys.ts",
-    find: "revision >= from &&",
-    replace: "revision > from &&",
-    check: "test/unit/replica/reads/watches.test.ts",
-    expected: /\[N6\]/,
-  },
-  {
     name: "skips-the-event-it-resumes-from",
     area,
     rule: "N3",

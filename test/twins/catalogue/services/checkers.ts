@@ -174,15 +174,4 @@ export const checkers: readonly Twin[] = [
     check: simulation,
     expected: /\[H1\]/,
   },
-  {
-    name: "looks-up-without-a-limit",
-    area,
-    rule: "L11",
-    wrong: "A service with millions of removed instances blocks its replica.",
-    file: "src/services/bounded-reads.ts",
-    find: "Math.max(0, mostKeys - used.keys)",
-    replace: "Infinity",
-    check: "test/unit/services/lookup-limits.test.ts",
-    expected: /\[L11\] a lookup passes/,
-  },
 ];

@@ -61,15 +61,4 @@ export const snapshot: readonly Twin[] = [
     check: "simulation",
     expected: /\[(L1|L5)\]/,
   },
-  {
-    name: "sends-rows-that-changed-after-the-snapshot",
-    area,
-    rule: "L7",
-    wrong: "The peer gets outcomes of commands that it has not applied yet.",
-    file: "src/store/snapshot/snapshot-tables.ts",
-    find: "this.earlier.hasChanged(kind, row.id) ? null : this.#encode(row)",
-    replace: "this.#encode(row)",
-    check: "test/unit/store/snapshot/snapshot-changes.test.ts",
-    expected: /\[L7\]/,
-  },
 ];

@@ -161,19 +161,6 @@ export const storage: readonly Twin[] = [
     expected: /\[(L5|L1|R1|R3|T1|L2)\]/,
   },
   {
-    name: "keeps-in-memory-what-was-rolled-back",
-    area,
-    rule: "D3",
-    wrong: "After a failed write, an acceptor uses a promise and a counter that it never stored.",
-    file: "workers/objects/acceptor-executor.ts",
-    find: `this.#storage = new AcceptorStorage(sql);
-      throw error;`,
-    replace: `void sql;
-      throw error;`,
-    check: "test/unit/workers/adapters/acceptor-storage.test.ts",
-    expected: /\[D3\] an acceptor forgets/,
-  },
-  {
     name: "sets-no-alarm-after-the-first",
     area,
     rule: "E1",

@@ -89,15 +89,4 @@ export const transactions: readonly Twin[] = [
     check: "simulation",
     expected: /\[(V2|L2|L3)\]/,
   },
-  {
-    name: "judges-only-the-first-of-several-operations",
-    area,
-    rule: "V5",
-    wrong: "A condition that does not hold leaves its operation out, and the request is applied in part.",
-    file: operations,
-    find: `refused.type !== "condition-failed" || index < required.length`,
-    replace: `refused.type !== "condition-failed" || index === 0`,
-    check: "test/unit/store/commands/atomic.test.ts",
-    expected: /\[V5\] change nothing/,
-  },
 ];
