@@ -1,5 +1,5 @@
 /**
- * `npm run bench:backup`: `synod backup` and `synod restore` next to `etcdctl snapshot save` and `restore`, with the same keys.
+ * `npm run bench -- backup`: `synod backup` and `synod restore` next to `etcdctl snapshot save` and `restore`, with the same keys.
  * Needs Linux, and Debian's etcd and etcdctl. Everything listens on loopback.
  *
  *   node bench/backup.ts [KEYS] [--no-etcd]
@@ -127,7 +127,7 @@ async function measureEtcd(): Promise<string[][]> {
 
 try {
   printHead(
-    "npm run bench:backup",
+    "npm run bench -- backup",
     `${keys.toLocaleString("en")} keys of 12 bytes with 64 hexadecimal digits, three processes of each system. Processor time includes the servers.
 Memory: the command's peak, and the largest growth of one server, both resident and sampled every 100 ms.
 synod restore verifies, and writes to all three running regions. etcdctl's restore writes the directory of one stopped member.`,

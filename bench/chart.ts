@@ -1,5 +1,5 @@
 /**
- * `npm run bench:chart -- FILE...`: prints the tables of the performance page from files of `npm run bench -- --json`, and
+ * `npm run bench -- chart FILE...`: prints the tables of the performance page from files of `npm run bench -- --json`, and
  * redraws its chart. The tables and the chart state the run of each figure.
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -22,6 +22,6 @@ function main(files: readonly string[]): void {
 try {
   main(process.argv.slice(2));
 } catch (error) {
-  console.error(`bench:chart: ${(error as Error).message}`);
+  console.error(`bench: ${(error as Error).message}`);
   process.exitCode = 2;
 }

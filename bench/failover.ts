@@ -1,6 +1,6 @@
 /**
  * How long clients go without a new decision when the leader's region dies or hangs, and the same for etcd's
- * create-if-absent. Used by `npm run bench:takeover`, beside the puts of `gap.ts`.
+ * create-if-absent. Used by `npm run bench -- takeover`, beside the puts of `gap.ts`.
  */
 import { randomUUID } from "node:crypto";
 import type { Cluster } from "../src/launcher/cluster.ts";

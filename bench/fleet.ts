@@ -1,5 +1,5 @@
 /**
- * `npm run bench:fleet`: simulates many service instances in virtual time. Measures the cost of registrations and
+ * `npm run bench -- fleet`: simulates many service instances in virtual time. Measures the cost of registrations and
  * renewals, how long dead instances stay listed, the mass expiry guard, and which clients a change wakes. Exits with 1
  * if a lookup misses an instance that it must contain.
  * Usage: node bench/fleet.ts [INSTANCES] [MINUTES]
@@ -22,7 +22,7 @@ const per1000 = ({ renewals, requests, slots, rows, votes }: Used): readonly str
   [requests, slots, rows, votes].map((one) => number((1000 * one) / renewals));
 
 printHead(
-  `npm run bench:fleet -- ${instances} ${minutes}`,
+  `npm run bench -- fleet ${instances} ${minutes}`,
   `${number(instances)} instances of ${shape.services} services in 3 regions, ttl ${ttlMs / 1000} s, renewed every ${renewEveryMs / 1000} s, up to 1,000 in a request. ` +
     "Virtual time; the gateway's, replicas' and acceptors' real code and SQLite, in test/sim's world. " +
     "A look asks each region for every service; while something happens there is one every second.",

@@ -1,6 +1,6 @@
 /**
  * How long clients go without an acknowledged write when the region that leads dies or hangs under load. Used by `npm run
- * bench:takeover` and `npm run bench:wan`.
+ * bench -- takeover` and `npm run bench -- latency`.
  */
 import type { Cluster } from "../src/launcher/cluster.ts";
 import { leaderAt, urlOf } from "../test/support/processes/gateway.ts";

@@ -1,8 +1,8 @@
 /**
- * `npm run bench:growth`: how latency, memory, disk and the time of a cold start grow with keys, watchers, the size of
+ * `npm run bench -- growth`: how latency, memory, disk and the time of a cold start grow with keys, watchers, the size of
  * values, the length of the log, and namespaces. The first of each row is what the others are compared with.
  *
- *   node bench/growth.ts [--quick] [--only keys|watchers|values|namespaces|log|transfer]
+ *   node bench/growth.ts [--quick] [--only keys|watchers|values|namespaces|log]
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,12 +12,11 @@ import { startCounted, type Counted } from "../test/support/cost/counted.ts";
 import { keys } from "./growth/keys.ts";
 import { log } from "./growth/log.ts";
 import { namespaces } from "./growth/namespaces.ts";
-import { transfer } from "./growth/transfer.ts";
 import { values } from "./growth/values.ts";
 import { watchers } from "./growth/watchers.ts";
 import { print, printHead } from "../test/support/measuring/report.ts";
 
-const parts = { keys, watchers, values, namespaces, log, transfer };
+const parts = { keys, watchers, values, namespaces, log };
 const { values: options } = parseArgs({
   options: { quick: { type: "boolean", default: false }, only: { type: "string", multiple: true } },
 });
@@ -39,7 +38,7 @@ async function start(name: string): Promise<Counted> {
 }
 
 printHead(
-  `npm run bench:growth${options.quick ? " -- --quick" : ""}`,
+  `npm run bench -- growth${options.quick ? " -- --quick" : ""}`,
   `Medians, each size once in every round, in brackets the ratio to the first. Three regions in one process of the runtime, the client in this one; log: see there.
 The counting Worker of npm run cost, which adds the same to every size.`,
 );

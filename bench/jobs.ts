@@ -1,19 +1,15 @@
-/** `npm run bench:jobs`: Synod's job queues against its own puts and against BullMQ, in turns within one run. */
+/** `npm run bench -- jobs`: Synod's job queues against its own puts and against BullMQ, in turns within one run. */
 import { explain, UsageError } from "../src/program/errors.ts";
 import { readFlags } from "../src/cli/flags.ts";
 import { Synod } from "../src/client/index.ts";
 import { startCluster } from "../src/launcher/cluster.ts";
 import { limits } from "../src/support/limits.ts";
 import { urlOf } from "../test/support/processes/gateway.ts";
-import { syncs } from "./compare/disk.ts";
 import { Resources } from "../test/support/measuring/resources.ts";
 import { startCounted, type Counted } from "../test/support/cost/counted.ts";
-import { rowsByTable } from "../test/support/cost/counts.ts";
-import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
-import { measureBacklog } from "./jobs/backlog.ts";
+import { SteadyNamespace } from "./cost/jobs.ts";
 import { startBullMq } from "./jobs/bullmq.ts";
 import { byClients, data, type Contender } from "./jobs/contender.ts";
-import { compareHandlers } from "./jobs/handlers.ts";
 import { startTimes, type Placement } from "./jobs/starts.ts";
 import { ratesOf, sharedRateOf, timed, type Load, type Rate } from "./jobs/turns.ts";
 import { median, print, printHead, printTable } from "../test/support/measuring/report.ts";
@@ -21,16 +17,14 @@ import { wanTable } from "./wan/matrix.ts";
 
 const help = `Job queues: Synod against its own puts and against BullMQ. Needs redis-server and the npm registry.
 
-  npm run bench:jobs -- [flags]
+  npm run bench -- jobs [flags]
 
   --short       one round with fewer loads, in about two minutes
   --rounds N    turns of each system under each load (3)
-  --only PART   adds, rates, starts, rows, or handlers, which needs neither Redis nor the registry
-  --backlog N   instead: counts the rows that a claim reads while N jobs wait
+  --only PART   adds, rates, or starts
 `;
 
-const parts = ["rows", "adds", "rates", "starts"] as const;
-const replicas = 3;
+const parts = ["adds", "rates", "starts"] as const;
 
 interface Run {
   readonly resources: Resources;
@@ -144,20 +138,6 @@ async function starts({ resources, synod, steady, isShort }: Run): Promise<reado
   return lines;
 }
 
-async function rows({ steady }: Run): Promise<readonly Line[]> {
-  const lines: Line[] = [];
-  for (const load of jobLives) {
-    const tables = rowsByTable(await steady.countLives(load))
-      .filter(([table]) => table.startsWith("replica: "))
-      .map(([table, count]) => [table.slice("replica: ".length), count / replicas / load.calls / load.batch] as const);
-    const sum = tables.reduce((total, [, count]) => total + count, 0);
-    const note = tables.flatMap(([table, count]) => (count < 0.01 ? [] : [`${table} ${count.toFixed(2)}`])).join(", ");
-    const title = `rows at each replica: ${load.title}`;
-    lines.push({ title, own: sum.toFixed(2), other: "", ratio: sum, goal: { atMost: 5 }, note });
-  }
-  return lines;
-}
-
 function cellsOf({ title, own, other, ratio, goal, note }: Line): readonly string[] {
   const cells = [title, own, other, other === "" ? "" : ratio.toFixed(2)];
   if (goal === null) return [...cells, "", note];
@@ -171,17 +151,17 @@ async function compare(resources: Resources, rounds: number, isShort: boolean, o
   const synod = await startCounted(resources.subdirectory("single"), 600);
   resources.add(async () => synod.single.stop());
   printHead(
-    ["npm run bench:jobs --", ...process.argv.slice(2)].join(" "),
+    ["npm run bench -- jobs", ...process.argv.slice(2)].join(" "),
     `Synod: three copies in one process, with counters. ${versions} with appendfsync always: one copy. All clients share one process.
 Jobs have ${JSON.stringify(data).length} bytes. Both queues keep ${limits.jobs.endedJobs} ended jobs, and delete one for each new one. Synod also deletes its history.
-Medians of ${rounds} rounds. One sync of the disk takes ${syncs(resources, 1).p50Ms.toFixed(2)} ms.`,
+Medians of ${rounds} rounds.`,
   );
   const steady = new SteadyNamespace(synod);
   await steady.fill();
   const lines: Line[] = [];
   for (const part of parts.filter((one) => only === undefined || one === only)) {
     process.stderr.write(`measuring: ${part}\n`);
-    lines.push(...(await { adds, rates, starts, rows }[part]({ resources, synod, steady, bullMq, rounds, isShort })));
+    lines.push(...(await { adds, rates, starts }[part]({ resources, synod, steady, bullMq, rounds, isShort })));
   }
   printTable([["", "Synod", "compared with", "ratio", "goal", ""], ...lines.map(cellsOf)]);
 }
@@ -192,26 +172,15 @@ function integerIn(flag: string, text: string, least: number, most: number): num
 }
 
 async function main(): Promise<void> {
-  const flags = readFlags(["rounds", "only", "backlog"], process.argv.slice(2), 0, ["short"]);
+  const flags = readFlags(["rounds", "only"], process.argv.slice(2), 0, ["short"]);
   if (flags.help) return print(help);
   const isShort = flags.switches.has("short");
-  const { rounds = isShort ? "1" : "3", only, backlog } = flags.values;
-  if (only !== undefined && only !== "handlers" && !parts.some((one) => one === only))
-    throw new UsageError(`--only takes ${parts.join(", ")}, handlers`);
+  const { rounds = isShort ? "1" : "3", only } = flags.values;
+  if (only !== undefined && !parts.some((one) => one === only))
+    throw new UsageError(`--only takes ${parts.join(", ")}`);
   const resources = await Resources.open();
   try {
-    if (backlog === undefined) {
-      const count = integerIn("--rounds", rounds, 1, 100);
-      if (only !== "handlers") await compare(resources, count, isShort, only);
-      if (only === undefined || only === "handlers") await compareHandlers(resources, count);
-      return;
-    }
-    const waiting = integerIn("--backlog", backlog, 2_000, limits.jobs.waitingJobs);
-    printHead(
-      `npm run bench:jobs -- --backlog ${waiting}`,
-      "Rows of all replicas and acceptors; medians of three requests.",
-    );
-    if (!(await measureBacklog(resources, waiting))) process.exitCode = 1;
+    await compare(resources, integerIn("--rounds", rounds, 1, 100), isShort, only);
   } finally {
     await resources.end();
   }

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:limits`: runs the most expensive requests at the full size of their limits, and just beyond. Fails if an
+ * `npm run bench -- limits`: runs the most expensive requests at the full size of their limits, and just beyond. Fails if an
  * answer is wrong, or if the heap of 96 MB is not enough. Prints the processor time, of which the platform allows 30 s.
  */
 import { deepStrictEqual } from "node:assert";
@@ -55,7 +55,7 @@ const instances = `${instancesPrefix(service)}synod\0`;
 const lookup: Query = { type: "instances", lookup: wholeService(service) };
 const counted = (count: number): string => count.toLocaleString("en");
 
-printHead("npm run bench:limits", "Each store is in Node's SQLite, in memory.");
+printHead("npm run bench -- limits", "Each store is in Node's SQLite, in memory.");
 
 inNewStore((driver) => {
   const sorted = { ...allOf(range), sort: { target: "mod", descending: true } } as const;

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:memory`: what a store with very many keys takes of the memory that it shares with all objects of an
+ * `npm run bench -- memory`: what a store with very many keys takes of the memory that it shares with all objects of an
  * isolate (128 MB on the platform). Nothing may grow with the number of keys beyond one page of what is read.
  *
  *   node bench/memory.ts [KEYS ...]
@@ -40,7 +40,7 @@ function measure(keys: number): readonly Measured[] {
 }
 
 printHead(
-  "npm run bench:memory",
+  "npm run bench -- memory",
   `A store on a file, in a process of its own for each size. Keys of 12 bytes, values of 16; one key in ten is tied to one of 100 leases, one in ten to another.
 Peak: the heap and the buffers of rows, seen at every statement, above what was in use before; some of it is garbage not yet collected.
 Kept: what is still in use afterwards. RSS: growth of the whole process, SQLite's own cache of 2 MB included.`,

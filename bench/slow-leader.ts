@@ -1,4 +1,4 @@
-/** Writes while the leader's region is alive but slow, and under an overload. Used by `npm run bench:takeover`. */
+/** Writes while the leader's region is alive but slow, and under an overload. Used by `npm run bench -- takeover`. */
 import type { Cluster } from "../src/launcher/cluster.ts";
 import { roundTrip, type RoundTrips } from "../src/launcher/links/round-trips.ts";
 import { highestRound, leaderAt, pause, statusOf, urlOf } from "../test/support/processes/gateway.ts";

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:takeover`: how long clients in the other regions wait when the leader's region dies (SIGKILL), hangs
+ * `npm run bench -- takeover`: how long clients in the other regions wait when the leader's region dies (SIGKILL), hangs
  * (SIGSTOP) or is slow under load, without and with distance between the regions.
  *
  *   node bench/takeover.ts [TIMES] [only=failed|slow|overload]
@@ -107,5 +107,5 @@ async function showOverload(): Promise<void> {
 const parts = Object.entries({ failed: showFailed, slow: showSlow, overload: showOverload });
 const chosen = parts.filter(([name]) => only === undefined || name === only);
 if (chosen.length === 0) throw new Error(`only= knows ${parts.map(([name]) => name).join(", ")}`);
-printHead(`npm run bench:takeover -- ${args.join(" ")}`, "After a fault, every acknowledged write is read back.");
+printHead(`npm run bench -- takeover ${args.join(" ")}`, "After a fault, every acknowledged write is read back.");
 for (const [, show] of chosen) await show();

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:versions -- DIR [LOAD] [--together]`: compares this checkout's cluster with that of DIR, which needs its packages
+ * `npm run bench -- versions DIR [LOAD] [--together]`: compares this checkout's cluster with that of DIR, which needs its packages
  * installed. They alternate under the same load, and the result is the ratio within each round. A single LOAD gets more
  * rounds. With `--together` both run at once, so that changes of the machine's speed affect them alike.
  */
@@ -74,10 +74,10 @@ async function run(resources: Resources, root: string): Promise<void> {
   printTable(rows);
 }
 
-if (other === undefined) throw new TypeError("which other checkout? npm run bench:versions -- DIR [LOAD] [--together]");
+if (other === undefined) throw new TypeError("which other checkout? npm run bench -- versions DIR [LOAD] [--together]");
 if (contests.length === 0) throw new TypeError(`LOAD is one of ${[...new Set(all.map(([load]) => load))].join(", ")}`);
 printHead(
-  "npm run bench:versions",
+  "npm run bench -- versions",
   `Medians of ${turns.rounds} rounds of ${turns.seconds} s in which both ${values.together ? "run at once" : "have a turn"}.`,
 );
 const resources = await Resources.open();

@@ -1,33 +1,24 @@
 /**
- * `npm run bench:wan`: latencies of Synod and etcd in five regions, with the round trips of `test/support/wan-matrix.json`.
- * Prints each figure with its theoretical minimum. Also measures a load that moves, a leader that dies under load, and
- * the replacement of a region.
- * Usage: node bench/wan.ts [ROUNDS] [COUNT] [only=latency|drift|takeover|replacement]
+ * `npm run bench -- latency`: latencies of Synod and etcd in five regions, with the round trips of `test/support/wan-matrix.json`.
+ * Prints each figure with its theoretical minimum.
+ * Usage: npm run bench -- latency [ROUNDS] [COUNT]
  */
 import { startCluster, type Cluster } from "../src/launcher/cluster.ts";
-import { roundTrip } from "../src/launcher/links/round-trips.ts";
 import { untilStopSignal } from "../src/program/signals.ts";
-import { takeOver } from "./gap.ts";
-import { median, print, printHead, printTable } from "../test/support/measuring/report.ts";
+import { print, printHead, printTable } from "../test/support/measuring/report.ts";
 import { electionMs, heartbeatMs, installedEtcd, startEtcdCluster, type EtcdCluster } from "./wan/etcd.ts";
 import { Floor } from "./wan/floor.ts";
 import { etcdRound, synodReads, synodWrites } from "./wan/latency.ts";
-import { describeMachine } from "./wan/machine.ts";
 import { wanRegions, wanRoundTrips, wanTable } from "./wan/matrix.ts";
-import { movingLoad, periodRow } from "./wan/moving-load.ts";
-import { replaceUnderLoad } from "./wan/replacement.ts";
 import { Samples } from "./wan/samples.ts";
 
 const [rounds = 5, count = 12] = process.argv
   .slice(2)
   .filter((arg) => /^\d+$/.test(arg))
   .map(Number);
-const only = process.argv.find((arg) => arg.startsWith("only="))?.slice("only=".length);
 const floor = new Floor(wanRegions, wanRoundTrips);
 const { best, worst } = floor.placements;
 const placements = [best, worst];
-const movingSeconds = rounds < 5 ? 40 : 60;
-const takeoverClients = 2;
 
 /** The running clusters. They are also stopped if the user interrupts the benchmark. */
 const running = new Set<{ readonly stop: () => Promise<void> }>();
@@ -115,50 +106,8 @@ delays: ${etcd.proxies.named}; ${etcd.proxies.unnamed} others, which only probe,
   }
 }
 
-async function showDrift(cluster: Cluster): Promise<void> {
-  print("A load of three clients that moves region; ms. The last column is the longest wait of any of them.\n");
-  const stretches = await movingLoad(cluster, [best, worst, best], movingSeconds);
-  const rows = stretches.map((stretch) => periodRow(stretch, floor.write(stretch.from, stretch.leader)));
-  printTable([["load in", "leader", "for", "writes", "p50 / p99", "floor", "longest"], ...rows]);
-}
-
-async function showTakeover(cluster: Cluster): Promise<void> {
-  const goal = 3 * floor.largest + 500;
-  const gaps: number[] = [];
-  for (let time = 0; time < rounds; time += 1) {
-    gaps.push(...(await takeOver(cluster, "SIGKILL", time, takeoverClients)));
-  }
-  print(`The leader's region killed under load (${takeoverClients} writers in each region), ${rounds} times: the longest
-time of each client elsewhere without an acknowledged write.\n`);
-  printTable([
-    ["clients", "median", "worst", "goal: 3 × largest round trip + 500 ms"],
-    [
-      String(gaps.length),
-      `${median(gaps).toFixed(0)} ms`,
-      `${Math.max(...gaps).toFixed(0)} ms`,
-      `${goal.toFixed(0)} ms: ${Math.max(...gaps) < goal ? "met" : "missed"}`,
-    ],
-  ]);
-}
-
-async function showReplacement(cluster: Cluster): Promise<void> {
-  print(`A region loses its storage and is replaced, with one writer in each region. The pause is a writer's longest write less
-its usual one; ms. The round trip is from the leader to the nearest majority without the lost region.\n`);
-  const rows = [["leader", "lost", "round trip", "pause, median", "worst", "failed writes", "whole change"]];
-  for (let time = 0; time < rounds; time += 1) {
-    const { leader, lost, pausesMs, failedWrites, tookMs } = await replaceUnderLoad(cluster, time);
-    const trips = wanRegions
-      .filter((region) => region !== lost)
-      .map((region) => roundTrip(wanRoundTrips, leader, region));
-    const trip = trips.toSorted((a, b) => a - b)[Math.floor(wanRegions.length / 2)] ?? 0;
-    const figures = [trip, median(pausesMs), Math.max(...pausesMs), failedWrites, tookMs];
-    rows.push([leader, lost, ...figures.map((figure) => figure.toFixed(0))]);
-  }
-  printTable(rows);
-}
-
 printHead(
-  "npm run bench:wan",
+  "npm run bench -- latency",
   `Round trips of test/support/wan-matrix.json between ${wanRegions.join(", ")}, half in each direction; an acceptor and a replica in
 each. One client, one request at a time, at its own region's gateway or member, without delay between the two; ${rounds}
 rounds of ${count} requests of each kind, Synod and etcd turn about. Both on disk. Everything shares this machine's cores.`,
@@ -166,9 +115,7 @@ rounds of ${count} requests of each kind, Synod and etcd turn about. Both on dis
 const cluster = await startCluster({ regions: wanRegions, rtt: wanTable });
 running.add(cluster);
 try {
-  print(await describeMachine(cluster.regions[0]?.url ?? ""));
-  const parts = { latency: showLatencies, drift: showDrift, takeover: showTakeover, replacement: showReplacement };
-  for (const [name, show] of Object.entries(parts)) if (only === undefined || only === name) await show(cluster);
+  await showLatencies(cluster);
 } finally {
   await cluster.stop();
 }

@@ -1,5 +1,5 @@
 /**
- * `npm run check:package`: packs the package, prints its sizes, and runs publint and attw on the tarball.
+ * `npm run suite -- package`: packs the package, prints its sizes, and runs publint and attw on the tarball.
  * `test/processes/package.test.ts` enforces the limit of the tarball's size.
  */
 import { spawnSync } from "node:child_process";
@@ -24,7 +24,7 @@ try {
     ["attw", tarball, "--profile", "esm-only", "--format", "table-flipped", "--no-definitely-typed"],
   ] as const) {
     const { status, error } = spawnSync(tool, args, { stdio: "inherit" });
-    if (error !== undefined) console.error(`${tool} cannot be started: run npm ci, then npm run check:package`);
+    if (error !== undefined) console.error(`${tool} cannot be started: run npm ci, then npm run suite -- package`);
     if (status !== 0) process.exitCode = 1;
   }
 } finally {

@@ -69,7 +69,7 @@ async function runQuick(): Promise<boolean> {
 
 /** The recipes install their own packages, and their own Vitest. */
 async function runRecipes(): Promise<Pick<Run, "passed">> {
-  const child = spawn("npm run test:recipes", { shell: true, stdio: ["ignore", "inherit", "inherit"] });
+  const child = spawn("npm run suite -- recipes", { shell: true, stdio: ["ignore", "inherit", "inherit"] });
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => child.kill(signal));
   await once(child, "close");
   return { passed: child.exitCode === 0 };

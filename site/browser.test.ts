@@ -1,4 +1,4 @@
-/** `npm run test:docs`: uses the website in the `chromium` on the PATH, or in the browser that `CHROMIUM` names. */
+/** `npm run suite -- site`: uses the website in the `chromium` on the PATH, or in the browser that `CHROMIUM` names. */
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
 import { after, test } from "node:test";

@@ -63,6 +63,6 @@ jobs:
         with:
           node-version: 24
       - run: npm ci
-      - run: npm run test:docs
+      - run: npm run suite -- site
         env:
           CHROMIUM: /usr/bin/google-chrome

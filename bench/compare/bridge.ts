@@ -57,11 +57,11 @@ export async function printBridge(
       all.push(subject, rival);
       const shared = cells({ title: `gRPC: ${loads[load]}`, connections: String(connections), subject, rival });
       const bridges = median(subject.turns.map(({ byRoleUs }) => byRoleUs?.[bridgeRole] ?? Number.NaN));
-      rows.push([...shared.slice(0, -1), bridges.toFixed(0), [subject, rival].map(generatorCores).join(", ")]);
+      rows.push([...shared, bridges.toFixed(0), [subject, rival].map(generatorCores).join(", ")]);
     }
   }
   const added = ["the bridges' part of Synod's CPU, µs", "cores that the generator uses with Synod, etcd"];
-  printTable([["load", "callers", ...head.slice(2, -1), ...added], ...rows]);
+  printTable([["load", "callers", ...head.slice(2), ...added], ...rows]);
   return all;
 }
 

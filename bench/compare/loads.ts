@@ -98,7 +98,7 @@ function batch(language: Api, first: number): string {
 }
 
 /** All of it is ASCII, so characters are bytes. */
-export function http(method: string, path: string, body?: string): string {
+function http(method: string, path: string, body?: string): string {
   const length = body === undefined ? "" : `Content-Length: ${body.length}\r\n`;
   return `${method} ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\n${length}\r\n${body ?? ""}`;
 }

@@ -1,9 +1,9 @@
 /** Parses the command line of `npm run bench`. Called only by `bench/main.ts`. */
 import { parseArgs } from "node:util";
 
-export const help = `Synod beside etcd, BullMQ and the runtime's own limits, on this machine.
+export const help = `Synod beside etcd and BullMQ, on this machine.
 
-  npm run bench -- [flags]
+  npm run bench -- throughput [flags]
 
   --quick              one round of 1 s: within three minutes
   --rounds N           how often everybody has a turn (5)
@@ -12,29 +12,16 @@ export const help = `Synod beside etcd, BullMQ and the runtime's own limits, on 
   --callers A,B        concurrent calls of a library (1,64,512)
   --burst N            the library's puts at once, for its peak memory (100000; with --quick 10000)
   --watchers N         of the fan-out (500)
-  --only A,B           of library, decisions, puts, linearizable, local, mixed, batch, fan-out, disk, fairness, tokens,
-                       bridge (these by default), library-decisions and library-locks (parts of library), watched, probe
+  --only A,B           of library, decisions, puts, linearizable, local, mixed, batch, fan-out,
+                       bridge (these by default), library-decisions and library-locks (parts of library)
   --json FILE          every round, for programs
 
 Needs etcd and wrk. For BullMQ, the part "library" needs redis-server and the npm registry.
 `;
 
-const parts = [
-  "library",
-  "decisions",
-  "puts",
-  "linearizable",
-  "local",
-  "mixed",
-  "batch",
-  "fan-out",
-  "disk",
-  "fairness",
-  "tokens",
-  "bridge",
-] as const;
+const parts = ["library", "decisions", "puts", "linearizable", "local", "mixed", "batch", "fan-out", "bridge"] as const;
 /** These run only if they are named. */
-const extras = ["library-decisions", "library-locks", "watched", "probe"] as const;
+const extras = ["library-decisions", "library-locks"] as const;
 const known = [...parts, ...extras];
 
 export type Part = (typeof known)[number];

@@ -1,15 +1,13 @@
 /**
- * Starts Synod as users do: `npm run cluster` with three processes, or `npm start` with one. Called by `bench/main.ts`,
+ * Starts Synod as users do: `npm run cluster` with three processes. Called by `bench/main.ts`,
  * whose `Resources` stop it.
  */
-import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { eventually, leaderAt } from "../../test/support/processes/gateway.ts";
+import { leaderAt } from "../../test/support/processes/gateway.ts";
 import type { Resources } from "../../test/support/measuring/resources.ts";
 import type { System } from "../../test/support/measuring/system.ts";
-import { treesOf } from "../../test/support/measuring/usage.ts";
 
 const script = (name: string): string => fileURLToPath(new URL(`../../scripts/${name}.ts`, import.meta.url));
 
@@ -46,21 +44,4 @@ export async function startSynodCluster(resources: Resources, root?: string, tok
   }
   const roots = [{ role: "launcher", pid: child.pid }, ...regions.map(({ region, pid }) => ({ role: region, pid }))];
   return { name: "Synod", language: "synod", gateways, roots };
-}
-
-export async function startSynodSingle(resources: Resources): Promise<System> {
-  const flags = ["--port", "0", "--data", resources.subdirectory("single")];
-  const child = resources.spawn(process.execPath, [script("start"), ...flags], ["ignore", "pipe", "pipe"], "SIGINT");
-  resources.log.follow(child.stderr);
-  if (child.stdout === null || child.pid === undefined) throw new Error("npm start has no output");
-  const lines = createInterface({ input: child.stdout });
-  const [line] = (await Promise.race([once(lines, "line"), once(child, "close")])) as [unknown];
-  const url = /http:\S+/.exec(String(line))?.[0];
-  if (url === undefined) throw new Error("npm start has ended");
-  await eventually("npm start", async () =>
-    (await fetch(`${url}/kv/bench`, { method: "PUT", body: "hello" })).ok ? true : null,
-  );
-  const launcher = child.pid;
-  const roots = treesOf([launcher]).map(({ pid }) => ({ role: pid === launcher ? "launcher" : "runtime", pid }));
-  return { name: "npm start", language: "synod", gateways: [url], roots };
 }

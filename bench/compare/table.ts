@@ -7,8 +7,6 @@ export interface Row {
   readonly connections: string;
   readonly subject: Series;
   readonly rival?: Series | undefined;
-  /** The runtime's upper bounds: a Worker, an empty object call, a written row, a replicated row. */
-  readonly ceilings?: readonly (Series | undefined)[];
 }
 
 export const head = [
@@ -21,10 +19,9 @@ export const head = [
   "etcd p50, p99, ms",
   "Synod CPU, µs each",
   "etcd CPU, µs each",
-  "share of Worker, object, row, three rows",
 ] as const;
 
-export function cells({ title, connections, subject, rival, ceilings = [] }: Row): readonly string[] {
+export function cells({ title, connections, subject, rival }: Row): readonly string[] {
   return [
     title,
     connections,
@@ -35,7 +32,6 @@ export function cells({ title, connections, subject, rival, ceilings = [] }: Row
     latencies(rival),
     processorTime(subject),
     processorTime(rival),
-    ceilings.map((ceiling) => share(subject, ceiling)).join(", "),
   ];
 }
 
@@ -54,7 +50,7 @@ export function spread(values: readonly number[], digits: number): string {
 const middle = (series: Series, of: (turn: Trial) => number | undefined): number =>
   median(series.turns.map((turn) => of(turn) ?? Number.NaN));
 
-export const rates = (series: Series | undefined): string =>
+const rates = (series: Series | undefined): string =>
   series === undefined
     ? ""
     : spread(
@@ -67,13 +63,7 @@ const latencies = (series: Series | undefined): string =>
     ? ""
     : `${middle(series, ({ p50Ms }) => p50Ms).toFixed(2)}, ${middle(series, ({ p99Ms }) => p99Ms).toFixed(2)}`;
 
-export function processorTime(series: Series | undefined): string {
+function processorTime(series: Series | undefined): string {
   if (series?.turns[0]?.cpuUs === undefined) return "";
   return middle(series, ({ cpuUs }) => cpuUs).toFixed(0);
-}
-
-function share(subject: Series, ceiling: Series | undefined): string {
-  if (ceiling === undefined) return "-";
-  const [reached, possible] = [subject, ceiling].map((one) => middle(one, ({ perSecond }) => perSecond));
-  return `${((100 * (reached ?? 0)) / (possible ?? 0)).toFixed(0)} %`;
 }

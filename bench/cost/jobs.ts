@@ -1,6 +1,6 @@
 /**
  * Counts the whole life of a job, from its add to its deletion, in a namespace that deletes as much as it writes. Used by
- * `npm run cost` and `npm run bench:jobs`.
+ * `npm run cost` and `npm run bench -- jobs`.
  */
 import { limits } from "../../src/support/limits.ts";
 import { byClients, data, queueName, times } from "../jobs/contender.ts";

@@ -1,4 +1,4 @@
-/** Shared by the parts of `npm run bench:growth`: a local Synod, interleaved timing, and resource usage. */
+/** Shared by the parts of `npm run bench -- growth`: a local Synod, interleaved timing, and resource usage. */
 import { readFileSync } from "node:fs";
 import { inTurn, keysFrom, type Client } from "../../test/support/cost/client.ts";
 import type { Counted } from "../../test/support/cost/counted.ts";

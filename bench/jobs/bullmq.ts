@@ -1,5 +1,5 @@
 /**
- * BullMQ on the real Redis, for `npm run bench` and `bench:jobs`. BullMQ is installed for the run from `packages/`, so that
+ * BullMQ on the real Redis. BullMQ is installed for the run from `packages/`, so that
  * `npm ci` does not need it. It claims and completes one job per call: a batch is 100 calls that share one connection.
  */
 import { execFileSync, spawnSync } from "node:child_process";

@@ -1,4 +1,4 @@
-/** What `npm run bench:jobs` needs from a job queue. Each call resolves when the server has acknowledged it. */
+/** What `npm run bench -- jobs` needs from a job queue. Each call resolves when the server has acknowledged it. */
 export interface Contender {
   readonly name: string;
   /** The server's first process, for its processor time. */

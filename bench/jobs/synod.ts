@@ -1,4 +1,4 @@
-/** Synod's side of `npm run bench:jobs`, through the client library and Node's `fetch`. */
+/** Synod's side of `npm run bench -- jobs`, through the client library and Node's `fetch`. */
 import { Synod } from "../../src/client/index.ts";
 import { data, queueName, times, type Contender, type OpenQueue } from "./contender.ts";
 

@@ -1,4 +1,4 @@
-/** The rates of `npm run bench:jobs`. Each measurement of a queue ends only when all its jobs are done. */
+/** The rates of `npm run bench -- jobs`. Each measurement of a queue ends only when all its jobs are done. */
 import { pause } from "../../test/support/processes/gateway.ts";
 import { treesOf } from "../../test/support/measuring/usage.ts";
 import { byClients, type Contender, type OpenQueue } from "./contender.ts";

@@ -1,7 +1,7 @@
 /**
  * Starts members of Debian's etcd behind the delays of `peer-proxies.ts`. Clients connect directly to their
  * region's member. Timeouts follow etcd's tuning guide: about one round trip for heartbeats, and ten for elections.
- * Used by `npm run bench:wan` and `npm run bench:takeover`.
+ * Used by `npm run bench -- latency` and `npm run bench -- takeover`.
  */
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";

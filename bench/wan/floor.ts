@@ -1,6 +1,6 @@
 /**
  * Computes minimum latencies from a matrix of round trips, without processing or disk time. No protocol that survives
- * the loss of a minority can be faster. Pure. Used by `npm run bench:wan`.
+ * the loss of a minority can be faster. Pure. Used by `npm run bench -- latency`.
  */
 import { roundTrip, type RoundTrips } from "../../src/launcher/links/round-trips.ts";
 

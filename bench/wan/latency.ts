@@ -1,6 +1,6 @@
 /**
  * One round of latencies of Synod and of etcd under the same distances: one client, one request at a time, at its own
- * region's gateway or member. Used by `npm run bench:wan`.
+ * region's gateway or member. Used by `npm run bench -- latency`.
  */
 import type { Cluster } from "../../src/launcher/cluster.ts";
 import { leaderAt, urlOf } from "../../test/support/processes/gateway.ts";

@@ -1,5 +1,5 @@
 /**
- * Five regions and their round trips, for `npm run bench:wan` and `npm run cluster -- --rtt` (`wan-matrix.json`). They are
+ * Five regions and their round trips, for `npm run bench -- latency` and `npm run cluster -- --rtt` (`wan-matrix.json`). They are
  * mean ping times between AWS regions on 2021-02-13, rounded to 0.1 ms. The directions differ by less than 0.1 ms.
  * Source: fantoch, the evaluation framework of Atlas and Tempo (github.com/vitorenesduarte/fantoch,
  * `latency_aws/2021_02_13`, commit 27486bad). wnam is us-west-1 (N. California), enam ca-central-1 (Montreal), weur

@@ -1,6 +1,6 @@
 /**
  * Times sequential requests over one persistent connection. Only one is in flight, so the times include no queueing.
- * Used by `npm run bench:wan` and `npm run bench:jobs`.
+ * Used by `npm run bench -- latency` and `npm run bench -- jobs`.
  */
 import { once } from "node:events";
 import { Agent, request } from "node:http";

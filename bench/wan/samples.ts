@@ -1,4 +1,4 @@
-/** Collects named latency samples over the rounds of `npm run bench:wan`, and formats them. */
+/** Collects named latency samples over the rounds of `npm run bench -- latency`, and formats them. */
 import { allowed } from "./floor.ts";
 import { percentile } from "./probe.ts";
 

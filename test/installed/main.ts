@@ -1,5 +1,5 @@
 /**
- * `npm run test:installed`: installs the packed package outside the repository, and runs every verb of the command, the
+ * `npm run suite -- installed`: installs the packed package outside the repository, and runs every verb of the command, the
  * library's examples and a recovery on Node 20. It fails if no scenario uses a verb or an example. Needs the npm registry.
  * `--only TEXT` runs the scenarios whose name contains the text. `--tarball FILE` tests that package instead.
  */

@@ -1,5 +1,5 @@
 /**
- * The short form of `npm run interop:etcd`: compares the etcd API with the real etcd, and runs one of its clients.
+ * The short form of `npm run suite -- etcd`: compares the etcd API with the real etcd, and runs one of its clients.
  * Skipped with a message if they are not installed.
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

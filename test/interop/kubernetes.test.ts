@@ -1,4 +1,4 @@
-/** The parts of `npm run interop:kubernetes` that need no Kubernetes. */
+/** The parts of `npm run suite -- kubernetes` that need no Kubernetes. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, it } from "vitest";

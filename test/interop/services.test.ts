@@ -1,5 +1,5 @@
 /**
- * The short form of `npm run interop:registry`: runs real Consul and DNS clients concurrently. A client that is not
+ * The short form of `npm run suite -- services`: runs real Consul and DNS clients concurrently. A client that is not
  * installed is skipped with a message.
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

@@ -85,5 +85,5 @@ it("wrangler builds a deployment that declares the classes in exports", async ()
   const code = 'export * from "synod/worker";\nexport { default } from "synod/worker";\n';
   writeFileSync(join(project, "src/index.ts"), code);
   writeFileSync(join(project, "wrangler.jsonc"), JSON.stringify(config));
-  expect(await run(root, ["npm", "run", "dry-run", "--", project])).toContain("Total Upload");
+  expect(await run(root, ["npm", "run", "suite", "--", "dry-run", project])).toContain("Total Upload");
 });

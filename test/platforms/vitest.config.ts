@@ -1,4 +1,4 @@
-/** `npm run test:platforms`: the packed package with other runtimes, other versions of npm, and beside other clients. */
+/** `npm run suite -- platforms`: the packed package with other runtimes, other versions of npm, and beside other clients. */
 import { defineConfig } from "vitest/config";
 
 export default defineConfig({

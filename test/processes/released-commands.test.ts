@@ -15,6 +15,9 @@ const { bin, scripts } = JSON.parse(readFileSync(join(root, "package.json"), "ut
   readonly scripts: Readonly<Record<string, string>>;
 };
 
+/** The npm scripts that users run. The others are for contributors, and may change. */
+const releasedScripts = ["start", "cluster", "dev", "deploy", "prepare", "docs", "test"];
+
 const words = (flags: readonly string[]): readonly string[] => flags.flatMap((flag) => flag.split(" "));
 
 const hasAll = (list: readonly string[] = [], wanted: readonly string[] = []): boolean =>
@@ -25,6 +28,10 @@ beforeAll(() => {
   expect(built.stderr).toBe("");
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+it("the released npm scripts are there", () => {
+  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(releasedScripts));
+});
 
 describe.each(released)("of %s", (version) => {
   const commands = readCommands(version);
@@ -50,12 +57,8 @@ describe.each(released)("of %s", (version) => {
     for (const verb of commands.verbs?.[command] ?? []) expect(ran.stdout).toMatch(new RegExp(`[ |]${verb}[ |\\n]`));
   });
 
-  it("all scripts are there", () => {
-    expect(Object.keys(scripts)).toEqual(expect.arrayContaining(Object.keys(commands.scripts)));
-  });
-
   const withFlags = Object.entries(commands.scripts).filter(
-    ([script, flags]) => !hasAll(later?.scripts[script], flags),
+    ([script, flags]) => releasedScripts.includes(script) && !hasAll(later?.scripts[script], flags),
   );
   it.each(withFlags)("`npm run %s` takes its flags", (script, flags) => {
     // An unknown flag ends the command before it does anything. The error names the first unknown flag.

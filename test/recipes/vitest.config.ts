@@ -1,4 +1,4 @@
-/** `npm run test:recipes`: the manual's recipes with the real packages. Keyv's test suite decides the version of Vitest. */
+/** `npm run suite -- recipes`: the manual's recipes with the real packages. Keyv's test suite decides the version of Vitest. */
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 

@@ -1,5 +1,5 @@
 /**
- * `npm run sim:time`: the scenarios with limit and result, and the broken twins.
+ * `npm run suite -- time`: the scenarios with limit and result, and the broken twins.
  * `--seeds N` runs each scenario with N seeds and shows the worst of each figure; `--only TEXT` runs the scenarios whose name
  * begins with it, and nothing else; `--faults` shows only what went wrong.
  */

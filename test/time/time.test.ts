@@ -1,4 +1,4 @@
-/** The scenarios with one seed each. `npm run sim:time` is the long form. */
+/** The scenarios with one seed each. `npm run suite -- time` is the long form. */
 import { describe, expect, it } from "vitest";
 import { runScenario } from "./run.ts";
 import { scenarios } from "./scenarios.ts";

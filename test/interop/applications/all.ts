@@ -1,4 +1,4 @@
-/** Whole applications against Synod. They take minutes, so only `npm run interop:registry` and `interop:etcd` run them. */
+/** Whole applications against Synod. They take minutes, so only the suites `services` and `etcd` run them. */
 import { missing, missingFromConda } from "../services/programs.ts";
 import type { Part } from "../services/run.ts";
 import { apisixRequests } from "./apisix.ts";

@@ -1,4 +1,4 @@
-/** `npm run interop:etcd`: the long form of the comparison with etcd, and etcd's clients against Synod. */
+/** `npm run suite -- etcd`: the long form of the comparison with etcd, and etcd's clients against Synod. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** What `npm run interop:kubernetes` does with a running control plane. Each check throws, or returns what it saw. */
+/** What `npm run suite -- kubernetes` does with a running control plane. Each check throws, or returns what it saw. */
 import assert from "node:assert/strict";
 import { hash, randomBytes } from "node:crypto";
 import type { Api, List } from "./api.ts";

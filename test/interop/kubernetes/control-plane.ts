@@ -29,7 +29,7 @@ export function kubernetesVersion(): string {
   throw new Error(`Not on the PATH: ${missing.join(", ")}. To install Kubernetes from conda-forge:
 
   micromamba create -p ~/kubernetes -c conda-forge kubernetes-server=1.34.3 openssl
-  PATH=~/kubernetes/bin:$PATH npm run interop:kubernetes
+  PATH=~/kubernetes/bin:$PATH npm run suite -- kubernetes
 `);
 }
 

@@ -1,4 +1,4 @@
-/** `npm run interop:kubernetes`: Kubernetes' control plane on three region processes, through `synod etcd`. */
+/** `npm run suite -- kubernetes`: Kubernetes' control plane on three region processes, through `synod etcd`. */
 import assert from "node:assert/strict";
 import { inspect, parseArgs } from "node:util";
 import { Resources } from "../../support/measuring/resources.ts";
@@ -22,7 +22,7 @@ import { startEtcdStore, startSynodStore, type Store } from "./store.ts";
 
 const help = `Runs Kubernetes' API server, controller manager and scheduler on Synod, all on loopback.
 
-  npm run interop:kubernetes -- [flags]
+  npm run suite -- kubernetes [flags]
 
   --etcd           use three members of etcd instead, and kill none
   --megabytes N    the Secrets that are added before the restart (100)
@@ -81,7 +81,7 @@ async function main(): Promise<void> {
   if (billSeconds !== null && values.etcd) throw new TypeError("--bill counts only Synod, so omit --etcd");
   const version = kubernetesVersion();
   printHead(
-    `npm run interop:kubernetes -- ${process.argv.slice(2).join(" ")}`.replace(/ -- $/, ""),
+    `npm run suite -- kubernetes ${process.argv.slice(2).join(" ")}`.trim(),
     `${version} on ${values.etcd ? "three members of etcd" : "three regions of Synod"}, all on this machine.`,
   );
   const resources = await Resources.open();

@@ -1,5 +1,5 @@
 /**
- * `npm run interop:ntp`: chronyd, ntpdig and ntpdate query the NTP bridge of a local Synod. All read this machine's
+ * `npm run suite -- ntp`: chronyd, ntpdig and ntpdate query the NTP bridge of a local Synod. All read this machine's
  * clock, so any reported offset is an error. Fails if the error exceeds the bridge's stated bound. Never sets a clock.
  */
 import { servedSynod } from "../../support/served.ts";

@@ -1,5 +1,5 @@
 /**
- * `npm run interop:registry`: runs real Consul and DNS clients against Synod, and prints counts for each. Fails on any
+ * `npm run suite -- services`: runs real Consul and DNS clients against Synod, and prints counts for each. Fails on any
  * wrong answer. Missing clients are listed and skipped. With `--twins` a proxy makes one mistake at a time, and the run
  * fails unless a client detects it.
  */

@@ -1,5 +1,5 @@
 /**
- * Twins for `npm run interop:registry -- --twins`: proxies in front of Synod that each make one mistake. Each names the
+ * Twins for `npm run suite -- services --twins`: proxies in front of Synod that each make one mistake. Each names the
  * client that must detect it. This proves that the tests can fail.
  */
 import { createServer, request } from "node:http";

@@ -30,7 +30,7 @@ function bench(...flags: readonly string[]): {
   const main = resolve(import.meta.dirname, "../../../bench/main.ts");
   const child = spawn(
     process.execPath,
-    [main, "--quick", "--rounds", "1", "--seconds", "1", "--connections", "3", ...flags],
+    [main, "throughput", "--quick", "--rounds", "1", "--seconds", "1", "--connections", "3", ...flags],
     {
       stdio: ["ignore", "pipe", "pipe"],
       env: { ...process.env, TMPDIR: directory },
@@ -44,25 +44,22 @@ function bench(...flags: readonly string[]): {
 }
 
 describe.skipIf(missing.length > 0)("npm run bench", () => {
-  it("measures Synod, etcd, a ceiling and the disk, and leaves no process and no file", async () => {
+  it("measures Synod and etcd, and leaves no process and no file", async () => {
     const json = join(directory, "rounds.json");
-    const { ended, said } = bench("--only", "decisions,puts,batch,fan-out,disk", "--watchers", "6", "--json", json);
-    expect([await ended, said()]).toEqual([0, expect.stringContaining("| ceiling: an object that writes one row |")]);
+    const { ended, said } = bench("--only", "decisions,puts,batch,fan-out", "--watchers", "6", "--json", json);
+    expect([await ended, said()]).toEqual([0, expect.stringContaining("| puts | 3 |")]);
     const { series } = JSON.parse(readFileSync(json, "utf8")) as { readonly series: readonly Series[] };
     expect(series.map(({ system, load }) => `${system}: ${load}`)).toEqual([
       "Synod: decisions",
       "etcd: decisions",
       "Synod: puts",
       "etcd: puts",
-      "an object that writes one row: puts",
-      "a row that three processes hold: puts",
       "Synod: 100 puts a request",
       "etcd: 100 puts a request",
       "Synod: puts through a pipeline",
       "etcd: puts",
       "Synod: watch fan-out",
       "etcd: watch fan-out",
-      "disk: 512 bytes and fdatasync",
     ]);
     expect(series.map(({ turns }) => turns.filter(({ perSecond }) => perSecond > 0).length)).toEqual(
       series.map(() => 1),

@@ -1,5 +1,5 @@
 /**
- * The short form of `npm run bench:wan`: both clusters start, leaders are placed as requested, and every latency is
+ * The short form of `npm run bench -- latency`: both clusters start, leaders are placed as requested, and every latency is
  * measured. Delays are a twentieth of the real ones. Asserts no figures.
  */
 import { describe, expect, it } from "vitest";

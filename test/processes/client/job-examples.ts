@@ -11,7 +11,7 @@ import { integerBetween, seededRandom } from "../../../src/support/random.ts";
 import { createFixture } from "./fixture.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
-/** `npm run test:examples` sets 100. */
+/** `.ci/run` sets 100. */
 const textMegabytes = Number(process.env["SYNOD_TEXT_MB"] ?? 9);
 const ffmpeg = spawnSync("sh", ["-c", "command -v ffmpeg"], { encoding: "utf8" }).stdout.trim();
 

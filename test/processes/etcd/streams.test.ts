@@ -1,6 +1,6 @@
 /**
  * `synod etcd` as a process in front of three regions: shared watches, API tokens, many clients, and outages.
- * `npm run test:etcd-load` runs the last test with 1,000 clients and an outage of a minute, and prints its figures.
+ * `npm run suite -- etcd-load` runs the last test with 1,000 clients and an outage of a minute, and prints its figures.
  */
 import type { ServiceError } from "@grpc/grpc-js";
 import { execFile } from "node:child_process";

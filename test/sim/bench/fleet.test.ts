@@ -1,4 +1,4 @@
-/** The short form of `npm run bench:fleet`: 240 instances in virtual time. Nothing here depends on how fast it runs. */
+/** The short form of `npm run bench -- fleet`: 240 instances in virtual time. Nothing here depends on how fast it runs. */
 import { describe, expect, it } from "vitest";
 import { Fleet, guard, ttlMs } from "../../../bench/fleet/fleet.ts";
 import {

@@ -1,6 +1,6 @@
 /**
  * Starts a local Synod with counters (`worker/entry.ts`), all regions in one process. Used by `npm run cost`, `npm run
- * bench:growth` and their tests.
+ * bench -- growth` and their tests.
  */
 import { join } from "node:path";
 import { startSingle, type Single } from "../../../src/launcher/single.ts";

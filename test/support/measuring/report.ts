@@ -42,11 +42,3 @@ export function median(values: readonly number[]): number {
   const sorted = values.toSorted((left, right) => left - right);
   return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
 }
-
-/** Median, lowest and highest. */
-export function spread(values: readonly number[], unit: string, digits = 0): string {
-  const [middle, low, high] = [median(values), Math.min(...values), Math.max(...values)].map((one) =>
-    one.toFixed(digits),
-  );
-  return `${middle} ${unit} (${low}-${high})`;
-}

@@ -1,4 +1,4 @@
-/** The pages and the sidebar of `npm run docs`. `npm run test:docs` tests the website in a browser. */
+/** The pages and the sidebar of `npm run docs`. `npm run suite -- site` tests the website in a browser. */
 import { resolve } from "node:path";
 import { expect, it } from "vitest";
 import { sitePages } from "../../../scripts/docs/pages.ts";

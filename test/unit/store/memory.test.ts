@@ -1,4 +1,4 @@
-/** No statement brings more rows into memory than one page, however many keys there are. In bytes: `npm run bench:memory`. */
+/** No statement brings more rows into memory than one page, however many keys there are. In bytes: `npm run bench -- memory`. */
 import { beforeAll, describe, expect, test } from "vitest";
 import { allOf, rangeStart } from "../../../src/store/engine/keys/ranges.ts";
 import { Store } from "../../../src/store/store.ts";

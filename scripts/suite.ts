@@ -1,0 +1,30 @@
+/** `npm run suite -- NAME`: the checks that need outside programs or packages, or that take too long for `npm test`. */
+import { node, runMenu } from "./menu.ts";
+
+runMenu("suite", {
+  package: { summary: "the tarball, with publint and attw", command: node("scripts/check-package.ts") },
+  "dry-run": { summary: "the deployment's build, with wrangler", command: node("scripts/dry-run.ts") },
+  installed: { summary: "the installed package on Node 20", command: node("test/installed/main.ts") },
+  platforms: {
+    summary: "the package with Deno, Bun, frameworks and other versions of npm; installs more than 1 GB",
+    command: "npm ci --prefix test/platforms && tsc -p test/platforms && vitest run --root test/platforms",
+  },
+  recipes: {
+    summary: "the manual's recipes for other packages",
+    command: "npm ci --prefix test/recipes --ignore-scripts --prefer-offline && npm test --prefix test/recipes --",
+  },
+  site: {
+    summary: "the manual's website in Chromium, and its search",
+    command: `npm install --prefix site --no-save --ignore-scripts && ${node("site/browser.test.ts")}`,
+  },
+  etcd: { summary: "random operations against Synod and etcd", command: node("test/interop/etcd/main.ts") },
+  "etcd-load": {
+    summary: "the gRPC bridge with 1,000 clients and an outage of a minute",
+    command:
+      "SYNOD_ETCD_LOAD=full vitest run --project processes test/processes/etcd/streams.test.ts -t 'many clients'",
+  },
+  kubernetes: { summary: "Kubernetes' control plane on Synod", command: node("test/interop/kubernetes/main.ts") },
+  services: { summary: "real clients of Consul and DNS", command: node("test/interop/services/main.ts") },
+  ntp: { summary: "real NTP clients", command: node("test/interop/ntp/main.ts") },
+  time: { summary: "the estimator of time in all its simulated scenarios", command: node("test/time/main.ts") },
+});
