@@ -5,5 +5,4 @@ import { exercise } from "./exercise.ts";
 it("[R1] [R3] [R4] [R5] hold for concurrent reads that share requests", async () => {
   const { counts } = await exercise([1, 3], [], () => ({ crowds: true }));
   expect(counts["read-remembered"]).toBeGreaterThan(30);
-  expect(counts["read-inferred"]).toBeGreaterThan(30);
 });

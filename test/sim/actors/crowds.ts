@@ -1,6 +1,6 @@
 /**
- * Sends bursts of simultaneous reads to one gateway. The gateway then answers some from its entry cache, and shares one
- * linearizable read among several clients (SPEC R5). Other reads share a message with a write that changes nothing.
+ * Sends bursts of simultaneous reads to one gateway. The gateway then answers some from its entry cache (SPEC R5), and
+ * sends others in one call. Further reads share a message with a write that changes nothing.
  */
 import { logTime, requestId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";

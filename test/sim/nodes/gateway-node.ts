@@ -31,12 +31,10 @@ import type { World } from "../world.ts";
 import { CounterMonitor } from "./counter-monitor.ts";
 import { root } from "../../../workers/http/permissions/principal.ts";
 
-/** Simulated clients write constantly, so a very short pause counts as idle. */
-const quietMs = 5;
 /** Few clients share a simulated gateway, so two writes count as several. */
 const severalWrites = 2;
 /** For the same reason, one region's gateway starts a feed for a single filter. */
-const memoryIn = (region: string): Memory => new Memory(quietMs, severalWrites, region === "enam" ? 1 : undefined);
+const memoryIn = (region: string): Memory => new Memory(severalWrites, region === "enam" ? 1 : undefined);
 
 /** The platform cancels the work of a request this long after its response. */
 const waitUntilMs = 30_000;
@@ -87,7 +85,7 @@ export class GatewayNode {
   readonly #wires: GatewayWires;
   #memory: Memory;
   #time = new IsolateTime();
-  #counted = { remembered: 0, inferred: 0 };
+  #countedReads = 0;
   #counterMonitor = new CounterMonitor();
   #life = 0;
   /** Callbacks that end the open requests after a crash. */
@@ -130,7 +128,7 @@ export class GatewayNode {
     this.#memory = memoryIn(this.region);
     this.#time = new IsolateTime();
     this.#counterMonitor = new CounterMonitor();
-    this.#counted = { remembered: 0, inferred: 0 };
+    this.#countedReads = 0;
   }
 
   ask(request: ClientRequest, received: (reply: ClientResult<ClientReply>) => void): void {
@@ -219,10 +217,8 @@ export class GatewayNode {
 
   /** Counts the reads that this gateway answered without their own call to a replica. */
   #countReads(): void {
-    const { readsRemembered, readsInferred } = this.#memory.counters;
-    for (; this.#counted.remembered < readsRemembered; this.#counted.remembered += 1)
-      this.#world.count("read-remembered");
-    for (; this.#counted.inferred < readsInferred; this.#counted.inferred += 1) this.#world.count("read-inferred");
+    const { readsRemembered } = this.#memory.counters;
+    for (; this.#countedReads < readsRemembered; this.#countedReads += 1) this.#world.count("read-remembered");
   }
 
   #context(steps: Steps, isCancelled = (): boolean => false): RequestContext {

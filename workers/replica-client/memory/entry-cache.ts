@@ -1,12 +1,10 @@
 /**
  * Caches keys and values from the replies of replicas, each with the store's revision. At one revision all replicas
  * have the same state (L2). So a cached entry is valid while its replica is still at that revision. For a moment, the
- * cache answers reads that allow stale data (`local`, `session`) without a call. It also answers linearizable reads,
- * once the reply to another linearizable read has confirmed the revision. Upholds R5.
+ * cache answers reads that allow stale data (`local`, `session`) without a call. Upholds R5.
  *
  * For example, `record` stores the key `a` at revision 7. A `local` read right afterwards gets it from `readStale`.
- * Later, linearizable reads of `a` and `b` arrive together. `expectsHit` is true for `a`, so only `b` is sent. If its
- * reply still has revision 7, `readConfirmed` returns `a`. If it has revision 8, the read of `a` must be sent too.
+ * Once any reply of that replica has revision 8, the next read of `a` is sent again.
  */
 import { instant, revision as revisionOf, type Instant, type Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -36,16 +34,10 @@ interface ReplicaPosition {
 }
 
 export class EntryCache {
-  readonly #quietMs: number;
   readonly #time = new SteadyTime();
   #clock = 0;
   readonly #entries = new Lru<CachedEntry>(limits.gateway.cachedEntries, limits.gateway.cachedEntryBytes);
   readonly #positions = new Lru<ReplicaPosition>(limits.gateway.rememberedObjects);
-
-  /** @param quietMs a store without changes for this time is expected not to change during one read. */
-  constructor(quietMs: number) {
-    this.#quietMs = quietMs;
-  }
 
   /** @param clock this machine's clock. @returns the time to note before a request is sent. */
   now(clock: number): Instant {
@@ -70,38 +62,9 @@ export class EntryCache {
     const ageMs = position.ageMs === null ? null : position.ageMs + heldMs;
     const maxAgeMs = consistency.type === "local" ? consistency.maxAgeMs : null;
     if (maxAgeMs !== null && (ageMs === null || ageMs > maxAgeMs)) return null;
-    return this.#resultAt(replica, query.key, position.revision, ageMs);
-  }
-
-  /** True if the cache probably has the answer to a linearizable read that is sent now. */
-  expectsHit(replica: string, request: ClientRequest, now: Instant): boolean {
-    if (request.type !== "read" || request.query.type !== "get") return false;
-    if (request.consistency.type !== "linearizable") return false;
-    const position = this.#positionOf(replica);
-    if (position === null || now - position.since < this.#quietMs) return false;
-    const known = this.#entryAt(replica, request.query.key, position.revision);
-    // E17: a key with a lease may have a ttl, which passes without a new revision. Only a replica can judge that.
-    return known !== null && !hasLease(known);
-  }
-
-  /**
-   * Answers a linearizable read from the cache, at the revision of `confirming` (R5). Null if the entry is not cached.
-   * @param confirming the same replica's reply to a linearizable read that was sent after `request` arrived.
-   */
-  readConfirmed(replica: string, request: ClientRequest, confirming: Result): Result | null {
-    if (request.type !== "read" || request.query.type !== "get") return null;
-    if (hasLease(this.#entryAt(replica, request.query.key, confirming.revision))) return null;
-    return this.#resultAt(replica, request.query.key, confirming.revision, confirming.ageMs);
-  }
-
-  #resultAt(replica: string, key: string, revision: Revision, ageMs: number | null): Result | null {
-    const known = this.#entryAt(replica, key, revision);
-    return known === null ? null : { type: "result", result: { type: "entry", entry: known.entry }, revision, ageMs };
-  }
-
-  #entryAt(replica: string, key: string, revision: Revision): CachedEntry | null {
-    const known = this.#entries.get(nameOf(replica, key));
-    return known !== null && known.revision === revision && known.until > this.#time.now ? known : null;
+    const known = this.#entries.get(nameOf(replica, query.key));
+    if (known === null || known.revision !== position.revision || known.until <= now) return null;
+    return { type: "result", result: { type: "entry", entry: known.entry }, revision: position.revision, ageMs };
   }
 
   /** Stores a reply. `requestedAt` and `now` are results of the method `now`, from before and after the call. */
@@ -155,5 +118,3 @@ export class EntryCache {
 const entryOverhead = 256;
 
 const nameOf = (replica: string, key: string): string => `${replica} ${key}`;
-
-const hasLease = (known: CachedEntry | null): boolean => (known?.entry?.lease ?? null) !== null;

@@ -13,7 +13,6 @@ import type { RequestContext } from "../../context.ts";
 import { callReplica } from "./call.ts";
 import { kindOf, laneOf } from "./choose-lane.ts";
 import { PendingRequest, type EncodedRequest, type Lane } from "./lane.ts";
-import { inferredReply, partitionReads } from "./read-cache.ts";
 import type { SendToOne } from "./stage.ts";
 
 export const coalesce: SendToOne = (context, request, until, region) => {
@@ -118,30 +117,13 @@ async function sendWaiting(
   timeoutMs: number,
 ): Promise<ClientReply | null> {
   const waiting = lane.take();
-  const { toSend, toInfer } =
-    lane.kind === "read" ? partitionReads(context, region, waiting, own !== null) : { toSend: waiting, toInfer: [] };
-  const requests: readonly EncodedRequest[] = own === null ? toSend : [...toSend, own];
-  const coalesced = requests.length + toInfer.length;
+  const requests: readonly EncodedRequest[] = own === null ? waiting : [...waiting, own];
+  const coalesced = requests.length;
   const ended = lane.begin(context.now(), timeoutMs, coalesced);
   const replies = await callReplica(context, region, requests, timeoutMs);
-  settleAll(toSend, replies, coalesced);
-  const confirming = replies.find((reply) => reply.type === "result") ?? replies.at(-1) ?? null;
-  const unanswered = toInfer.filter((pending) => {
-    const reply = inferredReply(context, region, pending.request, confirming);
-    if (reply !== "unknown") pending.settle({ reply, coalesced });
-    return reply === "unknown";
-  });
-  if (unanswered.length > 0) {
-    // The cache was expected to answer these reads, but their entries have changed.
-    const call = callReplica(context, region, unanswered, timeoutMs);
-    context.afterwards(call.then((later) => settleAll(unanswered, later, unanswered.length)));
-  }
+  waiting.forEach((pending, at) => pending.settle({ reply: replies[at] ?? null, coalesced }));
   ended(context.now());
   if (own === null) return null;
   const reply = replies.at(-1) ?? null;
   return lackedRoom(reply, requests.length) ? sendAlone(context, region, own, timeoutMs) : reply;
-}
-
-function settleAll(sent: readonly PendingRequest[], replies: readonly ClientReply[], coalesced: number): void {
-  sent.forEach((pending, at) => pending.settle({ reply: replies[at] ?? null, coalesced }));
 }

@@ -3,7 +3,7 @@ import type { ClientReply, ClientRequest } from "../../../src/replica/messages.t
 import type { Instant } from "../../../src/support/brand.ts";
 import { replicaName, type RequestContext } from "../../context.ts";
 import { replicasOf } from "../current-regions.ts";
-import type { EncodedRequest, PendingRequest } from "./lane.ts";
+import type { EncodedRequest } from "./lane.ts";
 import type { ReplicaReply } from "./stage.ts";
 
 /** The answer of the region's replica to a read that need not be linearizable, or null if the cache does not have it. */
@@ -47,42 +47,3 @@ export function cacheReplies(
 }
 
 const isWrite = ({ request }: EncodedRequest): boolean => request.type === "write";
-
-/**
- * Separates the linearizable reads that must be sent from those that the cache can probably answer. In a store without
- * recent writes, one read confirms the cached entries for all others. @param accompanied another read is sent in any case.
- */
-export function partitionReads(
-  context: RequestContext,
-  region: string,
-  reads: readonly PendingRequest[],
-  accompanied: boolean,
-): { readonly toSend: readonly PendingRequest[]; readonly toInfer: readonly PendingRequest[] } {
-  const { entries } = context.memory;
-  const now = entries.now(context.now());
-  const replica = replicaName(context, region);
-  const toSend: PendingRequest[] = [];
-  const toInfer: PendingRequest[] = [];
-  for (const read of reads) (entries.expectsHit(replica, read.request, now) ? toInfer : toSend).push(read);
-  const one = accompanied || toSend.length > 0 ? undefined : toInfer.pop();
-  if (one !== undefined) toSend.push(one);
-  return { toSend, toInfer };
-}
-
-/**
- * @param confirming the reply to a read that was sent after `request` arrived. If it failed, so does `request`.
- * @returns the answer to this request, or "unknown" if it must be sent.
- */
-export function inferredReply(
-  context: RequestContext,
-  region: string,
-  request: ClientRequest,
-  confirming: ClientReply | null,
-): ClientReply | null | "unknown" {
-  if (confirming?.type !== "result") return confirming;
-  const { entries, counters } = context.memory;
-  const reply = entries.readConfirmed(replicaName(context, region), request, confirming);
-  if (reply === null) return "unknown";
-  counters.readsInferred += 1;
-  return reply;
-}

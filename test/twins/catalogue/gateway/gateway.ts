@@ -33,29 +33,8 @@ export const gateway: readonly Twin[] = [
     rule: "R5",
     wrong: "An entry from another revision is returned, although the key may have changed.",
     file: "workers/replica-client/memory/entry-cache.ts",
-    find: "known !== null && known.revision === revision && known.until",
-    replace: "known !== null && known.until",
-    check: "crowd simulation",
-    expected: /\[(R1|R3|V2)\]/,
-  },
-  {
-    name: "infers-from-whatever-was-said",
-    area,
-    rule: "R5",
-    wrong: "A cached entry is returned although the shared read reported a newer revision.",
-    file: "workers/replica-client/memory/entry-cache.ts",
-    find: "return this.#resultAt(replica, request.query.key, confirming.revision, confirming.ageMs);",
-    replace:
-      "return this.#resultAt(replica, request.query.key, this.#positions.get(`${replica} before`)?.revision ?? confirming.revision, confirming.ageMs);",
-    also: [
-      {
-        file: "workers/replica-client/memory/entry-cache.ts",
-        find: `this.#positions.set(replica, { revision, since: now, requestedAt, ageMs });
-    } else if (position.revision === revision) {`,
-        replace:
-          "if (position !== null) this.#positions.set(`${replica} before`, position);\n      this.#positions.set(replica, { revision, since: now, requestedAt, ageMs });\n    } else if (position.revision === revision) {",
-      },
-    ],
+    find: "known === null || known.revision !== position.revision ||",
+    replace: "known === null ||",
     check: "crowd simulation",
     expected: /\[(R1|R3|V2)\]/,
   },

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import type { ClientReply, ClientRequest, Consistency } from "../../../../../src/replica/messages.ts";
 import type { Entry } from "../../../../../src/store/shared/entry.ts";
 import { userKey } from "../../../../../src/store/shared/key-space.ts";
-import { leaseId, revision } from "../../../../../src/support/brand.ts";
+import { revision } from "../../../../../src/support/brand.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { EntryCache } from "../../../../../workers/replica-client/memory/entry-cache.ts";
@@ -40,7 +40,7 @@ const written = (at: number): ClientReply => ({
 });
 
 describe("a key in the gateway's cache", () => {
-  let cache = new EntryCache(limits.gateway.quietStoreMs);
+  let cache = new EntryCache();
   let clock = 1_000;
 
   /** Records a request and its reply after 10 ms. */
@@ -52,7 +52,7 @@ describe("a key in the gateway's cache", () => {
   const readStale = (request: ClientRequest): ClientReply | null => cache.readStale(replica, request, cache.now(clock));
 
   beforeEach(() => {
-    cache = new EntryCache(limits.gateway.quietStoreMs);
+    cache = new EntryCache();
     clock = 1_000;
   });
 
@@ -130,25 +130,5 @@ describe("a key in the gateway's cache", () => {
     clock += 1;
     hear(get("a"), answer(8, entryOf("a", 3)));
     expect(readStale(get("a"))).toMatchObject({ revision: 8 });
-  });
-
-  it("[E17] is never predicted for a key with a lease, whose ttl may have passed", () => {
-    hear(get("a", linearizable), answer(3, { ...entryOf("a", 3), lease: leaseId("7") }));
-    clock += limits.gateway.quietStoreMs;
-    expect(cache.expectsHit(replica, get("a", linearizable), cache.now(clock))).toBe(false);
-    expect(cache.readConfirmed(replica, get("a", linearizable), answer(3, null, 7))).toBeNull();
-  });
-
-  it("[R5] is predicted while the store is idle, and confirmed by another read at the same revision", () => {
-    hear(get("a", linearizable), answer(3, entryOf("a", 3)));
-    const foreseen = (key: string): boolean => cache.expectsHit(replica, get(key, linearizable), cache.now(clock));
-    expect(foreseen("a")).toBe(false);
-    clock += limits.gateway.quietStoreMs;
-    expect([foreseen("a"), foreseen("b")]).toEqual([true, false]);
-    expect(cache.readConfirmed(replica, get("a", linearizable), answer(3, null, 7))).toEqual(
-      answer(3, entryOf("a", 3), 7),
-    );
-    expect(cache.readConfirmed(replica, get("a", linearizable), answer(4, null, 7))).toBeNull();
-    expect(cache.readConfirmed(replica, get("b", linearizable), answer(3, null, 7))).toBeNull();
   });
 });

@@ -52,7 +52,7 @@ async function startFeed(): Promise<void> {
 }
 
 beforeEach(async () => {
-  [fixture, memory, told] = [new Fixture(), new Memory(undefined, undefined, 2), {}];
+  [fixture, memory, told] = [new Fixture(), new Memory(undefined, 2), {}];
   await watch("k-first");
 });
 
