@@ -3,9 +3,13 @@ import type { ClientRequest, Query } from "../../../src/replica/messages.ts";
 import { isCoalesced } from "../../../src/store/commands/operation-table.ts";
 import { isWaitListKey } from "../../../src/store/shared/key-space.ts";
 import { queryTable } from "../../../src/wire/query-table.ts";
-import { replicaName, type RequestContext } from "../../context.ts";
-import { replicasOf } from "../current-regions.ts";
-import { Lane, type Kind } from "./lane.ts";
+import type { RequestContext } from "../../context.ts";
+
+/**
+ * Each kind of request has its own lane, because every reply waits for the slowest request of its call. "read" is for
+ * linearizable reads. "local" is for reads of stale data.
+ */
+export type Kind = "write" | "read" | "local";
 
 /** The kind of lane for a request. Null if it must be sent alone, because its reply may be large or may take long. */
 export function kindOf({ coalesces }: RequestContext, request: ClientRequest): Kind | null {
@@ -22,14 +26,3 @@ const isShort = (query: Query): boolean =>
   query.type === "range"
     ? query.range.limit === 1 && query.range.keysOnly && isWaitListKey(query.range.range.key)
     : queryTable[query.type].coalesces;
-
-export function laneOf(context: RequestContext, region: string, kind: Kind): Lane {
-  // Requests with another nearest replica are sent separately, because their answers are cached for that replica.
-  const [nearest = region] = replicasOf(context);
-  const name = `${kind} ${nearest} ${replicaName(context, region)}`;
-  const known = context.memory.lanes.get(name);
-  if (known !== null) return known;
-  const lane = new Lane(kind);
-  context.memory.lanes.set(name, lane);
-  return lane;
-}

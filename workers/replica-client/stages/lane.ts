@@ -1,113 +1,126 @@
-/** The state of `coalesce.ts`: the requests that wait for a call to one replica, and the calls in progress. */
-import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
+/**
+ * A lane: the queue in which the items of concurrent requests wait to be sent as one group. The first waiting request
+ * sends the group, at the pace of `CallPacing`, and another one steps in if that request was cancelled. Used for calls
+ * to replicas (`coalesce.ts`) and for proposals (`features/decisions/sharing.ts`). Requires the runtime's
+ * `handle_cross_request_promise_resolution` (default since 2024-10-14), which resumes each request in its own context.
+ */
 import { limits } from "../../../src/support/limits.ts";
 import { CallPacing } from "../../../src/support/timing/call-pacing.ts";
+import type { RequestContext } from "../../context.ts";
 
-interface LaneReply {
-  /** Null if the call failed. */
-  readonly reply: ClientReply | null;
-  /** The number of requests in the call. */
-  readonly coalesced: number;
-}
-
-/** "read" is for linearizable reads. "local" is for reads of stale data. */
-export type Kind = "write" | "read" | "local";
-
-export interface EncodedRequest {
-  readonly request: ClientRequest;
-  readonly body: string;
-}
-
-/** A request that waits for the next call. */
-export class PendingRequest implements EncodedRequest {
-  readonly request: ClientRequest;
-  readonly body: string;
-  readonly since: number;
-  answer: LaneReply | null = null;
-  /** Called when there is an answer, or when the next call may be sent. */
-  wake: () => void = () => undefined;
-
-  constructor({ request, body }: EncodedRequest, since: number) {
-    this.request = request;
-    this.body = body;
-    this.since = since;
-  }
-
-  settle(answer: LaneReply): void {
-    this.answer = answer;
-    this.wake();
-  }
-}
-
-/** The calls of a lane that are in progress, and when the next one may be sent. */
-export class PacedCalls {
-  readonly pace = new CallPacing(limits.gateway.coalescingMs);
-  /** For each open call, the time at which it is given up. */
-  readonly #underWay = new Set<{ readonly until: number }>();
-
-  /** @param waiting the requests for the next call. */
-  protected nextCallAt(now: number, waiting: number): number {
-    // Drops expired calls. If the request that made a call was cancelled, the end of that call is never reported.
-    for (const call of this.#underWay) if (call.until < now) this.#underWay.delete(call);
-    return this.pace.nextAt(this.#underWay.size, waiting);
-  }
-
-  /** @param count the number of requests in the call. @returns a function to call when the call has ended. */
-  protected beginCall(now: number, timeoutMs: number, count: number): (now: number, waiting: number) => void {
-    const call = { until: now + timeoutMs };
-    this.#underWay.add(call);
-    this.pace.callSent(now, count);
-    return (endedAt, waiting) => {
-      this.#underWay.delete(call);
-      this.pace.callAnswered(endedAt, endedAt - now, waiting);
-    };
-  }
+/** An item that waits in a lane, or for its result. */
+export interface Entry<Item, Result> {
+  readonly item: Item;
+  /** The item's deadline. */
+  readonly until: number;
+  /** The request that has sent the item's group. Null while the item waits for the next group. */
+  sender: RequestContext | null;
+  result: Result | null;
+  /** Wakes each request that waits for the result. */
+  readonly wakes: (() => void)[];
 }
 
 /**
- * A lane: the queue of requests of one kind that wait to share a call to one replica. Each kind has its own lane,
- * because every reply waits for the slowest request of its call.
+ * Sends a group in the request `context`. @param until the latest deadline of the items.
+ * @param settle must be called for each item, with its position.
  */
-export class Lane extends PacedCalls {
-  readonly kind: Kind;
-  waiting: PendingRequest[] = [];
-  bytes = 0;
+export type SendGroup<Item, Result> = (
+  context: RequestContext,
+  items: readonly Item[],
+  until: number,
+  settle: (at: number, result: Result) => void,
+) => void;
 
-  constructor(kind: Kind) {
-    super();
-    this.kind = kind;
+export class Lane<Item, Result> {
+  readonly #maxItems: number;
+  readonly #sendGroup: SendGroup<Item, Result>;
+  readonly #pace = new CallPacing(limits.gateway.coalescingMs);
+  /** The groups without a result. */
+  readonly #underWay = new Set<{ readonly until: number }>();
+  #waiting: Entry<Item, Result>[] = [];
+  #bytes = 0;
+  /** When the waiting items are sent, even if the previous group has no result. */
+  #latestAt = 0;
+
+  constructor(maxItems: number, sendGroup: SendGroup<Item, Result>) {
+    this.#maxItems = maxItems;
+    this.#sendGroup = sendGroup;
   }
 
-  /** @param more requests that would join the waiting ones. @returns when the next call may be sent. */
-  nextAt(now: number, more: number): number {
-    return this.nextCallAt(now, this.waiting.length + more);
+  /** Adds an item to the next group. The caller must then call `wait`. */
+  add(context: RequestContext, item: Item, bytes: number, until: number): Entry<Item, Result> {
+    const now = context.now();
+    if (this.#waiting.length === 0) this.#latestAt = now + limits.gateway.coalescingWaitMs;
+    const entry = { item, until, sender: null, result: null, wakes: [] };
+    this.#waiting.push(entry);
+    this.#bytes += bytes;
+    this.#pace.requestsArrived(now);
+    if (this.#waiting.length >= this.#maxItems || this.#bytes >= limits.gateway.coalescedGroupBytes)
+      this.#send(context);
+    return entry;
   }
 
-  /** Like `beginCall`. The end of the call wakes the first waiting request. */
-  begin(now: number, timeoutMs: number, count: number): (now: number) => void {
-    const ended = this.beginCall(now, timeoutMs, count);
-    return (endedAt) => {
-      ended(endedAt, this.waiting.length);
-      this.waiting[0]?.wake();
-    };
+  /**
+   * Waits until each entry has its result, and sends the next group when that falls to this request.
+   * @param endsAt when to stop waiting for other requests, which may be cancelled. A request's own group ends by itself.
+   */
+  async wait(context: RequestContext, entries: readonly Entry<Item, Result>[], endsAt = Infinity): Promise<void> {
+    let wake = (): void => undefined;
+    for (const entry of entries) entry.wakes.push(() => wake());
+    while (entries.some(({ result }) => result === null)) {
+      const now = context.now();
+      const dueAt = this.#dueAt(now, entries, endsAt < Infinity);
+      if (dueAt <= now) {
+        this.#send(context);
+        continue;
+      }
+      const needsOthers = entries.some(({ result, sender }) => result === null && sender !== context);
+      if (needsOthers && now >= endsAt) return;
+      // With `new Promise` instead, a busy runtime may resume this request in the context of the group's sender.
+      const { promise, resolve } = Promise.withResolvers<void>();
+      wake = resolve;
+      const onTimer = (): void => {
+        if (dueAt < endsAt) this.#pace.timerFired(context.now() - dueAt);
+        resolve();
+      };
+      const wakeAt = needsOthers ? Math.min(dueAt, endsAt) : Infinity;
+      const cancel = wakeAt < Infinity ? context.after(wakeAt - now, onTimer) : null;
+      await promise;
+      cancel?.();
+    }
   }
 
-  add(pending: PendingRequest): void {
-    this.waiting.push(pending);
-    this.bytes += pending.body.length;
+  /** When a request with these entries must send the next group. @param hasTimer it sets a timer in any case. */
+  #dueAt(now: number, entries: readonly Entry<Item, Result>[], hasTimer: boolean): number {
+    if (entries.every(({ sender }) => sender !== null)) return Infinity;
+    // If the sender of a group was cancelled, the end of that group is never reported.
+    for (const group of this.#underWay) if (group.until < now) this.#underWay.delete(group);
+    const nextAt = Math.min(this.#latestAt, this.#pace.nextAt(this.#underWay.size, this.#waiting.length));
+    const [first, second] = this.#waiting;
+    if (nextAt <= now || entries.some((entry) => entry === first)) return nextAt;
+    // Timers are costly, so only the second request sets one just to see that the first was not cancelled.
+    return hasTimer || entries.some((entry) => entry === second) ? this.#latestAt + 1 : Infinity;
   }
 
-  take(): readonly PendingRequest[] {
-    const taken = this.waiting;
-    this.waiting = [];
-    this.bytes = 0;
-    return taken;
-  }
-
-  hasRoomFor(body: string): boolean {
-    const { length } = this.waiting;
-    return (
-      length + 1 < limits.gateway.coalescedRequests && this.bytes + body.length <= limits.gateway.coalescedGroupBytes
-    );
+  #send(context: RequestContext): void {
+    const [entries, sentAt] = [this.#waiting, context.now()];
+    [this.#waiting, this.#bytes] = [[], 0];
+    for (const entry of entries) entry.sender = context;
+    const group = { until: Math.max(...entries.map(({ until }) => until)) };
+    this.#underWay.add(group);
+    this.#pace.callSent(sentAt, entries.length);
+    let isFirst = true;
+    const items = entries.map(({ item }) => item);
+    this.#sendGroup(context, items, group.until, (at, result) => {
+      const entry = entries[at];
+      if (entry !== undefined) entry.result = result;
+      for (const wake of entry?.wakes ?? []) wake();
+      if (!isFirst) return;
+      // The next group follows the first result, so that it does not wait for the slowest item of this group.
+      isFirst = false;
+      this.#underWay.delete(group);
+      this.#pace.callAnswered(context.now(), context.now() - sentAt, this.#waiting.length);
+      for (const wake of this.#waiting[0]?.wakes ?? []) wake();
+    });
   }
 }

@@ -3,7 +3,6 @@ import type { ClientReply, ClientRequest } from "../../../src/replica/messages.t
 import type { Instant } from "../../../src/support/brand.ts";
 import { replicaName, type RequestContext } from "../../context.ts";
 import { replicasOf } from "../current-regions.ts";
-import type { EncodedRequest } from "./lane.ts";
 import type { ReplicaReply } from "./stage.ts";
 
 /** The answer of the region's replica to a read that need not be linearizable, or null if the cache does not have it. */
@@ -24,7 +23,7 @@ export function cachedReply(
 export function cacheReplies(
   context: RequestContext,
   region: string,
-  requests: readonly EncodedRequest[],
+  requests: readonly { readonly request: ClientRequest }[],
   replies: readonly ClientReply[],
   requestedAt: Instant,
 ): void {
@@ -34,7 +33,7 @@ export function cacheReplies(
   const [nearest = region] = replicasOf(context);
   const nearestReplica = replicaName(context, nearest);
   // Of several writes, only the newest revision matters to the cache.
-  const isOnlyWrites = replies.length > 1 && requests.every(isWrite);
+  const isOnlyWrites = replies.length > 1 && requests.every(({ request }) => request.type === "write");
   const relevant: readonly ClientReply[] = isOnlyWrites ? [{ type: "batch", replies }] : replies;
   relevant.forEach((reply, at) => {
     const encoded = requests[at];
@@ -45,5 +44,3 @@ export function cacheReplies(
       entries.record(nearestReplica, encoded.request, reply, requestedAt, now);
   });
 }
-
-const isWrite = ({ request }: EncodedRequest): boolean => request.type === "write";
