@@ -13,7 +13,7 @@ import { byClients, data, type Contender } from "./jobs/contender.ts";
 import { startTimes, type Placement } from "./jobs/starts.ts";
 import { ratesOf, sharedRateOf, timed, type Load, type Rate } from "./jobs/turns.ts";
 import { median, print, printHead, printTable } from "../test/support/measuring/report.ts";
-import { wanTable } from "./wan/matrix.ts";
+import { placeTrips } from "./servers/places.ts";
 
 const help = `Job queues: Synod against its own puts and against BullMQ. Needs redis-server and the npm registry.
 
@@ -125,7 +125,7 @@ async function starts({ resources, synod, steady, isShort }: Run): Promise<reado
   ];
   const regions = ["enam", "weur", "wnam"];
   const isUsed = ([pair]: readonly [string, unknown]): boolean => pair.split("-").every((one) => regions.includes(one));
-  const rtt = Object.fromEntries(Object.entries(wanTable).filter(isUsed));
+  const rtt = Object.fromEntries(Object.entries(placeTrips).filter(isUsed));
   const cluster = await startCluster({ regions, rtt, dataDir: resources.subdirectory("cluster") });
   resources.add(async () => cluster.stop());
   for (const [region, where] of [

@@ -6,8 +6,8 @@ const entry = (args: string, summary: string) => ({ summary, command: node(args)
 runMenu("bench", {
   throughput: entry("bench/throughput.ts", "calls per second, beside etcd and BullMQ"),
   jobs: entry("bench/jobs.ts", "jobs per second, beside BullMQ"),
-  latency: entry("bench/wan.ts", "writes and reads in five distant regions, beside etcd"),
-  takeover: entry("bench/takeover.ts", "how long callers wait when the leader's region fails"),
+  latency: entry("bench/latency.ts", "writes and reads in five distant regions, beside etcd"),
+  outage: entry("bench/outage.ts", "how long callers wait when a region or a replica hangs, beside etcd"),
   chart: entry("bench/chart.ts", "draws the chart of the manual from runs of throughput"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   start: entry("bench/start.ts", "a cold start"),

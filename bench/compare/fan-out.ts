@@ -4,7 +4,8 @@
  */
 import { once } from "node:events";
 import { Agent, request, type ClientRequest, type IncomingMessage } from "node:http";
-import { base64, valueOf } from "./loads.ts";
+import { base64 } from "../servers/etcd.ts";
+import { valueOf } from "./loads.ts";
 import type { Resources } from "../../test/support/measuring/resources.ts";
 import type { Api, System } from "../../test/support/measuring/system.ts";
 

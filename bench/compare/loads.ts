@@ -3,6 +3,7 @@
  * have only the headers that the server needs. Pure.
  */
 import type { Api } from "../../test/support/measuring/system.ts";
+import { base64 } from "../servers/etcd.ts";
 
 export const keyCount = 1_000;
 export const valueBytes = 100;
@@ -57,7 +58,6 @@ function requestOf(load: HttpLoad, language: Api, index: number): string {
 
 export const keyOf = (index: number): string => `bench-${String(index).padStart(6, "0")}`;
 export const valueOf = (key: string): string => key.padEnd(valueBytes, ".");
-export const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
 const etcdPut = (key: string): object => ({ key: base64(key), value: base64(valueOf(key)) });
 
@@ -70,16 +70,15 @@ function put(language: Api, key: string): string {
 export const freshName = "FRESHNAMEOF16HEX";
 
 /** etcd's counterpart of a decision creates a key if it is absent, and otherwise reads it. @param key in base64. */
-export const createIfAbsent = (key: string, value: string): string =>
-  JSON.stringify({
-    compare: [{ key, target: "CREATE", create_revision: 0 }],
-    success: [{ request_put: { key, value: base64(value) } }],
-    failure: [{ request_range: { key } }],
-  });
+export const createIfAbsent = (key: string, value: string): object => ({
+  compare: [{ key, target: "CREATE", create_revision: 0 }],
+  success: [{ request_put: { key, value: base64(value) } }],
+  failure: [{ request_range: { key } }],
+});
 
 function decision(language: Api, value: string): string {
   if (language === "synod") return http("PUT", `/decisions/${freshName}`, value);
-  return http("POST", "/v3/kv/txn", createIfAbsent(freshName, value));
+  return http("POST", "/v3/kv/txn", JSON.stringify(createIfAbsent(freshName, value)));
 }
 
 function get(language: Api, key: string, local: boolean): string {

@@ -3,7 +3,8 @@
  * system does the work. Then runs an unmeasured load, so that the runtime compiles its hot code as on a long-running
  * server. Used by `bench/main.ts` and `bench/versions.ts`.
  */
-import { base64, keyCount, keyOf, putsPerRequest, requestsOf, defaultConnections, valueOf } from "./loads.ts";
+import { base64 } from "../servers/etcd.ts";
+import { keyCount, keyOf, putsPerRequest, requestsOf, defaultConnections, valueOf } from "./loads.ts";
 import type { Resources } from "../../test/support/measuring/resources.ts";
 import type { System } from "../../test/support/measuring/system.ts";
 import { runWrk } from "./wrk.ts";

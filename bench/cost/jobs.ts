@@ -6,7 +6,7 @@ import { limits } from "../../src/support/limits.ts";
 import { byClients, data, queueName, times } from "../jobs/contender.ts";
 import { synodAt } from "../jobs/synod.ts";
 import { workOff, type Load } from "../jobs/turns.ts";
-import { Probe, type Question } from "../wan/probe.ts";
+import { Probe, type Question } from "../probe.ts";
 import type { Counted } from "../../test/support/cost/counted.ts";
 import { wrote, type Counts } from "../../test/support/cost/counts.ts";
 

@@ -2,7 +2,7 @@
 import { setTimeout } from "node:timers/promises";
 import type { Answered } from "../compare/wrk.ts";
 import { times } from "../jobs/contender.ts";
-import { percentile } from "../wan/probe.ts";
+import { percentile } from "../probe.ts";
 import type { Client } from "./clients.ts";
 
 export interface Burst {

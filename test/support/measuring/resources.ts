@@ -29,13 +29,15 @@ export class Resources {
     this.directory = directory;
     this.keeper = keeper;
     keeper.remove(directory);
+    const interrupt = (): void => void this.end().finally(() => process.exit(1));
+    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+      // A second Ctrl-C must not end the clean-up, so the listener is removed last.
+      process.on(signal, interrupt);
+      this.add(() => void process.off(signal, interrupt));
+    }
     // The keeper may have been killed.
     this.add(() => rmSync(directory, { recursive: true, force: true }));
     this.add(() => keeper.release());
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-      // A second Ctrl-C must not end the clean-up.
-      process.on(signal, () => void this.end().finally(() => process.exit(1)));
-    }
   }
 
   /** @param undo called at the end, in the opposite order. */

@@ -22,16 +22,16 @@ describe("import direction", () => {
     ["workers/compat/etcd/kv.ts", "../../features/keys/transactions.ts"],
     ["test/sim/cluster.ts", "../../src/paxos/acceptor.ts"],
     ["test/support/store/driver.ts", "../node-sql.ts"],
-    ["test/unit/bench/wan.test.ts", "../../../bench/wan/floor.ts"],
-    ["bench/wan.ts", "../test/support/measuring/report.ts"],
+    ["test/unit/bench/hang.test.ts", "../../../bench/outage/hang.ts"],
+    ["bench/outage.ts", "../test/support/measuring/report.ts"],
   ])("%s may import %s", (file, specifier) => {
     expect(checkImport(file, specifier)).toBeUndefined();
   });
 
   it.each([
     ["test/support/node-sql.ts", "../sim/world.ts"],
-    ["test/support/bench/any.ts", "../../../bench/gap.ts"],
-    ["test/chaos/report.ts", "../../bench/gap.ts"],
+    ["test/support/bench/any.ts", "../../../bench/run.ts"],
+    ["test/chaos/report.ts", "../../bench/run.ts"],
     ["src/support/brand.ts", "../paxos/ballot.ts"],
     ["src/paxos/log.ts", "../store/command.ts"],
     ["src/paxos/log.ts", "../time/filter.ts"],

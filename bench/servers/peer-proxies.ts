@@ -1,8 +1,7 @@
 /**
  * Puts etcd's members behind the same delays as Synod's regions. Each member advertises one address, so it has one
  * proxy. The proxy identifies the sender by the `X-Server-From` header of peer requests. Members never share a
- * connection. A connection without that header is not delayed. `unnamed` counts these, to verify that only probes
- * bypass the delays.
+ * connection. A connection without that header is not delayed. Only etcd's probes lack it.
  */
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
@@ -45,15 +44,6 @@ export class PeerProxies {
   delay(regionOf: ReadonlyMap<string, string>): void {
     this.#regionOf = regionOf;
     for (const dialled of this.#open) this.#place(dialled);
-  }
-
-  /** The number of connections with an unknown sender. */
-  get unnamed(): number {
-    return [...this.#open].filter(({ from }) => from === null).length;
-  }
-
-  get named(): number {
-    return this.#open.size - this.unnamed;
   }
 
   close(): void {

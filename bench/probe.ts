@@ -1,7 +1,4 @@
-/**
- * Times sequential requests over one persistent connection. Only one is in flight, so the times include no queueing.
- * Used by `npm run bench -- latency` and `npm run bench -- jobs`.
- */
+/** Times sequential requests over one persistent connection. Only one is in flight, so the times include no queueing. */
 import { once } from "node:events";
 import { Agent, request } from "node:http";
 import { text } from "node:stream/consumers";

@@ -1,0 +1,19 @@
+/**
+ * Five regions and their round trips, for `npm run bench -- latency` and `npm run cluster -- --rtt` (`wan-matrix.json`). They are
+ * mean ping times between AWS regions on 2021-02-13, rounded to 0.1 ms. The directions differ by less than 0.1 ms.
+ * Source: fantoch, the evaluation framework of Atlas and Tempo (github.com/vitorenesduarte/fantoch,
+ * `latency_aws/2021_02_13`, commit 27486bad). The AWS regions are us-west-1, ca-central-1, eu-west-1, ap-southeast-1 and
+ * sa-east-1.
+ */
+import matrix from "../../test/support/wan-matrix.json" with { type: "json" };
+
+export const places = {
+  wnam: "Northern California",
+  enam: "Montreal",
+  weur: "Ireland",
+  "apac-se": "Singapore",
+  sam: "São Paulo",
+} as const;
+
+/** The round trips in the format of the cluster launcher. */
+export const placeTrips: Readonly<Record<string, number>> = matrix;
