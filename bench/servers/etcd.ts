@@ -4,6 +4,7 @@ import type { RoundTrips } from "../../src/launcher/links/round-trips.ts";
 import { CommandError } from "../../src/program/errors.ts";
 import { startEtcdMembers } from "../../test/support/measuring/etcd.ts";
 import type { Resources } from "../../test/support/measuring/resources.ts";
+import type { System } from "../../test/support/measuring/system.ts";
 import { eventually } from "../../test/support/processes/gateway.ts";
 import { PeerProxies } from "./peer-proxies.ts";
 
@@ -38,6 +39,14 @@ export async function askEtcd<Reply>(url: string, path: string, body: object, ti
 async function memberAt(url: string): Promise<{ readonly id: string; readonly leader?: string }> {
   const status = await askEtcd<{ header: { member_id: string }; leader: string }>(url, "maintenance/status", {});
   return { id: status.header.member_id, leader: status.leader };
+}
+
+/** @returns the URL of the member that leads. */
+export async function leaderOf({ gateways }: System): Promise<string> {
+  const members = await Promise.all(gateways.map(memberAt));
+  return (
+    gateways[members.findIndex(({ id, leader }) => id === leader)] ?? Promise.reject(new Error("etcd has no leader"))
+  );
 }
 
 /** @param flags further flags of each member. */

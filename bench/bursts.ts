@@ -1,0 +1,128 @@
+/** `npm run bench -- bursts`: `Promise.all` of many large writes, beside etcd. */
+import { once } from "node:events";
+import { join } from "node:path";
+import { Synod } from "../src/client/index.ts";
+import { limits } from "../src/support/limits.ts";
+import { startEtcdMembers } from "../test/support/measuring/etcd.ts";
+import { median } from "../test/support/measuring/report.ts";
+import type { Resources } from "../test/support/measuring/resources.ts";
+import { pause } from "../test/support/processes/gateway.ts";
+import type { Burst, Sent } from "./bursts/sender.ts";
+import { keysOf, progress, runBenchmark, timed, whole, withResources, type Report, type Run } from "./run.ts";
+import { control, startControlled } from "./servers/controlled.ts";
+import { installedEtcd, leaderOf } from "./servers/etcd.ts";
+
+const timeout = 120;
+const loads = {
+  "2000x4": { count: 2_000, kib: 4, timeout },
+  "1000x16": { count: 1_000, kib: 16, timeout },
+  "1000x64": { count: 1_000, kib: 64, timeout },
+  "50x1024": { count: 50, kib: 1_024, timeout },
+  "10000x16": { count: 10_000, kib: 16 },
+} as const;
+const calls = ["put", "enqueue"] as const;
+const flags = { loads: `of ${keysOf(loads).join(", ")}: calls x KiB (all)`, calls: "of put, enqueue (both)" };
+
+/** The other client's pause between its puts. */
+const otherPauseMs = 100;
+
+interface Measured extends Sent {
+  /** The bytes that replicas have received from gateways, for each byte of the values. */
+  readonly copies: number;
+  readonly otherLongestMs: number;
+  readonly otherFailures: number;
+}
+
+/** @returns a function that sends the burst, once the sender has warmed up. */
+async function startSender(resources: Resources, system: string, url: string, burst: Burst) {
+  const args = [join(import.meta.dirname, "bursts/sender.ts"), JSON.stringify([system, url, burst])];
+  const child = resources.spawn(process.execPath, args, ["ignore", "ignore", "inherit", "ipc"], "SIGKILL");
+  const ended = once(child, "close").then(() => []);
+  const reply = async (): Promise<unknown> =>
+    (await Promise.race([once(child, "message"), ended]))[0] ?? Promise.reject(new Error("the sender has ended"));
+  await reply();
+  return async (): Promise<Sent> => {
+    child.send("send");
+    return (await reply()) as Sent;
+  };
+}
+
+async function measureEtcd(resources: Resources, burst: Burst): Promise<number> {
+  const send = await startSender(resources, "etcd", await leaderOf(await startEtcdMembers(resources)), burst);
+  const { ms, messages } = await send();
+  if (messages.length > 0) progress(`etcd has failed, so its time is left out: ${messages.join("; ")}`);
+  return messages.length > 0 ? Number.NaN : ms;
+}
+
+async function measureSynod(resources: Resources, burst: Burst): Promise<Measured> {
+  const urls = (await startControlled(resources, { links: false })).regions.map(({ url }) => url);
+  const [url = ""] = urls;
+  const received = async (): Promise<number> =>
+    (await Promise.all(urls.map(async (one) => control(one, "count")))).reduce((sum, bytes) => sum + bytes);
+  const send = await startSender(resources, "synod", url, burst);
+  const other = new Synod(url);
+  const before = await received();
+  const sending = send();
+  let [otherLongestMs, otherFailures] = [0, 0];
+  do {
+    const ms = await timed(async () => other.put("other", "small").catch(() => (otherFailures += 1)));
+    otherLongestMs = Math.max(otherLongestMs, ms);
+  } while ((await Promise.race([sending, pause(otherPauseMs)])) === undefined);
+  const copies = ((await received()) - before) / (burst.count * burst.kib * 1024);
+  return { ...(await sending), copies, otherLongestMs, otherFailures };
+}
+
+function rowOf(burst: Burst, rounds: readonly Measured[], etcdMs: readonly number[]): readonly string[] {
+  const { call, count, kib } = burst;
+  const fixed = (values: readonly number[]): string => (values.some(Number.isNaN) ? "" : median(values).toFixed(1));
+  const most = (of: (one: Measured) => number): number => Math.max(...rounds.map(of));
+  const failed = (outcome: string): string => whole(most((one) => one.failures.filter((it) => it === outcome).length));
+  // Calls that fail end early, so the ratio of times would flatter Synod.
+  const ratios = rounds.map(({ ms, failures }, at) => (failures.length > 0 ? Number.NaN : ms / (etcdMs[at] ?? 0)));
+  const otherFailures = most((one) => one.otherFailures);
+  return [
+    `\`${call}\`, ${whole(count)} × ${whole(kib)} KiB${burst.timeout === undefined ? ", default timeout" : ""}`,
+    fixed(rounds.map(({ ms }) => ms / 1e3)),
+    fixed(etcdMs.map((ms) => ms / 1e3)),
+    fixed(ratios),
+    fixed(rounds.map(({ ms, failures }) => ((count - failures.length) * kib * 1e3) / 1024 / ms)),
+    `${failed("not-applied")}; ${failed("unknown")}`,
+    most(({ copies }) => copies).toFixed(2),
+    `${(most((one) => one.otherLongestMs) / 1e3).toFixed(1)}${otherFailures > 0 ? `, ${otherFailures} failed` : ""}`,
+  ];
+}
+
+async function measure({ isQuick, rounds, choices }: Run<keyof typeof flags>): Promise<Report> {
+  const programs = [installedEtcd()];
+  const head = ["Burst", "Synod, s", "etcd, s", "Times as long", "Useful MiB/s", "Failed: `not-applied`; `unknown`"];
+  const rows: (readonly string[])[] = [[...head, "Copies", "Another client's longest put, s"]];
+  const wanted = choices("calls", calls) ?? calls;
+  for (const name of choices("loads", keysOf(loads)) ?? keysOf(loads).slice(0, isQuick ? 2 : undefined)) {
+    const load = loads[name];
+    const isForJobs = "timeout" in load && load.kib * 1024 <= limits.jobs.jobDataBytes;
+    const measured = new Map(
+      wanted.filter((call) => call === "put" || isForJobs).map((call) => [call, [] as Measured[]]),
+    );
+    const etcdMs: number[] = [];
+    for (let round = 0; round < rounds && measured.size > 0; round += 1) {
+      etcdMs.push(await withResources(async (own) => measureEtcd(own, { ...load, call: "put" })));
+      for (const [call, all] of measured) {
+        const one = await withResources(async (own) => measureSynod(own, { ...load, call }));
+        progress([`${call} ${name}: ${whole(one.ms)} ms, ${one.failures.length} failed`, ...one.messages].join("\n  "));
+        all.push(one);
+      }
+    }
+    for (const [call, all] of measured) rows.push(rowOf({ ...load, call }, all, etcdMs));
+  }
+  return { tables: { bursts: rows }, programs };
+}
+
+await runBenchmark({
+  name: "bursts",
+  method: `One program begins all calls at once, with a timeout of ${timeout} s. Each burst gets three new processes. etcd gets puts from etcd3.
+Copies: the bytes that replicas receive from gateways, for each byte of the values. Another client puts 5 bytes every ${otherPauseMs} ms.
+Times and rates are medians of the rounds. The other columns show the worst round.`,
+  rounds: 1,
+  flags,
+  measure,
+});
