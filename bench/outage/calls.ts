@@ -39,6 +39,8 @@ const untilArrival =
   (arrivals: EventEmitter, closed: AbortSignal, send: (id: string) => Promise<unknown>): Call =>
   async () => {
     const id = randomUUID();
+    // Each try that fails leaves its listeners behind.
+    arrivals.setMaxListeners(0);
     const arrived = once(arrivals, id, { signal: AbortSignal.any([closed]) });
     await Promise.race([arrived, send(id).then(async () => arrived)]);
   };
@@ -50,7 +52,10 @@ export const synodCalls: Readonly<Record<CallName, Open<Synod>>> = {
     await synod.put(name, "value");
     return async () => check((await synod.get(name))?.text() === "value");
   },
-  lock: async (synod, name) => async () => check(await (await synod.lock(name)).release()),
+  lock: async (synod) => async () => {
+    // The name is new, because a lock stays held for a while if its release fails.
+    if (!(await (await synod.lock(randomUUID())).release())) throw new Error("a release was not confirmed");
+  },
   limit: async (synod, name) => async () => check((await synod.limit(name, { limit: 1e6, per: 60 })).allowed),
   async watch(synod, name, closed) {
     const [arrivals, watch] = [new EventEmitter(), synod.watch({ key: name })];
@@ -67,7 +72,7 @@ export const synodCalls: Readonly<Record<CallName, Open<Synod>>> = {
     return untilArrival(arrivals, closed, async (id) => synod.enqueue(name, id));
   },
   async lookup(synod, name) {
-    await synod.register(name, { instance: "one", address: "127.0.0.1", port: 80, ttl: 120 });
+    await synod.register(name, { instance: name, address: "127.0.0.1", port: 80, ttl: 120 });
     // A new object has no cache, which would hide the server's delay.
     return async () => check((await synod.service(name).instances()).length === 1);
   },
