@@ -1,8 +1,5 @@
 /**
  * `npm run bench -- backup`: `synod backup` and `synod restore` next to `etcdctl snapshot save` and `restore`, with the same keys.
- * Needs Linux, and Debian's etcd and etcdctl. Everything listens on loopback.
- *
- *   node bench/backup.ts [KEYS] [--no-etcd]
  */
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -11,16 +8,13 @@ import { join } from "node:path";
 import { bundleCommand } from "../scripts/package/bundles.ts";
 import { startCluster } from "../src/launcher/cluster.ts";
 import { startEtcdMembers } from "../test/support/measuring/etcd.ts";
-import { Resources } from "../test/support/measuring/resources.ts";
+import type { Resources } from "../test/support/measuring/resources.ts";
 import { treesOf } from "../test/support/measuring/usage.ts";
-import { printHead, printTable } from "../test/support/measuring/report.ts";
-
-const keys = Number(process.argv.slice(2).find((one) => !one.startsWith("--")) ?? 1_000_000);
-if (!Number.isSafeInteger(keys) || keys < 1) throw new Error("backup.ts [KEYS] [--no-etcd]");
+import { runBenchmark, whole } from "./run.ts";
+import { base64, installedEtcd } from "./servers/etcd.ts";
 
 const keyOf = (n: number): string => `key/${String(n).padStart(8, "0")}`;
 const valueOf = (n: number): string => createHash("sha256").update(String(n)).digest("hex");
-const base64 = (text: string): string => Buffer.from(text).toString("base64");
 const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(0)} MiB`;
 
 async function post(url: string, body: object): Promise<Readonly<Record<string, unknown>>> {
@@ -34,7 +28,7 @@ async function post(url: string, body: object): Promise<Readonly<Record<string, 
 }
 
 /** Both systems get the same transactions through etcd's API. */
-async function fill(url: string): Promise<void> {
+async function fill(url: string, keys: number): Promise<void> {
   let next = 0;
   const writer = async (): Promise<void> => {
     while (next < keys) {
@@ -46,7 +40,7 @@ async function fill(url: string): Promise<void> {
   await Promise.all(Array.from({ length: 4 }, writer));
 }
 
-async function expectAllKeys(url: string): Promise<void> {
+async function expectAllKeys(url: string, keys: number): Promise<void> {
   const { count } = await post(`${url}/v3/kv/range`, {
     key: base64("key/"),
     range_end: base64("key0"),
@@ -60,10 +54,14 @@ const sizeOf = (path: string): number =>
     ? readdirSync(path).reduce((sum, name) => sum + sizeOf(join(path, name)), 0)
     : statSync(path).size;
 
-const resources = await Resources.open();
-
 /** @param servers their process ids. @param result the path whose size is reported. */
-async function measure(name: string, program: readonly string[], servers: readonly number[], result: string | null) {
+async function measure(
+  resources: Resources,
+  name: string,
+  program: readonly string[],
+  servers: readonly number[],
+  result: string | null,
+) {
   const [file = "", ...args] = program;
   const before = treesOf(servers);
   const start = performance.now();
@@ -93,47 +91,66 @@ async function measure(name: string, program: readonly string[], servers: readon
   ];
 }
 
-async function measureSynod(): Promise<string[][]> {
+async function measureSynod(resources: Resources, keys: number): Promise<string[][]> {
   const command = join(resources.directory, "synod.mjs");
   await bundleCommand(command);
   const cluster = await startCluster({ dataDir: resources.subdirectory("synod"), links: false });
   resources.add(cluster.stop);
   const [url, servers] = [cluster.regions[0]?.url ?? "", cluster.regions.map(({ pid }) => pid)];
-  await fill(url);
+  await fill(url, keys);
   const directory = join(resources.directory, "backups");
   const synod = (...args: readonly string[]) => [process.execPath, command, ...args, "--url", url];
   const rows = [
-    await measure("synod backup", synod("backup", directory, "--namespace", "default"), servers, directory),
-    await measure("synod backup verify", synod("backup", "verify", directory), [], null),
-    await measure("synod restore", synod("restore", directory, "--namespace", "copy"), servers, null),
+    await measure(resources, "synod backup", synod("backup", directory, "--namespace", "default"), servers, directory),
+    await measure(resources, "synod backup verify", synod("backup", "verify", directory), [], null),
+    await measure(resources, "synod restore", synod("restore", directory, "--namespace", "copy"), servers, null),
   ];
-  for (const region of cluster.regions) await expectAllKeys(`${region.url}/ns/copy`);
+  for (const region of cluster.regions) await expectAllKeys(`${region.url}/ns/copy`, keys);
   await cluster.stop();
   return rows;
 }
 
-async function measureEtcd(): Promise<string[][]> {
+async function measureEtcd(resources: Resources, keys: number): Promise<string[][]> {
   const { gateways, roots } = await startEtcdMembers(resources);
   const [url = ""] = gateways;
-  await fill(url);
-  await expectAllKeys(url);
+  await fill(url, keys);
+  await expectAllKeys(url, keys);
   const [file, data] = [join(resources.directory, "etcd.db"), join(resources.directory, "etcd-restored")];
   const servers = roots.map(({ pid }) => pid);
   return [
-    await measure("etcdctl snapshot save", ["etcdctl", `--endpoints=${url}`, "snapshot", "save", file], servers, file),
-    await measure("etcdctl snapshot restore", ["etcdctl", "snapshot", "restore", file, `--data-dir=${data}`], [], null),
+    await measure(
+      resources,
+      "etcdctl snapshot save",
+      ["etcdctl", `--endpoints=${url}`, "snapshot", "save", file],
+      servers,
+      file,
+    ),
+    await measure(
+      resources,
+      "etcdctl snapshot restore",
+      ["etcdctl", "snapshot", "restore", file, `--data-dir=${data}`],
+      [],
+      null,
+    ),
   ];
 }
 
-try {
-  printHead(
-    "npm run bench -- backup",
-    `${keys.toLocaleString("en")} keys of 12 bytes with 64 hexadecimal digits, three processes of each system. Processor time includes the servers.
-Memory: the command's peak, and the largest growth of one server, both resident and sampled every 100 ms.
-synod restore verifies, and writes to all three running regions. etcdctl's restore writes the directory of one stopped member.`,
-  );
-  const rows = [...(await measureSynod()), ...(process.argv.includes("--no-etcd") ? [] : await measureEtcd())];
-  printTable([["Command", "Time", "Processor time", "Command's memory", "Server's growth", "Size"], ...rows]);
-} finally {
-  await resources.end();
-}
+await runBenchmark({
+  name: "backup",
+  method: `Keys of 12 bytes with 64 hexadecimal digits, and three processes of each system. Needs Linux, etcd and etcdctl.
+Processor time includes the servers. Memory is resident, and sampled every 100 ms.`,
+  flags: { keys: "how many keys are stored (1000000)" },
+  async measure({ resources, isQuick, integer }) {
+    const [keys, programs] = [integer("keys", isQuick ? 20_000 : 1_000_000), [installedEtcd()]];
+    const head = [
+      `With ${whole(keys)} keys`,
+      "Time",
+      "Processor time",
+      "Memory of the command",
+      "Growth of one server's memory",
+      "Size",
+    ];
+    const rows = [...(await measureSynod(resources, keys)), ...(await measureEtcd(resources, keys))];
+    return { tables: { backup: [head, ...rows] }, programs };
+  },
+});

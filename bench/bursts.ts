@@ -1,6 +1,4 @@
 /** `npm run bench -- bursts`: `Promise.all` of many large writes, beside etcd. */
-import { once } from "node:events";
-import { join } from "node:path";
 import { Synod } from "../src/client/index.ts";
 import { limits } from "../src/support/limits.ts";
 import { startEtcdMembers } from "../test/support/measuring/etcd.ts";
@@ -8,6 +6,7 @@ import { median } from "../test/support/measuring/report.ts";
 import type { Resources } from "../test/support/measuring/resources.ts";
 import { pause } from "../test/support/processes/gateway.ts";
 import type { Burst, Sent } from "./bursts/sender.ts";
+import { startChild } from "./child.ts";
 import { keysOf, progress, runBenchmark, timed, whole, withResources, type Report, type Run } from "./run.ts";
 import { control, startControlled } from "./servers/controlled.ts";
 import { installedEtcd, leaderOf } from "./servers/etcd.ts";
@@ -35,16 +34,8 @@ interface Measured extends Sent {
 
 /** @returns a function that sends the burst, once the sender has warmed up. */
 async function startSender(resources: Resources, system: string, url: string, burst: Burst) {
-  const args = [join(import.meta.dirname, "bursts/sender.ts"), JSON.stringify([system, url, burst])];
-  const child = resources.spawn(process.execPath, args, ["ignore", "ignore", "inherit", "ipc"], "SIGKILL");
-  const ended = once(child, "close").then(() => []);
-  const reply = async (): Promise<unknown> =>
-    (await Promise.race([once(child, "message"), ended]))[0] ?? Promise.reject(new Error("the sender has ended"));
-  await reply();
-  return async (): Promise<Sent> => {
-    child.send("send");
-    return (await reply()) as Sent;
-  };
+  const ask = await startChild<Sent>(resources, "bursts/sender.ts", [system, url, burst]);
+  return async (): Promise<Sent> => ask("send");
 }
 
 async function measureEtcd(resources: Resources, burst: Burst): Promise<number> {

@@ -15,15 +15,15 @@ import { bytesOf } from "../src/support/bytes.ts";
 import { limits } from "../src/support/limits.ts";
 import { refOf, recordOf } from "../test/support/store/service-examples.ts";
 import { Driver, key, loadFrom, put, txn } from "../test/support/store/driver.ts";
-import { printHead, printTable } from "../test/support/measuring/report.ts";
+import { runBenchmark, whole } from "./run.ts";
 
-const rows = [["request", "answer", "processor time, s"]];
+const rows = [["Request", "Processor time, s"]];
 
 function measure(name: string, expected: string, work: () => string): void {
   const before = process.cpuUsage();
   deepStrictEqual(work(), expected, name);
   const { user, system } = process.cpuUsage(before);
-  rows.push([name, expected, ((user + system) / 1e6).toFixed(1)]);
+  rows.push([name, ((user + system) / 1e6).toFixed(1)]);
 }
 
 /** Writes rows with SQL, because millions of commands would take minutes. @param value null for deleted keys. */
@@ -36,13 +36,6 @@ function fill({ sql }: Driver, prefix: string, count: number, value: Uint8Array 
   );
 }
 
-function inNewStore(work: (driver: Driver) => void): void {
-  const driver = new Driver();
-  driver.apply();
-  work(driver);
-  driver.sql.close();
-}
-
 function ask(driver: Driver, query: Query): string {
   driver.reopen();
   const result = answer(driver.store, query, instant(0));
@@ -53,76 +46,76 @@ const range = prefixRange(key("k"));
 const { service } = refOf("web", "any");
 const instances = `${instancesPrefix(service)}synod\0`;
 const lookup: Query = { type: "instances", lookup: wholeService(service) };
-const counted = (count: number): string => count.toLocaleString("en");
 
-printHead("npm run bench -- limits", "Each store is in Node's SQLite, in memory.");
+const cases: ((driver: Driver) => void)[] = [];
 
-inNewStore((driver) => {
+cases.push((driver) => {
   const sorted = { ...allOf(range), sort: { target: "mod", descending: true } } as const;
   const read = (): string => ask(driver, { type: "range", range: sorted, place: rangeStart });
   fill(driver, key("ka"), limits.store.rangeKeys, new Uint8Array(16));
-  measure(`a sorted read of ${counted(limits.store.rangeKeys)} keys`, "answered", read);
+  measure(`a sorted read of ${whole(limits.store.rangeKeys)} keys`, "answered", read);
   fill(driver, key("kb"), 1, null);
-  measure("and one deleted key", "too-many-keys", read);
+  deepStrictEqual(read(), "too-many-keys");
 });
 
-inNewStore((driver) => {
+cases.push((driver) => {
   const deletion = txn({ compares: [], success: [{ type: "delete", range, previous: false }], failure: [] });
   const write = (): string => (driver.store.costOf(deletion) === "too-large" ? "too-large" : driver.one(deletion).type);
   fill(driver, key("ka"), limits.store.transactionDeletedKeys - limits.store.deletedKeys, null);
   fill(driver, key("kb"), limits.store.deletedKeys, new Uint8Array(16));
   measure(
-    `deleting the last ${counted(limits.store.deletedKeys)} of ${counted(limits.store.transactionDeletedKeys)} keys`,
+    `deleting the last ${whole(limits.store.deletedKeys)} of ${whole(limits.store.transactionDeletedKeys)} keys, after the others were deleted`,
     "txn",
     write,
   );
   fill(driver, key("kc"), 1, null);
-  measure("and one deleted key", "too-large", write);
+  deepStrictEqual(write(), "too-large");
 });
 
-inNewStore((driver) => {
+cases.push((driver) => {
   fill(driver, `${instances}a`, limits.services.lookupKeys - 1, null);
   fill(driver, `${instances}b`, 1, encodeInstance(recordOf({})));
-  measure(`a lookup of the last of ${counted(limits.services.lookupKeys)} instances`, "answered", () =>
-    ask(driver, lookup),
+  measure(
+    `a lookup of the last of ${whole(limits.services.lookupKeys)} instances, after the others were removed`,
+    "answered",
+    () => ask(driver, lookup),
   );
   fill(driver, `${instances}c`, 1, null);
-  measure("and one deleted key", "too-many-keys", () => ask(driver, lookup));
+  deepStrictEqual(ask(driver, lookup), "too-many-keys");
 });
 
-inNewStore((driver) => {
+cases.push((driver) => {
   const meta = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`name-${at}`, "x".repeat(50)]));
   const record = encodeInstance(recordOf({ meta }));
   const count = Math.floor(limits.services.lookupReadBytes / (record.length + instances.length + 8)) - 1;
   fill(driver, `${instances}a`, count, record);
-  measure(`a lookup in ${counted(count)} instances of ${counted(record.length)} bytes`, "answered", () =>
+  measure(`a lookup in ${whole(count)} instances of ${whole(record.length)} bytes`, "answered", () =>
     ask(driver, lookup),
   );
   fill(driver, `${instances}b`, 2, record);
-  measure("and two more", "too-many-keys", () => ask(driver, lookup));
+  deepStrictEqual(ask(driver, lookup), "too-many-keys");
 });
 
-inNewStore((driver) => {
+cases.push((driver) => {
   const digest = (): string => (driver.store.isDigestible && driver.store.digest() !== "" ? "a digest" : "none");
   const bytes = Math.floor(limits.store.digestBytes / limits.store.digestRows);
   fill(driver, key("ka"), limits.store.digestRows, new Uint8Array(bytes - key("ka0000000").length));
-  measure(`a digest of ${counted(limits.store.digestRows)} keys of ${bytes} bytes`, "a digest", digest);
+  measure(`a digest of ${whole(limits.store.digestRows)} keys of ${bytes} bytes`, "a digest", digest);
   fill(driver, key("kb"), 1, new Uint8Array(1));
-  measure("and one more", "none", digest);
+  deepStrictEqual(digest(), "none");
 });
 
-inNewStore((driver) => {
+cases.push((driver) => {
   const snapshot = driver.store.openSnapshot();
   const keyed = { fingerprint: "f", deadline: driver.now + limits.store.idempotencyLifeMs };
-  let writes = 0;
-  for (; snapshot.page(null).type === "page"; writes += limits.log.batchCommands) {
+  // A snapshot that is open during too many writes must start over.
+  for (let writes = 0; snapshot.page(null).type === "page"; writes += limits.log.batchCommands) {
     if (writes > limits.store.snapshotChangeBytes / 16) throw new Error("the snapshot has no limit");
     driver.apply(...Array.from({ length: limits.log.batchCommands }, () => driver.command(put("k", "v"), keyed)));
   }
-  rows.push([`a snapshot after ${counted(writes)} writes with idempotency keys`, "starts over", ""]);
 });
 
-inNewStore((driver) => {
+cases.push((driver) => {
   // Control characters are sent in base64, which makes the longest batch.
   const value = "\u0001".repeat(limits.requests.valueBytes);
   measure("40 puts of 1.5 MiB, and their snapshot", "equal", () => {
@@ -134,4 +127,16 @@ inNewStore((driver) => {
   });
 });
 
-printTable(rows);
+await runBenchmark({
+  name: "limits",
+  method: "Each store is in Node's SQLite, in memory. The heap has 96 MB.",
+  async measure() {
+    for (const work of cases) {
+      const driver = new Driver();
+      driver.apply();
+      work(driver);
+      driver.sql.close();
+    }
+    return { tables: { limits: rows } };
+  },
+});

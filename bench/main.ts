@@ -1,15 +1,15 @@
-/** `npm run bench -- NAME`: the list of benchmarks. */
+/** `npm run bench -- NAME`: the list of benchmarks. Each explains its method and its flags with `--help`. */
 import { node, runMenu } from "../scripts/menu.ts";
 
 const entry = (args: string, summary: string) => ({ summary, command: node(args) });
 
 runMenu("bench", {
-  throughput: entry("bench/throughput.ts", "calls per second, beside etcd and BullMQ"),
+  library: entry("bench/library.ts", "calls per second through the library, beside etcd3 and BullMQ"),
+  http: entry("bench/http.ts", "requests per second over HTTP and through the gRPC bridge, beside etcd"),
   jobs: entry("bench/jobs.ts", "jobs per second, beside BullMQ"),
   latency: entry("bench/latency.ts", "writes and reads in five distant regions, beside etcd"),
   outage: entry("bench/outage.ts", "how long callers wait when a region or a replica hangs, beside etcd"),
   bursts: entry("bench/bursts.ts", "many large writes at once, beside etcd"),
-  chart: entry("bench/chart.ts", "draws the chart of the manual from runs of throughput"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   start: entry("bench/start.ts", "a cold start"),
   growth: entry("bench/growth.ts", "how latency and size grow with keys, values, watchers and the log"),
@@ -17,4 +17,5 @@ runMenu("bench", {
   backup: entry("bench/backup.ts", "backup and restore of a million keys, beside etcd"),
   limits: entry("--max-old-space-size=96 bench/limits.ts", "the processor time of requests at their limits"),
   memory: entry("bench/memory.ts", "the memory of a store with a million keys"),
+  publish: entry("bench/publish.ts", "runs what the manual shows, and writes its tables and charts"),
 });

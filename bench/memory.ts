@@ -1,18 +1,13 @@
 /**
  * `npm run bench -- memory`: what a store with very many keys takes of the memory that it shares with all objects of an
  * isolate (128 MB on the platform). Nothing may grow with the number of keys beyond one page of what is read.
- *
- *   node bench/memory.ts [KEYS ...]
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import type { Measured } from "./memory-child.ts";
-import { print, printHead, printTable } from "../test/support/measuring/report.ts";
-
-const asked = process.argv.slice(2).map(Number);
-const sizes = asked.length > 0 ? asked : [10_000, 100_000, 1_000_000];
+import { runBenchmark, whole, type Table } from "./run.ts";
 
 /** The heap limit is below the platform's 128 MB, so the child crashes if its memory grows with the keys. */
 const heapMb = 96;
@@ -39,33 +34,23 @@ function measure(keys: number): readonly Measured[] {
   }
 }
 
-printHead(
-  "npm run bench -- memory",
-  `A store on a file, in a process of its own for each size. Keys of 12 bytes, values of 16; one key in ten is tied to one of 100 leases, one in ten to another.
-Peak: the heap and the buffers of rows, seen at every statement, above what was in use before; some of it is garbage not yet collected.
-Kept: what is still in use afterwards. RSS: growth of the whole process, SQLite's own cache of 2 MB included.`,
-);
-const results = sizes.map((keys) => ({ keys, measured: measure(keys) }));
-const mib = (bytes: number): string => (bytes / 1024 / 1024).toFixed(1);
-for (const [title, show] of [
-  ["peak MiB", ({ peakBytes }: Measured) => mib(peakBytes)],
-  ["kept MiB", ({ keptBytes }: Measured) => mib(keptBytes)],
-  ["RSS MiB", ({ rssBytes }: Measured) => mib(rssBytes)],
-  ["ms", ({ ms }: Measured) => ms.toFixed(ms < 10 ? 1 : 0)],
-] as const) {
-  const names = results[0]?.measured.map(({ name }) => name) ?? [];
-  printTable([
-    [title, ...results.map(({ keys }) => `${keys.toLocaleString("en")} keys`)],
-    ...names.map((name, at) => [
-      name,
-      ...results.map(({ measured }) => {
-        const one = measured[at];
-        return one === undefined ? "" : show(one);
-      }),
-    ]),
+function tableOf(keys: number): Table {
+  const mib = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
+  const rows = measure(keys).map((one) => [
+    one.name,
+    ...[one.peakBytes, one.keptBytes, one.rssBytes].map(mib),
+    whole(one.ms),
   ]);
+  return [[`${whole(keys)} keys`, "Peak, MiB", "Kept, MiB", "RSS, MiB", "ms"], ...rows];
 }
-const all = results.flatMap(({ measured }) => measured);
-print(
-  `The heap was held below ${heapMb} MiB. Largest peak: ${mib(Math.max(...all.map(({ peakBytes }) => peakBytes)))} MiB.`,
-);
+
+await runBenchmark({
+  name: "memory",
+  method: `A store on a file, in a process with a heap of ${heapMb} MiB. Keys have 12 bytes and values 16. One key in five has a lease.
+Peak: the heap and the buffers of rows, seen at every statement, above what was in use before. Some of it is garbage.
+Kept: what is still in use afterwards. RSS: the growth of the whole process, with SQLite's cache of 2 MB.`,
+  flags: { keys: "the size of the larger store (1000000)" },
+  measure: async ({ isQuick, integer }) => ({
+    tables: { small: tableOf(10_000), large: tableOf(integer("keys", isQuick ? 20_000 : 1_000_000)) },
+  }),
+});

@@ -39,9 +39,3 @@ export class Probe {
     this.#agent.destroy();
   }
 }
-
-/** The value that `share` of all values do not exceed: the nearest rank. */
-export function percentile(values: readonly number[], share: number): number {
-  const sorted = values.toSorted((left, right) => left - right);
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN;
-}

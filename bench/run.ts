@@ -10,6 +10,7 @@ export type Table = readonly (readonly string[])[];
 
 /** Synod's rate divided by its rival's. */
 export interface Ratio {
+  /** The name of the table that has the rates. */
   readonly group: string;
   readonly load: string;
   readonly clients: number;
@@ -44,6 +45,7 @@ export interface Run<Flag extends string = never> {
   readonly isQuick: boolean;
   readonly rounds: number;
   readonly words: readonly string[];
+  readonly isSet: (flag: Flag) => boolean;
   readonly integer: (flag: Flag, usual: number) => number;
   /** @returns undefined without the flag. */
   readonly choices: <Choice extends string>(flag: Flag, known: readonly Choice[]) => readonly Choice[] | undefined;
@@ -59,6 +61,8 @@ interface Benchmark<Flag extends string> {
   readonly words?: readonly string[];
   /** The help text of each flag. */
   readonly flags?: Readonly<Record<Flag, string>>;
+  /** The flags that take no value. */
+  readonly switches?: readonly NoInfer<Flag>[];
   readonly measure: (run: Run<Flag>) => Promise<Report>;
 }
 
@@ -101,19 +105,36 @@ async function parseAndMeasure<Flag extends string>(benchmark: Benchmark<Flag>):
     ...benchmark.flags,
     ...(rounds !== undefined && { rounds: `how often each figure is measured (${rounds})` }),
     json: "a file that gets the results, for programs",
+    quick: "a short, inexact run",
   };
+  const switches = ["quick", ...(benchmark.switches ?? [])];
   const args = process.argv.slice(2);
-  const given = readFlags(Object.keys(flags), args, words.length, ["quick"]);
+  const given = readFlags(
+    Object.keys(flags).filter((flag) => !switches.includes(flag)),
+    args,
+    words.length,
+    switches,
+  );
   if (given.help) {
-    const lines = Object.entries(flags).map(([flag, text]) => `  ${`--${flag} VALUE`.padEnd(20)}${text}`);
+    const lines = Object.entries(flags).map(
+      ([flag, text]) => `  ${`--${flag}${switches.includes(flag) ? "" : " VALUE"}`.padEnd(20)}${text}`,
+    );
     const usage = ["Usage: npm run bench --", name, ...words, "[flags]"].join(" ");
-    return print([usage, "", method, "", ...lines, `  ${"--quick".padEnd(20)}a short, inexact run`].join("\n"));
+    return print([usage, "", method, "", ...lines].join("\n"));
   }
-  const isQuick = given.switches.has("quick");
+  const isSet = (flag: string): boolean => given.switches.has(flag);
+  const isQuick = isSet("quick");
   const integer = (flag: string, usual: number): number => readInteger(`--${flag}`, given.values[flag], 1) ?? usual;
   const choices: Run<Flag>["choices"] = (flag, known) =>
     readList(`--${flag}`, given.values[flag])?.flatMap((text) => readChoice(`--${flag}`, text, known) ?? []);
-  const run = { isQuick, rounds: integer("rounds", isQuick ? 1 : (rounds ?? 1)), words: given.words, integer, choices };
+  const run = {
+    isQuick,
+    rounds: integer("rounds", isQuick ? 1 : (rounds ?? 1)),
+    words: given.words,
+    isSet,
+    integer,
+    choices,
+  };
   printHead(["npm run bench --", name, ...args].join(" "), method);
   const report = await withResources(async (resources) => measure({ ...run, resources }));
   if (report.programs !== undefined) print(`${report.programs.join(", ")}\n`);

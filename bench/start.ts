@@ -1,34 +1,34 @@
 /** `npm run bench -- start`: how long a region's process needs to start, and how long its first requests take. */
 import { startCluster } from "../src/launcher/cluster.ts";
 import { engineFlags } from "../src/launcher/config.ts";
-import { median, printHead, printTable } from "../test/support/measuring/report.ts";
+import { median } from "../test/support/measuring/report.ts";
 import { putKey, urlOf } from "../test/support/processes/gateway.ts";
-import { timed } from "./growth/fixture.ts";
+import { runBenchmark, timed, whole, type Report, type Run } from "./run.ts";
 
-const rounds = 9;
-
-printHead(
-  "npm run bench -- start",
-  `Three region processes are killed and started again. Medians of ${rounds} rounds.\nworkerd has ${engineFlags}.`,
-);
-const cluster = await startCluster({ links: false });
-try {
+async function measure({ resources, rounds }: Run): Promise<Report> {
+  const cluster = await startCluster({ links: false, dataDir: resources.subdirectory("synod") });
+  resources.add(cluster.stop);
   const put = async (namespace: string): Promise<void> => {
     const { type } = await putKey(`${urlOf(cluster, "wnam")}/ns/${namespace}`, "key", "value");
     if (type !== "acknowledged") throw new Error(`a put has ended as ${type}`);
   };
   await put("old");
-  const times = new Map<string, readonly number[]>();
-  const measure = async (title: string, work: () => Promise<unknown>): Promise<void> =>
-    void times.set(title, [...(times.get(title) ?? []), await timed(work)]);
+  const steps = new Map<string, readonly number[]>();
+  const step = async (title: string, work: () => Promise<unknown>): Promise<void> =>
+    void steps.set(title, [...(steps.get(title) ?? []), await timed(work)]);
   for (let round = 0; round < rounds; round += 1) {
     for (const { region } of cluster.regions) await cluster.kill(region);
-    for (const { region } of cluster.regions) await measure("a process starts", async () => cluster.restart(region));
-    await measure("the first put", async () => put("old"));
-    await measure("the second put", async () => put("old"));
-    await measure("the first put to a new namespace", async () => put(`new-${round}`));
+    for (const { region } of cluster.regions) await step("one process starts", async () => cluster.restart(region));
+    await step("the first put", async () => put("old"));
+    await step("the second put", async () => put("old"));
+    await step("the first put to a new namespace", async () => put(`new-${round}`));
   }
-  printTable([["Step", "ms"], ...[...times].map(([title, all]) => [title, median(all).toFixed(0)])]);
-} finally {
-  await cluster.stop();
+  return { tables: { start: [["Step", "ms"], ...[...steps].map(([title, all]) => [title, whole(median(all))])] } };
 }
+
+await runBenchmark({
+  name: "start",
+  method: `Three region processes are killed and started again. workerd has ${engineFlags}.`,
+  rounds: 9,
+  measure,
+});

@@ -1,88 +1,73 @@
-/**
- * `npm run bench -- versions DIR [LOAD] [--together]`: compares this checkout's cluster with that of DIR, which needs its packages
- * installed. They alternate under the same load, and the result is the ratio within each round. A single LOAD gets more
- * rounds. With `--together` both run at once, so that changes of the machine's speed affect them alike.
- */
+/** `npm run bench -- versions DIR [LOAD]`: compares this checkout's cluster with that of another checkout. */
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { parseArgs } from "node:util";
-import { loads, type Load } from "./compare/loads.ts";
-import { compare, type Trial } from "./compare/measure.ts";
-import { prepare, warmUp } from "./compare/prepare.ts";
-import { Resources } from "../test/support/measuring/resources.ts";
-import { startSynodCluster } from "./compare/synod.ts";
-import { median, printHead, printTable } from "../test/support/measuring/report.ts";
+import { readChoice } from "../src/cli/flags.ts";
+import { UsageError } from "../src/program/errors.ts";
+import { median } from "../test/support/measuring/report.ts";
+import { used, type System } from "../test/support/measuring/system.ts";
+import { inTurns, medianRatio } from "./comparison.ts";
+import { loads, type Load } from "./http/loads.ts";
+import { prepare, send } from "./http/send.ts";
+import { keysOf, progress, runBenchmark, type Report, type Run } from "./run.ts";
+import { startSynodCluster } from "./servers/synod.ts";
 
-const preparedSeconds = 10;
-/** The runtime needs about this many requests to compile its hot code. */
-const preparedRequests = 30_000;
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { together: { type: "boolean", default: false } },
+const connectionsOf: Readonly<Record<Load, readonly number[]>> = {
+  decisions: [1, 63],
+  puts: [15, 63, 255],
+  linearizable: [63],
+  local: [63],
+  mixed: [63],
+  batch: [1],
+  pipeline: [1],
+};
+
+type Figures = Readonly<Record<"perSecond" | "p50Ms" | "cpuUs", number>>;
+
+async function measure({ resources, isQuick, rounds, words, isSet }: Run<"together">): Promise<Report> {
+  const [other, only] = [words[0], readChoice("LOAD", words[1], keysOf(loads))];
+  if (other === undefined || !existsSync(resolve(other, "node_modules")))
+    throw new UsageError("DIR must be another checkout of Synod, with its packages installed");
+  const systems = [await startSynodCluster(resources, resolve(other)), await startSynodCluster(resources)];
+  for (const system of systems) await prepare(resources, system, isQuick ? 0 : 10);
+  const together = isSet("together");
+  const rows = [["Load", "Connections", "Per second: other -> this", "Ratio", "Median, ms", "Processor, µs", "Ratio"]];
+  for (const load of only === undefined ? keysOf(loads) : [only]) {
+    for (const connections of connectionsOf[load]) {
+      progress(`${loads[load]}, ${connections}`);
+      const turnOf =
+        (system: System) =>
+        async (round: number): Promise<Figures> => {
+          if (!together) await send(resources, system, load, { connections, seconds: 1, round });
+          const before = used(system).cpuMs;
+          const answered = await send(resources, system, load, { connections, seconds: together ? 8 : 2, round });
+          return { ...answered, cpuUs: ((used(system).cpuMs - before) * 1e3) / answered.operations };
+        };
+      const groups = together ? systems.map((system) => [system]) : [systems];
+      const results = (await Promise.all(groups.map(async (group) => inTurns(rounds, group.map(turnOf))))).flat();
+      const cellsOf = (figure: keyof Figures, digits: number): readonly [change: string, ratio: string] => {
+        const [before = [], after = []] = results.map((turns) => turns.map((turn) => turn[figure]));
+        const change = [before, after].map((values) => median(values).toFixed(digits)).join(" -> ");
+        return [change, medianRatio(after, before).toFixed(2)];
+      };
+      rows.push([
+        loads[load],
+        String(connections),
+        ...cellsOf("perSecond", 0),
+        cellsOf("p50Ms", 1)[0],
+        ...cellsOf("cpuUs", 0),
+      ]);
+    }
+  }
+  return { tables: { versions: rows } };
+}
+
+await runBenchmark({
+  name: "versions",
+  words: ["DIR", "[LOAD]"],
+  method: `This checkout and DIR take turns under the same load of wrk. A ratio is this one's figure divided by the other's.
+LOAD is one of ${keysOf(loads).join(", ")}.`,
+  rounds: 5,
+  flags: { together: "run both at once, so that changes of the machine's speed affect them alike" },
+  switches: ["together"],
+  measure,
 });
-const [other, only] = positionals;
-const rounds = only === undefined ? 5 : 12;
-const turns = values.together
-  ? { rounds, seconds: 8, warmUpSeconds: 0, together: true }
-  : { rounds, seconds: 2, warmUpSeconds: 1 };
-const all: readonly (readonly [Load, number])[] = [
-  ["decisions", 1],
-  ["decisions", 63],
-  ["puts", 15],
-  ["puts", 63],
-  ["puts", 255],
-  ["linearizable", 63],
-  ["local", 63],
-  ["mixed", 63],
-  ["batch", 1],
-  ["pipeline", 1],
-];
-
-const contests = all.filter(([load]) => only === undefined || load === only);
-
-async function run(resources: Resources, root: string): Promise<void> {
-  const systems = [];
-  for (const checkout of [resolve(root), resolve(import.meta.dirname, "..")]) {
-    const system = await startSynodCluster(resources, checkout);
-    await prepare(system);
-    await warmUp(resources, system, preparedSeconds, preparedRequests);
-    systems.push({ system: { ...system, name: checkout } });
-  }
-  const rows = [
-    ["load", "connections", "other, per s", "this, per s", "ratio", "p50, ms", "CPU, µs each", "CPU ratio"],
-  ];
-  for (const [load, connections] of contests) {
-    const [before, after] = await compare(resources, turns, { load, connections, systems });
-    if (before === undefined || after === undefined) throw new Error("a version was not measured");
-    const of = (read: (turn: Trial) => number, digits = 0): readonly string[] =>
-      [before, after].map((series) => median(series.turns.map(read)).toFixed(digits));
-    const ratio = (read: (turn: Trial) => number): string => {
-      const others = before.turns.map(read);
-      return median(after.turns.map((turn, round) => read(turn) / (others[round] ?? Number.NaN))).toFixed(2);
-    };
-    const ms = of(({ p50Ms }) => p50Ms, 1).join(" -> ");
-    const cpu = ({ cpuUs = Number.NaN }: Trial): number => cpuUs;
-    rows.push([
-      loads[load],
-      String(connections),
-      ...of((turn) => turn.perSecond),
-      ratio(({ perSecond }) => perSecond),
-      ms,
-      of(cpu).join(" -> "),
-      ratio(cpu),
-    ]);
-  }
-  printTable(rows);
-}
-
-if (other === undefined) throw new TypeError("which other checkout? npm run bench -- versions DIR [LOAD] [--together]");
-if (contests.length === 0) throw new TypeError(`LOAD is one of ${[...new Set(all.map(([load]) => load))].join(", ")}`);
-printHead(
-  "npm run bench -- versions",
-  `Medians of ${turns.rounds} rounds of ${turns.seconds} s in which both ${values.together ? "run at once" : "have a turn"}.`,
-);
-const resources = await Resources.open();
-try {
-  await run(resources, other);
-} finally {
-  await resources.end();
-}

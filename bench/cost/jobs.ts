@@ -3,7 +3,8 @@
  * `npm run cost` and `npm run bench -- jobs`.
  */
 import { limits } from "../../src/support/limits.ts";
-import { byClients, data, queueName, times } from "../jobs/contender.ts";
+import { byClients, data, queueName } from "../jobs/contender.ts";
+import { times } from "../run.ts";
 import { synodAt } from "../jobs/synod.ts";
 import { workOff, type Load } from "../jobs/turns.ts";
 import { Probe, type Question } from "../probe.ts";
@@ -25,7 +26,7 @@ export class SteadyNamespace {
   }
 
   get contender() {
-    return synodAt(this.#synod.url, this.#synod.single.pid, this.name);
+    return synodAt(this.#synod.url, this.name);
   }
 
   /** An add without an idempotency key. */

@@ -1,6 +1,6 @@
 /**
- * Measures cost as the log grows: many slots of one put each over 1,000 keys, with trimming and clearing, and then a
- * snapshot into an empty store. The real store and acceptor storage run on SQLite files in this process, because a
+ * Measures cost as the log grows: many slots of one put each over 1,000 keys, with trimming and clearing.
+ * The real store and acceptor storage run on SQLite files in this process, because a
  * million slots would take hours in workerd. The times include no network and no fsync.
  */
 import { join } from "node:path";
@@ -15,8 +15,7 @@ import { NodeSql } from "../../test/support/node-sql.ts";
 import type { StoredIdentity } from "../../src/paxos/identity.ts";
 import { ballot } from "../../src/paxos/ballot.ts";
 import { AcceptorStorage } from "../../workers/adapters/acceptor-storage.ts";
-import { printTable } from "../../test/support/measuring/report.ts";
-import { mib, type Fixture } from "./fixture.ts";
+import type { Fixture, Growth } from "./runtime.ts";
 
 function open(path: string): NodeSql {
   const sql = new NodeSql(path);
@@ -36,9 +35,8 @@ const bytesOf = (sql: NodeSql): number =>
   number(sql, "PRAGMA page_count") * number(sql, "PRAGMA page_size") -
   number(sql, "PRAGMA freelist_count") * number(sql, "PRAGMA page_size");
 
-export async function log({ directory, quick }: Fixture): Promise<void> {
-  const slots = quick ? 5_000 : 1_000_000;
-  const steps = 4;
+export async function log({ directory, isQuick }: Fixture): Promise<Growth> {
+  const sizes = isQuick ? [1_000, 4_000] : [250_000, 1_000_000];
   const sql = open(join(directory, "log-store"));
   const votes = open(join(directory, "log-votes"));
   const store = new Store(sql);
@@ -46,24 +44,12 @@ export async function log({ directory, quick }: Fixture): Promise<void> {
   // This benchmark never reads the acceptor's identity.
   acceptor.enrol({} as StoredIdentity, "bench");
   const under = ballot(1, "bench", "bench");
-  const rows: string[][] = [
-    [
-      "slots so far",
-      "µs a slot, store",
-      "µs a vote",
-      "rows of batches",
-      "rows of keys",
-      "votes kept",
-      "store MiB",
-      "votes MiB",
-      "RSS MiB",
-    ],
-  ];
-  for (let step = 1; step <= steps; step += 1) {
-    let [storing, voting] = [0, 0];
-    for (let at = (slots / steps) * (step - 1); at < (slots / steps) * step; at += 1) {
+  const [storeMiB, votesMiB, slotUs] = [[] as number[], [] as number[], [] as number[]];
+  for (const size of sizes) {
+    const [first, began] = [store.appliedSlot, performance.now()];
+    for (let at: number = first; at < size; at += 1) {
       // At 100 slots a second, the hour of retained history has 360,000 slots.
-      const now = 1_700_000_000_000 + at * (quick ? 1_000 : 10);
+      const now = 1_700_000_000_000 + at * 10;
       const command: Command = {
         id: requestId(`log-${at}`),
         deadline: logTime(now + limits.store.commandLifeMs),
@@ -76,7 +62,6 @@ export async function log({ directory, quick }: Fixture): Promise<void> {
       };
       const batch = { semantics: store.knows, stamp: logTime(now), commands: [command] };
       const text = batchText(batch);
-      const began = performance.now();
       commit(votes, () => {
         const trims = at > limits.log.keptSlots && at % limits.log.trimStep === 0;
         acceptor.save([
@@ -84,58 +69,19 @@ export async function log({ directory, quick }: Fixture): Promise<void> {
           ...(trims ? [{ type: "trimmed", floor: slot(at - limits.log.keptSlots) } as const] : []),
         ]);
       });
-      const voted = performance.now();
       commit(sql, () => {
         store.apply(nextSlot(store.appliedSlot), text, batch);
         store.writeBehind();
       });
-      voting += voted - began;
-      storing += performance.now() - voted;
     }
-    const micros = (ms: number): string => ((ms * 1_000) / (slots / steps)).toFixed(0);
-    rows.push([
-      store.appliedSlot.toLocaleString("en"),
-      micros(storing),
-      micros(voting),
-      String(number(sql, "SELECT count(*) FROM batches")),
-      String(number(sql, "SELECT count(*) FROM entries")),
-      String(number(votes, "SELECT count(*) FROM votes")),
-      mib(bytesOf(sql)),
-      mib(bytesOf(votes)),
-      (process.memoryUsage().rss / 1024 / 1024).toFixed(0),
-    ]);
+    slotUs.push(((performance.now() - began) * 1_000) / (size - first));
+    storeMiB.push(bytesOf(sql) / 2 ** 20);
+    votesMiB.push(bytesOf(votes) / 2 ** 20);
   }
-  printTable(rows);
-
-  const starting = performance.now();
-  const again = new Store(sql);
-  const started = performance.now();
-  const other = open(join(directory, "log-copy"));
-  const copy = new Store(other);
-  commit(other, () => copy.beginLoad());
-  const snapshot = again.openSnapshot();
-  let [pages, bytes] = [0, 0];
-  for (let cursor: string | null = null; ;) {
-    const page = snapshot.page(cursor);
-    if (page.type !== "page") throw new Error(page.type);
-    commit(other, () => {
-      if (copy.loadPage(page.rows) !== null) throw new Error("the copy refused a page");
-    });
-    pages += 1;
-    bytes += page.rows.length;
-    if (page.next === null) break;
-    cursor = page.next;
-  }
-  commit(other, () => {
-    if (copy.endLoad() !== null) throw new Error("the copy is not whole");
-  });
-  const loaded = performance.now();
-  if (copy.digest() !== again.digest()) throw new Error("the copy differs");
-  printTable([
-    ["after all slots", ""],
-    ["a store opened on its tables, ms", (started - starting).toFixed(1)],
-    ["a snapshot made and loaded, ms", (loaded - started).toFixed(0)],
-    ["its pages; MiB", `${pages}; ${mib(bytes)}`],
-  ]);
-  return Promise.resolve();
+  const figures = {
+    "voting on a slot and applying it, µs": slotUs,
+    "a replica's database, MiB": storeMiB,
+    "an acceptor's database, MiB": votesMiB,
+  };
+  return { what: "the log's slots, at 100 a second", sizes, figures };
 }

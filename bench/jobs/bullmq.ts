@@ -11,7 +11,8 @@ import { findPort } from "../../src/launcher/ports.ts";
 import { limits } from "../../src/support/limits.ts";
 import { eventually } from "../../test/support/processes/gateway.ts";
 import type { Resources } from "../../test/support/measuring/resources.ts";
-import { data, queueName, times, type Contender, type OpenQueue } from "./contender.ts";
+import { times } from "../run.ts";
+import { data, queueName, type Contender, type OpenQueue } from "./contender.ts";
 
 interface Connected {
   waitUntilReady(): Promise<unknown>;
@@ -35,14 +36,12 @@ export interface BullMq {
 }
 
 interface Started {
-  readonly versions: string;
+  readonly programs: readonly string[];
   readonly contender: Contender;
   /** The path of BullMQ and the port of Redis, for a client in another process. */
   readonly module: string;
   readonly port: number;
 }
-
-export const hasRedis = (): boolean => spawnSync("redis-server", ["--version"]).status === 0;
 
 /** BullMQ on a Redis that syncs every write. */
 export async function startBullMq(resources: Resources): Promise<Started> {
@@ -56,19 +55,19 @@ export async function startBullMq(resources: Resources): Promise<Started> {
   const load = createRequire(join(cwd, "package.json"));
   const library = load("bullmq") as BullMq;
   const { version } = load("./node_modules/bullmq/package.json") as { readonly version: string };
-  const versions = `BullMQ ${version}, Redis ${/v=(\S+)/.exec(redis.stdout)?.[1]}`;
+  const programs = [`BullMQ ${version}`, `Redis ${/v=(\S+)/.exec(redis.stdout)?.[1]}`];
   const port = await findPort();
-  return { versions, contender: await start(resources, library, port), module: load.resolve("bullmq"), port };
+  return { programs, contender: await start(resources, library, port), module: load.resolve("bullmq"), port };
 }
 
 async function start(resources: Resources, library: BullMq, port: number): Promise<Contender> {
   const flags = ["--appendonly", "yes", "--appendfsync", "always"];
   const place = ["--bind", "127.0.0.1", "--port", String(port), "--dir", resources.subdirectory(`redis-${port}`)];
-  const { pid = 0 } = resources.spawn("redis-server", [...place, "--save", "", ...flags], "ignore", "SIGKILL");
+  resources.spawn("redis-server", [...place, "--save", "", ...flags], "ignore", "SIGKILL");
   await eventually("Redis", async () =>
     spawnSync("redis-cli", ["-p", String(port), "ping"]).status === 0 ? true : null,
   );
-  return { name: "BullMQ", pid, open: async (clients) => open(library, port, clients) };
+  return { open: async (clients) => open(library, port, clients) };
 }
 
 async function open({ Queue, Worker }: BullMq, port: number, clients: number): Promise<OpenQueue> {

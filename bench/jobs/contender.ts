@@ -1,8 +1,7 @@
+import { times } from "../run.ts";
+
 /** What `npm run bench -- jobs` needs from a job queue. Each call resolves when the server has acknowledged it. */
 export interface Contender {
-  readonly name: string;
-  /** The server's first process, for its processor time. */
-  readonly pid: number;
   /** Opens the one queue that all measurements use. */
   open(clients: number): Promise<OpenQueue>;
 }
@@ -20,9 +19,6 @@ export const queueName = "bench";
 
 /** The data of every job: 300 bytes of JSON. */
 export const data = { source: "in/0123456789.mp4", preset: "fast", note: "x".repeat(244) };
-
-export const times = <One>(count: number, make: (at: number) => One): One[] =>
-  Array.from({ length: count }, (_, at) => make(at));
 
 /** Makes `calls` calls, of which `clients` are open at a time. */
 export async function byClients(

@@ -1,10 +1,9 @@
 /** Synod's side of `npm run bench -- jobs`, through the client library and Node's `fetch`. */
 import { Synod } from "../../src/client/index.ts";
-import { data, queueName, times, type Contender, type OpenQueue } from "./contender.ts";
+import { times } from "../run.ts";
+import { data, queueName, type Contender, type OpenQueue } from "./contender.ts";
 
-export const synodAt = (url: string, pid: number, namespace: string): Contender => ({
-  name: "Synod",
-  pid,
+export const synodAt = (url: string, namespace: string): Contender => ({
   open: async (clients) => open(new Synod(url, { namespace, timeout: 60 }), clients),
 });
 

@@ -1,16 +1,17 @@
-/** The calls of each measured library, with the library's default options. Runs in the process of a `Caller`. */
+/** The calls of each measured library, with the library's default options. Runs in `caller.ts`. */
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import type * as Library from "../../src/client/index.ts";
-import { keyCount, keyOf, valueOf, type OnlyLibrary } from "../compare/loads.ts";
+import { keyCount, keyOf, valueOf } from "../http/loads.ts";
 import type { BullMq } from "../jobs/bullmq.ts";
-import { data, times } from "../jobs/contender.ts";
+import { data } from "../jobs/contender.ts";
+import { times } from "../run.ts";
 
-export type LibraryLoad = "decisions" | "puts" | "linearizable" | OnlyLibrary;
+export type LibraryLoad = "decisions" | "puts" | "linearizable" | "locks" | "add" | "limit" | "reserve" | "enqueue";
 
 /** A library and its server. `module` is the path from which the library is loaded. */
 export type Target =
-  | { readonly type: "synod"; readonly module: string; readonly url: string; readonly options: Library.SynodOptions }
+  | { readonly type: "synod"; readonly module: string; readonly url: string }
   | { readonly type: "etcd3"; readonly url: string }
   | { readonly type: "bullmq"; readonly module: string; readonly port: number };
 
@@ -33,7 +34,7 @@ export async function openClient(target: Target, load: LibraryLoad, name: string
   if (target.type === "etcd3") return etcd3Client(target.url, load, name);
   if (target.type === "bullmq") return bullMqClient(target.module, target.port, name);
   const { Synod } = (await import(pathToFileURL(target.module).href)) as typeof Library;
-  return synodClient(new Synod(target.url, target.options), load, name);
+  return synodClient(new Synod(target.url), load, name);
 }
 
 function synodClient(synod: Library.Synod, load: LibraryLoad, name: string): Client {
@@ -57,13 +58,13 @@ function synodClient(synod: Library.Synod, load: LibraryLoad, name: string): Cli
       applied: async () => sum((await synod.list(`${name}/`)).entries.map(({ version }) => version)),
     };
   }
-  if (load === "putOne" || load === "add") {
+  if (load === "add") {
     return {
-      call: async (index) => (load === "add" ? synod.add(name, 1) : synod.put(name, String(index))),
+      call: async () => synod.add(name, 1),
       applied: async () => (await synod.get(name))?.version ?? 0,
     };
   }
-  if (load === "limit" || load === "limitReserve") {
+  if (load === "limit" || load === "reserve") {
     const options = { limit: 1e9, per: 3600, reserve: load === "limit" ? undefined : 100 };
     const call = async (): Promise<void> => {
       if (!(await synod.limit(name, options)).allowed) throw new Error("a call within the limit was refused");

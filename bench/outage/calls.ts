@@ -4,7 +4,7 @@ import { EventEmitter, once } from "node:events";
 import { request, type IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import type { Synod } from "../../src/client/index.ts";
-import { createIfAbsent } from "../compare/loads.ts";
+import { createIfAbsent } from "../http/loads.ts";
 import { askEtcd, base64 } from "../servers/etcd.ts";
 
 export const callTitles = {

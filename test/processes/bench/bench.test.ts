@@ -1,11 +1,11 @@
-/** Checks that a minimal `npm run bench` measures all systems and cleans up. Asserts no figures. */
+/** Checks that a minimal `npm run bench -- http` measures all systems and cleans up. Asserts no figures. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { Series } from "../../../bench/compare/measure.ts";
+import type { Report } from "../../../bench/run.ts";
 import { processesNaming } from "../../support/processes/launched.ts";
 
 const missing = ["wrk", "etcd"].filter((program) => spawnSync(program, ["--version"]).error !== undefined);
@@ -28,14 +28,10 @@ function bench(...flags: readonly string[]): {
   said: () => string;
 } {
   const main = resolve(import.meta.dirname, "../../../bench/main.ts");
-  const child = spawn(
-    process.execPath,
-    [main, "throughput", "--quick", "--rounds", "1", "--seconds", "1", "--connections", "3", ...flags],
-    {
-      stdio: ["ignore", "pipe", "pipe"],
-      env: { ...process.env, TMPDIR: directory },
-    },
-  );
+  const child = spawn(process.execPath, [main, "http", "--quick", ...flags], {
+    stdio: ["ignore", "pipe", "pipe"],
+    env: { ...process.env, TMPDIR: directory },
+  });
   let printed = "";
   for (const stream of [child.stdout, child.stderr])
     stream.on("data", (bytes: Buffer) => (printed += bytes.toString()));
@@ -46,26 +42,15 @@ function bench(...flags: readonly string[]): {
 describe.skipIf(missing.length > 0)("npm run bench", () => {
   it("measures Synod and etcd, and leaves no process and no file", async () => {
     const json = join(directory, "rounds.json");
-    const { ended, said } = bench("--only", "decisions,puts,batch,fan-out", "--watchers", "6", "--json", json);
-    expect([await ended, said()]).toEqual([0, expect.stringContaining("| puts | 3 |")]);
-    const { series } = JSON.parse(readFileSync(json, "utf8")) as { readonly series: readonly Series[] };
-    expect(series.map(({ system, load }) => `${system}: ${load}`)).toEqual([
-      "Synod: decisions",
-      "etcd: decisions",
-      "Synod: puts",
-      "etcd: puts",
-      "Synod: 100 puts a request",
-      "etcd: 100 puts a request",
-      "Synod: puts through a pipeline",
-      "etcd: puts",
-      "Synod: watch fan-out",
-      "etcd: watch fan-out",
+    const { ended, said } = bench("--only", "decisions,pipeline,events", "--watchers", "6", "--json", json);
+    expect([await ended, said()]).toEqual([0, expect.stringContaining("| decisions | 1 |")]);
+    const { ratios = [] } = JSON.parse(readFileSync(json, "utf8")) as Report;
+    expect(ratios.filter(({ ratio }) => ratio > 0).map(({ load, clients }) => `${load}: ${clients}`)).toEqual([
+      "decisions: 1",
+      "decisions: 63",
+      "puts in a pipeline (etcd: in batches): 1",
+      "events to watchers: 6",
     ]);
-    expect(series.map(({ turns }) => turns.filter(({ perSecond }) => perSecond > 0).length)).toEqual(
-      series.map(() => 1),
-    );
-    const regions = Object.keys(series[0]?.turns[0]?.byRoleUs ?? {});
-    expect(regions).toEqual(expect.arrayContaining(["enam", "launcher", "weur", "wnam"]));
     expect(processesNaming(directory)).toEqual([]);
     expect(readdirSync(directory)).toEqual(["rounds.json"]);
   });

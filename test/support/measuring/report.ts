@@ -5,21 +5,18 @@ import { cpus } from "node:os";
 
 export const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-export function circumstances(): Readonly<Record<"date" | "revision" | "machine", string>> {
-  const revision = spawnSync("git", ["describe", "--always", "--dirty"], { encoding: "utf8" }).stdout.trim();
+/** The processor and the runtimes. */
+export function machine(): string {
   const processors = cpus();
-  return {
-    date: new Date().toISOString(),
-    revision: revision === "" ? "unknown" : revision,
-    machine: `${processors.length} cores (${processors[0]?.model.trim() ?? "unknown"})`,
-  };
+  const model = processors[0]?.model.replaceAll(/\((R|TM)\)/g, "").trim() ?? "an unknown processor";
+  return `${processors.length} cores (${model}), Node ${process.versions.node}, workerd ${workerd()}`;
 }
 
 /** @param command what was run; `method` one or two sentences on how the figures come about. */
 export function printHead(command: string, method: string): void {
-  const { date, revision, machine } = circumstances();
-  print(`${command}, ${date.slice(0, 16)}Z, revision ${revision}`);
-  print(`${machine}, Node ${process.version}, workerd ${workerd()}`);
+  const revision = spawnSync("git", ["describe", "--always", "--dirty"], { encoding: "utf8" }).stdout?.trim();
+  print(`${command}, ${new Date().toISOString().slice(0, 16)}Z, revision ${revision || "unknown"}`);
+  print(machine());
   print(`${method}\n`);
 }
 
@@ -29,14 +26,16 @@ function workerd(): string {
   return (JSON.parse(text) as { readonly devDependencies: { readonly workerd: string } }).devDependencies.workerd;
 }
 
-/** A table in Markdown; the first row is its head. */
-export function printTable(rows: readonly (readonly string[])[]): void {
-  rows.forEach((row, index) => {
-    print(`| ${row.join(" | ")} |`);
-    if (index === 0) print(`|${row.map(() => "---|").join("")}`);
-  });
-  print("");
+type Rows = readonly (readonly string[])[];
+
+/** A table in Markdown. The first row is its head. */
+export function markdownOf([head = [], ...rows]: Rows): string {
+  const lineOf = (cells: readonly string[]): string =>
+    `|${cells.map((cell) => (cell === "" ? " |" : ` ${cell} |`)).join("")}`;
+  return [lineOf(head), `|${"---|".repeat(head.length)}`, ...rows.map(lineOf)].join("\n");
 }
+
+export const printTable = (rows: Rows): void => print(`${markdownOf(rows)}\n`);
 
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((left, right) => left - right);

@@ -6,12 +6,6 @@ test.each([
   ["repeated", 11],
 ])("a run fails if the server has %s a write", async (_, applied) => {
   const traffic = new Traffic({ call: async () => undefined, applied: async () => applied });
-  await traffic.burst(10);
+  await traffic.rate(10, 0);
   await expect(traffic.verify()).rejects.toThrow(`acknowledged 10 writes, but has applied ${applied}`);
-});
-
-test("the open loop begins its calls while earlier ones are open", async () => {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const call = async (index: number): Promise<void> => (index === 4 ? resolve() : promise);
-  expect(await new Traffic({ call }).openLoop(500, 0.01)).toMatchObject({ requests: 5 });
 });

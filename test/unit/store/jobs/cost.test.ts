@@ -1,4 +1,4 @@
-/** The database cost of jobs. `npm run bench -- jobs --backlog 1000000` counts the same in the real runtime. */
+/** The database cost of jobs. */
 import { expect, it, vi } from "vitest";
 import type { Outcome } from "../../../../src/store/shared/command.ts";
 import type { JobCommand } from "../../../../src/store/jobs/commands.ts";

@@ -3,19 +3,14 @@
  * WebSocket. Only Synod has this API.
  */
 import { Pipeline } from "../../src/client/pipeline.ts";
+import { median } from "../../test/support/measuring/report.ts";
 import { keyCount, keyOf, valueOf } from "./loads.ts";
+import type { Answered } from "./wrk.ts";
 
-export const pipelinedPuts = 1_000;
-
-export interface Pipelined {
-  readonly requests: number;
-  readonly seconds: number;
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-}
+const pipelinedPuts = 1_000;
 
 /** @throws {PipelineError} when a put fails. */
-export async function pipeline(url: string, seconds: number): Promise<Pipelined> {
+export async function pipeline(url: string, seconds: number): Promise<Answered> {
   const client = new Pipeline({ url, window: pipelinedPuts });
   const took: number[] = [];
   const begun = performance.now();
@@ -33,8 +28,6 @@ export async function pipeline(url: string, seconds: number): Promise<Pipelined>
   } finally {
     client.close();
   }
-  const elapsed = (performance.now() - begun) / 1_000;
-  took.sort((left, right) => left - right);
-  const at = (share: number): number => took[Math.floor(took.length * share)] ?? 0;
-  return { requests: took.length, seconds: elapsed, p50Ms: at(0.5), p99Ms: at(0.99) };
+  const perSecond = (took.length * 1_000) / (performance.now() - begun);
+  return { operations: took.length, perSecond, p50Ms: median(took) };
 }

@@ -12,33 +12,32 @@ import { freshName } from "./loads.ts";
 const timeLimitSeconds = 10;
 
 export interface Answered {
-  readonly requests: number;
-  readonly seconds: number;
+  readonly operations: number;
+  readonly perSecond: number;
   readonly p50Ms: number;
-  readonly p99Ms: number;
-  /** The processor time of the generator itself, if it reports that. */
-  readonly cpuMs?: number;
 }
 
-export interface WrkRun {
-  readonly gateways: readonly string[];
-  readonly requests: readonly string[];
+export interface Turn {
   readonly connections: number;
   readonly seconds: number;
   /** Selects the gateway if there is only one connection, modulo the number of gateways. */
-  readonly turn: number;
+  readonly round: number;
 }
 
 /** Fails unless all requests succeed, because fast errors would inflate the throughput. */
-export async function runWrk(resources: Resources, wrkRun: WrkRun): Promise<Answered> {
-  const { gateways, connections, seconds, turn } = wrkRun;
+export async function runWrk(
+  resources: Resources,
+  gateways: readonly string[],
+  requests: readonly string[],
+  { connections, seconds, round }: Turn,
+): Promise<Answered> {
   const threads = connections % gateways.length === 0 ? gateways.length : 1;
   if (threads === 1 && connections > 1 && gateways.length > 1) {
     throw new Error(`${connections} connections cannot be spread over ${gateways.length} gateways`);
   }
-  const ports = gateways.map((_, index) => new URL(gateways[(index + turn) % gateways.length] ?? "").port);
+  const ports = gateways.map((_, index) => new URL(gateways[(index + round) % gateways.length] ?? "").port);
   const script = join(resources.directory, `load-${ports.join("-")}.lua`);
-  writeFileSync(script, lua(ports, wrkRun.requests));
+  writeFileSync(script, lua(ports, requests));
   const args = [`-t${threads}`, `-c${connections}`, `-d${seconds}s`, `--timeout=${timeLimitSeconds}s`, "-s", script];
   const child = resources.spawn("wrk", [...args, gateways[0] ?? ""], ["ignore", "pipe", "pipe"], "SIGKILL");
   let text = "";
@@ -46,9 +45,9 @@ export async function runWrk(resources: Resources, wrkRun: WrkRun): Promise<Answ
   await once(child, "close");
   const found = /^RESULT (.*)$/m.exec(text)?.[1];
   if (found === undefined) throw new Error(`wrk said nothing of use: ${text}`);
-  const [requests = 0, us = 0, p50 = 0, p99 = 0, errors = 0] = found.split(" ").map(Number);
-  if (errors !== 0 || requests === 0) throw new Error(`${errors} errors in ${requests} requests: ${text}`);
-  return { requests, seconds: us / 1e6, p50Ms: p50 / 1e3, p99Ms: p99 / 1e3 };
+  const [operations = 0, us = 0, p50 = 0, errors = 0] = found.split(" ").map(Number);
+  if (errors !== 0 || operations === 0) throw new Error(`${errors} errors in ${operations} requests: ${text}`);
+  return { operations, perSecond: (operations * 1e6) / us, p50Ms: p50 / 1e3 };
 }
 
 /** JSON's escapes of ASCII are Lua's too. */
@@ -80,7 +79,7 @@ function request()
 end
 function done(summary, latency)
   local errors = summary.errors
-  print(string.format("RESULT %d %d %d %d %d", summary.requests, summary.duration, latency:percentile(50), latency:percentile(99),
+  print(string.format("RESULT %d %d %d %d", summary.requests, summary.duration, latency:percentile(50),
     errors.connect + errors.read + errors.write + errors.status + errors.timeout))
 end
 `;

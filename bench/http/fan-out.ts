@@ -75,15 +75,6 @@ export class Watchers {
     if ((response.statusCode ?? 500) >= 300) throw new Error(`the write was answered ${response.statusCode}`);
   }
 
-  /** @returns the ms from sending a write until the last watcher has received it. */
-  async tellAll(turn: number): Promise<number> {
-    const sent = performance.now();
-    const told = this.#allTold(1);
-    await this.write(turn);
-    await told;
-    return this.#lastAt - sent;
-  }
-
   /** Sends writes one after the other. @returns the delivered events per second. */
   async flood(writes: number, turn: number): Promise<number> {
     const begun = performance.now();

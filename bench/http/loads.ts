@@ -8,8 +8,8 @@ import { base64 } from "../servers/etcd.ts";
 export const keyCount = 1_000;
 export const valueBytes = 100;
 export const putsPerRequest = 100;
-/** Used for `npm start`, for etcd in the single-client comparison, and for the warm-up. */
-export const defaultConnections = 63;
+/** The connections divide evenly among three gateways. */
+export const manyConnections = 63;
 /** Every nth request of the mixed load is a put. */
 const mixedEvery = 10;
 /** The distance between consecutive keys. It is coprime to the number of keys, so all keys are used. */
@@ -21,31 +21,17 @@ export const loads = {
   linearizable: "linearizable gets",
   local: "local gets",
   mixed: "90 % linearizable gets, 10 % puts",
-  batch: `${putsPerRequest} puts a request`,
-  pipeline: "puts through a pipeline",
-  locks: "free locks, each with its release",
-  enqueue: "enqueue",
-  putOne: "puts of one key",
-  add: "adds to one key",
-  limit: "calls of one rate limit",
-  limitReserve: "calls of one rate limit with a reserve of 100",
+  batch: `puts in batches of ${putsPerRequest}`,
+  pipeline: "puts in a pipeline (etcd: in batches)",
 } as const;
 
 export type Load = keyof typeof loads;
-/** The loads that only a library can send. */
-const onlyLibrary = ["locks", "enqueue", "putOne", "add", "limit", "limitReserve"] as const;
-export type OnlyLibrary = (typeof onlyLibrary)[number];
-export const isOnlyLibrary = (load: Load): load is OnlyLibrary => onlyLibrary.some((one) => one === load);
 /** The loads that wrk can send. */
-type HttpLoad = Exclude<Load, "pipeline" | OnlyLibrary>;
+type HttpLoad = Exclude<Load, "pipeline">;
 
-/** How many operations one request carries. */
-export const operationsPerRequest = (load: Load): number => (load === "batch" ? putsPerRequest : 1);
-
-export function requestsOf(load: HttpLoad, language: Api, token?: string): readonly string[] {
+export function requestsOf(load: HttpLoad, language: Api): readonly string[] {
   const count = load === "batch" ? keyCount / putsPerRequest : keyCount;
-  const header = token === undefined ? "" : `Authorization: Bearer ${token}\r\n`;
-  return Array.from({ length: count }, (_, index) => requestOf(load, language, index).replace("\r\n", `\r\n${header}`));
+  return Array.from({ length: count }, (_, index) => requestOf(load, language, index));
 }
 
 function requestOf(load: HttpLoad, language: Api, index: number): string {

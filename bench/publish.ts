@@ -1,0 +1,105 @@
+/**
+ * `npm run bench -- publish`: runs each benchmark whose figures the manual shows, and writes its tables and charts. The result
+ * of each part is saved, so a second call continues an interrupted run.
+ */
+import { execFileSync, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpus } from "node:os";
+import { isDeepStrictEqual } from "node:util";
+import { readChoice, readFlags, readList } from "../src/cli/flags.ts";
+import { CommandError, explain } from "../src/program/errors.ts";
+import { machine, print } from "../test/support/measuring/report.ts";
+import { pause } from "../test/support/processes/gateway.ts";
+import { filesOf, type Conditions, type Part } from "./publish/pages.ts";
+import { progress, timed, whole, type Report } from "./run.ts";
+
+/** Those that need other programs come first, so that a missing one is noticed early. */
+const parts = [
+  "library",
+  "http",
+  "jobs",
+  "outage",
+  "bursts",
+  "latency",
+  "start",
+  "growth",
+  "limits",
+  "backup",
+  "fleet",
+];
+/** Six rounds give each pair of a leader and a follower once. */
+const fullFlags: Readonly<Record<string, readonly string[]>> = { outage: ["--rounds", "6"] };
+/** A commit that changes none of these leaves the saved results valid. */
+const measuredPaths = ["src", "workers", "bench", "scripts", "test/support", "package-lock.json"];
+const directory = ".cache/bench";
+
+const help = `Usage: npm run bench -- publish [flags]
+
+Runs the benchmarks of the manual, and rewrites its tables and charts. That takes about 40 minutes on an idle machine.
+Needs the npm registry, and: apt-get install etcd-server etcd-client wrk redis-server golang-go golang-etcd-server-dev
+
+A part whose result is in ${directory}, from the same code and machine, does not run again.
+
+  --only A,B   run these parts, even if they have a result: ${parts.join(", ")}
+  --quick      a short, inexact run. The pages then say so`;
+
+const git = (...args: readonly string[]): string =>
+  execFileSync("git", [...args, "--", ...measuredPaths], { encoding: "utf8" }).trimEnd();
+
+function conditionsNow(isQuick: boolean): Conditions {
+  const changed = git("status", "--porcelain");
+  if (changed !== "") throw new CommandError(`the figures name a commit, so commit these changes first:\n${changed}`);
+  return { commit: git("log", "-1", "--format=%H").slice(0, 8), machine: machine(), isQuick };
+}
+
+/** Whether other programs use more than a fifth of the processor. */
+async function isBusy(): Promise<boolean> {
+  const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0);
+  const before = idleMs();
+  const ms = await timed(async () => pause(3_000));
+  return idleMs() - before < 0.8 * ms * cpus().length;
+}
+
+function savedPart(name: string, conditions: Conditions): Part | null {
+  const file = `${directory}/${name}.json`;
+  const saved = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Part) : null;
+  return isDeepStrictEqual(saved?.conditions, conditions) ? saved : null;
+}
+
+/** Saves nothing if the benchmark fails. */
+async function runPart(name: string, conditions: Conditions): Promise<void> {
+  const [file, reportFile] = [`${directory}/${name}.json`, `${directory}/running.json`];
+  const wasBusy = await isBusy();
+  if (wasBusy) progress(`${name} runs on a busy machine, and the pages will say so`);
+  const flags = conditions.isQuick ? ["--quick"] : (fullFlags[name] ?? []);
+  rmSync(file, { force: true });
+  const began = performance.now();
+  const args = ["bench/main.ts", name, ...flags, "--json", reportFile];
+  if (spawnSync(process.execPath, args, { stdio: "inherit" }).status !== 0) return print(`${name} has FAILED.\n`);
+  print(`${name} took ${whole((performance.now() - began) / 1_000)} s.\n`);
+  if (!isDeepStrictEqual(conditionsNow(conditions.isQuick), conditions))
+    throw new CommandError(`the code has changed while ${name} ran`);
+  const report = JSON.parse(readFileSync(reportFile, "utf8")) as Report;
+  writeFileSync(file, JSON.stringify({ conditions, wasBusy, report } satisfies Part));
+}
+
+async function publish(): Promise<void> {
+  const given = readFlags(["only"], process.argv.slice(2), 0, ["quick"]);
+  if (given.help) return print(help);
+  const only = readList("--only", given.values.only)?.flatMap((name) => readChoice("--only", name, parts) ?? []);
+  const conditions = conditionsNow(given.switches.has("quick"));
+  const missing = (): readonly string[] => parts.filter((name) => savedPart(name, conditions) === null);
+  mkdirSync(directory, { recursive: true });
+  for (const name of only ?? missing()) await runPart(name, conditions);
+  if (missing().length > 0)
+    throw new CommandError(
+      `no page was changed, because these parts have no result: ${missing().join(", ")}. To run them, repeat the command without --only`,
+    );
+  const results = parts.flatMap((name) => savedPart(name, conditions) ?? []);
+  for (const [path, text] of filesOf(conditions, results, (page) => readFileSync(page, "utf8"))) {
+    writeFileSync(path, text);
+    print(`wrote ${path}`);
+  }
+}
+
+await publish().catch(explain);

@@ -1,0 +1,34 @@
+/** Starts Synod as users do, with the three processes of `npm run cluster`. */
+import { randomUUID } from "node:crypto";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { leaderAt } from "../../test/support/processes/gateway.ts";
+import type { Resources } from "../../test/support/measuring/resources.ts";
+import type { System } from "../../test/support/measuring/system.ts";
+
+/** @param root the checkout to run. The default is this one. */
+export async function startSynodCluster(
+  resources: Resources,
+  root = join(import.meta.dirname, "../.."),
+): Promise<System> {
+  const args = [join(root, "scripts/cluster.ts"), "--base-port", "0", "--data", resources.subdirectory(randomUUID())];
+  const env = { ...process.env, SYNOD_TOKEN: undefined };
+  const child = resources.spawn(process.execPath, args, ["ignore", "pipe", "pipe"], "SIGINT", env);
+  resources.log.follow(child.stderr);
+  if (child.stdout === null || child.pid === undefined) throw new Error("the cluster has no output");
+  const regions: { readonly region: string; readonly url: string; readonly pid: number }[] = [];
+  for await (const line of createInterface({ input: child.stdout })) {
+    const said = JSON.parse(line) as (typeof regions)[number] | { readonly ready: true };
+    if ("ready" in said) break;
+    regions.push(said);
+  }
+  if (regions.length === 0) throw new Error("the cluster has ended");
+  child.stdout.resume();
+  const gateways = regions.map(({ url }) => url);
+  const first = gateways[0] ?? "";
+  // The region of the first write leads.
+  await fetch(`${first}/kv/bench`, { method: "PUT", body: "hello" });
+  await leaderAt(first);
+  const roots = [{ role: "launcher", pid: child.pid }, ...regions.map(({ region, pid }) => ({ role: region, pid }))];
+  return { name: "Synod", language: "synod", gateways, roots };
+}
