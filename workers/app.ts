@@ -2,13 +2,11 @@
  * Handles all requests of the gateway, in a deployment (`gateway.ts`) and in the simulator. It stores nothing durable.
  * It authenticates each request, and routes it to Synod's own API or to the APIs of etcd and Consul.
  */
-import { Hono } from "hono";
 import type { Bindings } from "./bindings.ts";
-import { serve, serveDirectly, type App } from "./http/routing/dispatch.ts";
+import { newApp, serve, serveDirectly } from "./http/routing/dispatch.ts";
 import { partsOf } from "./http/routing/paths.ts";
 import { notFound } from "./http/routing/unmatched.ts";
 import { answerProblem } from "./http/responses/problems.ts";
-import type { GatewayEnv } from "./arrival.ts";
 import type { RequestContext } from "./context.ts";
 import { addConsulRoutes } from "./compat/consul/routes.ts";
 import { addEtcdRoutes } from "./compat/etcd/routes.ts";
@@ -27,8 +25,7 @@ type Handler = (request: Request, env: Bindings, execution: ExecutionContext) =>
 
 /** @param page serves the web console at `/`, before `enter`. It returns null to leave the request to the API. */
 export function answering(enter: Enter, page?: (request: Request) => Response | null): Handler {
-  // Routes see the path after `/ns/{namespace}` as sent, and decode it themselves.
-  const app: App = new Hono<GatewayEnv>({ getPath: (request) => partsOf(request.url).path });
+  const app = newApp();
 
   app.use((c, next) => {
     c.set("arrived", Date.now());

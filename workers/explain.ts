@@ -2,10 +2,8 @@
  * Tells which permissions a request needs. It runs the real handler up to its first call to a Durable Object, so the
  * result cannot differ from what is enforced. The handler gets no transport, shared memory or binding except variables.
  */
-import { Hono } from "hono";
 import { covers, rulesFor, type Holder } from "../src/tokens/coverage.ts";
 import { jsonOfNeed, onAll, type Need, type NeedJson } from "../src/tokens/needs.ts";
-import type { GatewayEnv } from "./arrival.ts";
 import type { Bindings } from "./bindings.ts";
 import { addConsulRoutes } from "./compat/consul/routes.ts";
 import { addEtcdRoutes, isEtcdPath } from "./compat/etcd/routes.ts";
@@ -14,7 +12,7 @@ import type { Explain, ExplainedNeed } from "./http/permissions/explanation.ts";
 import { actingAs } from "./http/permissions/permit.ts";
 import { guardIn } from "./http/guards.ts";
 import { answerProblem } from "./http/responses/problems.ts";
-import { serve, type App } from "./http/routing/dispatch.ts";
+import { newApp, serve, type App } from "./http/routing/dispatch.ts";
 import { namespaceOf, partsOf } from "./http/routing/paths.ts";
 import type { Served } from "./http/routing/routes.ts";
 import { Memory } from "./replica-client/memory.ts";
@@ -63,7 +61,7 @@ function needsOfGuardIn(headers: Headers): readonly Need[] {
 }
 
 function appOf(routes: readonly Served[], contexts: WeakMap<Request, RequestContext>): App {
-  const app: App = new Hono<GatewayEnv>({ getPath: (request) => partsOf(request.url).path });
+  const app = newApp();
   app.use(async (c, next) => {
     const context = contexts.get(c.req.raw);
     if (context === undefined) throw new Error("an explained request has a context");

@@ -2,13 +2,15 @@
  * The dispatcher: parses and checks a request by the declaration of its route, and calls the handler. Every request to
  * a declared route passes through `dispatcher`, with or without the router.
  */
-import type { Context, Hono } from "hono";
+import { Hono, type Context } from "hono";
+import { TrieRouter } from "hono/router/trie-router";
 import { onAll, onName, type Need } from "../../../src/tokens/needs.ts";
 import type { GatewayEnv } from "../../arrival.ts";
 import type { Bindings } from "../../bindings.ts";
 import type { RequestContext } from "../../context.ts";
 import { answerProblem, problemOf } from "../responses/problems.ts";
 import { byPath, type Route } from "./declaration.ts";
+import { partsOf } from "./paths.ts";
 import { Query } from "./query.ts";
 import { refuseHeaders } from "./request-headers.ts";
 import type { Served } from "./routes.ts";
@@ -20,6 +22,12 @@ import { needsOfScope } from "./permissions.ts";
 
 export type App = Hono<GatewayEnv>;
 export type RouteContext = Context<GatewayEnv>;
+
+/**
+ * Routes see the path after `/ns/{namespace}` as sent, and decode it themselves. Without `router`, Hono would spend the
+ * first request on building its `RegExpRouter`, which does not support these routes.
+ */
+export const newApp = (): App => new Hono({ router: new TrieRouter(), getPath: ({ url }) => partsOf(url).path });
 
 /** @param path the path after the namespace, as sent. @throws {Problem} if the request does not fit the declaration. */
 type Dispatch = (

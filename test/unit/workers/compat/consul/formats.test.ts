@@ -23,6 +23,7 @@ describe("a duration", () => {
     ["250ms", second / 4n],
     [".5s", second / 2n],
     ["2µs", 2000n],
+    ["2\u03bcs", 2000n],
     ["7ns", 7n],
     ["-5s", -5n * second],
     ["+5s", 5n * second],
