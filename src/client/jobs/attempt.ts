@@ -54,6 +54,28 @@ interface Terms {
   readonly attemptLimit?: number | undefined;
 }
 
+/**
+ * The usual order is `claimed`, `in-handler`, `settling`, `ending`, `over`. A job that is given back unstarted goes from
+ * `claimed` to `over`. A lost attempt skips to `over`, through `lost-in-handler` while its handler still runs. It returns
+ * to `ending` only if the handler's result is kept (`#keeps`).
+ */
+type Phase =
+  | "claimed" // The handler has not started.
+  | "in-handler"
+  | "lost-in-handler" // Nothing is sent, because another attempt may have begun.
+  | "settling" // The handler has returned, and `#settle` chooses the outcome.
+  | "ending" // The outcome is chosen, and its report is due.
+  | "over"; // Nothing is sent.
+
+/**
+ * How an attempt was told to stop. The stops can combine freely, with each other and with the phases. Only `replica` is
+ * limited: it needs a pushed job whose handler has started. A renewal that is answered without `cancel` removes that stop.
+ */
+type Stop =
+  | "cancel" // Synod has answered a renewal with `cancel`, or the replica says so. Synod then waits for the report.
+  | "fence" // Synod has refused a write of the handler, or has answered a renewal with `attempt-lost`.
+  | "replica"; // The replica of a pushed job has stopped the attempt, or is gone.
+
 export class Attempt {
   readonly #job: ClaimedJobJson;
   readonly #name: { readonly id: string; readonly token: number };
@@ -67,12 +89,8 @@ export class Attempt {
   #controller: AbortController | undefined;
   /** Set once the attempt is aborted. `outcome` is reported in place of what the handler returns. */
   #aborted: { readonly reason: unknown; readonly outcome: Outcome } | undefined;
-  /** True once Synod has answered a renewal with `cancel`. Synod then waits for the report of the attempt's end. */
-  #isToldToStop = false;
-  /** True once Synod has refused a write of the handler, which means that the attempt has ended or must stop. */
-  #isFenced = false;
-  /** True once the replica of a pushed job has stopped the attempt, or is gone. */
-  #isInterrupted = false;
+  #phase: Phase = "claimed";
+  readonly #stops = new Set<Stop>();
   #keepsResult = false;
   readonly #snoozes: Outcome[] = [];
   /** Progress and checkpoint that Synod has not confirmed yet. */
@@ -86,9 +104,6 @@ export class Attempt {
   #reported: Moment;
   #renewal: Promise<void> | undefined;
   #stopWatching = (): void => undefined;
-  /** `ending`: the outcome is known. `over`: nothing more is sent. */
-  #state: "running" | "ending" | "over" = "running";
-  #isInHandler = false;
   /** For `onFailure`: what the handler has thrown, or else why the attempt cannot succeed. */
   #error: unknown;
   #attemptLimit: number | undefined;
@@ -110,14 +125,14 @@ export class Attempt {
   async run(handler: (job: RunningJob) => unknown): Promise<Outcome | undefined> {
     const cancelTimeout = after(this.#timeoutInMs(), () => this.#timeOut());
     let outcome: Outcome;
-    this.#isInHandler = true;
+    this.#phase = "in-handler";
     try {
       outcome = this.#outcomeOf(await handler(runningJob(this.#job, this.#leaseMs, this, this.#owner.transport)));
     } catch (error) {
       this.#error = error;
       outcome = failure(error);
     }
-    this.#isInHandler = false;
+    this.#phase = this.#isOver ? "over" : "settling";
     cancelTimeout();
     if (this.#timeoutInMs() <= 0) this.#timeOut();
     return this.#settle(outcome);
@@ -138,15 +153,15 @@ export class Attempt {
 
   /** Decides between the handler's own outcome and that of an abort. */
   async #settle(own: Outcome): Promise<Outcome | undefined> {
-    if (this.#isFenced && !this.#isToldToStop) {
+    if (this.#stops.has("fence") && !this.#stops.has("cancel")) {
       // Renew once more, because only the answer to a renewal shows whether Synod still waits for the report.
       await this.renew();
-      if (!this.#isToldToStop) this.#lose();
+      if (!this.#stops.has("cancel")) this.#lose();
     }
-    const isFinished = this.#isInterrupted && !this.#keeps(own) && (await this.#hasFinished(own));
+    const isFinished = this.#stops.has("replica") && !this.#keeps(own) && (await this.#hasFinished(own));
     const isKept = isFinished || this.#keeps(own);
-    if (this.#state === "over" && !isKept) return undefined;
-    this.#state = "ending";
+    if (this.#isOver && !isKept) return undefined;
+    this.#phase = "ending";
     this.#stopWatching();
     const outcome = isKept ? own : (this.#aborted?.outcome ?? own);
     // Send the last checkpoint for the next attempt. Try twice, as a renewal in progress may carry an older one.
@@ -163,17 +178,18 @@ export class Attempt {
    * finished its work, and the run's clean-up needs its result.
    */
   #keeps({ type }: Outcome): boolean {
-    const isStepFinished = this.#isToldToStop && !this.#mayHaveNoticed && isStepData(this.#job.data);
+    const isStepFinished = this.#stops.has("cancel") && !this.#mayHaveNoticed && isStepData(this.#job.data);
     return type === "done" && (this.#keepsResult || isStepFinished);
   }
 
   /** J71: true if an interrupted handler has run to its end, and Synod has not told the attempt to stop. */
   async #hasFinished({ type }: Outcome): Promise<boolean> {
-    if (this.#mayHaveNoticed || this.#announced !== undefined || (this.#isToldToStop && type !== "done")) return false;
+    if (this.#mayHaveNoticed || this.#announced !== undefined || (this.#stops.has("cancel") && type !== "done"))
+      return false;
     // Only the answer to a new renewal tells a restart from a cancel.
     await this.#renewal;
     await this.renew();
-    return this.#state === "running" && !this.#isToldToStop;
+    return this.#phase === "settling" && !this.#stops.has("cancel");
   }
 
   get signal(): AbortSignal {
@@ -193,7 +209,15 @@ export class Attempt {
 
   /** False if the handler cannot know of an abort. It has then run to its end when it returns or throws. */
   get #mayHaveNoticed(): boolean {
-    return this.#controller !== undefined || this.#isFenced;
+    return this.#controller !== undefined || this.#stops.has("fence");
+  }
+
+  get #isInHandler(): boolean {
+    return this.#phase === "in-handler" || this.#phase === "lost-in-handler";
+  }
+
+  get #isOver(): boolean {
+    return this.#phase === "over" || this.#phase === "lost-in-handler";
   }
 
   get hasNews(): boolean {
@@ -206,12 +230,12 @@ export class Attempt {
 
   /** The time until a renewal is due, in ms. */
   get renewInMs(): number {
-    return this.#state === "over" ? Infinity : this.#leaseMs * renewedShare - msSince(this.#reported);
+    return this.#isOver ? Infinity : this.#leaseMs * renewedShare - msSince(this.#reported);
   }
 
   /** False if so much of the lease has passed that it must be renewed first. */
   get mayStart(): boolean {
-    return this.#state === "running" && this.#leftMs() >= this.#leaseMs * startShare;
+    return this.#phase === "claimed" && this.#leftMs() >= this.#leaseMs * startShare;
   }
 
   readonly progress = (share: number, checkpoint?: unknown): void => {
@@ -222,12 +246,12 @@ export class Attempt {
   };
 
   readonly withResult = (effects: Effects): void => {
-    if (this.#state === "ending") throw invalid("job.withResult must be called before the handler returns");
+    if (this.#phase === "ending") throw invalid("job.withResult must be called before the handler returns");
     this.#effects = withEffects(this.#effects, effects);
   };
 
   readonly keepResult = (): void => {
-    if (this.#state === "ending") throw invalid("job.keepResult must be called before the handler returns");
+    if (this.#phase === "ending") throw invalid("job.keepResult must be called before the handler returns");
     this.#keepsResult = true;
   };
 
@@ -238,7 +262,7 @@ export class Attempt {
 
   /** Aborts the signal. From now on the handler's return value is reported only if the handler calls `keepResult`. */
   abort(reason: unknown, outcome = released): void {
-    if (!this.#isInterrupted) this.#error ??= reason;
+    if (!this.#stops.has("replica")) this.#error ??= reason;
     this.#aborted ??= { reason, outcome };
     this.#controller?.abort(reason);
   }
@@ -247,8 +271,8 @@ export class Attempt {
   interrupt(cause: "stop" | "restart", outcome: Outcome): void {
     // Some servers abort the request's signal after the response, too.
     if (!this.#isInHandler) return;
-    this.#isInterrupted = true;
-    this.#isToldToStop ||= cause === "stop";
+    this.#stops.add("replica");
+    if (cause === "stop") this.#stops.add("cancel");
     if (cause === "stop" && this.#timeoutInMs() <= timeoutLeadMs) this.#timeOut();
     const why = cause === "stop" ? "it was cancelled, has timed out or has lost its lease" : "Synod has restarted";
     this.abort(this.#lost(`the job ${this.#name.id} must stop: ${why}`), outcome);
@@ -256,15 +280,15 @@ export class Attempt {
 
   /** Aborts the attempt because Synod no longer accepts writes with its fencing token. */
   fence(message?: string): void {
-    this.#isFenced = true;
+    this.#stops.add("fence");
     if (this.#timeoutInMs() <= timeoutLeadMs) this.#timeOut();
     this.abort(this.#lost(message));
   }
 
   /** Gives the attempt up and stops renewing it, because another attempt at the job may have begun. */
   #lose(): void {
-    if (this.#state !== "running") return;
-    this.#state = "over";
+    if (this.#phase === "ending" || this.#isOver) return;
+    this.#phase = this.#isInHandler ? "lost-in-handler" : "over";
     this.#stopWatching();
     this.abort(this.#lost());
   }
@@ -272,7 +296,7 @@ export class Attempt {
   /** Renews the lease until the handler may start. @returns false if the handler must not start. */
   async confirm(stopping: AbortSignal): Promise<boolean> {
     for (let failures = 0; !this.mayStart; failures += 1) {
-      if (this.#state !== "running" || this.#aborted !== undefined || stopping.aborted) return false;
+      if (this.#phase !== "claimed" || this.#aborted !== undefined || stopping.aborted) return false;
       if (failures > 0 && !(await this.#pause(failures))) return false;
       await this.renew();
     }
@@ -282,7 +306,7 @@ export class Attempt {
   /** Renews the lease and sends the progress, unless a renewal is already in progress. Never rejects. */
   async renew(): Promise<void> {
     this.#abortIfLate();
-    if (this.#state === "over") return;
+    if (this.#isOver) return;
     await (this.#renewal ??= this.#sendRenewal().finally(() => (this.#renewal = undefined)));
   }
 
@@ -301,10 +325,11 @@ export class Attempt {
       this.#abortIfLate();
       if (this.#news === news) this.#news = {};
       this.#reported = sent;
-      this.#isToldToStop = cancel === true;
+      if (cancel === true) this.#stops.add("cancel");
+      else this.#stops.delete("cancel");
       if (code === "attempt-lost")
         this.fence(`the job ${this.#name.id} was deleted, or has reached its queue's timeout`);
-      else if (this.#isToldToStop) this.abort(new SynodError("closed", `the job ${this.#name.id} was cancelled`));
+      else if (cancel === true) this.abort(new SynodError("closed", `the job ${this.#name.id} was cancelled`));
       else this.#renewed = sent;
       this.#watchTime();
     } catch (error) {
@@ -324,14 +349,14 @@ export class Attempt {
    */
   async report(outcome: Outcome, stopping?: AbortSignal): Promise<Outcome | undefined> {
     let next = outcome;
-    for (let failures = 1, began = moment(); this.#state !== "over"; failures += 1) {
+    for (let failures = 1, began = moment(); !this.#isOver; failures += 1) {
       try {
         return await this.send(next);
       } catch (error) {
         this.#owner.onError(error);
         const isLate = stopping?.aborted !== false && msSince(began) > this.#leaseMs;
         if (isRefusal(error) && next === outcome) next = failedReport(outcome, error);
-        else if (isRefusal(error) || isLate || !(await this.#pause(failures))) this.#state = "over";
+        else if (isRefusal(error) || isLate || !(await this.#pause(failures))) this.#phase = "over";
       }
     }
     return undefined;
@@ -347,7 +372,7 @@ export class Attempt {
     const text = reportText({ ...this.#name, ...(hasEffects && this.#effects) }, outcome);
     try {
       const { status, error, attemptLimit, jobs = [] } = await requests.end({ id, text }, hasEffects);
-      this.#state = "over";
+      this.#phase = "over";
       this.#attemptLimit ??= attemptLimit;
       for (const other of jobs.filter((one) => one.status === 422)) {
         onError(new SynodError("job-key-reused", `a follow-up job of ${id} was not added: ${other.id} has its key`));
@@ -403,7 +428,7 @@ export class Attempt {
 
   /** Whether timers must abort the signal at the deadline. After a `cancel` the signal has already aborted. */
   get #isWatched(): boolean {
-    return this.#controller !== undefined && this.#state === "running" && !this.#isToldToStop;
+    return this.#controller !== undefined && this.#phase !== "ending" && !this.#isOver && !this.#stops.has("cancel");
   }
 
   #abortIfLate(): void {
