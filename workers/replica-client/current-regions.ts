@@ -9,8 +9,7 @@ import type { ReportedRegions } from "./memory.ts";
 import { nearestFirst } from "./regions.ts";
 
 /** The regions that replicas have reported. Null if no replica has reported any, so the configured ones apply. */
-export const reportedRegions = ({ memory, namespace }: RequestContext): ReportedRegions | null =>
-  memory.regions.size === 0 ? null : memory.regions.get(namespace);
+export const reportedRegions = (context: RequestContext): ReportedRegions | null => context.memory.regions.get(context);
 
 /** Stores reported regions, unless newer ones are known. @param text from `regionsHint` in `client-codec.ts`. */
 export function recordRegions(context: RequestContext, text: string | undefined): void {
@@ -23,7 +22,7 @@ export function recordRegions(context: RequestContext, text: string | undefined)
   // Sorted by the oldest configured list, so that all callers agree on the first region even if lists were added.
   const oldest = context.config.earlierRegions.at(-1) ?? context.config.regions;
   const regions = [...new Set([...oldest.filter((region) => names.includes(region)), ...names.toSorted()])];
-  context.memory.regions.set(context.namespace, { text, epoch: Number(epoch), regions });
+  context.memory.regions.set(context, "", { text, epoch: Number(epoch), regions });
 }
 
 /** The regions of the namespace, in the same order at every gateway. */

@@ -11,7 +11,7 @@ import { SEMANTICS } from "../../../src/store/shared/semantics.ts";
 import { instant, logTime } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client-codec.ts";
-import { replicaName, type RequestContext } from "../../../workers/context.ts";
+import type { RequestContext } from "../../../workers/context.ts";
 import { Driver, expire, startTime } from "../store/driver.ts";
 import { contextWith, regions } from "./context.ts";
 
@@ -65,7 +65,7 @@ export class OneStore {
       },
     };
     // The gateway already knows the semantics of every replica.
-    for (const region of regions) context.memory.semantics.set(replicaName(this.context, region), SEMANTICS);
+    for (const region of regions) context.memory.semantics.set(this.context, region, SEMANTICS);
   }
 
   get now(): number {

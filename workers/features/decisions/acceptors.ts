@@ -13,8 +13,6 @@ import { Problem, withRecovery } from "../../http/responses/problems.ts";
 import type { RequestContext } from "../../context.ts";
 import { callAcceptor, heal } from "./driving.ts";
 
-const nameOf = ({ config, namespace }: RequestContext): string => `${config.cluster}/${namespace}`;
-
 /**
  * The namespace's set, from memory if possible. @param mode `initialize` for writes, `lookup` for reads.
  * @returns null if nothing was ever written in this namespace.
@@ -25,7 +23,7 @@ export async function knownSet(
   mode: Initialization["mode"],
   until: number,
 ): Promise<KnownSet | null> {
-  const usable = context.memory.sets.get(nameOf(context));
+  const usable = context.memory.sets.get(context);
   if (usable !== null && !usable.stale) return usable;
   const result = await search(context, mode, until, usable !== null);
   if (result.type === "uninitialized") return null;
@@ -71,17 +69,17 @@ export async function requireUnused(context: RequestContext): Promise<void> {
 
 /** Makes the next request look up the acceptors again. They may be gone without naming their successors (M14). */
 export function doubtSet(context: RequestContext): void {
-  const known = context.memory.sets.get(nameOf(context));
+  const known = context.memory.sets.get(context);
   if (known !== null) known.stale = true;
 }
 
 export const rememberedSet = (context: RequestContext): AcceptorSet | null =>
-  context.memory.sets.get(nameOf(context))?.current ?? null;
+  context.memory.sets.get(context)?.current ?? null;
 
 /** Remembers a chosen set of acceptors, unless the gateway knows a later one. @returns the remembered set. */
 export function followSet(context: RequestContext, current: AcceptorSet): KnownSet {
   const { members } = current;
-  const known = context.memory.sets.get(nameOf(context));
+  const known = context.memory.sets.get(context);
   // F5: keep the entry while the acceptors are the same. Its reply counters (`seen`) expose a rolled-back acceptor.
   if (known !== null && (setDigest(known.members) === setDigest(members) || isLater(known.current, current)))
     return known;
@@ -98,7 +96,7 @@ export function followSet(context: RequestContext, current: AcceptorSet): KnownS
     inheriting: 0,
     healsUntil: 0,
   };
-  context.memory.sets.set(nameOf(context), set);
+  context.memory.sets.set(context, "", set);
   context.onInitialized?.(context);
   return set;
 }

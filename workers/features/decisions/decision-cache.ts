@@ -26,12 +26,12 @@ function keyOf({ config, namespace }: RequestContext, { current }: KnownSet, id:
 
 /** Looks only in this isolate's memory. Most proposals are for new ids, so the platform's cache would only slow them. */
 export function rememberedDecision(context: RequestContext, set: KnownSet, id: string): Decided | null {
-  return counted(context, context.memory.decisions.get(keyOf(context, set, id)));
+  return counted(context, context.memory.decisions.get(context, keyOf(context, set, id)));
 }
 
 export async function cachedDecision(context: RequestContext, set: KnownSet, id: string): Promise<Decided | null> {
   const key = keyOf(context, set, id);
-  const kept = context.memory.decisions.get(key) ?? (await fromPlatform(key));
+  const kept = context.memory.decisions.get(context, key) ?? (await fromPlatform(key));
   if (kept !== null) rememberDecision(context, set, id, kept);
   return counted(context, kept);
 }
@@ -43,7 +43,7 @@ function counted({ memory: { counters } }: RequestContext, kept: Decided | null)
 }
 
 export function rememberDecision(context: RequestContext, set: KnownSet, id: string, decided: Decided): void {
-  context.memory.decisions.set(keyOf(context, set, id), decided, weightOf(decided));
+  context.memory.decisions.set(context, keyOf(context, set, id), decided, weightOf(decided));
 }
 
 /** Like `rememberDecision`, and also stores the decision in the platform's cache. */

@@ -12,8 +12,6 @@ import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { read } from "../../replica-client/reads.ts";
 
-const nameOf = ({ config, namespace }: RequestContext): string => `${config.cluster}/${namespace}`;
-
 const exceeded = (detail: string): Problem => new Problem("quota-exceeded", detail, { outcome: "not-applied" });
 
 /** @returns the refusal of new decisions by what this gateway knows now, or null if there is room. */
@@ -23,7 +21,7 @@ export function noRoomIn(context: RequestContext, set: KnownSet): Problem | null
     return exceeded(
       `the decisions of the namespace take ${sizeText(limits.store.fullAcceptorBytes)}: use another namespace for new ones`,
     );
-  const quota = context.memory.decisionQuotas.get(nameOf(context))?.bytes ?? Infinity;
+  const quota = context.memory.decisionQuotas.get(context)?.bytes ?? Infinity;
   if ((set.decisionBytes ?? 0) < quota) return null;
   return exceeded(
     `the decisions of the namespace have reached its quota of ${sizeText(quota)}: ask for a higher quota, because decisions cannot be deleted`,
@@ -33,7 +31,7 @@ export function noRoomIn(context: RequestContext, set: KnownSet): Problem | null
 /** Starts to read the quota, unless it was read recently, or the decisions are far below any quota. */
 export function refreshQuota(context: RequestContext, set: KnownSet): void {
   if (set.decisionBytes === undefined) return;
-  const last = context.memory.decisionQuotas.get(nameOf(context));
+  const last = context.memory.decisionQuotas.get(context);
   if (last !== null && Math.abs(context.now() - last.askedAt) < limits.store.decisionQuotaMs) return;
   const known = noteQuota(context, last?.bytes ?? null);
   // A proposer needs no permission to read the quota. After a failure, the last known quota stays in force.
@@ -54,6 +52,6 @@ export function refreshQuota(context: RequestContext, set: KnownSet): void {
 /** Remembers the bytes that decisions may take. @returns the new record, which a read that began earlier cannot change. */
 export function noteQuota(context: RequestContext, bytes: number | null): { bytes: number | null } {
   const known = { bytes, askedAt: context.now() };
-  context.memory.decisionQuotas.set(nameOf(context), known);
+  context.memory.decisionQuotas.set(context, "", known);
   return known;
 }

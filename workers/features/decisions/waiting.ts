@@ -26,8 +26,7 @@ async function shareWatch(context: RequestContext, id: string, until: number): P
   const now = context.now();
   const holdMs = Math.ceil(Math.min(limits.decisions.holdMs, until - now));
   const { decisionWatches: watches } = context.memory;
-  const name = `${context.config.cluster}/${context.namespace}/${id}`;
-  const running = context.coalesces ? watches.get(name) : null;
+  const running = context.coalesces ? watches.get(context, id) : null;
   // A watch stays beyond its time only if the request that ran it was cancelled.
   const watch =
     running !== null && now < running.until
@@ -36,9 +35,9 @@ async function shareWatch(context: RequestContext, id: string, until: number): P
   const { promise, resolve, reject } = Promise.withResolvers<Learned | null>();
   watch.waiters.add(resolve);
   if (watch !== running) {
-    watches.set(name, watch);
+    watches.set(context, id, watch);
     const tell = (learned: Learned | null): void => {
-      if (watches.get(name) === watch) watches.delete(name);
+      if (watches.get(context, id) === watch) watches.delete(context, id);
       for (const waiter of watch.waiters) waiter(learned);
     };
     context.afterwards(watchVotes(actingAs(context, system), id, holdMs).then(tell, reject));

@@ -150,11 +150,9 @@ async function claimUntil(
 const identityFor = ({ random }: RequestContext, { identity }: Claim): WriteIdentity =>
   identity ?? freshIdentity(random);
 
-const nameOf = ({ namespace }: RequestContext, queue: string): string => `${namespace}/${queue}`;
-
 async function claimIfReady(context: RequestContext, wanted: Claim, waited: Waited): Promise<Claimed | Empty> {
   const { queue, signal } = wanted;
-  if ((context.memory.busyQueues.get(nameOf(context, queue)) ?? 0) <= context.now()) {
+  if ((context.memory.busyQueues.get(context, queue) ?? 0) <= context.now()) {
     const query = { type: "claimable", queue } as const;
     const { result, revision } = await read(context, { type: "linearizable" }, query, "claimable");
     const headers = { "synod-revision": String(revision) };
@@ -213,7 +211,7 @@ async function resultOf(
   const contents = outcome.answer.type === "exchanged" ? outcome.answer.contents : undefined;
   const { token, leaseMs, timeoutMs } = claimed;
   const isBusy = claimed.jobs.length === max && waited === "no";
-  context.memory.busyQueues.set(nameOf(context, queue), isBusy ? context.now() + busyMs : 0);
+  context.memory.busyQueues.set(context, queue, isBusy ? context.now() + busyMs : 0);
   if (claimed.jobs.length === 0) return { leaseMs, revision: outcome.revision, headers, isApplied: true };
   const release = async () => cleanUp(context, async (later) => giveBack(later, queue, claimed));
   try {

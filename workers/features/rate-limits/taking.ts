@@ -11,6 +11,7 @@ import type { RequestContext } from "../../context.ts";
 import { briefIdentity, freshIdentity, ownName } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
 import { askBatch } from "../../replica-client/batches.ts";
+import { memoryKey } from "../../replica-client/memory.ts";
 import { refusedProblem } from "../../replica-client/refusals.ts";
 import { askReplicas } from "../../replica-client/stages.ts";
 import { expectOutcome, writeRequest } from "../../replica-client/writes.ts";
@@ -28,18 +29,12 @@ export interface Taken extends Standing {
   readonly reserve?: { readonly reserved: number; readonly reservedMs: number };
 }
 
-/** The key of a name in the gateway's memory. One isolate may serve several clusters. */
-export const memoryKey = ({ config, namespace }: RequestContext, name: string): string =>
-  `${config.cluster}\0${namespace}\0${name}`;
-
-const retryKey = (context: RequestContext, key: string): string => memoryKey(context, ownName(context, key));
-
 /** A retry of a call that may have taken its permits gets no refusal from memory, because the store knows its result. */
 function remembered(context: RequestContext, { name, demand, key }: Take): Standing | null {
   if (demand.limit === 0) return standingAtZero(demand);
   const { limitRefusals, sentTakes } = context.memory;
   const refusal = limitRefusals.find(memoryKey(context, name), demand, context.now());
-  return refusal === null || (key !== null && sentTakes.get(retryKey(context, key)) === name) ? null : refusal;
+  return refusal === null || (key !== null && sentTakes.get(context, ownName(context, key)) === name) ? null : refusal;
 }
 
 const holdMsOf = ({ demand, extra }: Take): number => (extra === 0 ? 0 : reserveMsOf(demand.perMs));
@@ -50,7 +45,7 @@ function requestOf(context: RequestContext, take: Take): WriteRequest | ReadRequ
     return { type: "read", consistency: { type: "linearizable" }, query: { type: "rate-limit", name } };
   const parts = [name, demand.limit, demand.perMs, demand.cost, extra];
   const identity = key === null ? freshIdentity(context.random) : briefIdentity(context, key, parts);
-  if (key !== null) context.memory.sentTakes.set(retryKey(context, key), name);
+  if (key !== null) context.memory.sentTakes.set(context, ownName(context, key), name);
   const operation = { type: "take-permits", name, ...demand, extra, holdMs: holdMsOf(take) } as const;
   return writeRequest(context, { identity, guard: null, operation });
 }
@@ -66,7 +61,8 @@ function takenBy(context: RequestContext, take: Take, reply: ClientReply, inDoub
   assert(reply.type === "outcome", "a write is answered with an outcome");
   const { outcome: permits } = expectOutcome(reply.outcome, "permits", inDoubt, {});
   context.memory.limitRefusals.note(memoryKey(context, take.name), take.demand, permits, context.now());
-  if (take.key !== null && permits.retryAfterMs > 0) context.memory.sentTakes.delete(retryKey(context, take.key));
+  if (take.key !== null && permits.retryAfterMs > 0)
+    context.memory.sentTakes.delete(context, ownName(context, take.key));
   const { reserved } = permits;
   return reserved === 0 ? permits : { ...permits, reserve: { reserved, reservedMs: holdMsOf(take) } };
 }

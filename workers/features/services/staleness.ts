@@ -22,8 +22,8 @@ export const asFailureOfWrite = (error: unknown): unknown =>
 export function confirmSoon(context: RequestContext): void {
   const { confirming } = context.memory;
   const now = context.now();
-  if ((confirming.get(context.namespace) ?? 0) > now) return;
-  confirming.set(context.namespace, now + limits.services.lookupMaxAgeSeconds * 1000);
+  if ((confirming.get(context) ?? 0) > now) return;
+  confirming.set(context, "", now + limits.services.lookupMaxAgeSeconds * 1000);
   const consistency = { type: "local", maxAgeMs: limits.services.lookupStaleMs } as const;
   context.afterwards(
     read(context, consistency, { type: "services", after: null, limit: 1 }, "services").catch(() => undefined),

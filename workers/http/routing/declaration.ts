@@ -67,6 +67,8 @@ export interface Declaration {
   readonly precheck?: (headers: Headers, query: Query, context: RequestContext) => unknown;
   /** How the request's body is read. If this is absent, a body is ignored. */
   readonly body?: RequestBody<unknown>;
+  /** How many requests this one counts as for an API token's rate. It counts at least once (Z15). */
+  readonly counts?: (call: never) => number;
   readonly responses: Readonly<Record<number, DeclaredResponse>>;
   /** Problem codes, besides those that follow from the other fields (`codesOf`). */
   readonly problems?: readonly ProblemCode[];

@@ -18,6 +18,7 @@ import { segmentText } from "./segments.ts";
 import { notAllowed, slashHint } from "./unmatched.ts";
 import { permit, refusalOf } from "../permissions/permit.ts";
 import { isOutdated, recheck } from "../permissions/supervision.ts";
+import { chargeMore } from "../permissions/token-limits.ts";
 import { needsOfScope } from "./permissions.ts";
 
 export type App = Hono<GatewayEnv>;
@@ -39,7 +40,7 @@ type Dispatch = (
 ) => Promise<Response> | Response;
 
 function dispatcher({ route, handler }: Served): Dispatch {
-  const { refused, parameters, pathFirst, precheck, needsOf, itemsOf, body: declaredBody } = route;
+  const { refused, parameters, pathFirst, precheck, needsOf, itemsOf, counts, body: declaredBody } = route;
   const paramsIn = paramsReader(route);
   const mayWrite = route.method !== "GET";
   return (request, path, entered, env, arrived) => {
@@ -60,6 +61,7 @@ function dispatcher({ route, handler }: Served): Dispatch {
         return handler({ ...parsed, context: { ...context, declared: () => orNone(declared) } });
       const permitted = isEarly ? context : permit(context, declared());
       const refusals = itemsOf?.(parsed as never).map((needs) => refusalOf(context, needs)) ?? [];
+      if (counts !== undefined) chargeMore(context, Math.max(0, counts(parsed as never) - 1));
       return handler({ ...parsed, context: permitted, refusals });
     };
     if (declaredBody === undefined) return call(undefined);

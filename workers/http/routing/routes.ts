@@ -21,6 +21,9 @@ type SegmentsOf<Path> = [NamesIn<Path>] extends [never]
   ? unknown
   : { readonly segments: Readonly<Record<NamesIn<Path>, unknown>> };
 
+/** Gives `counts` the type of the route's body. */
+type Counted<Body> = { readonly body?: RequestBody<Body>; readonly counts?: (call: { readonly body: Body }) => number };
+
 const none: readonly Parameter<unknown>[] = [];
 
 /**
@@ -28,8 +31,8 @@ const none: readonly Parameter<unknown>[] = [];
  * limited API token it runs before the handler. For the root token it runs only if the audit log needs its result.
  * @param itemsOf computes the permissions of each item, if items are refused one by one. The handler gets `refusals`.
  */
-export function route<const Declared extends Declaration>(
-  declared: Declared & SegmentsOf<Declared["path"]>,
+export function route<const Declared extends Declaration, Body>(
+  declared: Declared & SegmentsOf<Declared["path"]> & Counted<Body>,
   needsOf?: (call: Call<NoInfer<Declared>>) => readonly Need[],
   itemsOf?: (call: Call<NoInfer<Declared>>) => readonly (readonly Need[])[],
 ): Route<Declared> {

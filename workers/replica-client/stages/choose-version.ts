@@ -9,7 +9,7 @@ import { failed } from "../../../src/replica/replies.ts";
 import { oldestSemantics, SEMANTICS } from "../../../src/store/shared/semantics.ts";
 import { semanticsOf } from "../../../src/store/commands/operation-table.ts";
 import { semanticsOfQuery } from "../../../src/wire/query-table.ts";
-import { replicaName, type RequestContext } from "../../context.ts";
+import type { RequestContext } from "../../context.ts";
 import type { SendToOne } from "./stage.ts";
 import { firstPartOf, fitsInParts, isUnchanged, sendInParts, type SendMessage, type Single } from "./version-0.1.ts";
 
@@ -27,20 +27,19 @@ async function sendInKnownForm(
   region: string,
 ): Promise<ClientReply | null> {
   const { semantics } = context.memory;
-  const replica = replicaName(context, region);
   const isBatch = request.type === "batch";
   const requests = isBatch ? request.requests : [request as Single];
-  const remembered = semantics.get(replica);
+  const remembered = semantics.get(context, region);
   // Asks for the version if it is unknown or seems too old, because the replica may have been upgraded meanwhile.
   if (remembered === null || requests.some((one) => formFor(one, remembered) === null)) {
     if ((await send({ type: "status", digest: false })) === null) return null;
   }
-  const known = semantics.get(replica);
+  const known = semantics.get(context, region);
   if (known === null) return null;
   const replies = await sendForms({ send, region, isBatch }, requests, known);
   if (replies === null) {
     // The replica may have been downgraded, and then cannot decode the message. So its version is asked for again.
-    semantics.delete(replica);
+    semantics.delete(context, region);
     return null;
   }
   return isBatch ? { type: "batch", replies } : (replies[0] ?? null);

@@ -7,10 +7,10 @@
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import { failed } from "../../../src/replica/replies.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { Lru } from "../../../src/support/memory/lru.ts";
 import { encodeClientBody } from "../../../src/wire/client-codec.ts";
-import { memoryPart, replicaName, type RequestContext } from "../../context.ts";
+import { memoryPart, type RequestContext } from "../../context.ts";
 import { replicasOf } from "../current-regions.ts";
+import { ByNamespace } from "../memory.ts";
 import { callReplica, type EncodedRequest } from "./call.ts";
 import { kindOf, type Kind } from "./choose-lane.ts";
 import { Lane } from "./lane.ts";
@@ -19,8 +19,8 @@ import type { SendToOne } from "./stage.ts";
 /** The reply is null if the call failed. `isShared` is true if the call carried other requests, too. */
 type ReplicaLane = Lane<EncodedRequest, { readonly reply: ClientReply | null; readonly isShared: boolean }>;
 
-/** The lanes by kind, namespace and region. */
-const lanesOf = memoryPart(() => new Lru<ReplicaLane>(limits.gateway.rememberedObjects));
+/** The lanes by kind and region. */
+const lanesOf = memoryPart(() => new ByNamespace<ReplicaLane>());
 
 export const coalesce: SendToOne = (context, request, until, region) => {
   const kind = kindOf(context, request);
@@ -72,11 +72,11 @@ async function sendInLane(
 function laneOf(context: RequestContext, region: string, kind: Kind): ReplicaLane {
   // Requests with another nearest replica are sent separately, because their answers are cached for that replica.
   const [nearest = region] = replicasOf(context);
-  const name = `${kind} ${nearest} ${replicaName(context, region)}`;
-  const known = lanesOf(context).get(name);
+  const name = `${kind} ${nearest} ${region}`;
+  const known = lanesOf(context).get(context, name);
   if (known !== null) return known;
   const lane = laneTo(region);
-  lanesOf(context).set(name, lane);
+  lanesOf(context).set(context, name, lane);
   return lane;
 }
 

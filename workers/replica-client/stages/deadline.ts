@@ -23,7 +23,7 @@ export const deadlineOf = (context: RequestContext, { fingerprint }: Pick<WriteR
   deadlineIn(context, fingerprint === undefined ? limits.store.commandLifeMs : limits.store.idempotencyLifeMs);
 
 export function deadlineIn(context: RequestContext, lifeMs: number): LogTime {
-  const lead = context.memory.logLeads.get(context.namespace) ?? 0;
+  const lead = context.memory.logLeads.get(context) ?? 0;
   return logTime(Math.max(0, context.now() + lead) + lifeMs);
 }
 

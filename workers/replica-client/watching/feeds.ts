@@ -46,10 +46,9 @@ function ifCompacted(error: unknown): null {
   throw error;
 }
 
-function feedOf({ memory, namespace }: RequestContext, { previous }: WatchFilter): Feed {
-  const name = `${namespace} ${previous}`;
-  const feed = memory.feeds.get(name) ?? new Feed();
-  memory.feeds.set(name, feed);
+function feedOf(context: RequestContext, { previous }: WatchFilter): Feed {
+  const feed = context.memory.feeds.get(context, String(previous)) ?? new Feed();
+  context.memory.feeds.set(context, String(previous), feed);
   return feed;
 }
 

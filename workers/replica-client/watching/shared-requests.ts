@@ -89,16 +89,16 @@ class Lane {
     this.#context = context;
     this.#followed = followed;
     this.#ask = ask;
-    this.#name = `${context.namespace} ${nameOf(followed)}`;
+    this.#name = nameOf(followed);
   }
 
   /** A cached answer to a request from exactly this position. */
   answeredBefore(position: EventPosition): EventPage | null {
-    return this.#context.memory.answers.get(this.#answerName(position));
+    return this.#context.memory.answers.get(this.#context, this.#answerName(position));
   }
 
   question(): SharedRequest | null {
-    const request = this.#context.memory.sharedRequests.get(this.#name);
+    const request = this.#context.memory.sharedRequests.get(this.#context, this.#name);
     return request === null || request.until <= this.#context.now() ? null : request;
   }
 
@@ -106,11 +106,11 @@ class Lane {
   begin(from: EventPosition): SharedRequest {
     const context = this.#context;
     const request = new SharedRequest(from, context.now());
-    context.memory.sharedRequests.set(this.#name, request, this.#name.length);
+    context.memory.sharedRequests.set(context, this.#name, request, this.#name.length);
     const work = this.#askRested(from).then(
       (answer): SharedAnswer => {
         if (answer.events.length > 0) {
-          context.memory.answers.set(this.#answerName(from), answer, this.#name.length + sizeOf(answer));
+          context.memory.answers.set(context, this.#answerName(from), answer, this.#name.length + sizeOf(answer));
         }
         return { type: "answer", answer };
       },
@@ -129,14 +129,14 @@ class Lane {
   #restAfter(notified: number, result: SharedAnswer): void {
     const { rests } = this.#context.memory;
     const events = result?.type === "answer" ? result.answer.events : [];
-    const rest = restAfter(rests.get(this.#name), notified, events, this.#context.now());
-    if (rest === null) rests.delete(this.#name);
-    else rests.set(this.#name, rest, this.#name.length);
+    const rest = restAfter(rests.get(this.#context, this.#name), notified, events, this.#context.now());
+    if (rest === null) rests.delete(this.#context, this.#name);
+    else rests.set(this.#context, this.#name, rest, this.#name.length);
   }
 
   async #askRested(from: EventPosition): Promise<EventPage> {
     const context = this.#context;
-    const rest = context.memory.rests.get(this.#name);
+    const rest = context.memory.rests.get(context, this.#name);
     for (const pauseOf of [firstPauseMs, secondPauseMs]) {
       const ms = rest === null ? 0 : pauseOf(rest, context.now());
       if (ms > 0) await pause(context, ms);
@@ -146,7 +146,7 @@ class Lane {
 
   end(request: SharedRequest): void {
     const { sharedRequests } = this.#context.memory;
-    if (sharedRequests.get(this.#name) === request) sharedRequests.delete(this.#name);
+    if (sharedRequests.get(this.#context, this.#name) === request) sharedRequests.delete(this.#context, this.#name);
   }
 
   #answerName(position: EventPosition): string {

@@ -102,7 +102,7 @@ describe("deciding", () => {
           if (accepted < 2) return reply;
           // A majority has voted. The gateway pauses, and a late message has said that the set may have changed.
           laterMs = 60_000;
-          const set = context.memory.sets.get(`${context.config.cluster}/${context.namespace}`);
+          const set = context.memory.sets.get(context);
           if (set !== null) set.stale = true;
           return reply;
         },

@@ -1,4 +1,5 @@
 /** What only the real objects show of a change of regions. `test/unit/workers/features/regions` has the protocol. */
+import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
 import { isolateMemory } from "../../../../workers/replica-client/memory.ts";
 import { freshNamespace, postJson, put, until } from "../../api.ts";
@@ -12,7 +13,7 @@ it("[M22] a replica that has left closes its WebSockets, and sends new ones on",
   await until("the change", async () => ((await postJson(`${ns}/regions`, request)).status === 200 ? true : null));
   expect(await before.closed).toEqual([1012, expect.stringContaining("left this region")]);
   await put(`${ns}/kv/a`, "2");
-  isolateMemory.regions.delete(ns.slice("/ns/".length));
+  isolateMemory.regions.delete({ config: { cluster: env.SYNOD_CLUSTER }, namespace: ns.slice("/ns/".length) });
   const after = await Socket.open(ns, "?key=a&revision=3");
   expect((await after.events()).events).toMatchObject([{ value: "2" }]);
   after.socket.close();

@@ -74,7 +74,7 @@ export const clocks: readonly Twin[] = [
     wrong:
       "A gateway whose clock is slow never learns what time it is in the log, and every write through it is refused.",
     file: "workers/replica-client/stages/deadline.ts",
-    find: "const lead = context.memory.logLeads.get(context.namespace) ?? 0;",
+    find: "const lead = context.memory.logLeads.get(context) ?? 0;",
     replace: "const lead = 0;",
     check: "clock simulation",
     expected: /liveness/,

@@ -9,7 +9,6 @@ import { bytesFrom, encodingSchema } from "../../../http/bodies/fields.ts";
 import { about, fields, named, type Json } from "../../../http/bodies/schemas.ts";
 import { isKeyText, keyText } from "../../../http/identity.ts";
 import { permit } from "../../../http/permissions/permit.ts";
-import { chargeMore } from "../../../http/permissions/token-limits.ts";
 import { failureFields } from "../../../http/responses/problem-schema.ts";
 import { Problem, problemDocument, problemOf } from "../../../http/responses/problems.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
@@ -46,6 +45,7 @@ const proposeRoute = route(
     about: `propose values for up to ${groupDecisions} decisions in one request. Each proposal has its own result`,
     permission: needs("body", "decisions:write"),
     body: jsonBody(v.strictObject({ proposals: proposalsSchema }), limits.requests.keysBodyBytes),
+    counts: ({ body }) => body.value.proposals.length,
     responses: {
       200: {
         about: "The result of each proposal, in the order of the request",
@@ -89,7 +89,6 @@ async function proposeMany({ body, refusals, context }: Call<typeof proposeRoute
   const items = body.value.proposals.map(
     (json, at) => refusals[at] ?? orProblem(() => proposedIn(context, json, `proposals.${at}`)),
   );
-  chargeMore(context, items.length - 1);
   const valid = items.filter((item) => "proposal" in item);
   // A limited API token reaches the acceptors only through a context that has passed a check.
   const permitted = permit(

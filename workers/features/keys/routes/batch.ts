@@ -6,7 +6,6 @@ import { askBatch } from "../../../replica-client/batches.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { pause } from "../../../context.ts";
 import { clientOf } from "../../../http/permissions/fair-scheduler.ts";
-import { chargeMore } from "../../../http/permissions/token-limits.ts";
 import { jsonBody, type ParsedJson } from "../../../http/bodies/bodies.ts";
 import { fields, named } from "../../../http/bodies/schemas.ts";
 import { guardIn } from "../../../http/guards.ts";
@@ -55,6 +54,7 @@ const batchRoute = route(
     headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],
     precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers) }),
     body: jsonBody(bodySchema, limits.requests.keysBodyBytes),
+    counts: ({ body }) => body.value.operations.length,
     responses: {
       200: {
         about: "The result of each operation, in the order of the request",
@@ -87,7 +87,6 @@ async function executeBatch(call: Call<typeof batchRoute>): Responds<typeof batc
   const { guard, key } = checked;
   const operations = operationsIn(call);
   const consistency = consistencyFor(query, operations);
-  chargeMore(context, operations.length - 1);
   const gapMs = operations.length / limits.gateway.sharedOperationsPerMs;
   const delayMs = context.memory.clients.delayOf(
     clientOf(headers, context.principal),

@@ -6,7 +6,6 @@ import { onName } from "../../../../src/tokens/needs.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";
 import { about, fields, named } from "../../../http/bodies/schemas.ts";
 import { idempotencyKey, isKeyText, keyText } from "../../../http/identity.ts";
-import { chargeMore } from "../../../http/permissions/token-limits.ts";
 import { failureFields } from "../../../http/responses/problem-schema.ts";
 import { Problem, problemDocument } from "../../../http/responses/problems.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
@@ -69,6 +68,7 @@ const takeManyRoute = route(
     about: "take permits for up to 1,000 calls in one request. Synod allows or refuses each call separately",
     permission: needs("body", "limits:write"),
     body: jsonBody(v.strictObject({ calls: callsSchema }), limits.requests.keysBodyBytes),
+    counts: ({ body }) => body.value.calls.length,
     responses: {
       200: {
         about: "The result of each call, in the order of the request",
@@ -98,7 +98,6 @@ async function take({ params, body, checked: key, context }: Call<typeof takeRou
 
 async function takeMany({ body, refusals, context }: Call<typeof takeManyRoute>): Responds<typeof takeManyRoute> {
   const takes = body.value.calls.map((one, at) => refusals[at] ?? takeOf(one.name, one, one.idempotencyKey ?? null));
-  chargeMore(context, takes.length - 1);
   const results = (await takeAll(context, takes)).map((one) => {
     if (!(one instanceof Problem)) return { status: 200 as const, ...toJson(one) };
     const problem = problemDocument(one, "POST");

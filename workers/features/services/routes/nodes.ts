@@ -26,7 +26,6 @@ import { viewToJson } from "./service-json.ts";
 import { stateOf, stateSchema } from "./service-bodies.ts";
 import { checkFields } from "./service-schemas.ts";
 import { needsOfChangeById } from "../permissions.ts";
-import { chargeMore } from "../../../http/permissions/token-limits.ts";
 
 const segments = {
   node: {
@@ -149,6 +148,7 @@ const reportRoute = route(
     about: "report the results of health checks that have run on a host",
     permission: needs("body", "services:write"),
     body: jsonBody(resultsSchema, limits.requests.operationsBodyBytes),
+    counts: ({ body }) => body.value.results.length,
     responses: { 200: { about: "Whether each result was stored, in the order of the request", json: storedSchema } },
     problems: [...readCodes, ...writeCodes],
     example: {
@@ -189,7 +189,6 @@ const hostCheckToJson = ({ instance, version, view }: HostCheck) => ({ instance,
 
 async function report({ params, body, context }: Call<typeof reportRoute>): Responds<typeof reportRoute> {
   const sent = body.value.results.map((one, index) => resultOf(params.node, one, index));
-  chargeMore(context, Math.max(0, sent.length - 1));
   const stored = await storeResults(context, sent);
   const results = stored.map((result) => {
     if (!(result instanceof Problem))

@@ -27,7 +27,6 @@ import { instanceAddressFields } from "./service-schemas.ts";
 import { demandReferences, needsOfInstance } from "../permissions.ts";
 import { renewing } from "../../../replica-client/renewing.ts";
 import { lookingUp } from "../../../../src/tokens/needs.ts";
-import { chargeMore } from "../../../http/permissions/token-limits.ts";
 
 const refFields = { service: v.string(), instance: v.string() };
 const refSchema = v.strictObject(refFields);
@@ -77,6 +76,7 @@ const bulkRoute = route(
     headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Renewal"],
     precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers) }),
     body: jsonBody(bodySchema, limits.requests.operationsBodyBytes),
+    counts: ({ body: { value } }) => value.register.length + value.renew.length + value.deregister.length,
     responses: { 200: { about: "One result for each instance, in the order of the request", json: resultsSchema } },
     problems: [...readCodes, ...writeCodes, "invalid-name", "checker-unavailable"],
     example: {
@@ -112,7 +112,6 @@ async function applyBulk(call: Call<typeof bulkRoute>): Responds<typeof bulkRout
   const { guard, key } = checked;
   const { value } = body;
   const items = tasksOf(call);
-  chargeMore(context, Math.max(0, items.length - 1));
   const identify = async (index: number) => {
     const { task = null, at = "", given = null } = items[index] ?? {};
     const path = task === null ? at : pathOf(refIn(task));

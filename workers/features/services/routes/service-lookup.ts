@@ -355,10 +355,9 @@ const regionsNearest = (context: RequestContext, near: LocationHint | null): rea
   nearestFirst(locationHints, near ?? context.regions[0] ?? null, null).map(regionName);
 
 /** Round-robin within this gateway. The first position is random, so gateways do not follow the same order. */
-function nextTurn({ memory, namespace, random }: RequestContext, service: ServiceName): number {
-  const key = `${namespace}/${service}`;
-  const turn = (memory.turns.get(key) ?? integerBetween(random, 0, 2 ** 20)) + 1;
-  memory.turns.set(key, turn);
+function nextTurn(context: RequestContext, service: ServiceName): number {
+  const turn = (context.memory.turns.get(context, service) ?? integerBetween(context.random, 0, 2 ** 20)) + 1;
+  context.memory.turns.set(context, service, turn);
   return turn;
 }
 

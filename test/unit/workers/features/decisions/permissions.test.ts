@@ -1,5 +1,6 @@
 /** Each proposal of a request has its own permission check, audit line and idempotency key. */
 import { expect, it, onTestFinished, vi } from "vitest";
+import { charge } from "../../../../../workers/http/permissions/token-limits.ts";
 import { AcceptorObjects } from "../../../../support/acceptor-objects.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
 
@@ -49,6 +50,15 @@ it("[Z6] [Z19] concurrent requests of two tokens keep their own keys and audit l
     expect(lines).toContainEqual(expect.objectContaining({ token, resources: [need("a")] }));
   const repeated = tokens.map(async (token) => token.send("PUT /decisions/a", "secret", { "idempotency-key": "k" }));
   expect((await Promise.all(repeated)).map(({ status }) => status)).toEqual(statuses);
+});
+
+it("[Z15] sixty proposals in one request use up a token's rate", async () => {
+  const { gateway } = createGateway();
+  const app = Object.assign(gateway.token(rule("decisions", "write")), { rate: 60 });
+  expect(charge(app.context, 0)).toBeNull();
+  const ids = Array.from({ length: 60 }, (_, index) => `d${index}`);
+  expect(await statusesOf(app, ...ids)).toEqual(ids.map(() => 201));
+  expect(charge(app.context, 0)?.code).toBe("rate-limited");
 });
 
 it("[Z2] a token lists and awaits only the decisions of its prefix, also with the cursor of another list", async () => {

@@ -3,8 +3,9 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { lookUp } from "../../../../../workers/features/decisions/decisions.ts";
+import { inNamespace } from "../../../../../workers/replica-client/system.ts";
 import { lower } from "../../../../support/lower-limits.ts";
-import { Deployment, first, isOfType, tripMs, type Gateway } from "../regions/deployment.ts";
+import { Deployment, first, Gateway, isOfType, tripMs } from "../regions/deployment.ts";
 import { decideEach, hanging, idsOf, warmed, warmGateway, type Item } from "./observing.ts";
 
 async function pagesOf(gateway: Gateway, prefix: string, limit: number): Promise<readonly (readonly unknown[])[]> {
@@ -86,6 +87,18 @@ describe("[P9] waiting reads", () => {
     expect(ended).toEqual(Array.from({ length: 20 }, () => utf8("v")));
   });
 
+  it("of two namespaces for the same id each get their own decision", async () => {
+    const { deployment, gateway } = await warmed();
+    const other = new Gateway(deployment, inNamespace(gateway.context, "other"));
+    await other.must("PUT /decisions/first", "v");
+    const waits = [gateway, other].map(async (one) => one.start("GET /decisions/d?wait=60"));
+    await deployment.pass(1_000);
+    await gateway.must("PUT /decisions/d", "ours");
+    await other.must("PUT /decisions/d", "theirs");
+    const results = await deployment.until(Promise.all(waits));
+    expect(results.map(({ json }) => json["value"])).toEqual(["ours", "theirs"]);
+  });
+
   it("each keep their own time", async () => {
     const { deployment, gateway } = await warmed();
     const waits = [3, 1, 7].map(async (seconds) => gateway.start(`GET /decisions/d?wait=${seconds}`));
@@ -163,7 +176,7 @@ describe("[P11] a cached decision", () => {
     const operator = deployment.gateway("weur");
     await operator.must("POST /restore/acceptors");
     // As if the lost set had been confirmed just before its restart.
-    const known = gateway.context.memory.sets.get("c/n");
+    const known = gateway.context.memory.sets.get(gateway.context);
     for (const region of first) known?.confirmedAt.set(region, deployment.now - tripMs);
     await operator.must("PUT /restore/staged/r", { revision: 2, logTime: 0, replace: true });
     await operator.must("POST /restore/staged/r/finish", { pages: 0 });

@@ -8,7 +8,6 @@ import { withClaimedJobs } from "../../../../../src/replica/jobs/claimed-jobs.ts
 import { instant, requestId } from "../../../../../src/support/brand.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import { claimResponse } from "../../../../../workers/features/jobs/routes/claim-response.ts";
-import { replicaName } from "../../../../../workers/context.ts";
 import { claim, reportAndClaim, type Claim } from "../../../../../workers/features/jobs/claims.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
 import { contextWithTimers, regions } from "../../../../support/gateway/context.ts";
@@ -35,7 +34,7 @@ class Replicas {
   constructor(semantics: number = SEMANTICS) {
     this.#semantics = semantics;
     this.jobs = semantics === SEMANTICS ? new Jobs() : new Jobs().beforeUpgrade();
-    for (const region of regions) this.context.memory.semantics.set(replicaName(this.context, region), semantics);
+    for (const region of regions) this.context.memory.semantics.set(this.context, region, semantics);
   }
 
   wanted(parts: Partial<Claim> = {}): Claim {

@@ -1,6 +1,5 @@
 /** Who may run a delayed job now, and what happens during an upgrade. */
 import { expect, it, vi } from "vitest";
-import { replicaName } from "../../../../../workers/context.ts";
 import { regions } from "../../../../support/gateway/context.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
 
@@ -23,7 +22,7 @@ it.each([
 it("[L10] a promotion is not sent to replicas of version 0.4.0", async () => {
   const { gateway, promote } = await delayed();
   const { context, root } = gateway;
-  for (const region of regions) context.memory.semantics.set(replicaName(context, region), 7);
+  for (const region of regions) context.memory.semantics.set(context, region, 7);
   // The store of this test would name the newest semantics in its replies.
   vi.spyOn(context.memory.semantics, "set").mockReturnValue();
   expect((await root.send(promote)).json).toMatchObject({ code: "unknown-semantics", outcome: "not-applied" });

@@ -219,6 +219,21 @@ test.each([1, 6, 50])("[J78] one write reports %d jobs and claims the next ones"
   expect([jobs.state.done, writes.length]).toEqual([3 * concurrency, 4]);
 });
 
+test("[J78] two attempts at one job that end in the same turn are reported in separate commands", async () => {
+  const jobs = pushed();
+  const [job = ""] = jobs.add({});
+  const { open, pass } = replicaOf(jobs);
+  await pass(10);
+  // The handler's own client gives the job back, while the request of the first attempt stays open.
+  jobs.report(job, jobs.job(job).token, released);
+  await pass(10);
+  expect(open).toMatchObject([0, 1].map(() => ({ job, stop: { aborted: false } })));
+  open[0]?.answer(done("late"));
+  open[1]?.answer(done("valid"));
+  await pass(10);
+  expect(jobs.job(job)).toMatchObject({ state: "done", result: '"valid"' });
+});
+
 test("[J78] the largest results of many jobs fit their commands", async () => {
   const jobs = new Jobs();
   fill(jobs, "large", 20, 20);

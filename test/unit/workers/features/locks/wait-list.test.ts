@@ -8,7 +8,7 @@ import { leaseId, revision } from "../../../../../src/support/brand.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { decodeClientRequest } from "../../../../../src/wire/client-codec.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
-import { replicaName, type RequestContext } from "../../../../../workers/context.ts";
+import type { RequestContext } from "../../../../../workers/context.ts";
 import { proclaim } from "../../../../../workers/features/locks/renewals.ts";
 import { acquire, withdraw, type Wanted } from "../../../../../workers/features/locks/wait-list.ts";
 import { Problem } from "../../../../../workers/http/responses/problems.ts";
@@ -122,7 +122,7 @@ describe("a free lock", () => {
 
   it("[L10] takes two writes at a replica of 0.4.0", async () => {
     const store = new OneStore();
-    store.context.memory.semantics.set(replicaName(store.context, "wnam"), logSemantics.jobRulesOf040);
+    store.context.memory.semantics.set(store.context, "wnam", logSemantics.jobRulesOf040);
     expect([await outcomeOf(store, forAMinute()), stepsOf(store), ttlsIn(store)]).toEqual([
       "first",
       ["write", "session", "write"],

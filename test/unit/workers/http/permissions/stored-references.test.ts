@@ -1,7 +1,6 @@
 /** A stored reference gives an API token nothing that its own rules do not. */
 import { describe, expect, it, vi } from "vitest";
 import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
-import { replicaName } from "../../../../../workers/context.ts";
 import { regions } from "../../../../support/gateway/context.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
 import { allServices } from "../../../../../src/services/keys.ts";
@@ -53,7 +52,7 @@ describe.each([
   it("[L10] is set in the form of 0.3.0 until the replicas are upgraded", async () => {
     const { gateway, manager } = await prepared();
     const { context, store } = gateway;
-    for (const region of regions) context.memory.semantics.set(replicaName(context, region), 6);
+    for (const region of regions) context.memory.semantics.set(context, region, 6);
     // The store of this test would name the newest semantics in its reply to a read.
     vi.spyOn(context.memory.semantics, "set").mockReturnValue();
     await manager.must("PUT /schedules/s", settings("replace", own));

@@ -43,19 +43,19 @@ const send = async (context: RequestContext, operation: Operation, type: "jobs" 
  */
 export async function awaitPlans(context: RequestContext, workflow = ""): Promise<string | undefined> {
   if (sourcesOf(context).length === 0) return undefined;
-  const [{ plans }, key] = [context.memory, `${context.namespace}/${workflow}`];
-  const known = plans.get(key);
+  const { plans } = context.memory;
+  const known = plans.get(context, workflow);
   if (known !== null && context.now() < known.until) return known.work;
   const work = (workflow === "" ? storeAll(asSynod(context)) : storeOne(asSynod(context), workflow)).catch(
     (error: unknown) => {
-      plans.delete(key);
+      plans.delete(context, workflow);
       // The request's own read or write reports an outage, with the right outcome.
       if (error instanceof Problem) return undefined;
       throw error;
     },
   );
   // Only a gateway that shares calls may let one request await the promise of another.
-  if (context.coalesces) plans.set(key, { until: context.now() + limits.jobs.declarationsMs, work });
+  if (context.coalesces) plans.set(context, workflow, { until: context.now() + limits.jobs.declarationsMs, work });
   context.afterwards(work);
   return work;
 }
