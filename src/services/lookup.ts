@@ -343,7 +343,10 @@ export function findChecks(reads: RegistryReads, wanted: ChecksWanted): ChecksFo
   return { checks, next: null, ...basis };
 }
 
-/** A key after which a page of checks can end, and the checks that belong to it. */
+/**
+ * One step of a list of checks: a node's check, an instance with all its checks, or a key without checks. A page ends only
+ * between steps, and `key` is then its cursor. With `limit` 5, two instances of 3 checks each make one page of 6.
+ */
 interface Owner {
   readonly key: ByteString;
   readonly read: () => readonly LocatedCheck[];

@@ -92,7 +92,10 @@ export class Invocation {
     });
   }
 
-  /** Resolves when one HTTP request may leave. Its target may be a Worker that calls Synod. */
+  /**
+   * Resolves when this invocation may send one more HTTP request. The target may be a Worker that calls Synod, which adds up
+   * to 5 hops to the chain. So from `pushHops` (7) on, the request waits for the next invocation.
+   */
   async fetchTurn(): Promise<void> {
     return new Promise((resolve) => {
       this.#leaveOrWait({ mayLeave: () => this.#mayFetch(), leave: () => this.#fetch(resolve) });

@@ -53,7 +53,7 @@ export const remedyByOption: Readonly<Record<string, Remedy>> = {
   if: (value) => (typeof value === "number" ? `pass { if: { revision: ${value} } }` : null),
 };
 
-/** The remedies for something else in the place of a method's options. */
+/** The remedies for options that are not an object, by method: `new Synod(url, token)`, or `lock(name, callback)`. */
 export const remedyByMethod: Readonly<Record<string, Remedy>> = {
   Synod: () => "call new Synod(url, { token })",
   ...forAll(

@@ -29,8 +29,8 @@ export class RegistryFormat {
   }
 
   /**
-   * Notes that version 0.1.0 has written everything up to `revision`. The checks of the agent's node that were created
-   * until then keep the rules of 0.1.0. The store calls this when it opens, unless its log has used newer semantics.
+   * The store calls this when it opens with data that only version 0.1.0 has written. If that is at revision 40, a check of
+   * `agentNode` that was created up to 40 counts for all instances of that node, as in 0.1.0. A later one counts for none.
    */
   openedAt(revision: number): void {
     if (!this.#isCurrent) this.originalRevision = revision;

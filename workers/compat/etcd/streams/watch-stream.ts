@@ -182,7 +182,10 @@ class WatchStream {
     this.#call.context.afterwards(this.#run(id, created));
   }
 
-  /** @param now null if the store's revision was not read, so that the start revision may be a past one. */
+  /**
+   * @param now the store's revision. At 10, a watch from 8 begins in the past, which may be compacted, and one from 11 does
+   * not. Null if the revision was not read: every start then counts as past.
+   */
   #watchOf(request: CreateRequest, id: bigint, now: number | null): EtcdWatch {
     const followed = {
       range: rangeOf(request),
