@@ -3,7 +3,7 @@
  * name, unknown fields ignored, null as absent, int64 as string or number, bytes in padded base64, enums by name or
  * number. Callers read all fields of a request before they validate it. Pure.
  */
-import { bytesOf } from "../../../src/support/bytes.ts";
+import { bytesOf, bytesOfBase64 } from "../../../src/support/bytes.ts";
 import { EtcdError } from "./errors.ts";
 import { NumberText } from "../number-text.ts";
 
@@ -151,6 +151,9 @@ function choice(value: unknown, { name, values }: Enumeration): number {
 
 /** Decodes base64 like Go: padding is required, and line breaks are ignored. */
 function base64(text: string): Uint8Array<ArrayBuffer> {
+  // The pattern below would take a quarter of the time for writing a large value.
+  const canonical = bytesOfBase64(text);
+  if (canonical !== null) return canonical;
   const plain = text.replaceAll(/[\r\n]/g, "");
   if (!/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(plain)) {
     const at = /^[A-Za-z0-9+/]*/.exec(plain)?.[0].length ?? 0;
