@@ -4,6 +4,8 @@ import { ownAdviceOf } from "./own-advice.ts";
 
 const wrongPath = "Check that the url is Synod's address without a route such as /kv, and that Synod is up to date";
 
+export const overloadAdvice = "Start fewer calls at once, or raise the client's `timeout`";
+
 const adviceByCode: Readonly<Partial<Record<ErrorCode, string>>> = {
   "precondition-failed":
     'Read the key again and retry. Outside a batch, { orElse: "null" } gives null instead of this error',
@@ -22,6 +24,7 @@ const adviceByCode: Readonly<Partial<Record<ErrorCode, string>>> = {
   "method-not-allowed": wrongPath,
   forbidden: "Pass a `token` with this permission. `synod token create` makes one",
   "no-quorum": "Try again later. `synod status` shows the regions",
+  overloaded: overloadAdvice,
   conflict: "Read fewer keys in the transaction, or raise the client's `timeout`",
   network: "Check that Synod runs and can be reached",
   deadline: "Check that Synod runs and can be reached, or raise the client's `timeout`",

@@ -72,10 +72,10 @@ export class SingleOperations {
 
 const highestLease = "9223372036854775807";
 
-/** False for a large value, and for fields that would make the server refuse the whole request. */
+/** False for a value that fills a request, and for fields that would make the server refuse the whole request. */
 const mayShare = ({ key, value = "", lease, if: condition }: Fields): boolean =>
   key !== "" &&
   utf8Length(key) <= requestLimits.keyBytes &&
-  value.length <= sharingLimits.callCharacters &&
+  value.length <= sharingLimits.requestCharacters &&
   (lease === undefined || (/^[1-9]\d{0,18}$/.test(lease) && lease.padStart(19, "0") <= highestLease)) &&
   (typeof condition !== "object" || condition.modRevision > 0);

@@ -3,6 +3,7 @@
  * answers. Opened by `pipeline.ts`, which decides what is sent, and what happens to the calls when the connection is
  * lost.
  */
+import { gatewayLimits } from "../../support/limits/gateway.ts";
 import { requestLimits } from "../../support/limits/requests.ts";
 import { settle, type PipelineCall, type PipelineAnswer, type Problem } from "./calls.ts";
 
@@ -28,12 +29,16 @@ const head = '{"requests":[';
 const callHead = '{"id":';
 const tail = "]}";
 const frameCharacters = requestLimits.operationsBodyBytes - head.length - tail.length;
+/** With this much unanswered, further calls wait. One more frame then still fits what the gateway accepts. */
+const windowCharacters = gatewayLimits.pipelineBytes / 2;
 /** The longest text of a call. So long a call gets a frame of its own, which may be larger than a shared frame. */
 export const callCharacters = requestLimits.keysBodyBytes - head.length - tail.length - callHead.length;
 
 export class PipelineConnection {
   readonly #socket: PipelineSocket;
   readonly #unanswered = new Map<number, PipelineCall>();
+  /** The total length of the unanswered calls. */
+  #characters = 0;
   #isOpen = false;
   #isLast = false;
   /** When the last message arrived, by `performance.now()`. Before the first one, when the connection was opened. */
@@ -69,15 +74,16 @@ export class PipelineConnection {
     return this.#isLast;
   }
 
-  /** Sends the first calls of `waiting`, as many as `window` allows, and removes them from the list. */
+  /** Sends the first calls of `waiting`, as many as both windows allow (SPEC G40), and removes them from the list. */
   send(waiting: PipelineCall[], window: number): void {
-    while (this.#isOpen && waiting.length > 0) {
+    while (this.#isOpen && waiting.length > 0 && this.#characters < windowCharacters) {
       const room = Math.min(requestLimits.batchOperations, window - this.#unanswered.size, waiting.length);
       const calls = waiting.splice(0, callsPerFrame(waiting, room));
       if (calls.length === 0) return;
       for (const call of calls) {
         call.sent = true;
         this.#unanswered.set(call.id, call);
+        this.#characters += call.text.length;
       }
       this.#socket.send(`${head}${callHead}${calls.map(({ text }) => text).join(`,${callHead}`)}${tail}`);
     }
@@ -91,9 +97,10 @@ export class PipelineConnection {
     for (const result of results) {
       const { id, problem, ...answer } = result;
       const call = this.#unanswered.get(id);
-      this.#unanswered.delete(id);
       // A call that has timed out is no longer in the map.
-      if (call !== undefined) settle(call, answer as PipelineAnswer, problem);
+      if (call === undefined) continue;
+      this.#forget(call);
+      settle(call, answer as PipelineAnswer, problem);
     }
     this.#isLast ||= last === true;
   }
@@ -101,8 +108,13 @@ export class PipelineConnection {
   /** Removes and returns the unanswered calls for which `isOver` is true. */
   remove(isOver: (call: PipelineCall) => boolean): readonly PipelineCall[] {
     const over = [...this.#unanswered.values()].filter(isOver);
-    for (const { id } of over) this.#unanswered.delete(id);
+    for (const call of over) this.#forget(call);
     return over;
+  }
+
+  #forget({ id, text }: PipelineCall): void {
+    this.#unanswered.delete(id);
+    this.#characters -= text.length;
   }
 
   close(): void {

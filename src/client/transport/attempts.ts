@@ -33,7 +33,8 @@ export class Attempts {
   #inDoubt = 0;
   #failures = 0;
   #last: SynodError | undefined;
-  #noQuorum: SynodError | undefined;
+  #explanation: SynodError | undefined;
+  #isInBurst = false;
   #isOver = false;
   #cancel = (): void => undefined;
 
@@ -48,13 +49,17 @@ export class Attempts {
     return this.#inDoubt > 0;
   }
 
-  /** The last response that reported a lost majority. It explains a later timeout. */
-  get noQuorum(): SynodError | undefined {
-    return this.#noQuorum;
+  /** The last response that reported a missing majority or an overload. It explains a later timeout. */
+  get explanation(): SynodError | undefined {
+    return this.#explanation;
   }
 
-  /** Settles with the first success, or with the first error that no further attempt can solve in time. */
-  async run(): Promise<ReceivedResponse> {
+  /**
+   * Settles with the first success, or with the first error that no further attempt can solve in time.
+   * @param isInBurst the request has waited for others. It is expected to be slow, and a copy would only add load.
+   */
+  async run(isInBurst: boolean): Promise<ReceivedResponse> {
+    this.#isInBurst = isInBurst;
     void this.#attempt(moment());
     return this.#result.promise;
   }
@@ -72,7 +77,7 @@ export class Attempts {
     if (isKeyed && this.#last !== undefined && msSince(this.#began) > repeatableMs)
       return this.#result.reject(this.#last);
     const thirdMs = this.#timeoutMs / 3;
-    const overlaps = this.#timeoutMs < hurriedMs && waitMs === 0 && repeatable !== "never";
+    const overlaps = this.#timeoutMs < hurriedMs && waitMs === 0 && repeatable !== "never" && !this.#isInBurst;
     if (overlaps && this.#leftMs > 1.5 * thirdMs) this.#attemptAfter(thirdMs);
     this.#running += 1;
     this.#inDoubt += 1;
@@ -95,7 +100,7 @@ export class Attempts {
     const isSettled = error.outcome === "not-applied" || (error.outcome === undefined && isRefused(error));
     if (isSettled) this.#inDoubt -= 1;
     this.#last = error;
-    if (error.code === "no-quorum") this.#noQuorum = error;
+    if (error.code === "no-quorum" || error.code === "overloaded") this.#explanation = error;
     const afterMs = Math.max(backOff(this.#failures), 1000 * Number(error.details["retryAfter"] ?? 0));
     this.#failures += 1;
     const isFinal = final.includes(error.code) || (!this.isInDoubt && finalIfNotApplied.includes(error.code));

@@ -26,6 +26,10 @@ export interface Request {
   readonly body?: string | Uint8Array | undefined;
   /** Returns path, body and further headers just before each attempt. If it throws, the attempt fails with that error. */
   readonly prepare?: () => Partial<Pick<Request, "path" | "body" | "headers">>;
+  /** The size for which the request needs room in the window (send-window.ts). Default: that of a write's `body`. */
+  readonly size?: number;
+  /** The number of calls that share the request. Default: 1. */
+  readonly calls?: number;
   readonly repeatable: Repeatable;
   /** The key for a request with `repeatable: "once"`. Default: a new random key. */
   readonly idempotencyKey?: string;

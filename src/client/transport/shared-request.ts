@@ -125,6 +125,8 @@ export class SharedRequest {
         // A list of jobs cannot change under its key. If it must not be added any more, only its probe is sent.
         return { body: probe.body, headers: this.#wasLeft || this.#wasFull ? probeHeaders(idempotencyKey) : {} };
       },
+      size: this.characters,
+      calls: calls.length,
       repeatable,
       final,
       idempotencyKey,

@@ -10,7 +10,7 @@ import type { Fence } from "./request.ts";
 import { SharedRequest, type Call, type OpenCall, type Route } from "./shared-request.ts";
 import type { Transport } from "./transport.ts";
 
-/** The requests of one route. */
+/** The requests of one route. Large calls have a lane of their own, so that their transfer delays no small call. */
 interface Lane {
   readonly name: string;
   /** The requests that have not been sent, oldest first. Only the last one takes further calls. */
@@ -38,13 +38,13 @@ export class Sharing {
 
   /** Not `async`, which would cost each call a further promise. @throws the reason of a signal that has aborted. */
   send<Result>(route: Route, call: Call<Result>): Promise<Result> {
-    if (!this.#transport.shares || call.body.length > limits.callCharacters) return call.alone(0);
+    if (!this.#transport.shares) return call.alone(0);
     call.signal?.throwIfAborted();
     return new Promise((resolve, reject) => this.#add(route, { call, began: performance.now(), resolve, reject }));
   }
 
   #add(route: Route, open: OpenCall): void {
-    const name = `${route.repeatable} ${route.path}`;
+    const name = `${open.call.body.length > limits.callCharacters} ${route.repeatable} ${route.path}`;
     let lane = this.#lanes.get(name);
     if (lane === undefined) {
       lane = { name, waiting: [], lastBegan: 0, openRequests: 0, openCalls: 0, cancel: null };
@@ -82,7 +82,8 @@ export class Sharing {
   }
 
   async #sendRequest(lane: Lane, request: SharedRequest): Promise<void> {
-    const { size } = request;
+    // Larger calls wait in the transport's window, which also knows when it is too late to send them.
+    const size = request.characters > request.size * limits.uncountedCallSize ? 0 : request.size;
     lane.openRequests += 1;
     lane.openCalls += size;
     await request.send();

@@ -12,7 +12,9 @@ import { checkArgument, type Rule } from "../arguments/options.ts";
 import { hasNextFetch, isNextInterruption, uncached } from "./next-js.ts";
 import { isProblem, isResponseTo } from "./recognition.ts";
 import type { ReceivedResponse, Request } from "./request.ts";
+import { SendWindows, type Turn } from "./send-window.ts";
 import type { Remedy } from "../arguments/mistakes.ts";
+import { overloadAdvice } from "../errors/advice.ts";
 import { withAdvice } from "../errors/own-advice.ts";
 
 export { backOff } from "./attempts.ts";
@@ -38,10 +40,12 @@ const attemptMs = 6_000;
 export class Transport {
   readonly lifetime = new Lifetime();
   readonly timeoutMs: number;
-  readonly abandoned = new AbandonedWrites(async (request) => this.send(request));
+  /** Its requests need no room in the window, because all further writes wait for them. */
+  readonly abandoned = new AbandonedWrites(async (request) => this.send({ ...request, size: 0 }));
   /** The highest revision that a response has shown. */
   revision = 0;
   readonly #tracked = new Set<Promise<unknown>>();
+  readonly #windows = new SendWindows();
   readonly #base: string;
   readonly #prefix: string;
   readonly #headers: Readonly<Record<string, string>>;
@@ -142,7 +146,7 @@ export class Transport {
   /** @throws {SynodError} with the outcome of all attempts together, or the reason of the signal. */
   async send(request: Request): Promise<ReceivedResponse> {
     const { repeatable, signal, fence, operations, timeoutMs = this.timeoutMs, lifetime = this.lifetime } = request;
-    const { waitedMs = 0 } = request;
+    const { waitedMs = 0, size = request.body?.length ?? 0, calls = 1 } = request;
     const isWrite = repeatable !== "reads";
     const key = repeatable === "once" ? (request.idempotencyKey ?? newIdentity()) : null;
     const headers = {
@@ -154,14 +158,27 @@ export class Transport {
       send: async (own) => this.#attempt({ ...request, headers }, own),
       mayRetry: (error) => this.mayRetry(error),
     });
+    const began = performance.now() - waitedMs;
     let hasSucceeded = false;
+    let turn = null as Turn | null;
+    let queuedMs = waitedMs;
     try {
-      const late = (): SynodError => this.late(timeoutMs, waitedMs, attempts.noQuorum);
+      const late = (): SynodError => this.late(timeoutMs, queuedMs, attempts.explanation);
       if (waitedMs > 0 && waitedMs >= timeoutMs) throw late();
       const response = await limited({ lifetime, signal, ms: timeoutMs - waitedMs, late }, async (own) => {
         if (isWrite && repeatable !== "same-effect" && !this.abandoned.isEmpty) await this.abandoned.settle(own);
         own.throwIfAborted();
-        return attempts.run();
+        // A request that waits on purpose would hold its room without using it.
+        if (isWrite && !request.waitMs)
+          turn = this.#windows.enter(request.path, { size, calls, began, deadline: began + timeoutMs });
+        if (turn?.wait) {
+          // Stays if the deadline passes during the wait.
+          queuedMs = timeoutMs;
+          await turn.wait;
+          queuedMs = performance.now() - began;
+          own.throwIfAborted();
+        }
+        return attempts.run(Boolean(turn?.wait));
       });
       hasSucceeded = true;
       return response;
@@ -175,6 +192,7 @@ export class Transport {
       throw error.withOutcome(attempts.isInDoubt ? "unknown" : "not-applied");
     } finally {
       attempts.end();
+      turn?.leave();
       // Only a batch is sure to use up its idempotency key by succeeding. Other requests can succeed without a write.
       const isSettled = !attempts.isInDoubt || (hasSucceeded && operations !== undefined);
       if (key !== null && !isSettled) this.abandoned.add(key, request);
@@ -200,14 +218,18 @@ export class Transport {
     });
   }
 
-  /** The error for a call that has used up its time. @param noQuorum the response to an earlier attempt. */
-  late(ms: number, waitedMs = 0, noQuorum?: SynodError): SynodError {
-    const advice = ": the call spent most of that time behind other calls, so start fewer at once or raise `timeout`";
+  /** The error for a call that has used up its time. @param earlier the response to an earlier attempt. */
+  late(ms: number, waitedMs = 0, earlier?: SynodError): SynodError {
+    const advice =
+      ". This is an overload: the call spent most of that time behind other calls, so start fewer at once or raise `timeout`";
     const wasQueued = waitedMs > ms / 2;
     const text = `${this.#base} did not answer within ${Math.round(ms / 100) / 10} s${wasQueued ? advice : ""}`;
-    const cause = noQuorum === undefined ? "" : `. An earlier attempt found no majority: ${noQuorum.message}`;
+    const isOverloaded = earlier?.code === "overloaded";
+    const finding = isOverloaded ? "Synod overloaded" : "no majority";
+    const cause = earlier === undefined ? "" : `. An earlier attempt found ${finding}: ${earlier.message}`;
     const error = new SynodError("deadline", text + cause, { retryable: true, outcome: "unknown" });
-    return wasQueued ? withAdvice(error, null) : error;
+    if (wasQueued) return withAdvice(error, null);
+    return isOverloaded ? withAdvice(error, overloadAdvice) : error;
   }
 
   /** @throws {SynodError} if the response is a problem, or not JSON. */

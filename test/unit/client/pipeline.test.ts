@@ -131,6 +131,17 @@ describe("a pipeline", () => {
     client.close();
   });
 
+  it("[G40] keeps calls back while 4 MiB are unanswered", async () => {
+    const client = pipeline();
+    for (let count = 0; count < 8; count += 1) void client.put("k", "x".repeat(1_000_000)).catch(() => undefined);
+    await turn();
+    at(0).open();
+    expect(at(0).requests).toHaveLength(5);
+    at(0).answer([done(1), done(2)]);
+    expect(at(0).requests).toHaveLength(7);
+    client.close();
+  });
+
   it("fills frames up to the gateway's limit, and rejects a request that fits no frame", async () => {
     const most = limits.requests.operationsBodyBytes;
     const lengthOf = (...calls: readonly [key: string, characters: number][]): number =>

@@ -1,0 +1,221 @@
+/** The bytes that a client has under way, against a scripted server in virtual time. */
+import { AsyncLocalStorage } from "node:async_hooks";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { Synod, SynodError, op } from "../../../src/client/index.ts";
+import { sharingLimits } from "../../../src/support/limits/sharing.ts";
+import { forever, Queue } from "./scripted-queue.ts";
+import { refuse, scripted, ScriptedServer, silent, slow } from "./scripted-server.ts";
+import { useVirtualTime, within, written, type Received, type Script } from "./scripted-server.ts";
+
+useVirtualTime();
+
+const KiB = 1024;
+const { windowSize, requestCharacters } = sharingLimits;
+const [medium, large, huge] = [4 * KiB, 60 * KiB, windowSize / 2].map((size) => "x".repeat(size)) as [
+  string,
+  string,
+  string,
+];
+
+const listIn = ({ body }: Received): readonly { readonly put?: { readonly key: string } }[] | undefined => {
+  const { operations, jobs, proposals } = body as Readonly<Record<string, never[] | undefined>>;
+  return operations ?? jobs ?? proposals;
+};
+const sizeOf = ({ body }: Received): number => (body instanceof Uint8Array ? body.length : JSON.stringify(body).length);
+const keysAt = ({ requests }: ScriptedServer): readonly string[] =>
+  requests.flatMap((request) => listIn(request)?.map(({ put }) => put?.key ?? "") ?? []);
+
+/** A success of any call in this file. */
+const success = { ...written, id: "q:1-0", value: "", yours: true, acceptors: [], succeeded: true };
+const serve: Script = (request) => ({ ...success, results: listIn(request)?.map(() => success) ?? [] });
+
+/** Handles one request after the other, at 2 MiB a second. Records the most bytes that it had at once. */
+class BusyServer extends ScriptedServer {
+  mostSize = 0;
+  #size = 0;
+  #freeAt = 0;
+
+  override script: Script = async (request, count) => {
+    const size = sizeOf(request);
+    this.#size += size;
+    this.mostSize = Math.max(this.mostSize, this.#size);
+    this.#freeAt = Math.max(this.#freeAt, request.at) + size / (2 * KiB);
+    await slow(this.#freeAt - request.at, () => (this.#size -= size))(request, count);
+    return serve(request, count);
+  };
+}
+
+const outcomeOf = async (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => "done",
+    (error: unknown) => (SynodError.is(error) ? `${error.code} ${error.outcome}` : String(error)),
+  );
+
+/** @returns how many of the calls have ended in each way. */
+async function burst(count: number, call: (at: number) => Promise<unknown>): Promise<Record<string, number>> {
+  const counts: Record<string, number> = {};
+  for (const outcome of await Promise.all(Array.from({ length: count }, async (_, at) => outcomeOf(call(at)))))
+    counts[outcome] = (counts[outcome] ?? 0) + 1;
+  return counts;
+}
+
+/** Starts two puts, which fill the window of `/batch` for large calls. */
+const fill = (client: Synod): void => void burst(2, async (at) => client.put(`fills-${at}`, huge));
+
+describe("[G40] a burst", () => {
+  it.each<[string, boolean, number, (client: Synod, at: number) => Promise<unknown>]>([
+    ["puts", true, 100, async (client, at) => client.put(`k${at}`, large)],
+    ["small puts", true, 1500, async (client, at) => client.put(`k${at}`, medium)],
+    ["unshared puts", false, 100, async (client, at) => client.put(`k${at}`, large)],
+    ["batches", true, 100, async (client) => client.batch([op.put("a", large), op.put("b", "")])],
+    // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
+    ["transactions", true, 100, async (client) => client.txn({ then: [{ put: { key: "a", value: large } }] })],
+    ["jobs", true, 100, async (client) => client.enqueue("q", large)],
+    ["jobs for many queues", true, 100, async (client, at) => client.enqueue(`q${at}`, large)],
+    ["proposals", true, 100, async (client, at) => client.decide(`d${at}`, large)],
+    ["unshared proposals", false, 100, async (client, at) => client.decide(`d${at}`, large)],
+  ])("of %s has one window under way, and succeeds", async (_, share, count, call) => {
+    const server = new BusyServer(silent, { share });
+    const calls = burst(count, async (at) => call(server.client, at));
+    expect(await within(5_000, calls)).toEqual({ done: count });
+    expect(server.mostSize).toBeGreaterThanOrEqual(windowSize);
+    expect(server.mostSize).toBeLessThan(1.01 * (windowSize + requestCharacters));
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it("is sent in the order of its calls, without those that were aborted meanwhile", async () => {
+    const server = new BusyServer(silent);
+    const keys = Array.from({ length: 100 }, (_, at) => `k${at}`);
+    const controller = new AbortController();
+    const earlier = burst(60, async (at) => server.client.put(`k${at}`, large, at === 50 ? controller : {}));
+    await vi.advanceTimersByTimeAsync(1);
+    const later = burst(40, async (at) => server.client.put(`k${60 + at}`, large));
+    await vi.advanceTimersByTimeAsync(20);
+    controller.abort("stopped");
+    expect(await within(5_000, Promise.all([earlier, later]))).toEqual([{ done: 59, stopped: 1 }, { done: 40 }]);
+    expect(keysAt(server).toSorted()).toEqual(keys.toSpliced(50, 1).toSorted());
+    // The calls beside the aborted one need a new request, which goes before those of later calls.
+    expect(keysAt(server).indexOf("k51")).toBeLessThan(60);
+  });
+
+  it("that keeps coming faster than Synod works fails only as not-applied, and keeps Synod busy", async () => {
+    const server = new BusyServer(silent, { timeout: 15 });
+    const outcomes: Promise<string>[] = [];
+    for (let at = 0; at < 200; at += 1) {
+      outcomes.push(outcomeOf(server.client.put(`k${at}`, huge.slice(0, 500 * KiB))));
+      await vi.advanceTimersByTimeAsync(100);
+    }
+    const all = (await within(15_000, Promise.all(outcomes))) as readonly string[];
+    expect(new Set(all)).toEqual(new Set(["done", "deadline not-applied"]));
+    // In 35 s the server can handle 140.
+    expect(all.filter((one) => one === "done").length).toBeGreaterThan(130);
+  });
+
+  it("of more calls than may be open fails only as not-applied", async () => {
+    const server = new BusyServer(silent, { timeout: 4 });
+    const bursts: Promise<object>[] = [];
+    for (let count = 0; count < 5; count += 1) {
+      bursts.push(burst(sharingLimits.openCalls / 2, async () => server.client.put("k", medium)));
+      await vi.advanceTimersByTimeAsync(sharingLimits.spreadMs + 1);
+    }
+    const counts = (await within(4_000, Promise.all(bursts))) as readonly object[];
+    expect(new Set(counts.flatMap((one) => Object.keys(one)))).toEqual(new Set(["done", "deadline not-applied"]));
+  });
+
+  it("is not copied because of a short timeout, once it has waited", async () => {
+    const server = new ScriptedServer(slow(1_000, serve), { timeout: 6 });
+    fill(server.client);
+    await vi.advanceTimersByTimeAsync(0);
+    server.script = slow(4_000, serve);
+    expect(await within(5_000, outcomeOf(server.client.put("slow", huge)))).toBe("done");
+    expect(keysAt(server)).toEqual(["fills-0", "fills-1", "slow"]);
+  });
+
+  it("leaves one window unknown if Synod is silent, and tells the others what to do", async () => {
+    const server = scripted(silent);
+    fill(server.client);
+    await vi.advanceTimersByTimeAsync(1_000);
+    const error = await within(15_000, server.client.put("late", large));
+    expect(error).toMatchObject({ code: "deadline", outcome: "not-applied" });
+    expect(String(error)).toMatch(/overload.*start fewer at once or raise `timeout`/);
+    expect(keysAt(server)).not.toContain("late");
+  });
+
+  it("is not sent any further once the client is closed", async () => {
+    const server = scripted(silent);
+    const calls = burst(5, async (at) => server.client.put(`k${at}`, huge));
+    await vi.advanceTimersByTimeAsync(0);
+    server.client.close();
+    expect(await within(0, calls)).toEqual({ "closed unknown": 2, "closed not-applied": 3 });
+    expect(keysAt(server)).toEqual(["k0", "k1"]);
+  });
+
+  it("frees the room of a call that is aborted or refused", async () => {
+    const server = scripted(silent, refuse(400, "invalid-key"), serve);
+    const controller = new AbortController();
+    const whole = huge + huge;
+    const calls = burst(3, async (at) => server.client.put(`k${at}`, whole, at === 0 ? controller : {}));
+    await vi.advanceTimersByTimeAsync(0);
+    controller.abort("stopped");
+    expect(await within(0, calls)).toEqual({ stopped: 1, "invalid-key not-applied": 1, done: 1 });
+  });
+
+  it("calls a program's own `fetch` in the context of each caller", async () => {
+    const storage = new AsyncLocalStorage<number>();
+    const callers: unknown[] = [];
+    const fetch = async (): Promise<Response> => {
+      callers.push(storage.getStore());
+      return Response.json({ results: [written] });
+    };
+    const client = new Synod("http://synod.test", { fetch });
+    await burst(4, async (at) => storage.run(at, async () => client.put("k", huge)));
+    expect(callers).toEqual([0, 1, 2, 3]);
+  });
+});
+
+describe("[G40] a full window", () => {
+  it("delays no smaller put, no read and no other route", async () => {
+    const server = scripted(silent, silent, serve);
+    const { client } = server;
+    fill(client);
+    await vi.advanceTimersByTimeAsync(0);
+    const reads = Array.from({ length: 100 }, () => op.get("k".repeat(500)));
+    const calls = [client.put("a", ""), client.put("b", medium), client.enqueue("q", large), client.batch(reads)];
+    expect(await within(10, Promise.all(calls.map(outcomeOf)))).toEqual(["done", "done", "done", "done"]);
+  });
+
+  it("of results delays no renewal, even with a checkpoint", async () => {
+    const queue = new Queue(61);
+    queue.ends = silent;
+    queue.work(
+      async (job) => {
+        if (job.data !== 61) return job.withResult({ writes: [op.put("k", large)] });
+        await new Promise((resolve) => setTimeout(resolve, 100));
+        job.progress(0.5, large);
+        return forever();
+      },
+      { concurrency: 61 },
+    );
+    await vi.advanceTimersByTimeAsync(3_000);
+    expect(queue.sentEnds.length).toBe(Math.ceil(windowSize / sizeOf(queue.sentEnds[0] as Received)));
+    expect(queue.sentRenewals.some((request) => sizeOf(request) > large.length)).toBe(true);
+  });
+
+  it("[G14] in a Worker delays only the calls that were started together", async () => {
+    vi.stubGlobal("WebSocketPair", class {});
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const server = scripted(silent);
+    void burst(3, async (at) => server.client.put(`k${at}`, huge));
+    await vi.advanceTimersByTimeAsync(0);
+    await within(0, server.client.put("other", huge));
+    expect(keysAt(server)).toEqual(["k0", "k1", "other"]);
+  });
+});
+
+it.each([
+  ["its last attempt", [refuse(503, "overloaded")]],
+  ["an earlier attempt", [refuse(503, "overloaded"), silent]],
+])("[G42] an error says what to do if %s has met an overload", async (_, scripts) => {
+  const error = await within(15_000, scripted(...scripts).client.put("a", ""));
+  expect(String(error)).toMatch(/overloaded.*Start fewer calls at once/);
+});
