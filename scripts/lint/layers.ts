@@ -116,7 +116,11 @@ const layers: readonly Layer[] = [
   { folder: "src/client/", mayImport: ["src/wire/", "src/time/", "src/support/"], packages: ["valibot"] },
   { folder: "src/testing/", mayImport: ["src/client/index.ts", "src/launcher/", "src/support/"], packages: ["node:"] },
   { folder: "src/cli/start.ts", mayImport: ["src/cli/", "src/launcher/launch.ts"], packages: [] },
-  { folder: "src/bridges/etcd/", mayImport: ["src/program/", "src/support/"], packages: ["node:"] },
+  {
+    folder: "src/bridges/etcd/",
+    mayImport: ["src/program/", "src/support/", "src/client/transport/send-window.ts"],
+    packages: ["node:"],
+  },
   {
     folder: "src/bridges/",
     mayImport: ["src/program/", "src/client/", "src/dns/", "src/time/", "src/support/"],

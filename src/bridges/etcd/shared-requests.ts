@@ -165,7 +165,7 @@ class Lane {
       const { responses } = await this.#upstream.call<{ readonly responses?: readonly { readonly alone?: true }[] }>(
         "kv/batch",
         { requests: calls.map(({ operation }) => operation) },
-        this.#options,
+        { ...this.#options, calls: calls.length },
       );
       for (const [index, call] of calls.entries()) {
         const response = responses?.[index];

@@ -5,6 +5,7 @@
 import * as http from "node:http";
 import * as https from "node:https";
 import { urlToHttpOptions } from "node:url";
+import { SendWindows } from "../../client/transport/send-window.ts";
 import { codes, failing, RpcError } from "./errors.ts";
 import { etcdLimits } from "./limits.ts";
 
@@ -17,6 +18,8 @@ export interface CallOptions {
   readonly onlyReads?: boolean;
   /** The request may wait for long, so it gets a connection of its own. */
   readonly waits?: boolean;
+  /** The number of calls that share the request. Default: 1. */
+  readonly calls?: number;
   /** Older versions of Synod lack this call. It then fails with `UnknownCall`, and nothing is logged. */
   readonly isNew?: boolean;
 }
@@ -64,6 +67,7 @@ export class Upstream {
   readonly #prefix: string;
   readonly #shortCalls: http.Agent;
   readonly #longCalls: http.Agent;
+  readonly #windows = new SendWindows();
   #failure: string | null = null;
 
   /** @param url the deployment's URL with the namespace. @param log gets a line when Synod fails or responds again. */
@@ -84,6 +88,19 @@ export class Upstream {
   /** @param name the path below `/v3`, such as `kv/range`. @throws {RpcError} */
   async call<T>(name: string, request: object, options: CallOptions): Promise<T> {
     const body = JSON.stringify(request);
+    const { signal, onlyReads, waits } = options;
+    // G40: etcd's clients do not retry a write that Synod refuses as overloaded. So large writes wait here.
+    const upload = { size: body.length, calls: options.calls ?? 1, began: performance.now(), deadline: Infinity };
+    const turn = onlyReads === true || waits === true ? null : this.#windows.enter(`/${name}`, upload);
+    try {
+      if (turn?.wait) await awaitTurn(turn.wait, signal);
+      return await this.#send<T>(name, body, options);
+    } finally {
+      turn?.leave();
+    }
+  }
+
+  async #send<T>(name: string, body: string, options: CallOptions): Promise<T> {
     const endsAt = performance.now() + (options.timeoutMs ?? etcdLimits.silenceMs);
     const { status, text } = await this.#exchange(`/v3/${name}`, body, options).catch(async (error: unknown) => {
       if (options.onlyReads !== true || !(error instanceof ClosedConnection)) throw error;
@@ -250,6 +267,21 @@ export class Upstream {
     if ((failure === null) !== (this.#failure === null)) this.#log(`${this.#url} ${failure ?? "responds again"}`);
     this.#failure = failure;
   }
+}
+
+/** @throws {RpcError} if the call is cancelled, or has waited for too long. */
+async function awaitTurn(wait: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+  let stop = (): void => undefined;
+  await new Promise<void>((resolve, reject) => {
+    const timer = setTimeout(() => reject(failing.tooManyRequests()), etcdLimits.windowWaitMs);
+    const cancel = (): void => reject(failing.cancelled());
+    signal?.addEventListener("abort", cancel);
+    stop = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", cancel);
+    };
+    void wait.then(resolve);
+  }).finally(() => stop());
 }
 
 const lineOf = (message: object): string => `${JSON.stringify(message)}\n`;

@@ -65,6 +65,27 @@ it("[I7] a read that is repeated on a new connection still fails after 10 s in a
   expect(failed).toHaveBeenCalledOnce();
 });
 
+it("[G40] large writes wait for earlier ones, until they are cancelled or have waited for 60 s", async () => {
+  const { upstream, next } = await scripted();
+  const put = async (length: number, signal = caller.signal): Promise<unknown> =>
+    upstream.call("kv/put", { value: "x".repeat(length) }, { ...caller, signal, timeoutMs: 90_000 }).catch(String);
+  const first = put(2_100_000);
+  const response = await next();
+  const cancelling = new AbortController();
+  const [cancelled, late] = [put(20_000, cancelling.signal), put(20_000)];
+  cancelling.abort();
+  expect(await cancelled).toBe("RpcError: context canceled");
+  const small = put(100);
+  (await next()).end('{"is":"small"}');
+  expect(await small).toEqual({ is: "small" });
+  vi.advanceTimersByTime(60_000);
+  expect(await late).toBe("RpcError: etcdserver: too many requests");
+  const last = put(20_000);
+  response.end('{"is":"first"}');
+  (await next()).end('{"is":"last"}');
+  expect([await first, await last]).toEqual([{ is: "first" }, { is: "last" }]);
+});
+
 it("a stream is closed by its signal, and fails if it ends within a line", async () => {
   const { upstream, next } = await scripted();
   const closing = new AbortController();
