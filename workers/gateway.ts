@@ -6,8 +6,10 @@ import { authenticate, secretOf } from "./authentication.ts";
 import { isEtcdStream } from "./compat/etcd/routes.ts";
 import { consoleResponse } from "./console/serve.ts";
 import { answerPage } from "./http/permissions/cors.ts";
-import { LargeBodies } from "./http/bodies/large-bodies.ts";
+import { withRoom, type BodyContext } from "./http/bodies/large-bodies.ts";
 import { afterBody } from "./http/bodies/unread-body.ts";
+import { partsOf } from "./http/routing/paths.ts";
+import { isolateMemory } from "./replica-client/memory.ts";
 import { scheduled } from "./scheduled.ts";
 import type { Bindings } from "./bindings.ts";
 
@@ -19,7 +21,6 @@ export { Clock } from "./objects/clock.ts";
 export { Replica } from "./objects/replica.ts";
 
 const answer = answering(authenticate, consoleResponse);
-const largeBodies = new LargeBodies({ now: () => Date.now(), after: requestTimer });
 
 export default {
   scheduled,
@@ -31,7 +32,15 @@ export default {
 };
 
 function respond(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> {
-  const answered = largeBodies.within(request, () =>
+  const bodyContext = (): BodyContext => ({
+    namespace: partsOf(request.url).namespace ?? "default",
+    memory: isolateMemory,
+    coalesces: env.SYNOD_GATHER !== "false",
+    clock: () => Date.now(),
+    after: requestTimer,
+    afterwards: (work) => execution.waitUntil(work),
+  });
+  const answered = withRoom(request, bodyContext, () =>
     request.headers.has("origin")
       ? answerPage(request, env, () => answer(request, env, execution))
       : answer(request, env, execution),

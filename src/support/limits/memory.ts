@@ -1,4 +1,4 @@
-/** Limits of the memory that the replicas of one isolate share (`src/support/memory/memory-budget.ts`). */
+/** Limits of the memory that the replicas (`src/support/memory/memory-budget.ts`) or requests of one isolate share. */
 import { KiB, MiB } from "./sizes.ts";
 
 export const memoryLimits = {
@@ -20,19 +20,10 @@ export const memoryLimits = {
   // --- large values ---
   /** After reading this many bytes in one event, a replica leaves further reads and watches to a later event. */
   readBytesPerEvent: 12 * MiB,
-  /**
-   * A gateway reads a request body beyond `largeBodyBytes` only while earlier large bodies total less than
-   * `largeBodiesBytes`. Decoding and encoding make about six copies of each body.
-   */
+  /** From this size on, a response counts as large, and a request body that is still arriving changes its lane. */
   largeBodyBytes: 128 * KiB,
-  largeBodiesBytes: 8 * MiB,
-  /** How often a waiting body checks whether there is room, in ms. */
+  /** How often a waiting response checks whether there is room, in ms. */
   largeBodyLookMs: 20,
-  /**
-   * A gateway refuses a large body that has waited this many ms for room. A body that got its room this long ago no
-   * longer counts towards `largeBodiesBytes`, so a stalled upload cannot block the others.
-   */
-  largeBodyMs: 5_000,
   /** A gateway reads another page of a large response only while other large responses need less memory than this. */
   largeResponsesBytes: 32 * MiB,
   /** Decoding and encoding make about this many copies of the bytes that were read for a response. */
@@ -43,6 +34,22 @@ export const memoryLimits = {
   largeResponseStallMs: 10_000,
   /** The size of the chunks in which a large response is sent. */
   responsePartBytes: 64 * KiB,
+
+  // --- request bodies at a gateway (`workers/http/bodies/large-bodies.ts`) ---
+  /** A body up to this size never waits and is never refused. Renewals and releases have such bodies. */
+  uncountedBodyBytes: 1 * KiB,
+  /** A body up to this size does not wait behind larger ones. */
+  smallBodyBytes: 8 * KiB,
+  /** The bodies that one isolate holds, from their arrival to their responses. One lane may hold half of this. */
+  largeBodiesBytes: 32 * MiB,
+  /** While a lane has this much under way, further bodies wait. A slow leader applies so much well before any timeout. */
+  laneWindowBytes: 2 * MiB,
+  /** The same for all lanes of an isolate. Decoding and encoding make about six copies of each body under way. */
+  isolateWindowBytes: 8 * MiB,
+  /** A body that has waited this many ms is refused. It leaves time for the write within a library's attempt of 6 s. */
+  bodyWaitMs: 2_500,
+  /** A body no longer counts this many ms after it last grew or got its turn. A gateway responds within that time. */
+  largeBodyMs: 5_000,
 
   // --- waiting ---
   /**

@@ -4,7 +4,13 @@
  */
 import { EndedToken } from "../../http/permissions/auth.ts";
 import { ForeignPage } from "../../http/permissions/cors.ts";
-import { problemDocument, problemOf, type Problem, type ProblemCode } from "../../http/responses/problems.ts";
+import {
+  problemDocument,
+  problemOf,
+  retryHeadersOf,
+  type Problem,
+  type ProblemCode,
+} from "../../http/responses/problems.ts";
 
 export class ConsulError extends Error {
   override readonly name = "ConsulError";
@@ -47,7 +53,7 @@ export function consulErrorOf(error: unknown, method: string): ConsulError {
   const problem: Problem = problemOf(error);
   const { status: plain, outcome } = problemDocument(problem, method);
   const [status, text] = known[problem.code] ?? [plain, problem.message];
-  const converted = new ConsulError(status, text, problem.code === "rate-limited" ? problem.options.headers : {});
+  const converted = new ConsulError(status, text, retryHeadersOf(problem));
   return outcome === "unknown"
     ? withUnknownOutcome(converted, "the request may have been carried out, or not")
     : converted;

@@ -4,7 +4,7 @@
  */
 import { ForeignPage } from "../../http/permissions/cors.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { Problem, problemOf, type ProblemCode } from "../../http/responses/problems.ts";
+import { Problem, problemOf, retryHeadersOf, type ProblemCode } from "../../http/responses/problems.ts";
 
 /** The gRPC codes in use, and their HTTP status in etcd 3.4. */
 const statuses = {
@@ -129,7 +129,7 @@ export function errorDocument(error: unknown): object {
 
 export function answerEtcdError(error: unknown): Response {
   const { status } = etcdErrorOf(error);
-  const retryAfter = error instanceof Problem && error.code === "rate-limited" ? error.options.headers : {};
+  const retryAfter = error instanceof Problem && status === 429 ? retryHeadersOf(error) : {};
   return Response.json(errorDocument(error), {
     status,
     headers: {

@@ -4,7 +4,7 @@
  */
 import { chunksOf } from "../../http/bodies/bodies.ts";
 import { whyNotJson } from "../../http/bodies/json-faults.ts";
-import type { AwaitRoom } from "../../http/bodies/large-bodies.ts";
+import type { Room } from "../../http/bodies/large-bodies.ts";
 import { isUtf16, utf16Fault } from "../../http/bodies/strict-json.ts";
 import { acceptedBytes, discard } from "../../http/bodies/unread-body.ts";
 import { EtcdError, failing } from "./errors.ts";
@@ -145,9 +145,10 @@ export async function firstValue(
   body: ReadableStream<Uint8Array> | null,
   atMost: number,
   announcedBytes = 0,
-  awaitRoom?: AwaitRoom,
+  room?: Room,
 ): Promise<{ readonly text: string; readonly value: unknown }> {
-  const text = await firstText(chunksOf(body, true, awaitRoom), new Values(atMost));
+  const text = await firstText(chunksOf(body, true, room), new Values(atMost));
+  await room?.turn(text.length);
   const value = text === "" ? null : parseExactly(text);
   if (announcedBytes - text.length > acceptedBytes) await discard(body);
   // The body is cancelled, because until then the runtime does not report that the client has disconnected.

@@ -4,7 +4,7 @@ import { textOf } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { locationIn } from "./json-faults.ts";
 import { faultText, readBy } from "./field-faults.ts";
-import { roomOf, type AwaitRoom } from "./large-bodies.ts";
+import { roomOf, type Room } from "./large-bodies.ts";
 import type { AnySchema } from "./schemas.ts";
 import { Problem, type ProblemCode } from "../responses/problems.ts";
 import { jsonText, strictJson } from "./strict-json.ts";
@@ -29,7 +29,7 @@ export interface ParsedJson<T> {
   readonly value: T;
 }
 
-const bytesProblems = ["invalid-body", "body-too-large", "unsupported-encoding"] as const;
+const bytesProblems = ["invalid-body", "body-too-large", "unsupported-encoding", "overloaded"] as const;
 
 /** @param atMost the size limit of the body, in bytes. */
 export const bytesBody = (atMost: number, type = "application/octet-stream"): RequestBody<Uint8Array<ArrayBuffer>> => ({
@@ -112,7 +112,7 @@ export function refuseCompressed({ headers }: Request): void {
 
 /**
  * @returns null if the body is larger than `atMost` bytes. At most that much is held in memory.
- * @throws {Problem} if the body is incomplete.
+ * @throws {Problem} if the body is incomplete, or if the gateway is overloaded (`large-bodies.ts`).
  */
 export async function bytesWithin(
   request: Request | Response,
@@ -121,14 +121,15 @@ export async function bytesWithin(
   const announced = request.headers.get("content-length");
   // Content-Length is checked before the body is read. The runtime delivers no more bytes than it states.
   if (Number(announced) > atMost) return null;
-  const awaitRoom = roomOf(request);
-  if (announced !== null && awaitRoom === undefined) {
+  const room = roomOf(request);
+  if (announced !== null && (room === undefined || Number(announced) <= limits.memory.smallBodyBytes)) {
     const all = new Uint8Array(await request.arrayBuffer().catch(brokenOff));
+    if (room !== undefined) await room.turn(all.length);
     return all.length > atMost ? null : all;
   }
   const chunks: Uint8Array[] = [];
   let size = 0;
-  for await (const chunk of chunksOf(request.body, true, awaitRoom)) {
+  for await (const chunk of chunksOf(request.body, true, room)) {
     size += chunk.length;
     if (size > atMost) break;
     chunks.push(chunk);
@@ -137,6 +138,7 @@ export async function bytesWithin(
     await discard(request.body);
     return null;
   }
+  await room?.turn(size);
   const bytes = new Uint8Array(size);
   let at = 0;
   for (const chunk of chunks) {
@@ -166,19 +168,19 @@ async function counted(request: Request, atMost: number): Promise<number> {
 
 /**
  * @param preventCancel if the caller leaves the loop early, the stream stays open, so that its rest can be read.
- * @param awaitRoom waits for free memory (`large-bodies.ts`). Passed by callers that keep all chunks.
- * @throws {Problem} if the body is incomplete, or if no memory becomes free in time.
+ * @param room counts the chunks. Passed by callers that keep them all.
+ * @throws {Problem} if the body is incomplete, or finds no room.
  */
 export async function* chunksOf(
   body: ReadableStream<Uint8Array> | null,
   preventCancel = false,
-  awaitRoom?: AwaitRoom,
+  room?: Room,
 ): AsyncGenerator<Uint8Array, void> {
   let size = 0;
   try {
     for await (const chunk of body?.values({ preventCancel }) ?? []) {
       size += chunk.length;
-      if (awaitRoom !== undefined) await awaitRoom(size);
+      room?.hold(size);
       yield chunk;
     }
   } catch (error) {

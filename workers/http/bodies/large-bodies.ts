@@ -1,83 +1,193 @@
 /**
- * Limits the memory for the large request bodies that one isolate handles at once (SPEC L17). Only the bytes that have
- * arrived count, so a slow sender uses little of the budget. Reading a body pauses while earlier bodies fill the
- * budget, so the earliest never waits. A paused request polls with its own timer, and depends on no other request.
+ * Limits the request bodies that one isolate holds, and those that it has under way (SPEC G41, L17).
+ *
+ * 1. The bytes of a body count as held once they have arrived. So a slow sender takes little room. A body that finds no
+ *    room is refused at once.
+ * 2. A complete body waits for its turn before it is decoded. It then counts as under way until its response. So a burst
+ *    finishes part by part, instead of timing out as a whole.
+ *
+ * Each namespace has its own lanes, so one that hangs does not block the others.
  */
 import { limits } from "../../../src/support/limits.ts";
+import { memoryPart, type RequestContext } from "../../context.ts";
 import { Problem } from "../responses/problems.ts";
+import { partsOf } from "../routing/paths.ts";
 
-export interface Timing {
-  now(): number;
-  after(ms: number, then: () => void): unknown;
+export type BodyContext = Pick<RequestContext, "namespace" | "memory" | "coalesces" | "clock" | "after" | "afterwards">;
+
+interface Entry {
+  readonly lane: string;
+  readonly bytes: number;
+  /** When the body last grew, began to wait, or got its turn. */
+  since: number;
+  isUnderWay: boolean;
 }
 
-/** Resolves when more of a body may be read. @param bytes its size so far. @throws {Problem} after a long wait. */
-export type AwaitRoom = (bytes: number) => Promise<void>;
-
-const rooms = new WeakMap<Request | Response, AwaitRoom>();
-
-/** The function that waits for memory for this body. Undefined if the body is small or is not being counted. */
-export const roomOf = (request: Request | Response): AwaitRoom | undefined => rooms.get(request);
-
-interface Body {
-  bytes: number;
-  /** When the body exceeded `largeBodyBytes`, or last waited for memory. */
-  at: number;
-  waitedMs: number;
+interface Usage {
+  held: number;
+  underWay: number;
 }
 
-export class LargeBodies {
-  /** The bodies that are being handled, in the order in which they exceeded `largeBodyBytes`. */
-  readonly #bodies = new Set<Body>();
-  readonly #timing: Timing;
+/** The bodies of one isolate. */
+class Ledger {
+  /** In the order of `since`. */
+  readonly #entries = new Set<Entry>();
+  /** The bodies that wait for their turn, oldest first, each with the function that resumes its request. */
+  readonly #waiting = new Map<Entry, () => void>();
+  readonly #lanes = new Map<string, Usage>();
+  readonly #total: Usage = { held: 0, underWay: 0 };
 
-  constructor(timing: Timing) {
-    this.#timing = timing;
+  /** A lane may hold only as much as then remains free. So one lane gets half of the room, and none can take the rest. */
+  hasRoomFor({ lane, bytes, since }: Entry): boolean {
+    this.#forgetOld(since);
+    const inLane = (this.#lanes.get(lane)?.held ?? 0) + bytes;
+    return inLane <= limits.memory.largeBodiesBytes - (this.#total.held + bytes);
   }
 
-  /** Runs `handle`. The bytes that it reads of the request's body count against the budget until it returns. */
-  within<T>(request: Request, handle: () => T | Promise<T>): T | Promise<T> {
-    const announced = request.headers.get("content-length");
-    const isSmall = announced === null ? request.method === "GET" : Number(announced) <= limits.memory.largeBodyBytes;
-    return isSmall ? handle() : this.#counting(request, handle);
+  add(entry: Entry): void {
+    this.#entries.add(entry);
+    this.#count(entry, entry.bytes);
   }
 
-  async #counting<T>(request: Request, handle: () => T | Promise<T>): Promise<T> {
-    const body = { bytes: 0, at: 0, waitedMs: 0 };
-    rooms.set(request, async (bytes) => this.#awaitRoom(body, bytes));
-    try {
-      return await handle();
-    } finally {
-      this.#bodies.delete(body);
+  remove(entry: Entry): void {
+    this.#waiting.delete(entry);
+    if (this.#entries.delete(entry)) this.#count(entry, -entry.bytes);
+  }
+
+  /** Calls `resume` when the body gets its turn, possibly at once. */
+  wait(entry: Entry, resume: () => void): void {
+    this.#waiting.set(entry, resume);
+    this.advance(entry.since);
+  }
+
+  /** Gives waiting bodies their turns, as far as there is room. */
+  advance(now: number): void {
+    this.#forgetOld(now);
+    for (const [entry, resume] of this.#waiting) {
+      if (this.#total.underWay >= limits.memory.isolateWindowBytes) return;
+      if ((this.#lanes.get(entry.lane)?.underWay ?? 0) >= limits.memory.laneWindowBytes) continue;
+      this.remove(entry);
+      [entry.isUnderWay, entry.since] = [true, now];
+      this.add(entry);
+      resume();
     }
   }
 
-  async #awaitRoom(body: Body, bytes: number): Promise<void> {
-    if (bytes <= limits.memory.largeBodyBytes) return;
-    // `lengthOf` reads a copy of the body first, so `bytes` may start from 0 a second time.
-    body.bytes = Math.max(body.bytes, bytes);
-    if (!this.#bodies.has(body)) body.at = this.#timing.now();
-    this.#bodies.add(body);
-    while (this.#bytesBefore(body) >= limits.memory.largeBodiesBytes) {
-      if (body.waitedMs >= limits.memory.largeBodyMs)
-        throw new Problem("overloaded", "too many large bodies are under way at this gateway");
-      await new Promise<void>((resolve) => void this.#timing.after(limits.memory.largeBodyLookMs, resolve));
-      body.waitedMs += limits.memory.largeBodyLookMs;
-      body.at = this.#timing.now();
-      this.#bodies.add(body);
-    }
-  }
-
-  /** The bytes of earlier bodies. Forgets old bodies: a sender may stall, and a cancelled request never ends. */
-  #bytesBefore(own: Body): number {
-    const now = this.#timing.now();
-    let bytes = 0;
-    for (const body of this.#bodies) {
-      if (body === own) break;
+  /** A sender may stall, and a request that the platform has cancelled never ends. */
+  #forgetOld(now: number): void {
+    for (const entry of this.#entries) {
       // `Math.abs`, because the clock may have been set back.
-      if (Math.abs(now - body.at) >= limits.memory.largeBodyMs) this.#bodies.delete(body);
-      else bytes += body.bytes;
+      if (Math.abs(now - entry.since) < limits.memory.largeBodyMs) return;
+      this.remove(entry);
     }
-    return bytes;
   }
+
+  #count({ lane, isUnderWay }: Entry, bytes: number): void {
+    const own = this.#lanes.get(lane) ?? { held: 0, underWay: 0 };
+    for (const usage of [own, this.#total]) {
+      usage.held += bytes;
+      if (isUnderWay) usage.underWay += bytes;
+    }
+    if (own.held > 0) this.#lanes.set(lane, own);
+    else this.#lanes.delete(lane);
+  }
+}
+
+const ledgerOf = memoryPart(() => new Ledger());
+
+const overloaded = (): Problem =>
+  new Problem(
+    "overloaded",
+    "Synod is overloaded: too much data is under way at this gateway. Send less at once, and try again in a second",
+    { outcome: "not-applied" },
+  );
+
+/** The room of one body. Its owner must call `release`. */
+export class Room {
+  readonly #context: BodyContext;
+  readonly #isUrgent: boolean;
+  #entry: Entry | null = null;
+  #onReleased = (): void => undefined;
+
+  /** @param isUrgent the body uses the lane of small bodies, whatever its size. */
+  constructor(context: BodyContext, isUrgent = false) {
+    this.#context = context;
+    this.#isUrgent = isUrgent;
+  }
+
+  /**
+   * Counts the bytes that have arrived so far. Long uploads have a lane of their own, because they may be slow.
+   * @throws {Problem} if the bytes find no room, unless they have become fewer.
+   */
+  hold(bytes: number): void {
+    this.#count(bytes, bytes > limits.memory.largeBodyBytes ? "arriving" : this.#kindOf(bytes));
+  }
+
+  /** Resolves when the complete body may be decoded and sent on. @throws {Problem} if that takes too long. */
+  async turn(bytes: number): Promise<void> {
+    this.#count(bytes, this.#kindOf(bytes));
+    const [context, entry] = [this.#context, this.#entry];
+    // Without `coalesces`, the runtime does not let one request resolve the promise of another.
+    if (entry === null || !context.coalesces) return;
+    // Keeps the request alive if its client disconnects, so that it frees its room.
+    context.afterwards(new Promise<void>((resolve) => (this.#onReleased = resolve)));
+    const { promise, resolve } = Promise.withResolvers<void>();
+    ledgerOf(context).wait(entry, resolve);
+    if (entry.isUnderWay) return;
+    const cancel = context.after(limits.memory.bodyWaitMs, () => {
+      // Nothing else may have happened since a cancelled request's room has expired.
+      ledgerOf(context).advance(context.clock());
+      resolve();
+    });
+    await promise.finally(cancel);
+    if (!(entry.isUnderWay as boolean)) throw overloaded();
+  }
+
+  release(): void {
+    const [ledger, entry] = [ledgerOf(this.#context), this.#entry];
+    if (entry === null) return;
+    this.#entry = null;
+    ledger.remove(entry);
+    if (entry.isUnderWay) ledger.advance(this.#context.clock());
+    this.#onReleased();
+  }
+
+  /** Small bodies have a lane of their own, so that they do not wait behind a burst of large ones. */
+  #kindOf(bytes: number): string {
+    return bytes <= limits.memory.smallBodyBytes || this.#isUrgent ? "small" : "large";
+  }
+
+  #count(bytes: number, kind: string): void {
+    if (bytes <= limits.memory.uncountedBodyBytes) return this.release();
+    const [context, ledger, before] = [this.#context, ledgerOf(this.#context), this.#entry];
+    const entry = { lane: `${kind} ${context.namespace}`, bytes, since: context.clock(), isUnderWay: false };
+    if (before !== null) ledger.remove(before);
+    const fits = ledger.hasRoomFor(entry) || bytes < (before?.bytes ?? 0);
+    // After a refusal, the earlier bytes are still in memory until `release`.
+    this.#entry = fits ? entry : before && { ...before, since: entry.since };
+    if (this.#entry !== null) ledger.add(this.#entry);
+    if (!fits) throw overloaded();
+  }
+}
+
+/** These routes carry many renewals or calls of rate limits in one body. */
+const urgentPaths = /^\/(attempts|limits|nodes|services)(\/|$)/;
+
+const rooms = new WeakMap<object, Room>();
+
+/** The room of a request's body. Undefined if the body is too small to count. */
+export const roomOf = (request: object): Room | undefined => rooms.get(request);
+
+/** Runs `handle`. The bytes that it reads of the request's body count until it returns. */
+export function withRoom<T>(
+  request: Request,
+  context: () => BodyContext,
+  handle: () => T | Promise<T>,
+): T | Promise<T> {
+  const announced = request.headers.get("content-length");
+  if (announced === null ? request.method === "GET" : Number(announced) <= limits.memory.uncountedBodyBytes)
+    return handle();
+  const room = new Room(context(), urgentPaths.test(partsOf(request.url).path));
+  rooms.set(request, room);
+  return (async () => handle())().finally(() => room.release());
 }

@@ -526,6 +526,10 @@ export function answerProblem(problem: Problem, method: string): Response {
   });
 }
 
+/** `Retry-After` for the APIs of etcd and Consul, which send it only to slow a client down. */
+export const retryHeadersOf = ({ code, options }: Problem): Readonly<Record<string, string>> =>
+  code === "overloaded" || code === "rate-limited" ? { "retry-after": "1", ...options.headers } : {};
+
 /** Turns any thrown value into a problem. Unexpected errors are logged, and the client does not see their text. */
 export function problemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;

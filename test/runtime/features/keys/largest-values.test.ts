@@ -118,15 +118,18 @@ it("Consul's transaction writes it, and its listing has it", async () => {
   expect(named(await (await get(`${ns}/v1/kv/?recurse`)).json())).toMatchObject([{ Value: "value", Flags: 7 }]);
 });
 
-it("[L17] each API refuses a large body that finds no room at the gateway", async () => {
+it("[G41] each API refuses a large body that finds no room at the gateway", async () => {
   const ns = freshNamespace();
   const part = "AAAA".repeat(50_000);
-  const restore = lower({ largeBodiesBytes: 0, largeBodyMs: 0 });
+  const restore = lower({ largeBodiesBytes: 0 });
   try {
-    expect(await (await put(`${ns}/kv/a`, part)).json()).toMatchObject({ code: "overloaded", outcome: "not-applied" });
+    const own = await put(`${ns}/kv/a`, part);
+    expect(await own.json()).toMatchObject({ code: "overloaded", outcome: "not-applied" });
     const refused = await post(`${ns}/v3/kv/put`, { key, value: part });
     expect(await etcdError(refused)).toEqual([429, 8, "etcdserver: too many requests"]);
-    expect((await send("PUT", `${ns}/v1/kv/a`, { body: part })).status).toBe(429);
+    const consul = await send("PUT", `${ns}/v1/kv/a`, { body: part });
+    expect(consul.status).toBe(429);
+    expect([own, refused, consul].map(({ headers }) => headers.get("retry-after"))).toEqual(["1", "1", "1"]);
   } finally {
     restore();
   }

@@ -1,122 +1,216 @@
-/** The large bodies that a gateway handles at once, in virtual time. */
-import { describe, expect, it } from "vitest";
+/** The bodies that a gateway holds and has under way, in virtual time. */
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { firstValue } from "../../../../workers/compat/etcd/json.ts";
 import { bodyOf, lengthOf } from "../../../../workers/http/bodies/bodies.ts";
-import { LargeBodies, roomOf } from "../../../../workers/http/bodies/large-bodies.ts";
+import { roomOf, withRoom } from "../../../../workers/http/bodies/large-bodies.ts";
+import { contextWithTimers } from "../../../support/gateway/context.ts";
 
-const MiB = 1024 * 1024;
-const spaces = new Uint8Array(2 * MiB).fill(0x20);
-const settle = async (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const [KiB, MiB] = [1024, 1024 * 1024];
+const digits = new Uint8Array(3 * MiB).fill(0x31);
+const { bodyWaitMs, largeBodyMs } = limits.memory;
+const refused = "overloaded not-applied";
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] }));
+afterEach(() => void vi.useRealTimers());
+
+async function pass(ms = 0): Promise<void> {
+  await vi.advanceTimersByTimeAsync(ms);
+  await new Promise((resolve) => setImmediate(resolve));
+}
 
 interface Upload {
+  readonly request: Request;
   readonly sender: WritableStreamDefaultWriter<Uint8Array>;
   readonly response: PromiseWithResolvers<void>;
-  state: unknown;
+  /** `waits`, `under way`, `answered`, or the code and outcome of its problem. */
+  state: string;
+}
+
+interface Options {
+  /** Null for a chunked body. Default: the bytes that are sent. */
+  readonly announced?: number | null;
+  readonly namespace?: string;
+  readonly path?: string;
+  readonly read?: (request: Request) => Promise<unknown>;
 }
 
 class Gateway {
   readonly uploads: Upload[] = [];
-  #now = 0;
-  readonly #timers: (() => void)[] = [];
-  readonly #bodies = new LargeBodies({ now: () => this.#now, after: (_, then) => this.#timers.push(then) });
+  readonly context = { ...contextWithTimers(async () => null) };
 
-  /** Begins a request, of whose body `sent` bytes arrive. */
-  async send(
-    sent: number,
-    announced: number | null = sent,
-    read = async (request: Request): Promise<unknown> => bodyOf(request, 4 * MiB),
-  ): Promise<Upload> {
+  get states(): readonly string[] {
+    return this.uploads.map(({ state }) => state);
+  }
+
+  count(state: string): number {
+    return this.states.filter((one) => one === state).length;
+  }
+
+  /** Begins `count` requests, of whose bodies `sent` bytes arrive. @returns the last one. */
+  async send(count: number, sent: number, options: Options = {}): Promise<Upload> {
+    for (let left = count; left > 0; left -= 1) this.uploads.push(this.#begin(sent, options));
+    await pass();
+    return this.uploads.at(-1) as Upload;
+  }
+
+  #begin(sent: number, { announced = sent, namespace = "n", path = "/kv/k", read }: Options): Upload {
     const { readable: body, writable } = new TransformStream<Uint8Array, Uint8Array>();
     const headers = announced === null ? {} : { "content-length": String(announced) };
-    const request = new Request("http://synod.invalid/", {
-      method: "PUT",
-      headers,
-      body,
-      duplex: "half",
-    } as RequestInit);
-    const upload: Upload = { sender: writable.getWriter(), response: Promise.withResolvers(), state: "unread" };
-    this.uploads.push(upload);
+    const init = { method: "PUT", headers, body, duplex: "half" } as RequestInit;
+    const request = new Request(`http://synod.invalid${path}`, init);
+    const upload: Upload = { request, sender: writable.getWriter(), response: Promise.withResolvers(), state: "waits" };
     const handle = async (): Promise<void> => {
-      await read(request);
-      upload.state = "read";
+      await (read?.(request) ?? bodyOf(request, 3 * MiB));
+      upload.state = "under way";
       await upload.response.promise;
+      upload.state = "answered";
     };
-    Promise.resolve(this.#bodies.within(request, handle)).catch((error: unknown) => (upload.state = error));
-    void upload.sender.write(spaces.subarray(0, sent));
-    if (sent === (announced ?? sent)) void upload.sender.close();
-    await settle();
+    Promise.resolve(withRoom(request, () => ({ ...this.context, namespace }), handle)).catch(
+      ({ code, options }: { code: string; options?: { outcome: string } }) =>
+        (upload.state = `${code} ${options?.outcome}`),
+    );
+    upload.sender.write(digits.subarray(0, sent)).catch(() => undefined);
+    if (sent === (announced ?? sent)) upload.sender.close().catch(() => undefined);
     return upload;
-  }
-
-  /** Four bodies of 2 MiB. */
-  async fill(announced?: number | null): Promise<this> {
-    for (let count = 0; count < 4; count += 1) await this.send(2 * MiB, announced);
-    return this;
-  }
-
-  /** Each waiting body looks once. */
-  async pass(ms: number = limits.memory.largeBodyLookMs): Promise<void> {
-    this.#now += ms;
-    for (const then of this.#timers.splice(0)) then();
-    await settle();
   }
 }
 
-describe("[L17] a large body", () => {
-  it.each([2 * MiB, null])("of the length %s waits in order until earlier requests end or fail", async (announced) => {
-    const gateway = await (await new Gateway().fill(announced)).fill(announced);
-    const read = (): readonly number[] => gateway.uploads.flatMap(({ state }, at) => (state === "read" ? [at] : []));
-    expect(read()).toEqual([0, 1, 2, 3]);
+describe("[G41] a body", () => {
+  it.each([MiB, null])("of the length %s waits in order until earlier requests end or fail", async (announced) => {
+    const gateway = new Gateway();
+    await gateway.send(5, MiB, { announced });
+    expect(gateway.states).toEqual(["under way", "under way", "waits", "waits", "waits"]);
     gateway.uploads[0]?.response.resolve();
     gateway.uploads[1]?.response.reject(new Error("refused"));
-    await settle();
-    await gateway.pass();
-    expect(read()).toEqual([0, 2, 3, 4, 5]);
+    await pass();
+    expect(gateway.states.slice(2)).toEqual(["under way", "under way", "waits"]);
   });
 
-  it.each([
-    ["etcd's API", async (request: Request) => firstValue(request.body, MiB, 0, roomOf(request))],
-    ["the count for an API token", async (request: Request) => lengthOf(request, MiB)],
-  ])("waits in %s", async (_, read) => {
-    const gateway = await new Gateway().fill();
-    const upload = await gateway.send(limits.memory.largeBodyBytes + 1, null, read);
-    expect(upload.state).toBe("unread");
-    await gateway.pass(limits.memory.largeBodyMs);
-    expect(upload.state).toBe("read");
+  it("of the largest size starts at once if it is alone", async () => {
+    expect((await new Gateway().send(1, limits.requests.keysBodyBytes)).state).toBe("under way");
   });
 
-  it("has more than 128 KiB", async () => {
-    const gateway = await new Gateway().fill();
-    const states = [];
-    for (const bytes of [limits.memory.largeBodyBytes, limits.memory.largeBodyBytes + 1])
-      states.push((await gateway.send(bytes)).state, (await gateway.send(bytes, null)).state);
-    expect(states).toEqual(["read", "read", "unread", "unread"]);
-  });
-
-  it("does not wait for what slow senders have only announced", async () => {
+  it("waits in etcd's API", async () => {
+    const read = async (request: Request) => firstValue(request.body, MiB, 0, roomOf(request));
     const gateway = new Gateway();
-    for (let count = 0; count < 20; count += 1) await gateway.send(200_000, 4 * MiB);
-    expect((await gateway.send(MiB)).state).toBe("read");
+    await gateway.send(2, MiB);
+    expect((await gateway.send(1, 16 * KiB, { read })).state).toBe("waits");
   });
 
-  it.each([1, -1])("waits 5 s for senders that drip, with a clock in direction %i", async (sign) => {
-    const gateway = await new Gateway().fill(4 * MiB);
-    const upload = await gateway.send(MiB);
-    await gateway.pass(sign * 4_999);
-    for (const { sender } of gateway.uploads.slice(0, 4)) await sender.write(spaces.subarray(0, 1));
-    await settle();
-    expect(upload.state).toBe("unread");
-    await gateway.pass(sign);
-    expect(upload.state).toBe("read");
+  it("is counted while it is measured for an API token", async () => {
+    const gateway = new Gateway();
+    await gateway.send(16, MiB);
+    const read = async (request: Request) => lengthOf(request, MiB);
+    expect((await gateway.send(1, 16 * KiB, { announced: null, read })).state).toBe(refused);
   });
 
-  it("is refused if it has no room after 5 s", async () => {
-    const gateway = await (await new Gateway().fill()).fill();
-    const upload = await gateway.send(MiB);
-    for (let ms = limits.memory.largeBodyLookMs; ms < 5_000; ms += limits.memory.largeBodyLookMs) await gateway.pass();
-    expect(upload.state).toBe("unread");
-    await gateway.pass();
-    expect(gateway.uploads.map(({ state }) => state).slice(7)).toMatchObject(["read", { code: "overloaded" }]);
+  it("is refused after 2.5 s without a turn, and then takes none", async () => {
+    const gateway = new Gateway();
+    await gateway.send(4, MiB);
+    await pass(bodyWaitMs - 1);
+    await gateway.send(1, MiB);
+    expect(gateway.count("waits")).toBe(3);
+    await pass(1);
+    gateway.uploads[0]?.response.resolve();
+    await pass();
+    expect(gateway.states).toEqual(["answered", "under way", refused, refused, "under way"]);
   });
+
+  it("does not wait behind larger ones up to 8 KiB, and never waits up to 1 KiB", async () => {
+    const gateway = new Gateway();
+    await gateway.send(20, MiB);
+    expect((await gateway.send(1, 8 * KiB + 1)).state).toBe(refused);
+    expect((await gateway.send(256, 8 * KiB)).state).toBe("under way");
+    expect((await gateway.send(1, KiB + 1)).state).toBe("waits");
+    for (const announced of [KiB, null]) expect((await gateway.send(1, KiB, { announced })).state).toBe("under way");
+  });
+
+  it("of renewals does not wait behind large values", async () => {
+    const gateway = new Gateway();
+    await gateway.send(16, MiB);
+    expect((await gateway.send(1, 64 * KiB, { path: "/ns/n/attempts" })).state).toBe("under way");
+  });
+
+  it("does not wait for a namespace that hangs", async () => {
+    const gateway = new Gateway();
+    await gateway.send(1, 2 * MiB - 1);
+    for (let count = 0; count < 30; count += 1) await gateway.send(1, MiB);
+    await gateway.send(1500, 8 * KiB);
+    expect((await gateway.send(1, 3 * MiB, { namespace: "other" })).state).toBe("under way");
+  });
+
+  it("does not wait for a request that has gone on to wait for a lock", async () => {
+    const gateway = new Gateway();
+    const waiter = await gateway.send(1, 2 * MiB);
+    const upload = await gateway.send(1, MiB);
+    roomOf(waiter.request)?.release();
+    await pass();
+    expect(upload.state).toBe("under way");
+  });
+
+  it.each([1, -1])("gets the room of a cancelled request after 5 s, with a clock in direction %i", async (sign) => {
+    const gateway = new Gateway();
+    await gateway.send(1, 2 * MiB);
+    vi.setSystemTime(Date.now() + sign * (largeBodyMs - 1));
+    expect((await gateway.send(1, MiB)).state).toBe("waits");
+    vi.setSystemTime(Date.now() + sign);
+    expect((await gateway.send(1, MiB)).state).toBe("under way");
+    expect(gateway.count("waits")).toBe(0);
+  });
+
+  it("does not wait for a request of the isolate if promises may not cross requests", async () => {
+    const gateway = new Gateway();
+    gateway.context.coalesces = false;
+    await gateway.send(17, MiB);
+    expect([gateway.count("under way"), gateway.count(refused)]).toEqual([16, 1]);
+  });
+});
+
+describe("[G41] slow senders", () => {
+  it("take no turn, and no room for what they have only announced", async () => {
+    const gateway = new Gateway();
+    await gateway.send(20, 200_000, { announced: 3 * MiB });
+    expect((await gateway.send(2, MiB)).state).toBe("under way");
+  });
+
+  it("that fill their lane delay no body up to 128 KiB, and larger ones only until they have stalled", async () => {
+    const gateway = new Gateway();
+    await gateway.send(16, MiB, { announced: 3 * MiB });
+    expect((await gateway.send(1, 128 * KiB)).state).toBe("under way");
+    expect((await gateway.send(1, MiB)).state).toBe(refused);
+    await pass(largeBodyMs);
+    expect((await gateway.send(1, MiB)).state).toBe("under way");
+  });
+
+  it("free their room when they disconnect", async () => {
+    const gateway = new Gateway();
+    await (await gateway.send(16, MiB, { announced: 3 * MiB })).sender.abort();
+    await pass();
+    expect((await gateway.send(1, MiB)).state).toBe("under way");
+  });
+});
+
+describe("[L17] of 1,000 bodies of 64 KiB at once", () => {
+  it.each([
+    [1, 16, 2],
+    [100, 32, 8],
+  ])(
+    "in %i namespaces, a gateway keeps at most %i MiB, and decodes %i MiB",
+    async (namespaces, keptMiB, decodedMiB) => {
+      const gateway = new Gateway();
+      for (let at = 0; at < namespaces; at += 1)
+        await gateway.send(1000 / namespaces, 64 * KiB, { namespace: `n${at}` });
+      expect(gateway.count("under way")).toBe(decodedMiB * 16);
+      expect(gateway.count(refused)).toBeGreaterThanOrEqual(1000 - keptMiB * 16);
+      // Each body that was kept gets its turn, and none leaves a trace.
+      while (gateway.count("under way") > 0) {
+        for (const { state, response } of gateway.uploads) if (state === "under way") response.resolve();
+        await pass();
+      }
+      expect(gateway.count("answered") + gateway.count(refused)).toBe(1000);
+      expect((await gateway.send(16, MiB, { namespace: "n0" })).state).toBe("waits");
+      expect(vi.getTimerCount()).toBe(14);
+    },
+  );
 });

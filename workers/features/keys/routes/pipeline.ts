@@ -12,6 +12,7 @@ import { isList } from "../../../../src/support/json/json-shape.ts";
 import { askBatch, type Part } from "../../../replica-client/batches.ts";
 import { freshIdentity, partIdentity, type WriteIdentity } from "../../../http/identity.ts";
 import { faultText, readBy } from "../../../http/bodies/field-faults.ts";
+import { Room } from "../../../http/bodies/large-bodies.ts";
 import { wholeSchema } from "../../../http/bodies/fields.ts";
 import { parseOperation, fingerprinted, needsOfParsed, operationSchema, toJson } from "../batch-json.ts";
 import type { ParsedOperation } from "../batch-json.ts";
@@ -77,6 +78,9 @@ export class Pipeline implements Conversation {
   readonly #sink: SocketSink;
   readonly #unanswered = new Set<number>();
   readonly #lanes: Readonly<Record<Kind, Lane>>;
+  /** The room for the large values of the unanswered requests, within the limit of all bodies in this isolate. */
+  readonly #held: Room;
+  #heldBytes = 0;
   #calls = 0;
   #bytes = 0;
   /** True while the client has too many unread answers. No calls are sent until it reads them. */
@@ -86,6 +90,7 @@ export class Pipeline implements Conversation {
   constructor(context: RequestContext, sink: SocketSink) {
     this.#context = context;
     this.#sink = sink;
+    this.#held = new Room(context);
     const lane = (): Lane => ({ waiting: [], window: new PipelineWindow(context) });
     this.#lanes = { write: lane(), read: lane(), local: lane() };
   }
@@ -93,6 +98,7 @@ export class Pipeline implements Conversation {
   /** The client has disconnected. Calls in progress continue, and their answers are dropped. */
   end(): void {
     this.#closed = true;
+    this.#held.release();
   }
 
   /** @param frame as received. An invalid frame closes the socket. An invalid request in a valid frame does not. */
@@ -164,7 +170,14 @@ export class Pipeline implements Conversation {
     const size = parsed.type === "get" || parsed.operation.type !== "put" ? 0 : parsed.operation.value.length;
     const refusal = charge(this.#context, size);
     if (refusal !== null) throw refusal;
+    if (isCounted(size)) this.#hold(size);
     return { id, kind, parsed, consistency: level, idempotencyKey, size };
+  }
+
+  /** @throws {Problem} if further bytes find no room. */
+  #hold(moreBytes: number): void {
+    this.#held.hold(this.#heldBytes + moreBytes);
+    this.#heldBytes += moreBytes;
   }
 
   /** @returns true while the client has too many unread answers. Further calls would fill this gateway's memory. */
@@ -208,7 +221,10 @@ export class Pipeline implements Conversation {
     this.#calls += 1;
     let parts: readonly Part[] = [];
     let results: readonly object[];
+    const room = new Room(this.#context);
+    const countedBytes = coalesced.reduce((sum, { size }) => sum + (isCounted(size) ? size : 0), 0);
     try {
+      if (countedBytes > 0) await room.turn(countedBytes);
       // A pipeline paces its own calls. In a shared call, a lone request would wait a second time.
       const context = { ...this.#context, coalesces: false };
       const refusals =
@@ -216,10 +232,11 @@ export class Pipeline implements Conversation {
       parts = await askBatch(context, await this.#requestsOf(coalesced), refusals ?? []);
       results = coalesced.map((one, index) => answerOf(one, parts[index]));
     } catch (error) {
-      // The outcome of every request in the batch is unknown.
+      // The problem and its outcome hold for every request in the batch.
       const problem = problemOf(error);
       results = coalesced.map((one) => answerOf(one, { type: "problem", problem }));
     }
+    room.release();
     ended(parts);
     // The reads of a call share one size limit. The first read always fits. Later ones that did not are sent again.
     const again = coalesced.map(({ kind }, index) => index > 0 && kind !== "write" && isTooLarge(parts[index]));
@@ -228,6 +245,7 @@ export class Pipeline implements Conversation {
       this.#unanswered.delete(one.id);
       this.#bytes -= one.size;
     });
+    if (countedBytes > 0 && !this.#closed) this.#hold(-countedBytes);
     this.#sendResults(results.filter((_, index) => again[index] !== true));
   }
 
@@ -260,7 +278,7 @@ export class Pipeline implements Conversation {
   }
 
   #close(code: number, reason: string): void {
-    this.#closed = true;
+    this.end();
     this.#sink.close(code, reason);
   }
 }
@@ -275,6 +293,9 @@ function fittingOf(waiting: readonly Waiting[], most: number): number {
   }
   return most;
 }
+
+/** As in a request of its own, a small value never waits for room, and is never refused for lack of it (SPEC G41). */
+const isCounted = (size: number): boolean => size > limits.memory.uncountedBodyBytes;
 
 const isTooLarge = (part: Part | undefined): boolean => part?.type === "problem" && part.problem.code === "too-large";
 

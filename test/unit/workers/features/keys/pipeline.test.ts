@@ -1,11 +1,13 @@
 /** A pipeline without a platform: replicas that answer when the test says so, in the order that it wants. */
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { ClientReply, ReadRequest, WriteRequest } from "../../../../../src/replica/messages.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { revision } from "../../../../../src/support/brand.ts";
 import { textOf } from "../../../../../src/support/bytes.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import { Pipeline } from "../../../../../workers/features/keys/routes/pipeline.ts";
+import { Memory } from "../../../../../workers/replica-client/memory.ts";
+import { lower } from "../../../../support/lower-limits.ts";
 import { contextWith } from "../../../../support/gateway/context.ts";
 
 type Json = Readonly<Record<string, unknown>>;
@@ -41,7 +43,8 @@ class Fixture {
   #now = 0;
   readonly pipeline: Pipeline;
 
-  constructor() {
+  /** @param memory that of the isolate, if other pipelines share it. */
+  constructor(memory = new Memory()) {
     const context = contextWith(
       async (_port, _to, message) =>
         new Promise((end) => {
@@ -55,7 +58,7 @@ class Fixture {
       if (ms === limits.gateway.pipelineLookMs) this.#timers.push(then);
       return () => undefined;
     };
-    const patient = { ...context, regions: ["wnam"] as const, after, now: () => this.#now };
+    const patient = { ...context, memory, regions: ["wnam"] as const, after, now: () => this.#now };
     const { client } = this;
     this.pipeline = new Pipeline(patient, {
       get unread() {
@@ -227,6 +230,23 @@ describe("what waits is bounded", () => {
       [2, 2],
       [6, 503],
     ]);
+  });
+
+  it("[G41] by the large values of other pipelines, which hold up no small one", async () => {
+    onTestFinished(lower({ laneWindowBytes: 10_000, largeBodiesBytes: 100_000 }));
+    const memory = new Memory();
+    const [first, second, third] = [new Fixture(memory), new Fixture(memory), new Fixture(memory)];
+    const large = (id: number): Json => put(id, String(id).padEnd(10_000));
+    await first.take(large(1));
+    await second.take(large(1));
+    await third.take(put(1), ...[2, 3, 4, 5].map((id) => put(id, String(id).padEnd(60_000))));
+    expect([first.sizes, second.sizes, third.sizes]).toEqual([[1], [], [1]]);
+    expect(third.frames[0]?.["results"]).toMatchObject(
+      [2, 3, 4, 5].map((id) => ({ id, problem: { code: "overloaded", outcome: "not-applied" } })),
+    );
+    await first.answer(0);
+    await second.answer(0);
+    expect(second.told).toEqual([[1, 1]]);
   });
 
   it("by the values of one call, which must fit a message", async () => {
