@@ -33,6 +33,7 @@ const downwards = [
   "adapters/port.ts",
   "adapters/upgrade.ts",
   "adapters/exhausted-limits.ts",
+  "adapters/refused-calls.ts",
 ];
 
 /** Everything that a folder may import if `first` is the next folder below it. */

@@ -3,6 +3,7 @@
  * so nothing else would show the cause.
  */
 import { limits } from "../../src/support/limits.ts";
+import { exhaustedLimits } from "./exhausted-limits.ts";
 
 const texts = {
   "call depth": /subrequest depth limit|recursed through Workers/i,
@@ -21,6 +22,11 @@ export const endsWithInvocation = (error: unknown): boolean => (limitIn(error) ?
 
 /** When this isolate last logged each limit. Repeated lines are skipped, because the platform bills each line. */
 const loggedAt = new Map<PlatformLimit, number>();
+
+/** Whether a limit of the platform or of the account has failed a call of this isolate in the last seconds. */
+export const hasMetLimit = (now: number): boolean =>
+  [...loggedAt.values()].some((at) => Math.abs(now - at) < 2 * limits.gateway.refusalLogMs) ||
+  Object.keys(exhaustedLimits(now).accountLimits).length > 0;
 
 /** Called with the error of each failed call. Ignores other errors than those of limits. */
 export function logRefusal(error: unknown, call: object, now: number): void {

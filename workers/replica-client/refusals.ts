@@ -7,7 +7,7 @@ import { bytesOf } from "../../src/support/bytes.ts";
 import { bytesField } from "../../src/wire/bytes-field.ts";
 import { tagOf } from "../http/conditions.ts";
 import { outcomeOf, type WriteOutcome } from "../http/responses/outcome.ts";
-import { Problem, withRecovery } from "../http/responses/problems.ts";
+import { Problem } from "../http/responses/problems.ts";
 import type { FailedReply } from "./stages/stage.ts";
 import { recoverCommand } from "../../src/support/text/phrases.ts";
 
@@ -31,8 +31,8 @@ export const isOpen = (reply: ClientReply): boolean => reply.type === "failed" &
 /** The problem for a request that no replica has served. @param last the last failure, or null after only timeouts. */
 export const failureOf = (last: FailedReply | null, outcome: WriteOutcome): Problem =>
   last === null
-    ? new Problem("no-quorum", withRecovery("no replica answered in time"), { outcome })
-    : new Problem(last.failure, last.failure === "no-quorum" ? withRecovery(last.detail) : last.detail, { outcome });
+    ? new Problem("no-quorum", "no replica answered in time", { outcome })
+    : new Problem(last.failure, last.detail, { outcome });
 
 /** The problem for a write that the store refused. @param inDoubt another copy may have been applied (SPEC U1). */
 export function refusal(outcome: Outcome, inDoubt: boolean, headers: Readonly<Record<string, string>> = {}): Problem {

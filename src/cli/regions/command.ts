@@ -145,19 +145,24 @@ async function handle(
   return { namespace, changed: next !== null, ...set };
 }
 
-type State = Pick<Row, "regions" | "lost" | "silent" | "change">;
+type State = Pick<Row, "regions" | "lost" | "silent" | "unreachable" | "change">;
 
-const lacksMajority = ({ regions: names, lost, silent }: State): boolean =>
-  2 * (lost.length + silent.length) > names.length;
+/** G42: a region that only answers too late is no reason to recover. */
+function majorityNotes({ regions: names, lost, silent, unreachable = [] }: State): readonly string[] {
+  const areMost = (...some: readonly string[]): boolean => 2 * new Set(some).size > names.length;
+  if (!areMost(...lost, ...silent)) return [];
+  if (!areMost(...lost, ...unreachable))
+    return ["no majority answers in time: reduce the load, or bring a region back"];
+  return [`the majority is lost: ${silent.length === 0 ? "run" : "bring a region back, or run"} ${recoverCommand} DIR`];
+}
 
 function notesOf(state: State): readonly string[] {
   const { lost, silent, change } = state;
-  const next = silent.length === 0 ? "run" : "bring a region back, or run";
   return [
     ...lost.map((region) => `${region} has lost its data`),
     ...silent.map((region) => `${region} does not answer`),
     ...(change === null ? [] : [`the change from ${change.from.join(",")} waits for ${change.waitingFor.join(", ")}`]),
-    ...(lacksMajority(state) ? [`the majority is lost: ${next} ${recoverCommand} DIR`] : []),
+    ...majorityNotes(state),
   ];
 }
 

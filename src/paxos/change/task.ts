@@ -7,7 +7,6 @@ import type { Ballot } from "../ballot.ts";
 import type { AcceptorSet, SetObjects } from "../membership.ts";
 import type { AcceptorReply, CreateIncarnation, Identify } from "../messages.ts";
 import type { AbandonedPlan, ChangeReply, ChangeRequest, Report } from "./messages.ts";
-import { recoverCommand } from "../../support/text/phrases.ts";
 
 export interface Place {
   readonly cluster: string;
@@ -130,8 +129,6 @@ const refusals: Readonly<Record<Refusal, string>> = {
     "a restart needs a majority of acceptors that answer and have lost their data; these may still have theirs",
 };
 
-const recovery = `. If they are lost for good, run ${recoverCommand}`;
-
 /** The reason of a refusal, for the operator. */
 export const describeRefusal = ({ why, regions }: DriverResult & { readonly type: "refused" }): string =>
-  `${refusals[why]}: ${regions.join(", ")}${why === "no-majority" || why === "may-vote" ? recovery : ""}`;
+  `${refusals[why]}: ${regions.join(", ")}`;

@@ -227,7 +227,7 @@ describe("synod restore", { timeout: 300_000 }, () => {
   });
 });
 
-it("a read that no replica answers names synod recover", async () => {
+it("[G42] a read names synod recover if all calls fail outright", async () => {
   const { deployment, gateway } = setUp();
   deployment.fate = () => "lost";
   for (const path of ["/kv/k", "/decisions/d"])

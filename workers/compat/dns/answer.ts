@@ -7,7 +7,7 @@ import type { Consistency } from "../../../src/replica/messages.ts";
 import { dnsClasses, dnsCodes, dnsTypes, emptyReply } from "../../../src/dns/message.ts";
 import type { DnsQuestion, DnsReply } from "../../../src/dns/message.ts";
 import { locationHints } from "../../config.ts";
-import { Problem, withoutRecovery } from "../../http/responses/problems.ts";
+import { Problem } from "../../http/responses/problems.ts";
 import { read } from "../../replica-client/reads.ts";
 import { lookUp } from "../../features/services/services.ts";
 import { confirmSoon, isStale } from "../../features/services/staleness.ts";
@@ -56,7 +56,7 @@ export async function answerDns(
     if (!(error instanceof Problem)) throw error;
     const failed = { ...emptyReply(dnsCodes.SERVFAIL), extendedError: "noReachableAuthority" } as const;
     const reply = error.code === "forbidden" ? emptyReply(dnsCodes.REFUSED) : failed;
-    return { reply, headers: {}, comment: `${error.code}: ${withoutRecovery(error.message)}` };
+    return { reply, headers: {}, comment: `${error.code}: ${error.message}` };
   }
 }
 

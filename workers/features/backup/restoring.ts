@@ -12,7 +12,7 @@ import { systemNamespace } from "../../../src/support/names/system-namespace.ts"
 import { encodeProposal } from "../../../src/wire/decision-value.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { freshIdentity } from "../../http/identity.ts";
-import { Problem, withRecovery } from "../../http/responses/problems.ts";
+import { Problem } from "../../http/responses/problems.ts";
 import { regionsOf } from "../../replica-client/current-regions.ts";
 import { replicaStatuses } from "../../replica-client/objects.ts";
 import { read } from "../../replica-client/reads.ts";
@@ -113,7 +113,7 @@ async function requireNoneAbove(context: RequestContext, upTo: number): Promise<
     throw new Problem("namespace-not-empty", `the replica in ${newer.region} has revision ${newer.revision}`);
   const silent = regionsOf(context).filter((_, at) => statuses[at] === null);
   if (silent.length === 0) return;
-  const detail = withRecovery(`these replicas may have newer data, but do not answer: ${silent.join(", ")}`);
+  const detail = `these replicas may have newer data, but do not answer: ${silent.join(", ")}`;
   throw new Problem("no-quorum", detail, { outcome: "not-applied" });
 }
 

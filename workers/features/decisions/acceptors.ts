@@ -9,7 +9,7 @@ import { firstSet, isLater, latestOf, setDigest } from "../../../src/paxos/membe
 import type { AcceptorSet } from "../../../src/paxos/membership.ts";
 import type { AcceptorReply, InitializationRequest, Identity } from "../../../src/paxos/messages.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
-import { Problem, withRecovery } from "../../http/responses/problems.ts";
+import { Problem } from "../../http/responses/problems.ts";
 import type { RequestContext } from "../../context.ts";
 import { callAcceptor, heal } from "./driving.ts";
 
@@ -161,7 +161,7 @@ function refusal(
       const detail = `these acceptors did not answer: ${result.regions.join(", ")}`;
       return mode === "initialize"
         ? new Problem("founding-incomplete", detail, { outcome: "not-applied" })
-        : new Problem("no-quorum", withRecovery(detail), { outcome: "not-applied" });
+        : new Problem("no-quorum", detail, { outcome: "not-applied" });
     }
     case "wrong-regions":
       return new Problem(

@@ -13,7 +13,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { decodeProposal, type Decided } from "../../../src/wire/decision-value.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { outcomeOf } from "../../http/responses/outcome.ts";
-import { Problem, withOutcome, withRecovery } from "../../http/responses/problems.ts";
+import { Problem, withOutcome } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { doubtSet, followSet } from "./acceptors.ts";
 import { affordableDecisions, affordableHandovers } from "./call-budget.ts";
@@ -37,7 +37,7 @@ export const decisionDeadline = (context: RequestContext): number => context.now
 
 /** @param mayApply whether the proposal was sent. Once sent, it may be chosen at any later time (U1). */
 export function noMajority(mayApply: boolean): Problem {
-  const detail = withRecovery(`no majority of the acceptors answered within ${limits.log.decisionMs} ms`);
+  const detail = `no majority of the acceptors answered within ${limits.log.decisionMs} ms`;
   return new Problem("no-quorum", detail, { outcome: outcomeOf(mayApply) });
 }
 

@@ -9,7 +9,7 @@ import { decisionSubject, type AcceptorReply, type Subject } from "../../../src/
 import { encodeProposal, type Decided } from "../../../src/wire/decision-value.ts";
 import { pauseAfter } from "../../../src/support/timing/back-off.ts";
 import { pause, type RequestContext } from "../../context.ts";
-import { Problem, withRecovery } from "../../http/responses/problems.ts";
+import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { doubtSet, knownSet, noteRefusal, requireUnused, setKnownIn, silentAcceptor } from "./acceptors.ts";
 import { affordableDecisions } from "./call-budget.ts";
@@ -192,9 +192,7 @@ async function askMajority(
     if (!set.sealed) await pause(context, pauseAfter(failures, limits.log.backOffMinMs, until - context.now()));
   }
   doubtSet(context);
-  const detail = withRecovery(
-    `no majority of the acceptors answered for their decisions within ${limits.log.decisionMs} ms`,
-  );
+  const detail = `no majority of the acceptors answered for their decisions within ${limits.log.decisionMs} ms`;
   throw new Problem("no-quorum", detail, { outcome: mode === "lookup" ? "not-applied" : "unknown" });
 }
 

@@ -6,7 +6,6 @@ import { majorityOf, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import type { ReplicaStatus } from "../../../src/replica/messages.ts";
 import { listsOf } from "../../config.ts";
 import { pause, type RequestContext } from "../../context.ts";
-import { withRecovery } from "../../http/responses/problems.ts";
 import { acceptorStatus, replicaStatus } from "../../replica-client/objects.ts";
 
 export type Readiness =
@@ -102,7 +101,7 @@ function faultOf(
   const silentOf = (regions: readonly string[]) => regions.filter((region) => statuses.get(region) === null);
   const [absent, away] = [silentOf(planned), silentOf(current)];
   if (current.length - away.length < majorityOf(current.length)) {
-    return withRecovery(`a majority of the current replicas must answer, and these did not: ${away.join(", ")}`);
+    return `a majority of the current replicas must answer, and these did not: ${away.join(", ")}`;
   }
   if (absent.length > 0) {
     return `every region of the new set must answer and run Synod 0.3.0 or newer, and these did not: ${absent.join(", ")}`;

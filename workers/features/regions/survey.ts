@@ -6,6 +6,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { isLater, latestOf, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import type { ReplicaStatus } from "../../../src/replica/messages.ts";
 import { regionsHint } from "../../../src/wire/client-codec.ts";
+import { hasMetLimit } from "../../adapters/refused-calls.ts";
 import type { LocationHint } from "../../config.ts";
 import type { RequestContext } from "../../context.ts";
 import { recordRegions, regionsOf } from "../../replica-client/current-regions.ts";
@@ -19,6 +20,8 @@ export interface Survey {
   /** In the order of the regions. Null for an object that did not answer. */
   readonly acceptors: readonly (AcceptorStatus | null)[];
   readonly replicas: readonly (ReplicaStatus | null)[];
+  /** The regions to which a call has failed outright, as when no process runs there. A timeout does not count. */
+  readonly unreachable: readonly LocationHint[];
 }
 
 /** @param digest whether replicas hash their data. @param also asks further objects of the regions in parallel. */
@@ -31,9 +34,15 @@ export async function survey<Also>(
   for (;;) {
     if (set !== null) recordRegions(context, regionsHint(set));
     const [regions, plan] = [regionsOf(context), set?.plan ?? null];
+    const [askedAt, failed] = [context.now(), new Set<string>()];
+    const noted = async <Status>(region: string, asked: Promise<Status | null>): Promise<Status | null> => {
+      const status = await asked;
+      if (status === null && context.now() - askedAt < limits.log.statusMs / 2) failed.add(region);
+      return status;
+    };
     const [acceptors, replicas, others] = await Promise.all([
-      Promise.all(regions.map(async (region) => acceptorStatus(context, region, plan))),
-      Promise.all(regions.map(async (region) => replicaStatus(context, region, digest))),
+      Promise.all(regions.map(async (region) => noted(region, acceptorStatus(context, region, plan)))),
+      Promise.all(regions.map(async (region) => noted(region, replicaStatus(context, region, digest)))),
       also(regions),
     ]);
     const [first, ...rest] = [
@@ -41,8 +50,10 @@ export async function survey<Also>(
       ...acceptors.flatMap((one) => one?.identity.set ?? []).filter(({ epoch }) => epoch > 0),
     ];
     const named: AcceptorSet | null = first === undefined ? null : latestOf(set ?? first, [first, ...rest]);
+    // The platform also refuses calls to a healthy region, for example if its object is overloaded.
+    const unreachable = hasMetLimit(context.clock()) ? [] : regions.filter((region) => failed.has(region));
     if (named === null || (set !== null && !isLater(named, set)))
-      return [{ set, regions, acceptors, replicas }, others];
+      return [{ set, regions, acceptors, replicas, unreachable }, others];
     set = followSet(context, named).current;
   }
 }
@@ -54,6 +65,10 @@ async function firstGuess(context: RequestContext): Promise<AcceptorSet | null> 
   const set = rememberedSet(context);
   return set !== null && (hasLists || set.epoch > 0) ? set : null;
 }
+
+/** G42: whether there is evidence of a lost majority. Only then may Synod advise `synod recover`. */
+export const isMajorityGone = (found: Survey): boolean =>
+  2 * new Set([...setToJson(found).lost, ...found.unreachable]).size > found.regions.length;
 
 /** The set as `/status` and `/regions` show it. */
 export function setToJson({ set, regions, acceptors }: Survey) {

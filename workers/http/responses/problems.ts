@@ -4,7 +4,6 @@
  */
 import type { NeedJson } from "../../../src/tokens/needs.ts";
 import { outcomeOf, type WriteOutcome } from "./outcome.ts";
-import { recoverCommand } from "../../../src/support/text/phrases.ts";
 
 interface Kind {
   readonly status: number;
@@ -345,14 +344,14 @@ const kinds = {
     status: 503,
     title: "No majority of acceptors responded in time",
     cause:
-      "Synod could not reach a majority of the acceptors, or any replica, in time. If a majority of the regions has lost its data for good, run `synod recover`",
+      "Synod could not reach a majority of the acceptors, or any replica, in time. The regions may be down or overloaded. `synod status` shows their state",
     retryable: true,
   },
   overloaded: {
     status: 503,
     title: "Too many requests are waiting",
     cause:
-      "Synod is handling too many requests, or too much data, at the moment. Retry after the seconds in the header `Retry-After`",
+      "Synod is handling too many requests, or too much data, at the moment. Send less at once, and retry after the seconds in the header `Retry-After`",
     retryable: true,
   },
   "too-many-watches": {
@@ -544,10 +543,3 @@ export function asPartialFailure(error: unknown): Problem {
   const { code, message, options } = problemOf(error);
   return new Problem(code, message, { ...options, outcome: "unknown" });
 }
-
-const recovery = `. If most regions are lost for good, run ${recoverCommand}`;
-
-/** Adds the advice to run `synod recover` to the message of a failure for lack of a majority. */
-export const withRecovery = (detail: string): string => detail + recovery;
-
-export const withoutRecovery = (detail: string): string => detail.replace(recovery, "");

@@ -34,6 +34,10 @@ const showRoute = route({
         "Regions",
         fields({
           ...setFields,
+          unreachable: about(
+            "The regions to which a call has failed outright instead of timing out. Absent if there are none",
+            v.optional(regionsSchema),
+          ),
           configured: about(
             "The lists of regions in the variable `SYNOD_REGIONS`, newest first",
             v.array(regionsSchema),
@@ -113,7 +117,8 @@ async function show({ context }: Call<typeof showRoute>): Responds<typeof showRo
   const [found] = await survey(context, false, async () => Promise.resolve());
   const set = setToJson({ ...found, set: found.set ?? known?.current ?? null });
   const revision = highestRevision(found.replicas);
-  return jsonResponse({ ...set, configured: listsOf(context.config), revision }, 200, noStore);
+  const unreachable = found.unreachable.length > 0 && { unreachable: found.unreachable };
+  return jsonResponse({ ...set, ...unreachable, configured: listsOf(context.config), revision }, 200, noStore);
 }
 
 async function change({ body, context }: Call<typeof changeRoute>): Responds<typeof changeRoute> {

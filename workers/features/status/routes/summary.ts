@@ -80,24 +80,24 @@ export function warningsOf(
   return warnings;
 }
 
-/** What an operator has to do about the set of acceptors. */
-export function setWarnings({
-  regions,
-  lost,
-  silent,
-  change,
-}: Pick<RegionSet, "regions" | "lost" | "silent" | "change">): readonly string[] {
+/** What an operator has to do about the set of acceptors. @param isGone the result of `isMajorityGone`. */
+export function setWarnings({ regions, lost, silent, change }: RegionSet, isGone: boolean): readonly string[] {
   const waiting = `the acceptors in ${change?.waitingFor.join(", ")} have not inherited all votes of the last change`;
-  return [...repairOf(regions.length, lost, silent), ...(change === null ? [] : [waiting])];
+  return [...repairOf(regions.length, lost, silent, isGone), ...(change === null ? [] : [waiting])];
 }
 
-function repairOf(regions: number, lost: readonly string[], silent: readonly string[]): readonly string[] {
+function repairOf(
+  regions: number,
+  lost: readonly string[],
+  silent: readonly string[],
+  isGone: boolean,
+): readonly string[] {
   const recover = "run `synod recover DIR`, with your backups in DIR";
   if (2 * lost.length > regions) return [`${warningPhrases.lostMajority} its data: ${recover}`];
-  if (2 * (lost.length + silent.length) > regions)
-    return [
-      `${warningPhrases.noMajority} can vote: bring back ${silent.join(", ")}. If that is impossible, ${recover}`,
-    ];
+  const remedy = isGone
+    ? `bring back ${silent.join(", ")}. If that is impossible, ${recover}`
+    : `${silent.join(", ")} did not answer in time. Reduce the load if it is high, or bring them back`;
+  if (2 * (lost.length + silent.length) > regions) return [`${warningPhrases.noMajority} can vote: ${remedy}`];
   return lost
     .slice(0, 1)
     .map((first) => `to replace the acceptors that no longer vote, run \`synod regions replace ${first}\``);

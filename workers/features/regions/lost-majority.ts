@@ -1,0 +1,50 @@
+/**
+ * Adds the advice to run `synod recover` to an error, if a survey shows that most regions are gone (SPEC G42). A timeout
+ * alone is no evidence: an overload causes it too.
+ */
+import { limits } from "../../../src/support/limits.ts";
+import { recoverCommand } from "../../../src/support/text/phrases.ts";
+import { memoryPart, pause, type RequestContext } from "../../context.ts";
+import { actingAs } from "../../http/permissions/permit.ts";
+import { system } from "../../http/permissions/principal.ts";
+import { Problem, problemOf } from "../../http/responses/problems.ts";
+import { ByNamespace } from "../../replica-client/memory.ts";
+import { isMajorityGone, survey } from "./survey.ts";
+
+interface Finding {
+  readonly askedAt: number;
+  isRunning: boolean;
+  /** While the survey is running, the result of the previous one. Distant regions answer too late for the first error. */
+  isGone: boolean;
+}
+
+const findingsOf = memoryPart(() => new ByNamespace<Finding>());
+
+const advice = `. Most regions have lost their data or refuse all calls. If they are lost for good, run ${recoverCommand}`;
+
+export const lacksMajority = (error: unknown): error is Problem =>
+  error instanceof Problem && (error.code === "no-quorum" || error.code === "regions-refused");
+
+/** @returns the problem, with the advice if that is justified. */
+export async function withRecoveryAdvice(context: RequestContext, problem: Problem): Promise<Problem> {
+  if (!lacksMajority(problem)) return problem;
+  const finding = recentFinding(context);
+  if (finding.isRunning) await pause(context, limits.regions.surveyWaitMs);
+  return finding.isGone ? new Problem(problem.code, problem.message + advice, problem.options) : problem;
+}
+
+/** The requests of an isolate share one survey, so that their failures add little load. */
+function recentFinding(context: RequestContext): Finding {
+  const findings = findingsOf(context);
+  const known = findings.get(context);
+  const ageMs = context.now() - (known?.askedAt ?? -Infinity);
+  if (known !== null && ageMs < limits.log.statusMs) return known;
+  const wasGone = known?.isGone === true && ageMs < limits.regions.surveyKeptMs;
+  const finding: Finding = { askedAt: context.now(), isRunning: true, isGone: wasGone };
+  findings.set(context, "", finding);
+  const surveyed = survey(actingAs(context, system), false, async () => Promise.resolve());
+  context.afterwards(
+    surveyed.then(([found]) => Object.assign(finding, { isRunning: false, isGone: isMajorityGone(found) }), problemOf),
+  );
+  return finding;
+}
