@@ -140,7 +140,7 @@ function contextAt(
     onInitialized: client && noteNamespace,
     regions: nearestFirst(config.regions, home, home === null ? origin() : undefined),
     transport: {
-      call(port, address, payload, timeoutMs) {
+      call(port, address, payload, timeoutMs, onAlive) {
         calls += 1;
         const message = hops > 0 && port === "client" ? withHops(payload, hops) : payload;
         return transportOf(env, after).call(
@@ -148,6 +148,7 @@ function contextAt(
           address,
           port === "replica-plans" ? String(hops) : message,
           timeoutMs,
+          onAlive,
         );
       },
     },

@@ -20,6 +20,7 @@ import {
   text,
   whole,
   withRegions,
+  withSigns,
   type Decoded,
 } from "./envelope.ts";
 import { moreIn, withMore } from "./extension.ts";
@@ -213,19 +214,22 @@ const replySchema = v.variant("type", [
  * @param clock the log time in ms, if known.
  * @param set the namespace's set of acceptors. Null if the gateway can derive the regions from its configuration, or if
  * the replicas of a new set cannot serve requests yet.
+ * @param givesSigns true if the sender gives signs of life while it holds a call (SPEC L32).
  */
 export function encodeClientReply(
   reply: ClientReply,
   leader: string | null = null,
   clock: number | null = null,
   set: AcceptorSet | null = null,
+  givesSigns = false,
 ): string {
   const regions = set === null ? null : regionsHint(set);
-  const whole = withRegions(envelope(JSON.stringify(packReply(reply)), leader, SEMANTICS, clock), regions);
+  const encoded = (body: ClientReply): string =>
+    withSigns(withRegions(envelope(JSON.stringify(packReply(body)), leader, SEMANTICS, clock), regions), givesSigns);
+  const whole = encoded(reply);
   if (reply.type === "status") return withMore(whole, reply.status.details ?? {});
   if (whole.length <= limits.log.messageBytes) return whole;
-  const short = fitToMessage(reply, (one) => JSON.stringify(packReply(one)).length);
-  return withRegions(envelope(JSON.stringify(packReply(short)), leader, SEMANTICS, clock), regions);
+  return encoded(fitToMessage(reply, (one) => JSON.stringify(packReply(one)).length));
 }
 
 /** The number (epoch) and the regions of a set of acceptors, which is all that gateways need: `2:enam,weur,wnam`. */

@@ -93,10 +93,11 @@ const laterFields = v.object({
   round: v.exactOptional(round),
   atLeast: v.exactOptional(slotSchema),
   slowMs: v.exactOptional(whole),
+  lateAt: v.exactOptional(regionSchema),
   state: v.exactOptional(v.object({ slot: slotSchema, reason: v.nullable(v.picklist(reloadReasons)) })),
 });
 
-/** Separates the fields that version 0.3.0 added from the body that all versions understand. */
+/** Separates the fields that later versions added from the body that all versions understand. */
 function pack(message: PeerRequest | PeerReply): readonly [body: object, more: object] {
   const packed =
     "entries" in message ? { ...message, entries: message.entries.map((e) => [e.slot, e.value]) } : message;

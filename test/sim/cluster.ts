@@ -1,5 +1,6 @@
 /** A simulated cluster: acceptors, replicas and gateways of some regions, wired through the simulated network. */
 import { acceptorStatusOf } from "../../workers/adapters/acceptor-handler.ts";
+import type { OnAlive } from "../../workers/adapters/port.ts";
 import { Network } from "./network.ts";
 import { AcceptorNode, type AcceptorStepRecord } from "./nodes/acceptor-node.ts";
 import { GatewayNode, type GatewayWires } from "./nodes/gateway-node.ts";
@@ -59,10 +60,10 @@ export class Cluster {
 
   #gatewayWires(): GatewayWires {
     return {
-      call: (from, port, { namespace, region: to, plan }, message, answer) => {
+      call: (from, port, { namespace, region: to, plan }, message, answer, onAlive) => {
         const own = this.#others.get(namespace) ?? this;
         if (port === "acceptor") own.#toAcceptor(from, to, message, answer, plan);
-        else own.#toClientPort(from, to, message, answer);
+        else own.#toClientPort(from, to, message, answer, onAlive);
       },
       status: (from, { namespace, region: to, plan }, answer) =>
         this.network.carry(from, to, () => {
@@ -107,9 +108,16 @@ export class Cluster {
     this.network.carry(from, to, deliver, once);
   }
 
-  #toClientPort(from: string, to: string, message: string, answer: (reply: string | null) => void): void {
+  #toClientPort(
+    from: string,
+    to: string,
+    message: string,
+    answer: (reply: string | null) => void,
+    onAlive?: OnAlive,
+  ): void {
+    const sign = onAlive && ((nextMs: number) => this.network.carry(to, from, () => onAlive(nextMs), true));
     const deliver = (): void =>
-      this.replica(to).fromClient(message, (reply) => this.network.carry(to, from, () => answer(reply)));
+      this.replica(to).fromClient(message, (reply) => this.network.carry(to, from, () => answer(reply)), sign);
     this.network.carry(from, to, deliver, true);
   }
 

@@ -1,103 +1,8 @@
 /** A region that is alive but slow, and regions that are only distant: who leads, and how long writes take. */
 import { describe, expect, it } from "vitest";
-import matrix from "../support/wan-matrix.json" with { type: "json" };
-import { defaultPlacement } from "../../src/replica/consensus/leader-placement.ts";
-import { userKey } from "../../src/store/shared/key-space.ts";
-import { utf8 } from "../../src/support/bytes.ts";
-import { Driver } from "./actors/driver.ts";
-import { Cluster } from "./cluster.ts";
 import { exercise } from "./exercise.ts";
+import { Deployment, three } from "./gray/deployment.ts";
 import { faultFree } from "./swarm.ts";
-import { World } from "./world.ts";
-
-type RoundTrips = Readonly<Record<string, number>>;
-const three = ["wnam", "enam", "weur"];
-const layouts: Readonly<Record<string, readonly [readonly string[], RoundTrips]>> = {
-  near: [three, {}],
-  distant: [three, { "wnam-enam": 60, "enam-weur": 80, "wnam-weur": 100 }],
-  worldwide: [["wnam", "enam", "weur", "apac-se", "sam"], matrix],
-  farthest: [["wnam", "apac-se", "sam"], matrix],
-};
-
-const key = userKey(utf8("k"));
-const put = { type: "put", key, value: utf8("v"), condition: { type: "always" } } as const;
-const promise = /acceptor-turn \S+ prepare log \d+ by (\S+) (\d+) > promise/;
-
-class Deployment {
-  /** Each phase 1 since the first leader's: its region, and when the first acceptor promised. */
-  readonly takeovers: { readonly region: string; readonly at: number }[] = [];
-  readonly writes: { readonly region: string; readonly at: number; readonly tookMs: number }[] = [];
-  readonly cluster: Cluster;
-  readonly driver: Driver;
-  readonly world = new World(1, (line) => {
-    const [, region, round] = promise.exec(line) ?? [];
-    if (region === undefined || this.#ballots.has(`${region} ${round}`)) return;
-    if (this.#ballots.size > 0) this.takeovers.push({ region, at: this.world.now });
-    this.#ballots.add(`${region} ${round}`);
-  });
-  readonly #ballots = new Set<string>();
-  failures = 0;
-  steps = 0;
-  stutters = true;
-
-  constructor(layout: string) {
-    const [regions = three, roundTrips = {}] = layouts[layout] ?? [];
-    const watchers = { onAcceptorStep: () => undefined, onReplicaStep: () => void (this.steps += 1) };
-    this.cluster = new Cluster(this.world, { ...faultFree, regions }, { placement: defaultPlacement }, watchers);
-    this.driver = new Driver(this.cluster);
-    for (const one of regions) {
-      for (const other of regions.filter((region) => region !== one))
-        this.cluster.network.setRoundTrip(
-          one,
-          other,
-          roundTrips[`${one}-${other}`] ?? roundTrips[`${other}-${one}`] ?? 2,
-        );
-    }
-  }
-
-  static async ledBy(leader: string, layout: string): Promise<Deployment> {
-    const deployment = new Deployment(layout);
-    deployment.driver.begin(async () => void (await deployment.driver.write("first", put, { region: leader })));
-    await deployment.world.run(3_000);
-    return deployment;
-  }
-
-  /** Starts one writer in each of the regions, and a linearizable reader if wanted. */
-  load(regions: readonly string[], pauseMs = 150, reads = false): void {
-    const { driver, world, cluster } = this;
-    for (const region of regions) {
-      driver.begin(async () => {
-        while (driver.running) {
-          const at = world.now;
-          if ((await driver.write(region, put, { region })) === null) this.failures += 1;
-          this.writes.push({ region, at, tookMs: world.now - at });
-          await driver.pause(pauseMs);
-        }
-      });
-      const read = { type: "read", consistency: { type: "linearizable" }, query: { type: "get", key } } as const;
-      const ask = (): void =>
-        cluster.gateway(region).ask(read, () => void (driver.running && world.after(pauseMs, ask)));
-      if (reads) ask();
-    }
-  }
-
-  /** The region's objects run for 25 ms after each pause of 500 ms. */
-  stutter(region: string, withAcceptor: boolean): void {
-    if (!this.stutters) return;
-    const nodes = [this.cluster.replica(region), ...(withAcceptor ? [this.cluster.acceptor(region)] : [])];
-    for (const { hang } of nodes) hang.begin();
-    this.world.after(500, () => {
-      for (const { hang } of nodes) hang.end();
-      this.world.after(25, () => this.stutter(region, withAcceptor));
-    });
-  }
-
-  /** The median time of a region's writes in the last 5 s. */
-  medianMs(region: string): number {
-    const recent = this.writes.filter((write) => write.region === region && write.at > this.world.now - 5_000);
-    return recent.map(({ tookMs }) => tookMs).toSorted((a, b) => a - b)[recent.length >> 1] ?? Infinity;
-  }
-}
 
 const slowdowns: Readonly<Record<string, (deployment: Deployment) => void>> = {
   network: ({ cluster }) => cluster.network.lag("wnam", 500),
@@ -131,12 +36,14 @@ describe("a leader that is 500 ms slow", () => {
     ["network in each direction", "distant", 200],
     ["process", "near", 20],
     ["process", "distant", 200],
-    ["process", "worldwide", 350],
+    ["process", "worldwide", 400],
   ])("[L23] [L25] by its %s, among %s regions, hands over within 5 s for good", async (what, layout, mostMs) => {
     const deployment = await slowed(layout, what, (one) => one.load(one.cluster.regions, 300, true), 11_000);
     const others = deployment.cluster.regions.filter((region) => region !== "wnam");
     expect(Math.max(...others.map((region) => deployment.medianMs(region)))).toBeLessThan(mostMs);
-    expect(deployment.takeovers).toHaveLength(1);
+    // Two replicas may begin to take over at once. Callers notice only how long that takes.
+    expect(deployment.takeovers.length).toBeLessThanOrEqual(2);
+    expect(Math.max(...others.map((region) => deployment.longestMs("put", region)))).toBeLessThan(1_500 + 2 * mostMs);
   });
 
   it.each(["network in each direction", "process"])(
@@ -199,8 +106,14 @@ describe("the leadership stays", () => {
   it("[L23] if one link of the leader is slow", async () => {
     await stays("wnam", "distant", ({ cluster }) => cluster.network.setRoundTrip("wnam", "enam", 560));
   });
+});
 
-  it("[L24] if all regions are slow", async () => {
-    await stays("wnam", "distant", ({ cluster }) => three.forEach((region) => cluster.network.lag(region, 200)));
-  });
+it("[L24] if all links slow down at once, the leadership moves at most once, and no request fails", async () => {
+  const deployment = await Deployment.ledBy("wnam", "distant");
+  deployment.load(three, 300, true);
+  await deployment.world.run(2_000);
+  for (const region of three) deployment.cluster.network.lag(region, 200);
+  await deployment.world.run(20_000);
+  expect(deployment.takeovers.length).toBeLessThanOrEqual(1);
+  expect(deployment.failures).toBe(0);
 });

@@ -33,9 +33,18 @@ export function objectName({ namespace, region, standbyFor, plan }: ObjectAddres
 export const withPlan = (address: ObjectAddress, plan: string | null): ObjectAddress =>
   plan === null ? address : { ...address, plan };
 
+/** A replica's sign of life during a call (SPEC L32). The next sign, or the answer, follows within `nextMs`. */
+export type OnAlive = (nextMs: number) => void;
+
 export interface Transport {
   /** @returns null if the call failed or timed out. The object may have handled the call nevertheless. */
-  call(port: Port, address: ObjectAddress, payload: string, timeoutMs: number): Promise<string | null>;
+  call(
+    port: Port,
+    address: ObjectAddress,
+    payload: string,
+    timeoutMs: number,
+    onAlive?: OnAlive,
+  ): Promise<string | null>;
 }
 
 /** One attempt at a job, for a handler in a Worker. */

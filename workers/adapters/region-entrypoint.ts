@@ -6,7 +6,7 @@
 import { WorkerEntrypoint } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";
 import { isPlan } from "../../src/paxos/membership.ts";
-import type { ObjectAddress, Port } from "./port.ts";
+import type { ObjectAddress, OnAlive, Port } from "./port.ts";
 import { callHere, isPort, openHere } from "./transport.ts";
 import { configOf, isLocationHint } from "../config.ts";
 import type { Bindings } from "../bindings.ts";
@@ -16,10 +16,16 @@ import { sameSecret } from "../http/permissions/secrets.ts";
 
 export class RegionEntrypoint extends WorkerEntrypoint<Bindings> {
   /** Sends one message to an object. @throws {Error} as `targetOf` does, or when the object cannot be called. */
-  async call(secret: unknown, port: unknown, address: unknown, message: unknown): Promise<string> {
+  async call(secret: unknown, port: unknown, address: unknown, message: unknown, onAlive?: unknown): Promise<string> {
     const target = targetOf(this.env, secret, port, address);
     if (typeof message !== "string" || message.length > limits.log.messageBytes) throw new Error("no such message");
-    return callHere(this.env, target.port, target.address, message);
+    return callHere(
+      this.env,
+      target.port,
+      target.address,
+      message,
+      typeof onAlive === "function" ? (onAlive as OnAlive) : undefined,
+    );
   }
 
   /** Opens a connection to an object, for many messages. @throws {Error} as `call` does. */

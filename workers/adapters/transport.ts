@@ -8,7 +8,7 @@ import { isLocationHint } from "../config.ts";
 import type { Bindings } from "../bindings.ts";
 import { Connections, type PeerEntrypoint } from "./connections.ts";
 import { noteFailure } from "./exhausted-limits.ts";
-import { objectName, type ObjectAddress, type Port, type Transport } from "./port.ts";
+import { objectName, type ObjectAddress, type OnAlive, type Port, type Transport } from "./port.ts";
 import { endsWithInvocation, logRefusal } from "./refused-calls.ts";
 import type { After } from "./timers.ts";
 import { Unanswered } from "./unanswered.ts";
@@ -31,7 +31,9 @@ export const isPort = (text: string): text is Port => Object.hasOwn(ports, text)
 /** The ports (methods of objects) for which callers in other processes keep a connection open. */
 const connectedPorts: ReadonlySet<Port> = new Set(["acceptor", "peer"]);
 
-type Methods = Readonly<Record<Method, (address: ObjectAddress, payload: string) => Promise<string>>> & {
+type Methods = Readonly<
+  Record<Method, (address: ObjectAddress, payload: string, onAlive?: OnAlive) => Promise<string>>
+> & {
   readonly line: (address: ObjectAddress) => Promise<unknown>;
 };
 
@@ -58,9 +60,15 @@ function stubOf(env: Bindings, port: Port, address: ObjectAddress): Methods {
 }
 
 /** Calls an object of this process or deployment. @throws the platform's error when the object cannot be reached. */
-export async function callHere(env: Bindings, port: Port, address: ObjectAddress, payload: string): Promise<string> {
+export async function callHere(
+  env: Bindings,
+  port: Port,
+  address: ObjectAddress,
+  payload: string,
+  onAlive?: OnAlive,
+): Promise<string> {
   // Called directly: on a stub, `call` and `apply` would be the names of remote methods.
-  return await noted(port, address, () => stubOf(env, port, address)[ports[port].method](address, payload));
+  return await noted(port, address, () => stubOf(env, port, address)[ports[port].method](address, payload, onAlive));
 }
 
 /**
@@ -96,26 +104,32 @@ export async function afterOthers(env: Bindings): Promise<void> {
   await new Promise((resolve) => void setTimeout(resolve, 0));
 }
 
-async function callObject(env: Bindings, port: Port, address: ObjectAddress, payload: string): Promise<string> {
+async function callObject(
+  env: Bindings,
+  port: Port,
+  address: ObjectAddress,
+  payload: string,
+  onAlive?: OnAlive,
+): Promise<string> {
   const entrypoint = entrypointOf(env, address);
-  if (entrypoint !== undefined) return entrypoint.call(env.SYNOD_SECRET ?? "", port, address, payload);
+  if (entrypoint !== undefined) return entrypoint.call(env.SYNOD_SECRET ?? "", port, address, payload, onAlive);
   // No process holds this region. If the object were created here, each process would have its own copy.
   if (env.SYNOD_SECRET !== undefined && address.region !== (env.SYNOD_HOME ?? address.region))
     throw new Error(`this cluster runs no process for ${address.region}`);
   if (port === "acceptor") await afterOthers(env);
-  return callHere(env, port, address, payload);
+  return callHere(env, port, address, payload, onAlive);
 }
 
 /** The transport for requests. After its timeout a call resolves with null, but is not cancelled. */
 export const transportOf = (env: Bindings, after: After): Transport => ({
-  call: (port, address, payload, timeoutMs) =>
+  call: (port, address, payload, timeoutMs, onAlive) =>
     new Promise((resolve) => {
       const cancel = after(timeoutMs, () => resolve(null));
       const ended = (answer: string | null): void => {
         cancel();
         resolve(answer);
       };
-      callObject(env, port, address, payload).then(ended, () => ended(null));
+      callObject(env, port, address, payload, onAlive).then(ended, () => ended(null));
     }),
 });
 

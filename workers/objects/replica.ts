@@ -118,9 +118,11 @@ export class Replica extends DurableObject<Bindings> {
   }
 
   /** Handles a client's request from the gateway. @throws {Error} when it cannot be decoded. */
-  async fromClient(address: ObjectAddress, message: string): Promise<string> {
+  async fromClient(address: ObjectAddress, message: string, remote?: (nextMs: number) => unknown): Promise<string> {
+    // The callback is a remote call, which fails if the gateway's request has ended.
+    const onAlive = remote && ((nextMs: number) => void (async () => remote(nextMs))().catch(() => undefined));
     const [text, from] = await new Promise<readonly [() => string, string]>((resolve) => {
-      this.#executor.client(address, message, (...reply) => resolve(reply));
+      this.#executor.client(address, message, (...reply) => resolve(reply), onAlive);
     });
     if (this.#executor.answered > 1 && from === address.region) await afterOthers(this.env);
     return text();

@@ -1,6 +1,7 @@
 /**
  * Lets a claim (a worker's request for jobs) wait at one replica, the leader if it is known (SPEC J17). The claim is
  * never sent to a second replica as other requests are, because that copy could get a job after this request has ended.
+ * If the replica hangs, a write with the same id takes the claim's place.
  */
 import type { Revision } from "../../src/support/brand.ts";
 import { limits } from "../../src/support/limits.ts";
@@ -12,6 +13,7 @@ import type { Problem } from "../http/responses/problems.ts";
 import { needsOf } from "./permissions/message-needs.ts";
 import { isOpen } from "./refusals.ts";
 import { askOneReplica } from "./stages.ts";
+import { AnswerWait, firstOf } from "./stages/answer-wait.ts";
 import { authorizeAndAudit, beyondDeclared } from "./stages/authorize.ts";
 import { avoid, inOrder, leaderFor } from "./stages/replica-order.ts";
 import type { Settled } from "./stages/stage.ts";
@@ -55,7 +57,9 @@ async function holdAtOneReplica(context: RequestContext, claim: ClaimRequest, si
   });
   // The permission check may have taken time. So the wait counts from now, and the client may have disconnected.
   const until = context.now() + claim.waitMs + limits.gateway.hedgeMs;
-  const reply = await askOneReplica(context, signal.aborted ? { ...claim, waitMs: 0 } : claim, until, region);
+  const wait = new AnswerWait(context, claim, region);
+  const answer = askOneReplica(context, signal.aborted ? { ...claim, waitMs: 0 } : claim, until, region, wait);
+  const reply = await firstOf(context, [answer], () => wait.dueAt);
   stop();
   signal.removeEventListener("abort", withdraw);
   if (reply?.type === "result" && lost[0] !== undefined) throw lost[0];

@@ -34,7 +34,7 @@ export const withoutWaiting = (context: RequestContext): RequestContext =>
 export const isMarkedWrite = ({ mayWait }: RequestContext, request: ClientRequest): boolean =>
   mayWait === true && isWrite(request);
 
-/** A cheap read that finds the leader: a replica answers it without other regions, and every reply names the leader. */
+/** A cheap read, which a replica answers without other regions. Every reply names the leader and the replica's version. */
 export const anyRead: ReadRequest = {
   type: "read",
   consistency: { type: "local", maxAgeMs: null },

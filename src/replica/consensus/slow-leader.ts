@@ -52,7 +52,7 @@ export class SlowLeader {
     this.#offers = 0;
   }
 
-  /** Requests a series of probes, because a batch, a timer or a peer suggests that this leader is slow. */
+  /** Requests a series of probes, because a batch, a timer or an older peer suggests that this leader is slow. */
   suspect(): void {
     this.#isSuspected = true;
   }

@@ -2,7 +2,7 @@
 import { KiB } from "./sizes.ts";
 
 export const renewalLimits = {
-  /** Waiting renewals are proposed this long after the previous batch, in ms. Well below `leaderHedgeMostMs`. */
+  /** Waiting renewals are proposed this long after the previous batch, in ms. Well below `renewalHedgeMs`. */
   renewalGapMs: 1_000,
   /** The renewal of a lease with a shorter ttl never waits, in ms, because its owner has little time for a retry. */
   waitingTtlMs: 10_000,

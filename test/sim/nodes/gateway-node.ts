@@ -17,7 +17,7 @@ import { askReplicas } from "../../../workers/replica-client/stages.ts";
 import { fromNow, readEvents } from "../../../workers/replica-client/watching/watching.ts";
 import type { WatchFilter, EventPage } from "../../../workers/replica-client/watching/event-page.ts";
 import { IsolateTime } from "../../../workers/adapters/isolate-time.ts";
-import type { ObjectAddress } from "../../../workers/adapters/port.ts";
+import type { ObjectAddress, OnAlive } from "../../../workers/adapters/port.ts";
 import { noteNamespace } from "../../../workers/features/tokens/namespaces.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { refusal } from "../../../workers/replica-client/refusals.ts";
@@ -50,6 +50,7 @@ export interface GatewayWires {
     to: ObjectAddress,
     message: string,
     answer: (reply: string | null) => void,
+    onAlive?: OnAlive,
   ): void;
   /** Asks an acceptor for its status. */
   status?(from: string, to: ObjectAddress, answer: (reply: string) => void): void;
@@ -251,14 +252,14 @@ export class GatewayNode {
       onInitialized: this.listsNamespaces ? noteNamespace : undefined,
       regions: this.#regions as LocationHint[],
       transport: {
-        call: async (port, address, payload, timeoutMs) => {
+        call: async (port, address, payload, timeoutMs, onAlive) => {
           const { region } = address;
           if (payload.includes(`"waitMs":${limits.watches.feedWaitMs}`)) world.count("watch-feed", region);
           const failing = steps.next(world.now);
           if (failing !== null) world.count(`call-${failing}`, region);
           if (failing === "refused" || unsimulatedPorts.has(port)) return this.#refused(hasEnded);
           const received = port === "acceptor" ? counterMonitor.asks(payload) : () => undefined;
-          const answer = await this.#call(hasEnded, port, address, payload, timeoutMs);
+          const answer = await this.#call(hasEnded, port, address, payload, timeoutMs, onAlive);
           const reply = failing === null ? answer : null;
           // Deferred until the gateway has processed the reply.
           world.after(0, () => received(reply));
@@ -309,6 +310,7 @@ export class GatewayNode {
     to: ObjectAddress,
     payload: string,
     timeoutMs: number,
+    onAlive?: OnAlive,
   ): Promise<string | null> {
     const world = this.#world;
     return new Promise((resolve) => {
@@ -321,7 +323,14 @@ export class GatewayNode {
       world.after(timeoutMs, () => end(null));
       if (port === "acceptor-status") return this.#wires.status?.(this.region, to, end);
       if (port !== "acceptor" && port !== "client") throw new Error(`no port ${port} here`);
-      this.#wires.call(this.region, port, to, this.wireVersion.speak(payload), end);
+      this.#wires.call(
+        this.region,
+        port,
+        to,
+        this.wireVersion.speak(payload),
+        end,
+        onAlive && ((nextMs) => void (hasEnded() || onAlive(nextMs))),
+      );
     });
   }
 }

@@ -19,7 +19,7 @@ import type { Hang } from "./hang.ts";
 import { OutputGate } from "./output-gate.ts";
 import { allowed, InvocationLimits } from "./invocation-limits.ts";
 import { simulatedPusher, type PushTarget } from "./sim-pusher.ts";
-import type { ObjectAddress } from "../../../workers/adapters/port.ts";
+import type { ObjectAddress, OnAlive } from "../../../workers/adapters/port.ts";
 import { WriteFailed, type SimSql } from "./sim-sql.ts";
 import { CounterMonitor } from "./counter-monitor.ts";
 
@@ -253,11 +253,12 @@ export class ReplicaInstance {
 
   // --- incoming events ---
 
-  client(message: string, answer: Answer): void {
+  client(message: string, answer: Answer, onAlive?: OnAlive): void {
     const { wireVersion } = this.#around;
+    const sign = onAlive && ((nextMs: number) => void this.#leaving.push(() => onAlive(nextMs)));
     this.#hear(answer, (reply) => {
       this.#invocations.begin(2);
-      this.#executor.client(this.#address, wireVersion.hear(message), (text) => reply(text));
+      this.#executor.client(this.#address, wireVersion.hear(message), (text) => reply(text), sign);
     });
   }
 

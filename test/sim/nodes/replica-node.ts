@@ -8,6 +8,7 @@ import { Clock } from "../clocks.ts";
 import { Disk } from "../disk.ts";
 import { WireVersion, understood } from "../versions.ts";
 import type { Swarm } from "../swarm.ts";
+import type { OnAlive } from "../../../workers/adapters/port.ts";
 import type { World } from "../world.ts";
 import { Hang } from "./hang.ts";
 import { ReplicaInstance, type ReplicaEnvironment, type Tuning, type Wires } from "./replica-instance.ts";
@@ -154,8 +155,8 @@ export class ReplicaNode {
   // --- calls ---
 
   /** The message and the answer are text, each in its sender's version. */
-  fromClient(message: string, answer: (reply: string | null) => void): void {
-    this.#admit(answer)?.client(message, answer);
+  fromClient(message: string, answer: (reply: string | null) => void, onAlive?: OnAlive): void {
+    this.#admit(answer)?.client(message, answer, this.wireVersion.previous ? undefined : onAlive);
   }
 
   fromPeer(message: string, answer: (reply: string | null) => void): void {

@@ -62,11 +62,14 @@ export class Deployment {
     const wires = {
       acceptor: this.#wire(({ acceptor }, message, answer) => acceptor.receive(message, answer)),
       peer: this.#wire(({ replica }, message, answer) => replica.fromPeer(message, answer)),
-      client: this.#wire(({ replica }, message, answer) => replica.fromClient(message, answer)),
     };
     const isolate = (): GatewayNode =>
       new GatewayNode(world, name, regions, {
-        call: (from, port, to, ...rest) => wires[port](from, to.region, ...rest),
+        call: (from, port, { region: to }, message, answer, onAlive) => {
+          const sign = onAlive && ((nextMs: number) => this.#carry(to, from, () => onAlive(nextMs)));
+          const client = this.#wire(({ replica }, text, reply) => replica.fromClient(text, reply, sign));
+          (port === "client" ? client : wires.acceptor)(from, to, message, answer);
+        },
       });
     const own = { namespace: "default", region: name };
     const covered = regions.filter((other) => standbysOf(regions, other).includes(name));
@@ -89,15 +92,17 @@ export class Deployment {
     return site;
   }
 
+  #carry(from: string, to: string, deliver: () => void): void {
+    this.network.carry(from, to, () => this.site(to).process.run(deliver));
+  }
+
   #wire(receive: (site: Site, message: string, answer: (reply: string | null) => void) => void): Wire {
-    const carry = (from: string, to: string, deliver: () => void): void =>
-      this.network.carry(from, to, () => this.site(to).process.run(deliver));
     const sentBy = (region: string, text: string): string =>
       this.site(region).process.isOld ? text.replace(/"knows":\d+/, '"knows":1') : text;
     return (from, to, message, answer) => {
       const reply = (text: string | null): void =>
-        carry(to, from, () => answer(text === null ? null : sentBy(to, text)));
-      carry(from, to, () => receive(this.site(to), sentBy(from, message), reply));
+        this.#carry(to, from, () => answer(text === null ? null : sentBy(to, text)));
+      this.#carry(from, to, () => receive(this.site(to), sentBy(from, message), reply));
     };
   }
 

@@ -1,6 +1,6 @@
 /** A user's Worker that a test can observe and restart. If the bundler defines `SEPARATE`, it calls Synod through a binding. */
 import { Synod, type Binding, type JobHandlers, type RunningJob } from "../../../src/client/index.ts";
-import type { ObjectAddress } from "../../../workers/adapters/port.ts";
+import type { ObjectAddress, OnAlive } from "../../../workers/adapters/port.ts";
 import type { Given } from "../../../workers/defaults.ts";
 import { Acceptor as SynodAcceptor, jobs, local, Replica as SynodReplica, under } from "../../../workers/package.ts";
 import { failingHandlers } from "../../support/failing-handlers.ts";
@@ -26,9 +26,9 @@ export class Replica extends SynodReplica {
     this.ctx.abort("restarted by the test");
   }
 
-  override async fromClient(address: ObjectAddress, message: string): Promise<string> {
+  override async fromClient(address: ObjectAddress, message: string, onAlive?: OnAlive): Promise<string> {
     for (const [key] of message.matchAll(/traced-[a-z]+/g)) firstCalled[key] ??= address.region;
-    return super.fromClient(address, message);
+    return super.fromClient(address, message, onAlive);
   }
 }
 

@@ -14,6 +14,7 @@ import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client
 import type { RequestContext } from "../../../workers/context.ts";
 import { Driver, expire, startTime } from "../store/driver.ts";
 import { contextWith, regions } from "./context.ts";
+import { answerTimesOf } from "../../../workers/replica-client/stages/answer-wait.ts";
 
 /** How the store handles a request. */
 export type Handling =
@@ -64,8 +65,11 @@ export class OneStore {
         this.#after.add(watched);
       },
     };
-    // The gateway already knows the semantics of every replica.
-    for (const region of regions) context.memory.semantics.set(this.context, region, SEMANTICS);
+    // The gateway already knows the semantics of every replica, and that it gives no signs of life.
+    for (const region of regions) {
+      context.memory.semantics.set(this.context, region, SEMANTICS);
+      answerTimesOf(this.context, region).givesSignsOfLife = false;
+    }
   }
 
   get now(): number {
@@ -148,7 +152,6 @@ export class OneStore {
         const answered = (one: ClientRequest): boolean => this.before(one, this.asked.length) === "answered";
         return { type: "batch", replies: request.requests.map((one) => (answered(one) ? this.#answer(one) : refused)) };
       }
-      // A gateway asks for the status to learn the semantics, which every reply states.
       case "status":
         return refused;
       default:

@@ -23,6 +23,7 @@ import { jobClusters } from "./jobs/job-clusters.ts";
 import { jobs } from "./jobs/jobs.ts";
 import { learner } from "./paxos/learner.ts";
 import { rateLimits } from "./rate-limits.ts";
+import { grayFailures } from "./gray-failures.ts";
 import { library } from "./library.ts";
 import { locks } from "./store/locks.ts";
 import { log } from "./paxos/log.ts";
@@ -73,6 +74,7 @@ export const catalogue: readonly Twin[] = [
   ...watches,
   ...compaction,
   ...gateway,
+  ...grayFailures,
   ...decisions,
   ...decisionGroups,
   ...clocks,

@@ -6,6 +6,7 @@ import type { ClientReply, ClientRequest } from "../../../src/replica/messages.t
 import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client-codec.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { contextWith } from "../../support/gateway/context.ts";
+import { answerTimesOf } from "../../../workers/replica-client/stages/answer-wait.ts";
 
 interface Call {
   readonly request: ClientRequest;
@@ -42,6 +43,7 @@ export class Fixture {
         return () => this.#timers.delete(timer);
       },
     };
+    for (const region of context.regions) answerTimesOf(context, region).givesSignsOfLife = false;
   }
 
   call(at: number): Call {
@@ -57,8 +59,11 @@ export class Fixture {
 
   async pass(ms: number): Promise<void> {
     this.#now += ms;
-    for (const timer of [...this.#timers].filter(({ at }) => at <= this.#now)) {
-      if (this.#timers.delete(timer)) timer.ring();
+    // A timer may set another one that is due at once.
+    for (let isDue = true; isDue;) {
+      const due = [...this.#timers].filter(({ at }) => at <= this.#now);
+      for (const timer of due) if (this.#timers.delete(timer)) timer.ring();
+      isDue = due.length > 0;
     }
     await settled();
   }

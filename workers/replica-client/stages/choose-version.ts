@@ -10,20 +10,22 @@ import { oldestSemantics, SEMANTICS } from "../../../src/store/shared/semantics.
 import { semanticsOf } from "../../../src/store/commands/operation-table.ts";
 import { semanticsOfQuery } from "../../../src/wire/query-table.ts";
 import type { RequestContext } from "../../context.ts";
+import { anyRead } from "../renewing.ts";
 import type { SendToOne } from "./stage.ts";
 import { firstPartOf, fitsInParts, isUnchanged, sendInParts, type SendMessage, type Single } from "./version-0.1.ts";
 
 export const chooseVersion =
   (next: SendToOne): SendToOne =>
-  (context, request, until, region) =>
+  (context, request, until, region, wait) =>
     semanticsOfRequest(request) > oldestSemantics
-      ? sendInKnownForm((message) => next(context, message, until, region), context, request, region)
-      : next(context, request, until, region);
+      ? sendInKnownForm((message) => next(context, message, until, region, wait), context, request, until, region)
+      : next(context, request, until, region, wait);
 
 async function sendInKnownForm(
   send: SendMessage,
   context: RequestContext,
   request: ClientRequest,
+  until: number,
   region: string,
 ): Promise<ClientReply | null> {
   const { semantics } = context.memory;
@@ -31,15 +33,16 @@ async function sendInKnownForm(
   const requests = isBatch ? request.requests : [request as Single];
   const remembered = semantics.get(context, region);
   // Asks for the version if it is unknown or seems too old, because the replica may have been upgraded meanwhile.
+  // Every reply states the version, and concurrent requests share the call of this read.
   if (remembered === null || requests.some((one) => formFor(one, remembered) === null)) {
-    if ((await send({ type: "status", digest: false })) === null) return null;
+    if ((await send(anyRead)) === null) return null;
   }
   const known = semantics.get(context, region);
   if (known === null) return null;
   const replies = await sendForms({ send, region, isBatch }, requests, known);
   if (replies === null) {
-    // The replica may have been downgraded, and then cannot decode the message. So its version is asked for again.
-    semantics.delete(context, region);
+    // A replica that was downgraded cannot decode the message, and fails the call at once. A timeout shows nothing.
+    if (context.now() < until) semantics.delete(context, region);
     return null;
   }
   return isBatch ? { type: "batch", replies } : (replies[0] ?? null);

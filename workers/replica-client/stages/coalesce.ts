@@ -12,23 +12,24 @@ import { memoryPart, type RequestContext } from "../../context.ts";
 import { replicasOf } from "../current-regions.ts";
 import { ByNamespace } from "../memory.ts";
 import { callReplica, type EncodedRequest } from "./call.ts";
-import { kindOf, type Kind } from "./choose-lane.ts";
+import { laneKindOf, type Kind } from "./choose-lane.ts";
 import { Lane } from "./lane.ts";
 import type { SendToOne } from "./stage.ts";
 
 /** The reply is null if the call failed. `isShared` is true if the call carried other requests, too. */
-type ReplicaLane = Lane<EncodedRequest, { readonly reply: ClientReply | null; readonly isShared: boolean }>;
+type ReplicaLane = Lane<EncodedRequest, { readonly reply: ClientReply | null; readonly isShared: boolean } | Error>;
 
 /** The lanes by kind and region. */
 const lanesOf = memoryPart(() => new ByNamespace<ReplicaLane>());
 
-export const coalesce: SendToOne = (context, request, until, region) => {
-  const kind = kindOf(context, request);
+export const coalesce: SendToOne = (context, request, until, region, wait) => {
+  const kind = laneKindOf(context, request);
   const body = encodeClientBody(request);
   // Refused here, because a replica could not decode so large a message, and would then count as unreachable.
   if (body.length > limits.log.messageBytes - envelopeCharacters) return Promise.resolve(tooLarge(request));
-  const encoded = { request, body };
-  if (kind === null || body.length > limits.gateway.coalescedBytes) return sendAlone(context, region, encoded, until);
+  const [encoded, isLarge] = [{ request, body, wait }, body.length > limits.gateway.coalescedBytes];
+  if (isLarge) wait?.markLarge();
+  if (kind === null || isLarge) return sendAlone(context, region, encoded, until);
   const work = sendInLane(context, region, laneOf(context, region, kind), encoded, until);
   // Keeps the call running if this client disconnects. Other requests may depend on the call, and the runtime logs a
   // warning for each answer to a cancelled request.
@@ -63,6 +64,7 @@ async function sendInLane(
 ): Promise<ClientReply | null> {
   const entry = lane.add(context, encoded, encoded.body.length, until);
   await lane.wait(context, [entry]);
+  if (entry.result instanceof Error) throw entry.result;
   const { reply = null, isShared = false } = entry.result ?? {};
   // Alone, a request has the whole size limit of a reply, so it may succeed.
   const lackedRoom = isShared && reply?.type === "failed" && reply.failure === "too-large";
@@ -84,5 +86,7 @@ const laneTo = (region: string): ReplicaLane =>
   new Lane(limits.gateway.coalescedRequests, (sender, requests, until, settle) => {
     const settleAll = (replies: readonly ClientReply[]): void =>
       requests.forEach((_, at) => settle(at, { reply: replies[at] ?? null, isShared: requests.length > 1 }));
-    void callReplica(sender, region, requests, until - sender.now()).then(settleAll);
+    const failAll = (error: unknown): void =>
+      requests.forEach((_, at) => settle(at, error instanceof Error ? error : new Error(String(error))));
+    void callReplica(sender, region, requests, until - sender.now()).then(settleAll, failAll);
   });

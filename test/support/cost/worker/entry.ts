@@ -4,7 +4,7 @@
  * requests that choose their gateway's variables.
  */
 import worker, { Acceptor as A, Checker as Ch, Clock as C, Door, Replica as R } from "../../../../workers/gateway.ts";
-import type { ObjectAddress } from "../../../../workers/adapters/port.ts";
+import type { ObjectAddress, OnAlive } from "../../../../workers/adapters/port.ts";
 import type { Bindings } from "../../../../workers/bindings.ts";
 import { configOf } from "../../../../workers/config.ts";
 import { Leaders } from "../../../../workers/replica-client/memory/leaders.ts";
@@ -135,9 +135,9 @@ export class Replica extends R {
     super(ctx, env);
     this.#awake = awakeOf("replica", ctx);
   }
-  override async fromClient(address: ObjectAddress, message: string): Promise<string> {
+  override async fromClient(address: ObjectAddress, message: string, onAlive?: OnAlive): Promise<string> {
     add(called("replica", "client"));
-    return this.#awake.call(async () => super.fromClient(address, message));
+    return this.#awake.call(async () => super.fromClient(address, message, onAlive));
   }
   override async fromPeer(address: ObjectAddress, message: string): Promise<string> {
     const [, type = "peer"] = /"request":\{"type":"([\w-]+)"/.exec(message.slice(0, 400)) ?? [];

@@ -10,9 +10,9 @@ export const gateway: readonly Twin[] = [
     rule: "X1",
     wrong: "Two copies of one write count as different writes, and both are applied.",
     file: "workers/replica-client/stages/choose-replica.ts",
-    find: "this.#next(this.#context, this.#request, this.#until, region)",
+    find: "this.#next(context, request, this.#until, region, wait)",
     replace:
-      'this.#next(this.#context, this.#untried.length === this.#replicas.length - 1 || this.#request.type !== "write" ? this.#request : { ...this.#request, id: `${this.#request.id}/${region}` }, this.#until, region)',
+      'this.#next(context, this.#untried.length === this.#replicas.length - 1 || request.type !== "write" ? request : { ...request, id: `${request.id}/${region}` }, this.#until, region, wait)',
     check: "simulation",
     expected: /\[(X1|L3|R1)\]/,
   },

@@ -12,6 +12,7 @@ import { claim, reportAndClaim, type Claim } from "../../../../../workers/featur
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
 import { contextWithTimers, regions } from "../../../../support/gateway/context.ts";
 import { SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
+import { answerTimesOf } from "../../../../../workers/replica-client/stages/answer-wait.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -34,7 +35,10 @@ class Replicas {
   constructor(semantics: number = SEMANTICS) {
     this.#semantics = semantics;
     this.jobs = semantics === SEMANTICS ? new Jobs() : new Jobs().beforeUpgrade();
-    for (const region of regions) this.context.memory.semantics.set(this.context, region, semantics);
+    for (const region of regions) {
+      this.context.memory.semantics.set(this.context, region, semantics);
+      answerTimesOf(this.context, region).givesSignsOfLife = false;
+    }
   }
 
   wanted(parts: Partial<Claim> = {}): Claim {
@@ -57,7 +61,7 @@ class Replicas {
     const decoded = decodeClientRequest(message);
     if (!decoded.ok) throw new Error(JSON.stringify(decoded.why));
     const kind = kindOf(decoded.body);
-    if (kind !== "status") this.requests.push(kind);
+    if (kind !== "get") this.requests.push(kind);
     this.regions.push(region);
     const reply = this.disturb(kind, await this.#reply(decoded.body));
     if (reply === null) return null;

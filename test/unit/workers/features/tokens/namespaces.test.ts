@@ -31,7 +31,7 @@ describe("[Z18] a namespace", () => {
   it("of an earlier version is listed by a read, which does not wait for that and writes nothing to it", async () => {
     const [synod, store] = [new Deployment(), written()];
     const [get, began] = [reader(synod, store), synod.store.now];
-    synod.delayMs = 1000;
+    synod.delayMs = 500;
     await Promise.all([get("shop"), get("shop")]);
     expect(synod.store.now).toBe(began);
     await synod.store.quiet();

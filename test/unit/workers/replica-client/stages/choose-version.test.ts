@@ -14,15 +14,16 @@ import { jobResultCodec } from "../../../../../src/store/jobs/commands.ts";
 import { defaultSettings } from "../../../../../src/store/jobs/storage/record.ts";
 import { logTime, requestId, revision } from "../../../../../src/support/brand.ts";
 import { limits } from "../../../../../src/support/limits.ts";
-import { decodeClientRequest, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
+import { decodeClientRequest, encodeClientBody, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import { queryTable } from "../../../../../src/wire/query-table.ts";
 import { requestPartsOf } from "../../../../../workers/features/jobs/routes/requests.ts";
 import { workflowIn, workflowSchema } from "../../../../../workers/features/jobs/routes/workflow-json.ts";
 import { defineWorkflow } from "../../../../../workers/features/jobs/workflows.ts";
+import { anyRead } from "../../../../../workers/replica-client/renewing.ts";
 import { askOneReplica } from "../../../../../workers/replica-client/stages.ts";
 import { Gateway } from "../../../../support/gateway/permissions.ts";
 import { key, put, together } from "../../../../support/store/driver.ts";
-import { contextWith } from "../../../../support/gateway/context.ts";
+import { contextWith, contextWithTimers } from "../../../../support/gateway/context.ts";
 
 const request: WriteRequest = {
   type: "write",
@@ -46,30 +47,23 @@ const failed = (failure: "unknown-semantics" | "overloaded"): ClientReply => ({
   outcome: "not-applied",
   detail: "",
 });
-const status: ClientReply = {
-  type: "status",
-  status: {
-    region: "wnam",
-    applied: 0,
-    revision: 0,
-    logTime: 0,
-    firstKept: 1,
-    leading: false,
-    leader: null,
-    waiting: 0,
-    halted: null,
-    digest: null,
-  } as never,
+const nothing: ClientReply = {
+  type: "result",
+  result: { type: "entry", entry: null },
+  revision: revision(1),
+  ageMs: 0,
 };
+/** Whether a message is the read with which the gateway finds out the replica's version. */
+const asksVersion = (message: string): boolean => message.includes(encodeClientBody(anyRead));
 
 /** A replica: each answer is that of one call. @param isOld it says nothing of what it can apply. */
 function replica(isOld: boolean, answer: (asked: ClientRequest) => ClientReply) {
-  const asked: ClientRequest[] = [];
+  const asked: (ClientRequest | { readonly type: "version" })[] = [];
   const context = contextWith(async (_port, _address, payload) => {
     const decoded = decodeClientRequest(payload);
     if (!decoded.ok) throw new Error(JSON.stringify(decoded.why));
-    asked.push(decoded.body);
-    const reply = encodeClientReply(decoded.body.type === "status" ? status : answer(decoded.body));
+    asked.push(asksVersion(payload) ? { type: "version" } : decoded.body);
+    const reply = encodeClientReply(asksVersion(payload) ? nothing : answer(decoded.body));
     return Promise.resolve(isOld ? reply.replace(/"semantics":\d+,/, "") : reply);
   });
   return {
@@ -83,7 +77,7 @@ function replica(isOld: boolean, answer: (asked: ClientRequest) => ClientReply) 
 const each =
   (...replies: readonly ClientReply[]) =>
   (asked: ClientRequest): ClientReply =>
-    asked.type === "batch" ? { type: "batch", replies: [...replies] } : (replies[0] ?? status);
+    asked.type === "batch" ? { type: "batch", replies: [...replies] } : (replies[0] ?? nothing);
 
 it.each([
   [true, undefined],
@@ -102,7 +96,7 @@ it.each(["/locks", "/elections", "/kv?separator=/", "/kv?keysOnly=true", "/servi
     gateway.context = context;
     const response = await gateway.root.send(`GET ${path}`);
     expect([response.status, response.json["code"]]).toEqual([503, "unknown-semantics"]);
-    expect(asked.filter(({ type }) => type !== "status")).toEqual([]);
+    expect(asked.filter(({ type }) => type !== "version")).toEqual([]);
   },
 );
 
@@ -112,7 +106,7 @@ describe("several operations in one write", () => {
     const { asked, ask } = replica(false, each(whole));
     expect(await ask(request)).toEqual(whole);
     await ask(request);
-    expect(asked.map(({ type }) => type)).toEqual(["status", "write", "write"]);
+    expect(asked.map(({ type }) => type)).toEqual(["version", "write", "write"]);
   });
 
   it("[L10] go one by one to an older replica, and are answered as one", async () => {
@@ -142,12 +136,12 @@ describe("several operations in one write", () => {
     const answers = each(outcome(told(2), 2), outcome(told(3), 3), outcome(told(4), 4));
     const { asked, ask } = replica(false, (one) => (one.type === "batch" ? answers(one) : failed("unknown-semantics")));
     expect(await ask(request)).toMatchObject({ type: "outcome", revision: 4 });
-    expect(asked.map(({ type }) => type)).toEqual(["status", "write", "batch"]);
+    expect(asked.map(({ type }) => type)).toEqual(["version", "write", "batch"]);
   });
 
   it.each([
-    ["are completed by a retry", 2, 9, ["status", "write", "read", "batch"]],
-    ["leave a newer write alone", 7, 2, ["status", "write", "read"]],
+    ["are completed by a retry", 2, 9, ["version", "write", "read", "batch"]],
+    ["leave a newer write alone", 7, 2, ["version", "write", "read"]],
   ])("[L10] that were sent in parts %s", async (_, mod, last, calls) => {
     const answers = each(outcome(told(2), 2), outcome(told(8), 8), outcome(told(9), 9));
     const entry = {
@@ -168,7 +162,7 @@ describe("several operations in one write", () => {
     const { asked, ask } = replica(false, each(outcome(told(2), 2)));
     const operation = together([put("a", "1"), { type: "delete", key: key("b"), condition: { type: "always" } }]);
     expect(await ask({ ...request, operation })).toEqual(outcome(told(2), 2));
-    expect(asked.map(({ type }) => type)).toEqual(["status", "write"]);
+    expect(asked.map(({ type }) => type)).toEqual(["version", "write"]);
   });
 
   it("[L10] keep the answers of those that came with them", async () => {
@@ -187,7 +181,7 @@ describe("several operations in one write", () => {
   it("[U1] are not sent again in parts after a refusal whose outcome is unknown", async () => {
     const open = { type: "failed", failure: "unknown-semantics", outcome: "unknown", detail: "" } as const;
     const { asked, ask } = replica(false, each(open));
-    expect([await ask(request), asked.map(({ type }) => type)]).toEqual([open, ["status", "write"]]);
+    expect([await ask(request), asked.map(({ type }) => type)]).toEqual([open, ["version", "write"]]);
   });
 
   it("[U1] are of unknown outcome when only some were carried out", async () => {
@@ -219,14 +213,17 @@ describe("three versions", () => {
     const answer = (one: ClientRequest): ClientReply => {
       if (one.type === "batch") return { type: "batch", replies: one.requests.map(answer) };
       if (one.type === "read") state.received.push(one.query.type);
-      if (one.type !== "write") return status;
+      if (one.type !== "write") return nothing;
       state.received.push(one.operation.type);
       return semanticsOf(one) > common ? failed("unknown-semantics") : applied;
     };
     const context = contextWith(async (_port, _address, payload) => {
       const decoded = decodeClientRequest(payload);
       if (!decoded.ok || state.isDown) return Promise.resolve(null);
-      return encodeClientReply(answer(decoded.body)).replace(/"semantics":\d+/, `"semantics":${state.own}`);
+      return encodeClientReply(asksVersion(payload) ? nothing : answer(decoded.body)).replace(
+        /"semantics":\d+/,
+        `"semantics":${state.own}`,
+      );
     });
     return { state, ask: async (one: ClientRequest) => askOneReplica(context, one, context.now() + 1_000, "wnam") };
   }
@@ -315,9 +312,9 @@ it.each([{}, { claim: { queue: "q" } }])("[L10] a failure goes to 0.3.0 without 
   const claimed = { type: "claimed", jobs: [], token: revision(0), leaseMs: 5000, next: null } as const;
   const answer = "claim" in more ? ({ type: "exchanged", reported, claimed } as const) : reported;
   gateway.context = contextWith(async (_port, _address, payload) => {
-    const isStatus = payload.includes('"status"');
-    if (!isStatus) writes.push(payload);
-    const reply = isStatus ? status : outcome({ type: "jobs", answer, revision: revision(2) }, 2);
+    const isVersion = asksVersion(payload);
+    if (!isVersion) writes.push(payload);
+    const reply = isVersion ? nothing : outcome({ type: "jobs", answer, revision: revision(2) }, 2);
     return Promise.resolve(encodeClientReply(reply).replace(/"semantics":\d+/, '"semantics":6'));
   });
   const attempts = [{ id: "q:2-0", token: 3, failed: { message: "no mailbox", stack: "at send" } }];
@@ -332,9 +329,9 @@ describe("the settings of a queue", () => {
     const [gateway, writes] = [new Gateway(), [] as string[]];
     const answer = { type: "configured", settings: defaultSettings } as const;
     gateway.context = contextWith(async (_port, _address, payload) => {
-      const isStatus = payload.includes('"status"');
-      if (!isStatus) writes.push(payload);
-      const reply = isStatus ? status : outcome({ type: "jobs", answer, revision: revision(2) }, 2);
+      const isVersion = asksVersion(payload);
+      if (!isVersion) writes.push(payload);
+      const reply = isVersion ? nothing : outcome({ type: "jobs", answer, revision: revision(2) }, 2);
       return Promise.resolve(encodeClientReply(reply).replace(/"semantics":\d+/, '"semantics":6'));
     });
     return [(await gateway.root.send(line, body)).status, writes];
@@ -370,12 +367,12 @@ describe("large requests", () => {
   it("[L16] are not sent to a replica with semantics 5, which could not decode them", async () => {
     const sent: string[] = [];
     const context = contextWith(async (_port, _address, payload) => {
-      sent.push(payload.includes('"status"') ? "status" : "write");
-      return Promise.resolve(encodeClientReply(status).replace(/"semantics":\d+/, '"semantics":5'));
+      sent.push(asksVersion(payload) ? "version" : "write");
+      return Promise.resolve(encodeClientReply(nothing).replace(/"semantics":\d+/, '"semantics":5'));
     });
     const large = { ...request, operation: put("a", "x".repeat(limits.requests.earlierValueBytes + 1)) };
     const reply = await askOneReplica(context, large, context.now() + 1_000, "wnam");
-    expect([reply, sent]).toMatchObject([{ failure: "unknown-semantics", outcome: "not-applied" }, ["status"]]);
+    expect([reply, sent]).toMatchObject([{ failure: "unknown-semantics", outcome: "not-applied" }, ["version"]]);
   });
 
   it("are refused at once if escapes make them longer than a message", async () => {
@@ -384,5 +381,46 @@ describe("large requests", () => {
     const reply = await ask({ type: "batch", requests: Array.from({ length: 1000 }, () => one) });
     const refusal = { failure: "too-large", outcome: "not-applied" };
     expect([reply, asked]).toMatchObject([{ replies: Array.from({ length: 1000 }, () => refusal) }, []]);
+  });
+});
+
+describe("[L10] the version of a replica", () => {
+  /** A replica that answers after 10 ms. It leaves the writes unanswered while `isSilent`. */
+  function slowReplica() {
+    const state = { isSilent: false, versionCalls: 0 };
+    const context = contextWithTimers(async (_port, _address, payload, timeoutMs) => {
+      const decoded = decodeClientRequest(payload);
+      if (!decoded.ok) throw new Error(JSON.stringify(decoded.why));
+      const isVersion = asksVersion(payload);
+      state.versionCalls += Number(isVersion);
+      const isLost = state.isSilent && !isVersion;
+      await new Promise((resolve) => setTimeout(resolve, isLost ? timeoutMs : 10));
+      const [one, { body }] = [isVersion ? nothing : outcome(told(1)), decoded];
+      const reply = body.type === "batch" ? ({ type: "batch", replies: body.requests.map(() => one) } as const) : one;
+      return isLost ? null : encodeClientReply(reply);
+    });
+    const write = async (count: number): Promise<unknown> => {
+      const writes = Array.from({ length: count }, async () =>
+        askOneReplica(context, request, Date.now() + 1_000, "wnam"),
+      );
+      return Promise.all([...writes, vi.advanceTimersByTimeAsync(2_000)]);
+    };
+    return { state, write };
+  }
+  beforeEach(() => void vi.useFakeTimers());
+  afterEach(() => void vi.useRealTimers());
+
+  it("is asked for in shared calls", async () => {
+    const { state, write } = slowReplica();
+    await write(100);
+    expect(state.versionCalls).toBe(2);
+  });
+
+  it("is not forgotten after a timeout", async () => {
+    const { state, write } = slowReplica();
+    state.isSilent = true;
+    await write(1);
+    await write(1);
+    expect(state.versionCalls).toBe(1);
   });
 });

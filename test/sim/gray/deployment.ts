@@ -1,0 +1,187 @@
+/**
+ * A simulated deployment with fixed distances, and with only the faults that a test causes. It records what callers
+ * notice: how long their requests take, and whether any fails. It also records ballots and calls.
+ */
+import matrix from "../../support/wan-matrix.json" with { type: "json" };
+import { defaultPlacement } from "../../../src/replica/consensus/leader-placement.ts";
+import { userKey } from "../../../src/store/shared/key-space.ts";
+import { utf8 } from "../../../src/support/bytes.ts";
+import type { HttpAnswer } from "../../support/gateway/http.ts";
+import { Driver } from "../actors/driver.ts";
+import { Cluster, type Watchers } from "../cluster.ts";
+import type { PushTarget } from "../nodes/sim-pusher.ts";
+import { faultFree } from "../swarm.ts";
+import { World } from "../world.ts";
+
+type RoundTrips = Readonly<Record<string, number>>;
+export const three = ["wnam", "enam", "weur"];
+const layouts: Readonly<Record<string, readonly [readonly string[], RoundTrips]>> = {
+  near: [three, {}],
+  distant: [three, { "wnam-enam": 60, "enam-weur": 80, "wnam-weur": 100 }],
+  worldwide: [["wnam", "enam", "weur", "apac-se", "sam"], matrix],
+  farthest: [["wnam", "apac-se", "sam"], matrix],
+};
+
+const key = userKey(utf8("k"));
+const put = { type: "put", key, value: utf8("v"), condition: { type: "always" } } as const;
+const get = { type: "read", consistency: { type: "linearizable" }, query: { type: "get", key } } as const;
+
+interface Timed {
+  readonly what: string;
+  readonly region: string;
+  readonly at: number;
+  /** `Infinity` while the call is open. */
+  tookMs: number;
+}
+
+export class Deployment {
+  /** Each phase 1 since the first leader's: its region, and when the first acceptor promised. */
+  readonly takeovers: { readonly region: string; readonly at: number }[] = [];
+  readonly cluster: Cluster;
+  readonly driver: Driver;
+  readonly world = new World(1, null);
+  readonly #timed: Timed[] = [];
+  readonly #ballots = new Set<string>();
+  failures = 0;
+  steps = 0;
+  acceptorCalls = 0;
+  stutters = true;
+  /** The further delay of one message between regions, in ms. */
+  noiseMs = (): number => 0;
+  /** Receives the pushed jobs. */
+  pushTarget: PushTarget = async () => new Promise(() => undefined);
+
+  constructor(layout: string) {
+    const [regions = three, roundTrips = {}] = layouts[layout] ?? [];
+    const watchers: Watchers = {
+      onAcceptorStep: ({ request }) => {
+        this.acceptorCalls += 1;
+        if (request.type !== "protocol" || request.body.type !== "prepare") return;
+        const { proposer: region, round } = request.body.ballot;
+        if (this.#ballots.size > 0 && !this.#ballots.has(`${region} ${round}`))
+          this.takeovers.push({ region, at: this.world.now });
+        this.#ballots.add(`${region} ${round}`);
+      },
+      onReplicaStep: () => void (this.steps += 1),
+    };
+    const pushTarget: PushTarget = async (...push) => this.pushTarget(...push);
+    this.cluster = new Cluster(
+      this.world,
+      { ...faultFree, regions },
+      { placement: defaultPlacement, pushTarget },
+      watchers,
+    );
+    this.driver = new Driver(this.cluster);
+    const { network } = this.cluster;
+    for (const one of regions) {
+      for (const other of regions.filter((region) => region !== one))
+        network.setRoundTrip(one, other, roundTrips[`${one}-${other}`] ?? roundTrips[`${other}-${one}`] ?? 2);
+    }
+    const carry = network.carry.bind(network);
+    network.carry = (from, to, deliver, once) => {
+      const ms = from === to ? 0 : this.noiseMs();
+      carry(from, to, ms === 0 ? deliver : () => this.world.after(ms, deliver), once);
+    };
+  }
+
+  static async ledBy(leader: string, layout: string): Promise<Deployment> {
+    const deployment = new Deployment(layout);
+    deployment.driver.begin(async () => void (await deployment.driver.write("first", put, { region: leader })));
+    await deployment.world.run(3_000);
+    return deployment;
+  }
+
+  /** The region that has begun the last phase 1, if any followed the first leader's. */
+  get lastLeader(): string | undefined {
+    return this.takeovers.at(-1)?.region;
+  }
+
+  /** Records how long `call` takes. */
+  async time<Result>(what: string, region: string, call: () => Promise<Result>): Promise<Result> {
+    const timed = { what, region, at: this.world.now, tookMs: Infinity };
+    this.#timed.push(timed);
+    const result = await call();
+    timed.tookMs = this.world.now - timed.at;
+    return result;
+  }
+
+  async put(region: string): Promise<void> {
+    const outcome = await this.time("put", region, async () => this.driver.write(region, put, { region }));
+    if (outcome === null) this.failures += 1;
+  }
+
+  async get(region: string): Promise<void> {
+    const heard = await this.time("get", region, async () =>
+      this.driver.hear((tell) => this.cluster.gateway(region).ask(get, tell), 6_000),
+    );
+    if (heard?.type !== "answer") this.failures += 1;
+  }
+
+  /** Sends a request of the public API, such as `POST /leases`. @returns its JSON. Any error counts as a failure. */
+  async send<Body>(region: string, line: string, json?: object, headers: Record<string, string> = {}): Promise<Body> {
+    const [method = "", path = ""] = line.split(" ");
+    const body = json === undefined ? null : JSON.stringify(json);
+    const init = { method, body, headers: { ...(json && { "content-type": "application/json" }), ...headers } };
+    const request = new Request(`http://127.0.0.1${path}`, init);
+    const heard = await this.driver.hear<HttpAnswer>(
+      (tell) => this.cluster.gateway(region).fetch(request, tell),
+      60_000,
+    );
+    const isDone = heard?.type === "answer" && heard.answer.status < 300;
+    if (!isDone) this.failures += 1;
+    return JSON.parse((isDone && heard.answer.text) || "{}") as Body;
+  }
+
+  /** Repeats `call` until the driver stops, with a pause in between. */
+  repeat(pauseMs: number, call: () => Promise<unknown>): void {
+    this.driver.begin(async () => {
+      while (this.driver.running) {
+        await call();
+        await this.driver.pause(pauseMs);
+      }
+    });
+  }
+
+  /** Starts one writer in each of the regions, and a linearizable reader if wanted. */
+  load(regions: readonly string[], pauseMs = 150, reads = false): void {
+    for (const region of regions) {
+      this.repeat(pauseMs, async () => this.put(region));
+      if (reads) this.repeat(pauseMs, async () => this.get(region));
+    }
+  }
+
+  /** The region's replica, and its acceptor if wanted, run no code for `ms`. */
+  hang(region: string, withAcceptor: boolean, ms = Infinity): void {
+    const nodes = [this.cluster.replica(region), ...(withAcceptor ? [this.cluster.acceptor(region)] : [])];
+    for (const { hang } of nodes) hang.begin();
+    if (ms < Infinity) this.world.after(ms, () => nodes.forEach(({ hang }) => hang.end()));
+  }
+
+  /** The region's objects run for 25 ms after each pause of 500 ms. */
+  stutter(region: string, withAcceptor: boolean): void {
+    if (!this.stutters) return;
+    this.hang(region, withAcceptor, 500);
+    this.world.after(525, () => this.stutter(region, withAcceptor));
+  }
+
+  /** The median time of a region's puts in the last 5 s. */
+  medianMs(region: string): number {
+    const recent = this.#timesOf("put", region).filter(
+      ({ at, tookMs }) => at > this.world.now - 5_000 && tookMs < Infinity,
+    );
+    return recent.map(({ tookMs }) => tookMs).toSorted((a, b) => a - b)[recent.length >> 1] ?? Infinity;
+  }
+
+  /** The longest call of a kind in a region. An open call counts with its time so far. 0 if there was none. */
+  longestMs(what: string, region: string): number {
+    return Math.max(0, ...this.#timesOf(what, region).map(({ at, tookMs }) => Math.min(tookMs, this.world.now - at)));
+  }
+
+  count(what: string): number {
+    return this.#timed.filter((timed) => timed.what === what).length;
+  }
+
+  #timesOf(what: string, region: string): readonly Timed[] {
+    return this.#timed.filter((timed) => timed.what === what && timed.region === region);
+  }
+}

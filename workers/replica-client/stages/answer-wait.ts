@@ -1,0 +1,124 @@
+/**
+ * Decides when a replica's answer to one copy of a request is late (SPEC L25, L32). A small request gets the measured
+ * wait. Any other request may take long for a good reason, such as a watch, a large write or the first call to a
+ * sleeping object. Its answer is late when the replica's signs of life stop. No safety rule depends on this.
+ */
+import { isWrite } from "../../../src/replica/batches.ts";
+import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { patienceMs, workMs, type Patience } from "../../../src/support/timing/patience.ts";
+import type { RequestContext } from "../../context.ts";
+import { replicasOf } from "../current-regions.ts";
+import { AnswerTimes } from "../memory/answer-times.ts";
+import { isMarkedWrite } from "../renewing.ts";
+import { kindOf } from "./choose-lane.ts";
+
+/** The longest wait for an answer or a first sign of life, in ms. */
+const firstSignMs = limits.gateway.signGapMs + limits.log.slowMs;
+
+export function answerTimesOf(context: RequestContext, region: string): AnswerTimes {
+  const known = context.memory.answerTimes.get(context, region);
+  if (known !== null) return known;
+  const times = new AnswerTimes();
+  context.memory.answerTimes.set(context, region, times);
+  return times;
+}
+
+/** How long the replica may hold a request on purpose. */
+export const heldMsOf = (request: ClientRequest): number =>
+  request.type === "watch" || request.type === "claim" ? request.waitMs : 0;
+
+export class AnswerWait {
+  /** The region whose replica has not answered an earlier copy of this request in time. */
+  readonly lateAt: string | undefined;
+  readonly #region: string;
+  readonly #context: RequestContext;
+  readonly #times: AnswerTimes;
+  readonly #sentAt: number;
+  readonly #isWrite: boolean;
+  /** How long even a replica that is alive may take. It may be cut off from the other regions. */
+  readonly #longestMs: number;
+  /** Null unless the request is small. */
+  #patience: Patience | null;
+  /** Null if the replica is asked for signs of life instead. */
+  #measuredMs: number | null = null;
+  #nextSignBy: number;
+
+  /** @param late the wait for an earlier copy, if that is late. */
+  constructor(context: RequestContext, request: ClientRequest, region: string, late?: AnswerWait) {
+    this.lateAt = late === undefined ? undefined : late.#region;
+    this.#region = region;
+    this.#context = context;
+    this.#times = answerTimesOf(context, region);
+    this.#sentAt = context.now();
+    this.#nextSignBy = this.#sentAt + firstSignMs;
+    this.#isWrite = isWrite(request);
+    this.#longestMs =
+      late === undefined
+        ? heldMsOf(request) + hedgeMsOf(context, request)
+        : Math.max(late.#sentAt + late.#longestMs - this.#sentAt, limits.gateway.hedgeAgainMs);
+    // The answer to a later copy may include a takeover, so it is neither expected nor counted as usual.
+    const kind = late !== undefined || isMarkedWrite(context, request) ? null : kindOf(request);
+    this.#patience = kind === null ? null : this.#times.patience[kind];
+    if (this.#patience === null) return;
+    // A replica that was late, and has not answered since, probably still hangs.
+    const wasLate = context.memory.unreachable.size > 0 && context.memory.unreachable.get(context, region);
+    const longestMs = wasLate ? 0 : this.#patience.longestMs(this.#sentAt);
+    if (longestMs !== null && patienceMs(longestMs) < firstSignMs) this.#measuredMs = patienceMs(longestMs);
+  }
+
+  get needsSigns(): boolean {
+    return this.#measuredMs === null;
+  }
+
+  /** The encoded request has turned out to be large. */
+  markLarge(): void {
+    this.#patience = this.#measuredMs = null;
+  }
+
+  /** The replica has given a sign of life, and will give the next one within `nextMs`. */
+  alive(nextMs: number): void {
+    this.#nextSignBy = this.#context.now() + nextMs + limits.log.slowMs;
+  }
+
+  answered(reply: ClientReply | null): void {
+    if (reply === null || reply.type === "failed") return;
+    const now = this.#context.now();
+    // A very late answer shows a pause that is over. It shall not make the gateway patient for long.
+    this.#patience?.answered(now, Math.min(now - this.#sentAt, firstSignMs));
+    if (this.#isWrite) this.#times.wroteAt = now;
+  }
+
+  /** When the answer is late, unless the replica gives a further sign of life. */
+  get dueAt(): number {
+    const [context, times] = [this.#context, this.#times];
+    const forBytesMs = workMs(times.unansweredBytes(context.now()), replicasOf(context).length);
+    if (this.#measuredMs !== null) return this.#sentAt + this.#measuredMs + forBytesMs;
+    // A replica that completes writes is only busy, and a copy would add to its work.
+    const latestAt = Math.max(this.#sentAt, this.#isWrite ? times.wroteAt : 0) + this.#longestMs;
+    return times.givesSignsOfLife ? Math.min(latestAt, this.#nextSignBy + forBytesMs) : latestAt;
+  }
+}
+
+function hedgeMsOf(context: RequestContext, request: ClientRequest): number {
+  if (request.type === "read" && request.consistency.type === "local") return limits.gateway.localHedgeMs;
+  return isMarkedWrite(context, request) ? limits.gateway.renewalHedgeMs : limits.gateway.hedgeMs;
+}
+
+/** @returns the first of the answers, or null once the time is `dueAt()`, which may move meanwhile. */
+export const firstOf = <Answer>(
+  context: RequestContext,
+  answers: Iterable<Promise<Answer>>,
+  dueAt: () => number,
+): Promise<Answer | null> =>
+  new Promise((resolve, reject) => {
+    let cancel = (): void => undefined;
+    const look = (wasDue: boolean): void => {
+      const leftMs = dueAt() - context.now();
+      if (leftMs <= 0 && wasDue) return resolve(null);
+      // After a pause of this process, timers fire before the messages that have arrived. So it looks once more.
+      cancel = context.after(Math.max(0, leftMs), () => look(leftMs <= 0));
+    };
+    look(false);
+    for (const answer of answers) void answer.then(resolve, reject).then(() => cancel());
+  });
