@@ -74,7 +74,8 @@ export class Barriers<Reader> {
   }
 
   /**
-   * Adds a reader to the next barrier. R2: a barrier that has sent a message may miss writes before the read.
+   * Adds a reader to the next barrier, never to one that has already asked the acceptors (R2). Suppose that they report
+   * slot 7, a write is then chosen for slot 8, and this read arrives after that. The target 7 would hide the write.
    * @param asksAll true to ask all acceptors at once, which shows those that do not answer.
    */
   join(reader: Reader, asksAll = false): void {
