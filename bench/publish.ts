@@ -10,7 +10,7 @@ import { readChoice, readFlags, readList } from "../src/cli/flags.ts";
 import { CommandError, explain } from "../src/program/errors.ts";
 import { machine, print } from "../test/support/measuring/report.ts";
 import { pause } from "../test/support/processes/gateway.ts";
-import { filesOf, type Conditions, type Part } from "./publish/pages.ts";
+import { filesOf, outageRounds, type Conditions, type Part } from "./publish/pages.ts";
 import { progress, timed, whole, type Report } from "./run.ts";
 
 /** Those that need other programs come first, so that a missing one is noticed early. */
@@ -27,8 +27,12 @@ const parts = [
   "backup",
   "fleet",
 ];
-/** Six rounds give each pair of a leader and a follower once. */
-const fullFlags: Readonly<Record<string, readonly string[]>> = { outage: ["--rounds", "6"] };
+/** These flags keep the whole run at about 40 minutes. */
+const fullFlags: Readonly<Record<string, readonly string[]>> = {
+  outage: ["--rounds", String(outageRounds), "--seconds", "4"],
+  backup: ["--keys", "500000"],
+  fleet: ["--instances", "1000", "--minutes", "1"],
+};
 /** A commit that changes none of these leaves the saved results valid. */
 const measuredPaths = ["src", "workers", "bench", "scripts", "test/support", "package-lock.json"];
 const directory = ".cache/bench";

@@ -17,6 +17,9 @@ export interface Part {
   readonly report: Report;
 }
 
+/** Six rounds give each pair of a leader and a follower once. */
+export const outageRounds = 6;
+
 const pages = ["README.md", "docs/operating/performance.md", "docs/internals/measurements.md"];
 const block = /^(<!-- measured: (\S+) -->)$[^]*?^(<!-- end -->)$/gm;
 
@@ -25,7 +28,8 @@ function required<Figure>(figure: Figure | undefined, name: string): Figure {
   return figure;
 }
 
-const wrapped = (text: string): string => text.replaceAll(/(.{1,136})(?: |$)/g, "$1\n").trimEnd();
+/** Never breaks a line between a number and its unit `s`. */
+const wrapped = (text: string): string => text.replaceAll(/(.{1,136})(?: (?!s\b)|$)/g, "$1\n").trimEnd();
 
 function headline(ratios: readonly Ratio[], pauses: readonly Pause[]): string {
   const ratioOf = (group: string, load: string, clients: number): string => {
@@ -72,14 +76,17 @@ export function filesOf(
   const warning = doubt === "" ? "" : `These figures are rough: the run ${doubt}.`;
   const warned = (text: string): string => (warning === "" ? text : `**${warning}**\n\n${text}`);
   const command = `npm run bench -- publish${isQuick ? " --quick" : ""}`;
+  const hangs = `Each kind of hang was measured ${isQuick ? "once" : `${outageRounds} times`}.`;
+  const place = `These figures are from one machine with ${machine.split(" (")[0]}, which runs the clients and all servers.`;
   const blocks = new Map([
     ...reports.flatMap(({ tables }) => Object.entries(tables).map(([name, rows]) => [name, markdownOf(rows)] as const)),
-    ["headline", warned(headline(ratios, pauses))],
+    ["headline", warned(`${wrapped(`${place} ${hangs}`)}\n\n${headline(ratios, pauses)}`)],
+    ["warning", warned("").trimEnd()],
     [
       "run",
       warned(
         wrapped(
-          `\`${command}\` measured commit ${commit} on a Linux machine with ${machine}. The other programs were ${programs}.`,
+          `\`${command}\` measured commit ${commit} on a Linux machine with ${machine}. It compared Synod with ${programs}. ${hangs}`,
         ),
       ),
     ],

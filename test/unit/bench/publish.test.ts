@@ -1,0 +1,76 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { Comparison } from "../../../bench/comparison.ts";
+import { outageChart, throughputChart } from "../../../bench/publish/charts.ts";
+import { filesOf } from "../../../bench/publish/pages.ts";
+import type { Report } from "../../../bench/run.ts";
+
+const conditions = { commit: "abc", machine: "2 cores", isQuick: false };
+const [short, long] = [
+  { medianMs: 500, worstMs: 1_000 },
+  { medianMs: 1_500, worstMs: 2_000 },
+];
+const pauses = ["decision", "put"].map((call) => ({ call, synod: short, etcd: long }));
+const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
+  ["decisions", "puts", "linearizable gets", "calls", "jobs done"].flatMap((load) =>
+    [1, 63, 64].map((clients) => ({ group, load, clients, ratio: clients / 100 })),
+  ),
+);
+const names =
+  "outage other-outages latency library http resident bridge enqueue jobs bursts start growth limits backup fleet";
+const tables = Object.fromEntries(names.split(" ").map((name) => [name, [["Name"], [`$& ${name}`]]]));
+const report: Report = { tables, ratios, pauses, programs: ["etcd 1"] };
+
+const readPage = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
+const publish = (changes: Partial<Report> = {}, wasBusy = false, read = readPage) =>
+  filesOf(conditions, [{ conditions, wasBusy, report: { ...report, ...changes } }], read);
+
+test("a ratio is the median of the rounds' ratios", async () => {
+  const comparison = new Comparison("http", "etcd", 3);
+  const sides = [
+    [100, 300, 200],
+    [200, 600, 100],
+  ].map((rates) => async (round: number) => rates[round] ?? 0);
+  await comparison.add("puts", 1, sides);
+  expect(comparison.tables["http"]?.[1]).toEqual(["puts", "1", "200", "200", "0.50"]);
+});
+
+test("a run replaces the blocks of the manual, and keeps the text around them", () => {
+  const files = publish();
+  const around = (text = ""): string => text.replaceAll(/^<!-- measured:[^]*?^<!-- end -->/gm, "");
+  for (const [path, text] of files) if (path.endsWith(".md")) expect(around(text)).toBe(around(readPage(path)));
+  expect(files.get("docs/operating/performance.md")).toContain(
+    "outage -->\n\n| Name |\n|---|\n| $& outage |\n\n<!-- end",
+  );
+  expect(files.get("docs/operating/performance.md")).toContain("commit abc");
+  expect(files.get("README.md")?.replaceAll(/\s+/g, " ")).toContain("longest put takes 0.50 s, and 1.5 s in etcd");
+  expect(publish({}, false, (path) => files.get(path) ?? "")).toEqual(files);
+});
+
+test("the pages and the charts say if the machine was busy", () => {
+  const warned = (wasBusy: boolean): number =>
+    [...publish({}, wasBusy).values()].filter((text) => text.includes("shared the machine")).length;
+  expect([warned(false), warned(true)]).toEqual([0, 5]);
+});
+
+test.each<[Partial<Report>, string]>([
+  [{ tables: {} }, "has not measured the block"],
+  [{ tables: { ...tables, other: [] } }, "no page has a block for other"],
+  [{ ratios: [] }, "has not measured library"],
+  [{ pauses: [] }, "has not measured decision"],
+])("nothing is written if results and pages do not match (%#)", (changes, message) => {
+  expect(() => publish(changes)).toThrow(message);
+});
+
+const barsOf = (chart: string): readonly string[] =>
+  [...chart.matchAll(/width="(\d+)" height="12" class="(\w+)"/g)].map(([, length, colour]) => `${colour} ${length}`);
+
+test("half and twice the rate have bars of the same length", () => {
+  const shown = [0.5, 2, 4].map((ratio) => ({ group: "http", load: `<${ratio}>`, clients: 63, ratio }));
+  expect(barsOf(throughputChart(shown, ""))).toEqual(["orange 44", "blue 44", "blue 88"]);
+  expect(throughputChart(shown, "")).toContain("&lt;4>");
+});
+
+test("the bars of an outage begin at zero", () => {
+  expect(barsOf(outageChart(pauses.slice(1), ""))).toEqual(["blue 105", "grey 315"]);
+});
