@@ -1,7 +1,7 @@
 /**
  * The lines of a backup: one JSON object for each row of the store, and for each decision (a value that Paxos chooses
  * once, outside of the log). Every later version must read these lines, so the names of fields and key spaces never
- * change. A new field or key space needs a new `backupFormat`.
+ * change. A new field or key space needs a new `backupFormat`, and a case in `wrapping.ts`.
  */
 import * as v from "valibot";
 import { packOutcome, readOutcome } from "../store/commands/outcome-codec.ts";
@@ -16,6 +16,7 @@ import { limits } from "../support/limits.ts";
 import { textForJson } from "../wire/bytes-field.ts";
 import type { Proposal } from "../wire/decision-value.ts";
 import { ballotSchema } from "../wire/envelope.ts";
+import { unwrapped } from "./wrapping.ts";
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const text = v.pipe(
@@ -35,7 +36,7 @@ const entryFields = {
   lease: v.exactOptional(name),
 };
 
-const lineSchema = v.variant("type", [
+export const lineSchema = v.variant("type", [
   v.strictObject({ type: v.literal("key"), ...entryFields }),
   // An internal key, such as a lock's entry or a service. `space` names its key space.
   v.strictObject({ type: v.literal("record"), space: text, ...entryFields }),
@@ -93,6 +94,8 @@ export interface SavedDecision {
 export interface EncodedRow {
   readonly type: "row";
   readonly encoded: string;
+  /** The line without its wrapping, which a server before 0.6.0 would not remove. */
+  readonly json: string;
 }
 
 function keyJson(key: string): Pick<Extract<Line, { type: "key" }>, "key" | "keyEncoding"> {
@@ -160,7 +163,8 @@ export const decisionLine = (id: string, proposal: Proposal, ballot?: Ballot): L
 export function readLine(json: string): EncodedRow | SavedDecision | Malformed {
   const parsed = parseJson(json);
   if (parsed === undefined) return malformed("it is not JSON");
-  const read = v.safeParse(lineSchema, parsed, { abortEarly: true });
+  const plain = unwrapped(parsed);
+  const read = v.safeParse(lineSchema, plain, { abortEarly: true });
   if (!read.success) return malformed(`the field ${v.getDotPath(read.issues[0]) ?? "type"} is missing or invalid`);
   const line = read.output;
   if (line.type === "decision") {
@@ -177,7 +181,7 @@ export function readLine(json: string): EncodedRow | SavedDecision | Malformed {
   const row = rowOf(line);
   const encoded = row === null ? null : encodeRow(row);
   if (encoded === null || decodeRows(`[${encoded}]`) === null) return malformed(`it is no valid ${line.type}`);
-  return { type: "row", encoded };
+  return { type: "row", encoded, json: plain === parsed ? json : JSON.stringify(plain) };
 }
 
 const bytesIn = (field: string, encoding: "base64" | undefined): Uint8Array | null =>

@@ -12,13 +12,9 @@ import { sha256 } from "./bytes.ts";
 /** The newest format. Synod reads all formats up to this one, and each has a fixture in the tests. */
 export const backupFormat = 2;
 
-/**
- * The format in which a backup is written. Format 2 adds ballots to decisions (values that Paxos chooses once), and
- * only a backup of a single region has those ballots. It also adds rate limits. Backups with neither keep format 1, so
- * that version 0.3.0 can read them.
- */
-export const formatOf = (replica: string | null, counts: Manifest["counts"]): number =>
-  (replica !== null && counts["decision"] !== undefined) || counts["rate-limit"] !== undefined ? 2 : 1;
+/** The oldest format that has the line. A backup gets the oldest format that has all its lines. */
+export const formatOf = (line: { readonly type: string }): number =>
+  line.type === "rate-limit" || "ballot" in line ? 2 : 1;
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const time = v.pipe(whole, v.maxValue(latestTime));

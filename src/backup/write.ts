@@ -5,6 +5,7 @@ import { backupName, manifestFile, partFile, type BackupPlace, type WritableArch
 import { gzip, sha256 } from "./bytes.ts";
 import { encodeManifest, formatOf, type Manifest } from "./manifest.ts";
 import { verifyChecksums } from "./read.ts";
+import { unwrapped } from "./wrapping.ts";
 
 export interface FetchedPage {
   /** When the backup began, in ms since 1970. This field and the next three are equal in all pages of a backup. */
@@ -70,10 +71,14 @@ async function writeFiles(
   parts: Parts,
 ): Promise<Manifest | "gone" | "empty"> {
   const counts: Record<string, number> = {};
-  let lines = 0;
+  let [lines, format] = [0, 1];
   for (let page: FetchedPage | "gone" | null = first; page !== null;) {
     if (page === "gone") return page;
-    for (const { type, space = type } of page.lines) counts[space] = (counts[space] ?? 0) + 1;
+    for (const line of page.lines) {
+      const { type, space = type } = unwrapped(line);
+      counts[space] = (counts[space] ?? 0) + 1;
+      format = Math.max(format, formatOf(line));
+    }
     lines += page.lines.length;
     source.onProgress?.(lines);
     // The replica reads the next page while this one is compressed.
@@ -87,7 +92,7 @@ async function writeFiles(
   if (slot === 0 && lines === 0 && source.keepsEmpty !== true) return "empty";
   const { namespace, replica } = source;
   return parts.finish({
-    format: formatOf(replica, counts),
+    format,
     version,
     ...(history !== undefined && { history }),
     namespace,

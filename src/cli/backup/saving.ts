@@ -1,5 +1,6 @@
 /** Reads the pages of a new backup from a deployment, and writes them to an archive. */
 import { DamagedBackup, type WritableArchive } from "../../backup/archive.ts";
+import { unwrapped } from "../../backup/wrapping.ts";
 import { writeBackup, type FetchedPage, type BackupSource } from "../../backup/write.ts";
 import { SynodError } from "../../client/index.ts";
 import type { BackupPageJson } from "../../client/json-types.ts";
@@ -21,7 +22,7 @@ async function requestPage(session: BackupSession, wanted: Wanted, cursor: strin
   const first = replica === null ? {} : { replica, ...(withVotes && { votes: "true" }) };
   const query = new URLSearchParams(cursor === null ? first : { cursor }).toString();
   const path = query === "" ? "/backup" : `/backup?${query}`;
-  return session.send<BackupPageJson>(namespace, { method: "GET", path }).catch(async (error: unknown) => {
+  const page = await session.send<BackupPageJson>(namespace, { method: "GET", path }).catch(async (error: unknown) => {
     // Version 0.3.0 refuses the parameter `votes`, so the request is repeated without it. A recovery in the same
     // deployment still keeps the votes, because it takes them directly from the surviving regions.
     if (!withVotes || !SynodError.is(error, "invalid-query")) throw error;
@@ -29,6 +30,7 @@ async function requestPage(session: BackupSession, wanted: Wanted, cursor: strin
     session.note(`version 0.3.0 cannot copy the decisions of ${namespace} in ${replica}, so ${effect}`);
     return requestPage(session, { ...wanted, withVotes: false }, cursor);
   });
+  return { ...page, lines: page.lines.map(unwrapped) };
 }
 
 /** The pages of a new backup, which is not saved. */

@@ -16,9 +16,10 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { backupName, timeOfBackup } from "../../../src/backup/archive.ts";
 import { gunzip, gzip, sha256 } from "../../../src/backup/bytes.ts";
-import { lineOf, readLine } from "../../../src/backup/lines.ts";
+import { lineOf, readLine, type Line } from "../../../src/backup/lines.ts";
 import { encodeManifest, type Manifest } from "../../../src/backup/manifest.ts";
 import { finishedManifest, pagesOf, verifyBackup } from "../../../src/backup/read.ts";
+import { wrapped } from "../../../src/backup/wrapping.ts";
 import { writeBackup, type FetchedPage, type BackupSource } from "../../../src/backup/write.ts";
 import { newest, sourceOf } from "../../../src/cli/backup/choose.ts";
 import { directoryArchive, openDirectory } from "../../../src/cli/backup/directory.ts";
@@ -202,6 +203,21 @@ describe("lines", () => {
     expect(read.type === "row" && decodeRows(`[${read.encoded}]`)?.map(lineOf)).toEqual([line]);
   });
 
+  const newer: readonly Line[] = [
+    { type: "lease", id: "7", ttlMs: 1000, granted: false, expires: 9000 },
+    { type: "rate-limit", id: 'ä/"', limit: 5, perMs: 1000, entries: [[1, 2, 1001]] },
+    { type: "outcome", id: "o", deadline: 9, result: ["t", 3, 1, [["t", 1, [["a", 5]]]]] },
+  ];
+
+  test("[Y8] a scheduled backup has wrapped lines in format 1, but counts and restores what they wrap", async () => {
+    const { archive, place, manifest } = await written([newer.map(wrapped)]);
+    expect(manifest).toMatchObject({ format: 1, counts: { lease: 1, "rate-limit": 1, outcome: 1 } });
+    const restored: string[] = [];
+    for await (const { lines } of pagesOf(archive, place, manifest)) restored.push(...lines);
+    expect(restored.map((line): unknown => JSON.parse(line))).toEqual(newer);
+    for (const line of newer) expect(wrapped(line)).not.toEqual(line);
+  });
+
   test.each<[object, string]>([
     [{ type: "table" }, "the field type"],
     [{ ...entry("a"), colour: 1 }, "the field colour"],
@@ -212,6 +228,7 @@ describe("lines", () => {
     [{ ...entry("a"), type: "record", space: "new" }, "no valid record"],
     [{ type: "job-row", space: "run", key: "w", value: "{}", modRevision: 3 }, "no valid job-row"],
     [{ type: "outcome", id: "o", deadline: 9, result: ["?"] }, "no valid outcome"],
+    [{ type: "outcome", id: "wrapped", deadline: 0, result: ["t", 0, 1, [["p", ["k", "t{"]]]] }, "no valid outcome"],
     [{ ...decision, id: "ä".repeat(129) }, "no valid decision"],
     [{ ...decision, value: "x".repeat(limits.requests.decisionValueBytes + 1) }, "no valid decision"],
   ])("invalid line %#", (line, reason) => expect(JSON.stringify(readLine(JSON.stringify(line)))).toContain(reason));

@@ -3,7 +3,8 @@
  * that the acceptors store). The cursor holds all that a later page needs, so any gateway can continue (SPEC Y8).
  */
 import * as v from "valibot";
-import { decisionLine, lineOf, type Line } from "../../../src/backup/lines.ts";
+import { decisionLine, lineOf } from "../../../src/backup/lines.ts";
+import { wrapped, type AnyLine } from "../../../src/backup/wrapping.ts";
 import type { FetchedPage } from "../../../src/backup/write.ts";
 import type { BackupPage } from "../../../src/store/snapshot/open-backups.ts";
 import { decodeRows } from "../../../src/store/snapshot/snapshot-rows.ts";
@@ -40,7 +41,7 @@ const cursorSchema = v.strictObject({
 
 type Cursor = v.InferOutput<typeof cursorSchema>;
 type Reading = Omit<Extract<Cursor["next"], { type: "rows" }>, "type" | "cursor">;
-export type Lines = FetchedPage & { readonly lines: readonly Line[] };
+export type Lines = FetchedPage & { readonly lines: readonly AnyLine[] };
 
 const anyAge = { type: "local", maxAgeMs: null } as const;
 
@@ -91,7 +92,10 @@ async function askOne(context: RequestContext, region: string, id: string, curso
 function linesOf(state: Cursor["state"], reading: Reading, page: BackupPage): Lines {
   const rows = decodeRows(page.rows);
   if (rows === null) throw new Problem("unknown-semantics", "the replica runs a newer version than this gateway");
-  const lines = rows.map(lineOf).filter((line) => line !== null);
+  const lines = rows
+    .map(lineOf)
+    .filter((line) => line !== null)
+    .map(wrapped);
   if (page.next !== null) return pageWith(state, lines, { ...reading, type: "rows", cursor: page.next });
   if (reading.withVotes === true) return pageWith(state, lines, { type: "votes", region: reading.region, after: null });
   return pageWith(state, lines, reading.withDecisions ? { type: "decisions", after: null } : null);
@@ -113,7 +117,7 @@ async function decisionsAfter(
   return pageWith(state, lines, next === null ? null : { ...from, after: next });
 }
 
-const pageWith = (state: Cursor["state"], lines: readonly Line[], next: Cursor["next"] | null): Lines => ({
+const pageWith = (state: Cursor["state"], lines: readonly AnyLine[], next: Cursor["next"] | null): Lines => ({
   ...state,
   lines,
   cursor: next === null ? null : base64Of(utf8(JSON.stringify({ state, next }))),

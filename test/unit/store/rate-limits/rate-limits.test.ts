@@ -178,7 +178,7 @@ describe("the rows", () => {
     const backup = backUp(source);
     const entries = [[source.now, 5, source.now + 60_000]];
     expect(backup.pages.flat()).toEqual([{ type: "rate-limit", id: "login/ada", limit: 5, perMs: 60_000, entries }]);
-    expect(formatOf(null, { "rate-limit": 1 })).toBe(2);
+    expect(backup.pages.flat().map(formatOf)).toEqual([2]);
     target.now = source.now + 20_000;
     expect(take(restore(target, backup))).toMatchObject({ allowed: false, retryAfterMs: 40_000 });
   });
