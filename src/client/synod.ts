@@ -25,7 +25,7 @@ import { electionInfo, leadersOf, lockInfo, removeEntry } from "./locks/inspecti
 import type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
 import { holdLease, type Lease } from "./locks/lease.ts";
 import { defaultTtl, waitListPath, stand, takeLock, type LockOptions, type StandOptions } from "./locks/wait-list.ts";
-import { Once, type OnceResultOptions, type OnceWork } from "./once/once.ts";
+import { Once, type OnceSettings, type OnceWork } from "./once/once.ts";
 import {
   callRules,
   checkArgument,
@@ -37,7 +37,13 @@ import {
   type CallOptions,
 } from "./arguments/options.ts";
 import { Limiter, locateInLimit } from "./rate-limits/limiter.ts";
-import type { LimitOptions, LimitResult, PeekLimitOptions, RefundLimitOptions } from "./rate-limits/options.ts";
+import type {
+  FullLimitResult,
+  LimitOptions,
+  LimitResult,
+  PeekLimitOptions,
+  RefundLimitOptions,
+} from "./rate-limits/options.ts";
 import { read, readPages, readRules, type ReadOptions } from "./transport/reads.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
@@ -85,7 +91,7 @@ export interface SynodOptions {
    * then go to the region nearest to the visitor. A client with an address ignores this option. Default: calls through a
    * binding go to the first of Synod's regions.
    */
-  readonly near?: Request | { readonly cf?: unknown } | undefined;
+  readonly near?: globalThis.Request | { readonly cf?: unknown } | undefined;
 }
 
 /** The address together with the options of the constructor, for `new Synod({ url, token })`. */
@@ -169,7 +175,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * @throws {SynodError} `invalid-value` if the result is too large, or cannot be converted to JSON.
    * @throws {SynodError} `invalid-value` if the key has a value that `once` did not store, such as a value from `put`.
    */
-  async once<Result>(key: string, options: OnceResultOptions<Result>, work: OnceWork<Result>): Promise<Result> {
+  async once<Result>(key: string, options: OnceSettings<Result>, work: OnceWork<Result>): Promise<Result> {
     return this.#once.call(key, options, work);
   }
 
@@ -296,6 +302,9 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * regions. A refused call does not throw, so check `allowed` in the result.
    * @param name Says who or what is limited, such as `login/ada`. You do not have to create the rate limit first.
    */
+  limit<Full extends FullLimitResult = FullLimitResult>(name: string, options: LimitOptions): Promise<Full>;
+  /** @released A test double may leave out `resetAfter`, because the compiler ignores the type parameters of overloads. */
+  limit<_Full extends FullLimitResult = FullLimitResult>(name: string, options: LimitOptions): Promise<LimitResult>;
   async limit(name: string, options: LimitOptions): Promise<LimitResult> {
     return this.#limits.take(name, options);
   }
@@ -303,6 +312,15 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   /**
    * Checks whether `synod.limit` would allow a call now, without taking permits. Each call sends a request to Synod.
    */
+  peekLimit<Full extends FullLimitResult = FullLimitResult>(
+    name: string,
+    options: PeekLimitOptions & ReadOptions,
+  ): Promise<Full>;
+  /** @released A test double may leave out `resetAfter`, because the compiler ignores the type parameters of overloads. */
+  peekLimit<_Full extends FullLimitResult = FullLimitResult>(
+    name: string,
+    options: PeekLimitOptions & ReadOptions,
+  ): Promise<LimitResult>;
   async peekLimit(name: string, options: PeekLimitOptions & ReadOptions): Promise<LimitResult> {
     return this.#limits.peek(name, options);
   }

@@ -1,137 +1,33 @@
 /**
- * The client's JSON types as 0.2.0 exported them. Programs read such values and build them, so each current type must be
- * assignable in both directions and keep all fields. `npm run typecheck` checks this file.
+ * Programs for releases that rely on how the compiler infers types, which `test/compatibility/exported-types.ts` cannot
+ * compare. `npm run typecheck` checks this file.
  */
-import type * as Current from "../../src/client/index.ts";
+import type { LimitResult, OnceOptions, Synod } from "../../src/client/index.ts";
 
-interface EnqueueOptions {
-  readonly key?: string | undefined;
-  readonly group?: string | undefined;
-  readonly priority?: number | undefined;
-  readonly delay?: number | undefined;
-  readonly attempts?: number | undefined;
-}
+const allowed: LimitResult = { allowed: true, remaining: 1, retryAfter: 0, retryAfterMs: 0 };
 
-interface QueueSettings {
-  readonly lease?: number;
-  readonly attempts?: number;
-  readonly concurrency?: number | null;
-  readonly perGroup?: number | null;
-  readonly startWithin?: number;
-}
-
-interface QueueShown extends QueueSettings {
-  readonly jobs: Readonly<Record<"waiting" | "running" | "done" | "dead" | "cancelled", number>>;
-}
-
-interface AddResult {
-  readonly id: string;
-  readonly status: 200 | 201 | 422;
-}
-
-type ScheduleSettings = {
-  readonly cron: string;
-  readonly zone: string;
-  readonly missed?: "latest" | "skip" | "all";
-  readonly overlap?: "allow" | "skip" | "replace";
-  readonly jitter?: number;
-} & (
-  | { readonly job: { readonly queue: string; readonly data?: unknown } & Omit<EnqueueOptions, "key" | "delay"> }
-  | {
-      readonly run: { readonly workflow: string; readonly input?: unknown } & Pick<
-        EnqueueOptions,
-        "group" | "priority"
-      >;
-    }
-);
-
-type ScheduleShown = ScheduleSettings & {
-  readonly started: number;
-  readonly skipped: number;
-  readonly next: readonly { readonly at: string; readonly local: string; readonly note?: string }[];
+export const doubleFor040: Pick<Synod, "limit" | "peekLimit" | "once"> = {
+  limit: async (name, { limit }) => ({ ...allowed, remaining: limit - name.length }),
+  peekLimit: async () => allowed,
+  async once(_, options, work) {
+    const { lockTtl = 0 }: OnceOptions = options;
+    return work(AbortSignal.timeout(options.ttl * 1000 + lockTtl));
+  },
 };
 
-interface JobStep {
-  readonly queue: string;
-  readonly attempts?: number;
-  readonly each?: string;
-  readonly chunk?: number;
-  readonly tolerate?: number;
-  readonly concurrency?: number;
-  readonly key?: string;
+export const doubleFor050: Pick<Synod, "once"> = {
+  async once(_, options, work) {
+    const result = await work(AbortSignal.timeout(1000));
+    // oxlint-disable-next-line typescript/no-unsafe-call -- `ttl` is `any` in a test double
+    if (typeof options.ttl === "function") options.ttl(result);
+    return result;
+  },
+};
+
+export async function programFor050(synod: Synod, given: LimitResult): Promise<number> {
+  const taken: { readonly resetAfter: number } = await synod.limit("a", { limit: 1, per: 1 });
+  const token = await synod.once("a", { ttl: (result) => result.expiresIn }, () => ({ expiresIn: 60 }));
+  // @ts-expect-error -- a caller's `ttl` is still checked
+  await synod.once("a", { ttl: "1h" }, () => 1);
+  return taken.resetAfter * given.resetAfter * token.expiresIn;
 }
-
-type Step = { readonly after?: readonly string[] } & (
-  | JobStep
-  | { readonly event: string; readonly within?: number }
-  | { readonly sleep: number }
-  | { readonly until: string }
-);
-
-type RunState = "running" | "done" | "failed" | "cancelled";
-
-interface StepShown {
-  readonly state: "pending" | RunState;
-  readonly result?: unknown;
-  readonly error?: string;
-}
-
-interface RunShown {
-  readonly id: string;
-  readonly state: RunState;
-  readonly version: number;
-  readonly error?: string;
-  readonly steps: Readonly<Record<string, StepShown>>;
-}
-
-interface Part {
-  readonly index: number;
-  readonly state?: string;
-  readonly job?: string;
-  readonly result?: unknown;
-  readonly error?: string;
-  readonly sameAs?: number;
-}
-
-interface Instance {
-  readonly instance: string;
-  readonly address: string;
-  readonly port: number;
-  readonly protocol: "tcp" | "udp";
-  readonly tags: readonly string[];
-  readonly meta: Readonly<Record<string, string>>;
-  readonly weights: { readonly passing: number; readonly warning: number };
-  readonly region: string;
-  readonly status: "passing" | "warning" | "critical";
-  readonly suspect: boolean;
-}
-
-interface JobShown {
-  readonly id: string;
-  readonly state: "waiting" | "running" | "cancelling" | "done" | "dead" | "cancelled";
-  readonly result?: unknown;
-  readonly attempts: number;
-  readonly errors?: readonly { readonly attempt: number; readonly at: number; readonly message: string }[];
-  readonly progress?: number;
-}
-
-type Fits<From, To> = [From] extends [To] ? true : false;
-type Keeps<Old, New> = Fits<Old, New> | Fits<New, Old> | Fits<keyof Old, keyof New>;
-type AllHold<Checks extends readonly true[]> = Checks;
-
-export type Kept = AllHold<
-  [
-    Keeps<EnqueueOptions, Current.EnqueueOptions>,
-    Keeps<QueueSettings, Current.QueueSettings>,
-    Keeps<QueueShown, Current.QueueShown>,
-    Keeps<AddResult, Current.AddResult>,
-    Keeps<ScheduleSettings, Current.ScheduleSettings>,
-    Keeps<ScheduleShown, Current.ScheduleShown>,
-    Keeps<Step, Current.Step>,
-    Keeps<RunShown, Current.RunShown>,
-    Keeps<Part, Current.Part>,
-    Keeps<Instance, Current.Instance>,
-    Keeps<JobShown, Current.JobShown>,
-    Keeps<ScheduleShown, Awaited<ReturnType<Current.Schedule["put"]>>>,
-  ]
->;

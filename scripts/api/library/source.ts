@@ -123,6 +123,8 @@ function membersIn(module: Module, owner: string, nodes: readonly Element[]): re
   const members = nodes.flatMap((node) => memberIn(module, owner, node) ?? []);
   return [...Map.groupBy(members, ({ name }) => name).values()].flatMap(([first, ...others]) => {
     if (first === undefined) return [];
+    // Overloads that exist for programs of earlier releases are shown as the implementation.
+    if (others[0]?.comment.startsWith("@released")) return { ...first, signatures: others.at(-1)?.signatures ?? [] };
     return { ...first, signatures: [first, ...others.slice(0, -1)].flatMap(({ signatures }) => signatures) };
   });
 }
@@ -150,6 +152,7 @@ export function membersOf({ module, node, name, type }: Declaration): readonly M
 
 /** The members of all parts of an intersection or a union. Empty for a type that is not an object. */
 export function membersOfType(module: Module, type: TSType | undefined): readonly Member[] {
+  if (type?.type === "TSParenthesizedType") return membersOfType(module, type.typeAnnotation);
   if (type?.type === "TSTypeLiteral") return membersIn(module, "", type.members);
   if (type?.type === "TSIntersectionType" || type?.type === "TSUnionType")
     return distinct(type.types.flatMap((part) => membersOfType(module, part)));

@@ -1,5 +1,6 @@
 /** Operations on single keys, alone or in a batch, and their results. Sends nothing. */
 import { invalid, problem, type SynodError } from "../error.ts";
+import type { Unchecked } from "../jobs/typed-queues.ts";
 import type { BatchResultJson } from "../json-types.ts";
 import {
   callRules,
@@ -88,7 +89,7 @@ export interface Operation<Result> {
   /** The operation as JSON for `POST /batch`. */
   readonly body: object;
   /** Converts the server's response for this operation into the operation's result, or into an error. */
-  readonly resultOf: (json: BatchResultJson) => Result | SynodError;
+  readonly resultOf: (json: BatchResultJson | Unchecked) => Result | SynodError; // oxlint-disable-line typescript/no-redundant-type-constituents -- earlier releases had other forms of the response
 }
 
 const revisionRule: Rule = ["{ revision }", (value) => is.integer(0)[1]((Object(value) as Partial<Entry>).revision)];
@@ -132,7 +133,7 @@ export const putOperation = (key: Bytes, value: Bytes, options: PutOptions & Exp
 const counterRule = is.integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 export const addRules = { ...callRules, min: counterRule, max: counterRule, lease: is.string, ttl: ttlRule } as const;
 
-const sumIn: Operation<number | null>["resultOf"] = (json) => {
+const sumIn = (json: BatchResultJson): number | null | SynodError => {
   if (!("problem" in json)) return (json as { readonly value: number }).value;
   return json.problem.code === "out-of-bounds" ? null : problem({ ...json.problem });
 };
@@ -161,7 +162,8 @@ export const op = {
       isWrite: false,
       body: { get: keyFields(key) },
       // Creates no error for a missing key, because a stack trace costs more than the rest of the call.
-      resultOf: (json) => ("problem" in json && json.problem.code === "key-not-found" ? null : entryIn(json)),
+      resultOf: (json: BatchResultJson) =>
+        "problem" in json && json.problem.code === "key-not-found" ? null : entryIn(json),
     };
   },
   /** Creates an operation that writes one key. */

@@ -2,6 +2,7 @@
 import { rateLimitLimits } from "../../support/limits/rate-limits.ts";
 import type { Demand, Standing } from "../../support/memory/refusal-memory.ts";
 import { invalid, type SynodError } from "../error.ts";
+import type { Unchecked } from "../jobs/typed-queues.ts";
 import { callRules, is, orDigits, type CallOptions } from "../arguments/options.ts";
 
 /** A rate limit, and what a call needs of it. */
@@ -60,15 +61,24 @@ export interface LimitResult {
   readonly retryAfter: number;
   /** The time until enough permits are available, in milliseconds. */
   readonly retryAfterMs: number;
-  /** The time until all permits are available again if no further call takes any, rounded up to whole seconds. */
-  readonly resetAfter: number;
-  /** The time until all permits are available again, in milliseconds. */
-  readonly resetAfterMs: number;
+  /**
+   * The time until all permits are available again if no further call takes any, rounded up to whole seconds. The
+   * library always sets this number. A test double may leave it out.
+   */
+  readonly resetAfter?: Unchecked;
+  /** The same time in milliseconds. */
+  readonly resetAfterMs?: Unchecked;
   /**
    * The error of the failed request. Present only if Synod was unreachable, and the option `ifUnreachable` has decided
    * the value of `allowed`.
    */
   readonly error?: SynodError;
+}
+
+/** The result as the library returns it. `Untyped` in `released.ts` explains the types in `LimitResult`. */
+export interface FullLimitResult extends LimitResult {
+  readonly resetAfter: number;
+  readonly resetAfterMs: number;
 }
 
 const { permits, perSeconds } = rateLimitLimits;
@@ -97,7 +107,7 @@ export function demandOf(method: string, { limit, per, cost = 1 }: PeekLimitOpti
   return { limit, perMs: Math.round(per * 1000), cost };
 }
 
-export const resultOf = ({ remaining, retryAfterMs, resetAfterMs }: Standing): LimitResult => ({
+export const resultOf = ({ remaining, retryAfterMs, resetAfterMs }: Standing): FullLimitResult => ({
   allowed: retryAfterMs === 0,
   remaining,
   retryAfter: Math.ceil(retryAfterMs / 1000),
