@@ -30,6 +30,7 @@ const refusals = {
   "0.2.0": newerFormat,
   "0.3.0": newerFormat,
   "0.4.0": newerFormat,
+  "0.5.0": newerFormat,
 } as const satisfies Record<Release, RegExp>;
 
 export class Operator {
@@ -192,7 +193,8 @@ export class Operator {
     await this.#load.paused(async () => {
       const applied = async (): Promise<number> =>
         Math.max(...listIn(await this.#status(writer), "replicas").map((one) => numberIn(one, "applied")));
-      const wanted = (await applied()) + limits.log.keptSlots + 10;
+      // Acceptors delete their votes in steps. Until then, a replica can catch up from them.
+      const wanted = (await applied()) + limits.log.keptSlots + limits.log.trimStep + 10;
       await this.#deployment.skip(limits.store.historyMs + 600_000);
       const operations = Array.from({ length: limits.requests.batchOperations }, () => ({
         put: { key: "filler", value: "" },

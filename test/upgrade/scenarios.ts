@@ -6,81 +6,66 @@ import type { Operator, Scenario } from "./operator.ts";
 /** The first and the last statement of the migration of a replica. */
 const migrationStatements = ["^ALTER TABLE", "INTO formats"];
 
-type StepsByName = Readonly<Record<string, Scenario["steps"]>>;
+/** The current version migrates this release's data when it opens it. Later data keeps its format until all regions are upgraded. */
+const migratesAtOnce = (from: Release): boolean => !includes(from, "0.3.0");
 
-const upgrades = (from: Release): StepsByName => ({
-  "leader-first": async (operator) => operator.deploy("current", ...(await operator.leaderFirst())),
-  "leader-last": async (operator) => operator.deploy("current", ...(await operator.leaderFirst()).toReversed()),
-  async rollback(operator) {
-    await operator.deploy("current", ...regions);
+/** The current version has no newer stored format and no newer semantics than this release, so every rollback works. */
+const hasCurrentFormat = (from: Release): boolean => includes(from, "0.5.0");
+
+/** Starting a cluster takes long, so each scenario has several parts. */
+const upgrades: Readonly<Record<string, (operator: Operator, from: Release) => Promise<void>>> = {
+  async "leader-first-and-rollback"(operator, from) {
+    const [first, second] = await operator.leaderFirst();
+    if (migratesAtOnce(from)) {
+      // The migration is one transaction, so the data is still that of the release.
+      for (const statement of migrationStatements) await operator.killDuringMigration(first, statement);
+      await operator.deploy(from, first);
+    } else {
+      // The release continues from the rows that a majority with the current version wrote, without a snapshot.
+      await operator.deploy("current", first, second);
+      await operator.deploy(from, first, second);
+    }
+    await operator.deploy("current", ...(await operator.leaderFirst()));
     await operator.expectNewSemantics();
-    const [leader] = await operator.leaderFirst();
-    await operator.rollBack(from, leader);
-    await operator.deploy("current", leader);
-    await operator.rollBack(from, ...regions);
+    if (hasCurrentFormat(from)) await operator.deploy(from, ...regions);
+    else {
+      const [leader] = await operator.leaderFirst();
+      await operator.rollBack(from, leader);
+      await operator.deploy("current", leader);
+      await operator.rollBack(from, ...regions);
+    }
     await upgradeAtOnce(operator);
   },
-  async "snapshot-for-release"(operator) {
+  async "snapshot-for-release"(operator, from) {
     const [leader, second, third] = await operator.leaderFirst();
     await operator.deploy("current", leader, second);
     await operator.kill(third);
     await operator.forceSnapshot(third, async () => operator.deploy(from, third));
     await operator.deploy("current", third);
   },
-});
-
-/** The current version migrates the data of the release, which then refuses it. */
-const withMigration = (from: Release): StepsByName => ({
-  async "kill-during-migration"(operator) {
-    const [leader, ...others] = await operator.leaderFirst();
-    for (const statement of migrationStatements) await operator.killDuringMigration(leader, statement);
-    // The migration is one transaction, so the data is still that of the release.
-    await operator.deploy(from, leader);
-    await operator.deploy("current", leader, ...others);
-  },
-  // The current version loads the snapshot of a release.
-  async "upgrade-rollback-upgrade"(operator) {
-    const [leader, second, third] = await operator.leaderFirst();
+  async "snapshot-of-release-and-leader-last"(operator, from) {
+    const [, , third] = await operator.leaderFirst();
     await operator.deploy("current", third);
-    await operator.rollBack(from, third);
+    if (migratesAtOnce(from)) await operator.rollBack(from, third);
+    else {
+      await operator.deploy(from, third);
+      await operator.kill(third);
+    }
     await operator.forceSnapshot(third, async () => operator.deploy("current", third));
-    await operator.deploy("current", second, leader);
+    const others = (await operator.leaderFirst()).filter((region) => region !== third);
+    await operator.deploy("current", ...others.toReversed());
   },
-});
+};
 
-/** The store keeps the format of the release until every region is upgraded. */
-const withoutMigration = (from: Release): StepsByName => ({
-  // The release continues from the rows that the current version wrote, and the reverse, without a snapshot.
-  async "rollback-of-majority"(operator) {
-    const [leader, second, third] = await operator.leaderFirst();
-    await operator.deploy("current", leader, second);
-    await operator.deploy(from, leader, second);
-    await operator.deploy("current", leader, second, third);
-    await operator.expectNewSemantics();
-    await upgradeAtOnce(operator);
-  },
-  // Until the last region is upgraded, the release goes on. Then the current version loads its snapshot.
-  async "upgrade-rollback-upgrade"(operator) {
-    const [leader, second, third] = await operator.leaderFirst();
-    await operator.deploy("current", third);
-    await operator.deploy(from, third);
-    await operator.kill(third);
-    await operator.forceSnapshot(third, async () => operator.deploy("current", third));
-    await operator.deploy("current", second, leader);
-  },
-});
-
-function ofRelease(from: Release): readonly Scenario[] {
-  const all = { ...upgrades(from), ...(includes(from, "0.3.0") ? withoutMigration(from) : withMigration(from)) };
-  return Object.entries(all).map(([name, steps]) => ({
+const ofRelease = (from: Release): readonly Scenario[] =>
+  Object.entries(upgrades).map(([name, steps]) => ({
     name: `${from}/${name}`,
     from,
     async steps(operator) {
       if (includes(from, "0.2.0")) await operator.startJobs();
-      await steps(operator);
+      await steps(operator, from);
     },
   }));
-}
 
 async function upgradeAtOnce(operator: Operator): Promise<void> {
   for (const region of regions) await operator.start(region, "current");
