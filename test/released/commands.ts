@@ -6,11 +6,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { folderOf } from "./versions.ts";
 
-/** A module of the package. Each name has its properties, or the fields and methods of its type. */
-export interface Exports {
-  readonly values: Readonly<Record<string, readonly string[]>>;
-  readonly types: Readonly<Record<string, readonly string[]>>;
-}
+/** The values that a module of the package exports, each with its properties. `test/compatibility` compares the types. */
+export type Exports = Readonly<Record<string, readonly string[]>>;
 
 interface Commands {
   /** Commands of `synod`, each with its flags and a value for those that take one. */
@@ -29,14 +26,9 @@ export const readCommands = (version: string): Commands =>
   JSON.parse(readFileSync(join(folderOf(version), "commands.json"), "utf8")) as Commands;
 
 /** A TypeScript program that compiles and bundles only if the module has all these exports. */
-export function programUsing(module: string, { values, types }: Exports): string {
+export function programUsing(module: string, values: Exports): string {
   const used = Object.entries(values).flatMap(([name, keys]) => [name, ...keys.map((key) => `${name}.${key}`)]);
-  const picked = Object.entries(types).map(([name, keys]) => [
-    `found.${name}`,
-    ...keys.map((key) => `found.${name}["${key}"]`),
-  ]);
   return `import * as found from "${module}";
 export const values = [${used.map((name) => `found.${name}`).join(", ")}];
-export type Types = [${picked.flat().join(",\n")}];
 `;
 }

@@ -10,8 +10,8 @@ import type * as ClusterLauncher from "../../src/launcher/cluster.ts";
 import type * as SingleLauncher from "../../src/launcher/single.ts";
 import { unpack, type Archive } from "./archive.ts";
 
-/** As `npm start` runs it, as `npm run cluster` does, or inside a Worker with handlers of jobs. */
-export type Shape = "single" | "cluster" | "app";
+/** As `npm start` runs it, as `npm run cluster` does, inside a Worker with handlers of jobs, or in one that also declares plans. */
+export type Shape = "single" | "cluster" | "app" | "plans";
 
 export interface Running {
   /** One URL, or one for each region. */
@@ -103,21 +103,26 @@ export async function open(checkout: string, shape: Shape, archive: Archive): Pr
  */
 function entryOf(checkout: string, shape: Shape, stoppedAt: number | null): string {
   const clock = JSON.stringify(fileURLToPath(new URL("./slow-clock.ts", import.meta.url)));
-  const worker = JSON.stringify(join(checkout, shape === "app" ? "workers/package.ts" : "workers/gateway.ts"));
+  const isApp = shape === "app" || shape === "plans";
+  const worker = JSON.stringify(join(checkout, isApp ? "workers/package.ts" : "workers/gateway.ts"));
   const classes = ["Acceptor", "Checker", "Clock", "Replica"];
   const slowed = `import { bySlowClock, setClock } from ${clock};
 setClock(${stoppedAt});
 ${classes.map((name) => `export const ${name} = bySlowClock(worker.${name});`).join("\n")}`;
+  const plans = {
+    workflows: { welcome: { steps: { send: { queue: "mail" } } } },
+    schedules: { leap: { cron: "0 0 29 2 *", zone: "UTC", run: { workflow: "welcome" } } },
+  };
   // The reader drops a setting of `reports`. That setting gets its default only if the stored declaration is read.
   const app = `const handler = (job) => "handled " + job.data;
 export const Jobs = worker.jobs({
   mail: { handler, attempts: 5, concurrency: 2 },
   reports: { handler, attempts: 4, ${stoppedAt === null ? "concurrency: 1" : ""} },
-});`;
+}, ${JSON.stringify(shape === "plans" ? plans : {})});`;
   return `import * as worker from ${worker};
 export { default } from ${worker};
 export * from ${worker};
-${shape === "app" ? app : ""}
+${isApp ? app : ""}
 ${stoppedAt === null ? "" : slowed}
 `;
 }

@@ -14,7 +14,8 @@ const large = { digits: "0123456789".repeat(500) };
 
 const everyMinute = { cron: "* * * * *", zone: "UTC", job: { queue: "reports", data: "tick" } };
 
-export async function writeJobs(client: Client): Promise<void> {
+/** @param firing the plan of a schedule that must fire once. Version 0.2.0 has none that fires within seconds. */
+export async function writeJobs(client: Client, firing: object = everyMinute): Promise<void> {
   await client.send("configure", "PUT /queues/mail", { lease: longLease, attempts: 3, perGroup: 1 });
   const reports = {
     done: { done: large },
@@ -52,9 +53,9 @@ export async function writeJobs(client: Client): Promise<void> {
 
   // The schedule has started a job, and is then due much later.
   await client.send("configure reports", "PUT /queues/reports", { lease: longLease });
-  await client.send("schedule", "PUT /schedules/reports", everyMinute);
+  await client.send("schedule", "PUT /schedules/reports", firing);
   await client.send("planned job", "POST /queues/reports/claims", { wait: 60 });
-  await client.until("GET /schedules/reports", (body) => numberIn(body, "started") === 1);
+  await client.until("GET /schedules/reports", (body) => numberIn(body, "started") >= 1);
   await client.send("reschedule", "PUT /schedules/reports", { ...everyMinute, ...leapDay });
   await client.send("schedule runs", "PUT /schedules/films", { ...leapDay, run: { workflow: "video" }, jitter: 60 });
 }

@@ -9,6 +9,7 @@ import { isObject, listIn, memberOf, numberIn, type Json } from "./json.ts";
 import type { Running, Shape } from "./opened.ts";
 import { readApp, writeApp } from "./stored-app.ts";
 import { readRestoredJobs, readRestoredKinds, restoreBackup, takeBackup } from "./stored-backup.ts";
+import { readExpiring, writeExpiring } from "./stored-expiring.ts";
 import { readAgents, readJobs, readTimers, writeAgents, writeJobs, writeTimers } from "./stored-jobs.ts";
 import { checkedPort, readKinds, waitInQueue, writeKinds } from "./stored-kinds.ts";
 import {
@@ -223,15 +224,26 @@ const app: StoredSet = {
   },
 };
 
-const appBackup: StoredSet = {
-  ...app,
-  opensEmpty: true,
-  write: async (running) => ({ app: await app.write(running), files: await takeBackup(running) }),
+const expiring: StoredSet = {
+  since: "0.5.0",
+  shape: "plans",
+  write: async (running) => writeExpiring(at(running, "default"), await running.connect("default")),
   async read(running, notes) {
-    await restoreBackup(running, listIn(notes, "files"));
-    return app.read(running, memberOf(notes, "app"));
+    const client = at(running, "default");
+    await readExpiring(client, await running.connect("default"), notes);
+    return new Map(plain(client));
   },
 };
+
+const backupOf = (set: StoredSet): StoredSet => ({
+  ...set,
+  opensEmpty: true,
+  write: async (running) => ({ app: await set.write(running), files: await takeBackup(running) }),
+  async read(running, notes) {
+    await restoreBackup(running, listIn(notes, "files"));
+    return set.read(running, memberOf(notes, "app"));
+  },
+});
 
 const sets = {
   kinds,
@@ -242,7 +254,9 @@ const sets = {
   operated,
   backup,
   app,
-  "app-backup": appBackup,
+  "app-backup": backupOf(app),
+  "app-expiring": expiring,
+  "app-expiring-backup": backupOf(expiring),
 } as const satisfies Readonly<Record<string, StoredSet>>;
 
 export type SetName = keyof typeof sets;

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 
 /** Oldest first. */
-export const released = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"] as const;
+export const released = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"] as const;
 export type Release = (typeof released)[number];
 
 export const commits: Readonly<Record<Release, string>> = {
@@ -10,6 +10,7 @@ export const commits: Readonly<Record<Release, string>> = {
   "0.2.0": "77b1c59addf5cbbcef39cc6b72eaaa4bcf5bf4f1",
   "0.3.0": "223e9909b5ec054279e710f01920032f7deb2f00",
   "0.4.0": "df7a1b758a0a07e6a550d11b19dabaa90b4f5cc2",
+  "0.5.0": "3f81b16c92c1d6a1d7d59ee8c3399126f871ec11",
 };
 
 /** Whether `version` has what was new in `since`. */

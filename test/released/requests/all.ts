@@ -7,17 +7,17 @@ import type { Release } from "../versions.ts";
 import { additions } from "./additions.ts";
 import { consulKeys, consulSessions } from "./consul.ts";
 import { consulRegistry } from "./consul-services.ts";
-import { counters, rateLimits } from "./counting.ts";
-import { decisions } from "./decisions.ts";
+import { counters, rateLimits, refunds } from "./counting.ts";
+import { decisions, manyDecisions } from "./decisions.ts";
 import { diagnosis } from "./diagnosis.ts";
 import { dns } from "./dns.ts";
 import { etcdKeys, etcdLeases } from "./etcd.ts";
 import { status, time, withoutNamespace } from "./general.ts";
 import { checksOnHosts, consulAgents } from "./hosts.ts";
 import { ignoredInput } from "./ignored.ts";
-import { failingJobs, jobOrder, jobs } from "./jobs.ts";
+import { failingJobs, jobOrder, jobs, waitingJobs } from "./jobs.ts";
 import { batches, keys, rules } from "./keys.ts";
-import { leases } from "./leases.ts";
+import { expiringKeys, leases } from "./leases.ts";
 import { largeValues, lists } from "./lists.ts";
 import { backups, moves, quota, regions } from "./operating.ts";
 import { conditionalSteps, queueControl, scheduleControl } from "./queue-control.ts";
@@ -87,6 +87,12 @@ export const requestsSince: GroupsByRelease = {
   "0.2.0": second,
   "0.3.0": third,
   "0.4.0": { counters, "rate limits": rateLimits, diagnosis },
+  "0.5.0": {
+    "expiring keys": expiringKeys,
+    refunds,
+    "many decisions": manyDecisions,
+    "waiting jobs": waitingJobs,
+  },
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -95,4 +101,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.2.0": {},
   "0.3.0": { tokens },
   "0.4.0": {},
+  "0.5.0": {},
 };

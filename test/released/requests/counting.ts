@@ -47,3 +47,14 @@ export async function rateLimits(client: Client): Promise<void> {
   await client.send("take after the reset", "POST /limits/login/ada", threeDaily);
   await client.send("no period", "POST /limits/login/ada", { limit: 3 });
 }
+
+export async function refunds(client: Client): Promise<void> {
+  await client.send("take", "POST /limits/login/ada", { ...threeDaily, cost: 3 });
+  for (const name of ["idempotent", "idempotent, repeated"]) {
+    await client.send(name, "PATCH /limits/login/ada", { refund: 2 }, { "idempotency-key": "refund" });
+  }
+  await client.send("take again", "POST /limits/login/ada", threeDaily);
+  await client.send("unused name", "PATCH /limits/login/bob", { refund: 1 });
+  await client.send("no cost", "POST /limits/login/ada", { ...threeDaily, cost: 0 });
+  await client.send("no permits", "POST /limits/closed", { ...threeDaily, limit: 0 });
+}

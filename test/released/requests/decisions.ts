@@ -22,3 +22,17 @@ export async function decisions(client: Client): Promise<void> {
   await client.send("large value", "PUT /decisions/large", "x".repeat(65_537));
   await client.send("long id", `PUT /decisions/${"x".repeat(257)}`, "x");
 }
+
+export async function manyDecisions(client: Client): Promise<void> {
+  await client.send("decide", "PUT /decisions/orders/1", "paid");
+  const proposals = [
+    { id: "orders/1", value: "cancelled" },
+    { id: "orders/2", value: "AP8=", encoding: "base64" },
+    { id: "winner", value: "ada", idempotencyKey: "race" },
+  ];
+  for (const name of ["propose", "propose again"]) await client.send(name, "POST /decisions", { proposals });
+  await client.send("wait for a decided id", "GET /decisions/winner?wait=5");
+  await client.send("wait in vain", "GET /decisions/none?wait=1");
+  await client.send("list", "GET /decisions?prefix=orders/");
+  await client.send("quota", "PUT /quota", { bytes: 500_000_000, decisions: true });
+}

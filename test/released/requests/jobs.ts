@@ -123,3 +123,23 @@ export async function jobOrder(client: Client): Promise<void> {
   await client.send("counts", "GET /queues/work");
   await client.send("push to a private address", "PUT /queues/pushed", { push: { url: "http://127.0.0.1:1/" } });
 }
+
+export async function waitingJobs(client: Client): Promise<void> {
+  await client.send("configure", "PUT /queues/mail", { lease: longLease });
+  const id = await add(client, "add", "mail", { data: 1 });
+  const [first] = await claim(client, "claim", "mail");
+  await report(client, "snooze", { ...first, snoozed: 86_400 });
+  await client.send("read a snoozed job", `GET /jobs/${id}`);
+  await client.send("promote", `POST /jobs/${id}/promote`);
+  const [second] = await claim(client, "claim again", "mail");
+  await report(client, "write with a ttl", {
+    ...second,
+    done: 1,
+    writes: [{ put: { key: "a", value: "", ttl: 900 } }],
+  });
+  await client.send("promote a finished job", `POST /jobs/${id}/promote`);
+  const steps = { approval: { event: "approved", within: 1, otherwise: "no" } };
+  await client.send("define", "PUT /workflows/review", { steps });
+  const { body } = await client.send("start", "POST /workflows/review/runs", {});
+  await client.send("a step that has timed out", `GET /runs/${textIn(body, "id")}?wait=60`);
+}

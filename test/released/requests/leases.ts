@@ -1,6 +1,6 @@
 /** Leases and the keys that are tied to them. */
 import type { Client } from "../client.ts";
-import { textIn } from "../json.ts";
+import { listIn, textIn } from "../json.ts";
 
 export async function leases(client: Client): Promise<void> {
   await client.send("grant with an id", "POST /leases", { ttl: 3000, id: "7" });
@@ -31,4 +31,17 @@ export async function leases(client: Client): Promise<void> {
   const once = { "idempotency-key": "grant-1" };
   await client.send("idempotent grant", "POST /leases", { ttl: 30, id: "9" }, once);
   await client.send("idempotent grant, repeated", "POST /leases", { ttl: 30, id: "9" }, once);
+}
+
+export async function expiringKeys(client: Client): Promise<void> {
+  const ttl = 86_400;
+  await client.send("put", `PUT /kv/session?ttl=${ttl}`, "open");
+  const operations = [{ put: { key: "code", value: "7", ttl } }, { add: { key: "tries", by: 1, ttl } }];
+  await client.send("batch", "POST /batch", { operations });
+  await client.send("transaction", "POST /txn", `{"then":${JSON.stringify(operations)}}`);
+  const [key = null] = listIn((await client.send("list", "GET /kv")).body, "keys");
+  await client.send("lease of a key", `GET /leases/${textIn(key, "lease")}?keys=true`);
+  await client.send("ttl and lease", `PUT /kv/session?ttl=${ttl}&lease=7`, "open");
+  await client.send("overwrite", "PUT /kv/session", "kept");
+  await client.send("list after the overwrite", "GET /kv?prefix=session");
 }
