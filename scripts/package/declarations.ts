@@ -8,13 +8,13 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 
-const root = resolve(import.meta.dirname, "../..");
+const repository = resolve(import.meta.dirname, "../..");
 
 /** Types that `await using` needs, whatever the settings of the user are. */
 const head = '/// <reference lib="esnext.disposable" />\n';
 
 /** @param entries modules of `src/client`. @returns the text of each one's declarations. */
-export function declarationsOf(entries: readonly string[]): readonly string[] {
+export function declarationsOf(entries: readonly string[], root = repository): readonly string[] {
   const output = mkdtempSync(join(tmpdir(), "synod-declarations-"));
   try {
     const tsc = join(dirname(createRequire(import.meta.url).resolve("typescript/package.json")), "bin/tsc");

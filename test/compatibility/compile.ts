@@ -45,7 +45,7 @@ function extractBlocks(stage: string): readonly string[] {
 }
 
 /** @throws if the compiler fails without an error in a file. */
-function errorsIn(stage: string, files: readonly string[], options: object): readonly CompilerError[] {
+export function errorsIn(stage: string, files: readonly string[], options: object): readonly CompilerError[] {
   const project = { extends: "./tsconfig.base.json", compilerOptions: options, files };
   writeFileSync(join(stage, "tsconfig.programs.json"), JSON.stringify(project));
   const args = [tsc, "-p", "tsconfig.programs.json", "--pretty", "false"];

@@ -16,7 +16,54 @@ const furtherFields =
 const removedCandidate =
   "A candidate that an operator had removed waited again, and could lead. In 0.2.0 it got `lock-lost`.";
 
+const privateCopy =
+  "No type differs. These lines pass an object of the package to a private module of the release, which has its own " +
+  "copy of that class.";
+
+const furtherMembers =
+  "A test double of this method must supply the members that later releases have added, because their programs use them.";
+
+const doublesOf = (type: string): readonly string[] =>
+  ["queue", "schedule", "workflow"].map((method) => `${type}.${method} cannot be constructed`);
+
+/** Later releases contradict these types of earlier ones, so no type can suit the programs of both. */
+const differingTypes: readonly Differing[] = [
+  {
+    versions: ["0.2.0", "0.3.0"],
+    file: "exports",
+    tests: ["ErrorCode cannot be read"],
+    wrong: "Later releases have further codes. A program that must handle every code does not know them.",
+  },
+  {
+    versions: ["0.3.0"],
+    file: "exports",
+    tests: ["TxnResult.results cannot be read"],
+    wrong: "From 0.4.0 on, the results have a further alternative, that of `add`.",
+  },
+  {
+    versions: ["0.2.0", "0.3.0"],
+    file: "exports",
+    tests: [...doublesOf("Synod"), "Synod.work cannot be constructed", "Synod.work cannot be implemented"],
+    wrong: furtherMembers,
+  },
+  { versions: ["0.3.0"], file: "exports", tests: ["Lock", "Seat"].flatMap(doublesOf), wrong: furtherMembers },
+  { versions: ["0.2.0"], file: "exports", tests: ["Store.watch cannot be constructed"], wrong: furtherMembers },
+  {
+    versions: ["0.2.0"],
+    file: "exports",
+    tests: ["Schedule.put cannot be implemented"],
+    wrong: "From 0.3.0 on, a caller may pass `every` instead of `cron`.",
+  },
+  {
+    versions: ["0.5.0"],
+    file: "exports",
+    tests: ["SynodOptions cannot be constructed", "SynodOptions.near cannot be constructed"],
+    wrong: "`near` took a private type of the library that is also called `Request`, and refused the DOM's `Request`.",
+  },
+];
+
 export const differing: readonly Differing[] = [
+  ...differingTypes,
   {
     versions: ["0.4.0"],
     file: "test/processes/manual.test.ts",
@@ -215,8 +262,26 @@ export const differing: readonly Differing[] = [
     versions: ["0.4.0"],
     file: "types",
     tests: ["test/unit/client/background-failures.test.ts:75 TS2345", "test/unit/client/pushed.test.ts:26 TS2322"],
-    wrong:
-      "No type differs. These lines pass the package's client to a private module of the release, which has its own " +
-      "copy of that class.",
+    wrong: privateCopy,
+  },
+  {
+    versions: ["0.5.0"],
+    file: "types",
+    tests: [
+      "src/cli/verbs/client.ts:76 TS2741",
+      "test/unit/client/background-failures.test.ts:116 TS2345",
+      "test/unit/client/pushed.test.ts:23 TS2322",
+      "test/unit/client/replica-gone.test.ts:38 TS2345",
+      "test/unit/client/snooze.test.ts:24 TS2345",
+    ],
+    wrong: privateCopy,
+  },
+  {
+    versions: ["0.5.0"],
+    file: "types",
+    tests: ["better-auth.md.1.ts:1", "express-rate-limit.md.1.ts:1", "frameworks.md.2.ts:3"].map(
+      (line) => `docs/guides/${line} TS2307`,
+    ),
+    wrong: "No type differs. These blocks import a package or a file of the reader's project.",
   },
 ];

@@ -1,10 +1,11 @@
 /**
  * `npm run test:compatibility`: runs the tests that each release has for its library and its command against the current
- * version, and compiles them with the release's examples and manual. It also mixes workers and servers of different
- * versions (`workers.ts`). The releases come from the git history.
+ * version, and compiles them with the release's examples and manual. It also compares the exported types
+ * (`exported-types.ts`), mixes workers and servers of different versions (`workers.ts`), and lets each release's command
+ * back up the current server (`backups.ts`). The releases come from the git history.
  * `--only TEXT`, also repeated, chooses by name, such as `0.2.0`, `0.3.0/test/unit` or `0.3.0/types`. `--list` prints the
  * test files, and why some are left out. `--clusters` adds those that start a cluster. `--timeout SECONDS` limits a test.
- * Without `--only` and `--clusters`, a file is left to the next version if that version has it unchanged.
+ * Without `--only` and `--clusters`, a file is left to the next version if that version has the same tests.
  * Exit code 0: all is as promised. 1: it is not. 2: a wrong flag, or a build failed.
  * 3: git does not have the releases, as in a shallow clone.
  */
@@ -15,8 +16,10 @@ import { buildPackage } from "../../scripts/package/build.ts";
 import { processesNaming } from "../support/processes/launched.ts";
 import { checkoutOf, MissingHistory, releasesDirectory } from "../released/checkout.ts";
 import { includes, released, type Release } from "../released/versions.ts";
+import { backUpAndRestore, backupsFile } from "./backups.ts";
 import { compilePrograms, typesFile } from "./compile.ts";
 import { differing } from "./differing.ts";
+import { compareTypes, exportsFile } from "./exported-types.ts";
 import { runTests } from "./run-tests.ts";
 import { isRepeatedIn, testFilesOf } from "./selection.ts";
 import { setStage } from "./stage.ts";
@@ -55,26 +58,30 @@ interface Choice {
 async function check(checkouts: Checkouts, { only, files, postponed, timeoutMs }: Choice): Promise<number> {
   const isChosen = ({ version, file }: Pick<Result, "version" | "file">): boolean =>
     only.some((text) => `${version}/${file}`.includes(text)) && !postponed.includes(`${version}/${file}`);
-  const withWorkers = checkouts.filter(
-    ([version]) => includes(version, "0.2.0") && isChosen({ version, file: workersFile }),
-  );
-  if (files.length + withWorkers.length === 0 && !released.some((version) => isChosen({ version, file: typesFile }))) {
+  const chosenFor = (file: string, since: Release = "0.1.0"): Checkouts =>
+    checkouts.filter(([version]) => includes(version, since) && isChosen({ version, file }));
+  const [withTypes, withExports] = [chosenFor(typesFile), chosenFor(exportsFile)];
+  const [withWorkers, withBackups] = [chosenFor(workersFile, "0.2.0"), chosenFor(backupsFile, "0.3.0")];
+  if ([files, withTypes, withExports, withWorkers, withBackups].flat().length === 0) {
     throw new RangeError(`--only ${only.join(", ")} chooses nothing (see --list and --clusters)`);
   }
   const directory = mkdtempSync(join(releasesDirectory, "stages-"));
   try {
     await buildPackage(join(directory, "dist"));
     for (const [version, checkout] of checkouts) setStage(checkout, join(directory, "dist"), join(directory, version));
-    const programs = checkouts
-      .filter(([version]) => isChosen({ version, file: typesFile }))
-      .flatMap(([version, checkout]) => {
-        const tests = testFilesOf(checkout).flatMap(({ path, leftOut }) => (leftOut === null ? [path] : []));
-        return compilePrograms(version, join(directory, version), tests);
-      });
+    const programs = withTypes.flatMap(([version, checkout]) => {
+      const tests = testFilesOf(checkout).flatMap(({ path, leftOut }) => (leftOut === null ? [path] : []));
+      return compilePrograms(version, join(directory, version), tests);
+    });
+    for (const [version, checkout] of withExports)
+      programs.push(...compareTypes(version, checkout, join(directory, version)));
     // Before Vitest, whose setup leaves the path of a deleted bundle in the environment.
-    const mixed = await mixWorkers(withWorkers, directory, timeoutMs);
+    const mixed = await Promise.all([
+      mixWorkers(withWorkers, directory, timeoutMs),
+      backUpAndRestore(withBackups, directory),
+    ]);
     const { results: own = [], strays = [] } = files.length === 0 ? {} : await runTests(directory, files, timeoutMs);
-    const results = [...mixed, ...own];
+    const results = [...mixed.flat(), ...own];
 
     const silent = files.filter((name) => !results.some(({ version, file }) => `${version}/${file}` === name));
     const faults = [
@@ -118,13 +125,14 @@ async function main(): Promise<number> {
       return testFilesOf(checkout).map((one) => ({
         ...one,
         name: `${version}/${one.path}`,
-        isRepeated: skipsRepeated && one.leftOut === null && isRepeatedIn(next, checkout, one.path),
+        isRepeated:
+          skipsRepeated && one.leftOut === null && isRepeatedIn(next, checkout, one.path, at + 1 < checkouts.length),
       }));
     })
     .filter(({ name }) => only.some((text) => name.includes(text)));
   if (list) {
     for (const { name, leftOut, startsCluster, isRepeated } of found) {
-      const note = isRepeated ? " (unchanged in the next version)" : startsCluster ? " (with --clusters)" : "";
+      const note = isRepeated ? " (repeated in the next version)" : startsCluster ? " (with --clusters)" : "";
       console.log(leftOut === null ? `${name}${note}` : `left out: ${name} ${leftOut}`);
     }
     return 0;

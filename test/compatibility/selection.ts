@@ -35,25 +35,50 @@ export function testFilesOf(checkout: string): readonly TestFile[] {
     )
     .filter((path) => path.endsWith(".test.ts"))
     .toSorted()
-    .map((path) => {
-      const used = [...usedBy(checkout, path, new Set())];
-      const startsCluster = used.some((one) => launchers.includes(one) && one.endsWith("/cluster.ts"));
-      return { path, leftOut: reasonAgainst(used), startsCluster };
-    });
+    .map((path) => testFileOf(checkout, path));
+}
+
+function testFileOf(checkout: string, path: string): TestFile {
+  const used = [...usedBy(checkout, path, new Set())];
+  const startsCluster = used.some((one) => launchers.includes(one) && one.endsWith("/cluster.ts"));
+  return { path, leftOut: reasonAgainst(used), startsCluster };
 }
 
 /** The files that tests read or run, by the text with which a test names them. */
 const inputs = { '"examples': "examples/*.ts", "docs/": "docs/**/*.md", "README.md": "README.md" };
 
-/** Whether a later version has the same test file, with the same helpers and inputs. It then needs to run only there. */
-export function isRepeatedIn(later: string, checkout: string, path: string): boolean {
+const codeLinesOf = (text: string): readonly string[] =>
+  text.replaceAll(/^ *\/\*[^]*?\*\/|^ *\/\/.*|^import [^;]*;/gm, "").match(/\S.*/g) ?? [];
+
+/** Whether `later` has all lines of code of `earlier` in their order, so that it only adds tests or assertions. */
+function isExtendedBy(later: string, earlier: string): boolean {
+  const lines = codeLinesOf(later);
+  let next = 0;
+  return codeLinesOf(earlier).every((line) => (next = lines.indexOf(line, next) + 1) > 0);
+}
+
+/**
+ * Whether a later version runs the same tests, with the same helpers and inputs. They then need to run only there.
+ * @param mayAdd whether the later files may have further lines. An added line could hide a break, so only a release may.
+ */
+export function isRepeatedIn(later: string, checkout: string, path: string, mayAdd: boolean): boolean {
   const read = (root: string, file: string): string | null =>
     existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8") : null;
-  const sources = [...usedBy(checkout, path, new Set())].filter((file) => file.startsWith("test/"));
+  const sourcesIn = (root: string): readonly string[] =>
+    [...usedBy(root, path, new Set())].filter((file) => file.startsWith("test/"));
+  const [sources, laterTexts] = [sourcesIn(checkout), sourcesIn(later).map((file) => read(later, file) ?? "")];
   const named = Object.entries(inputs)
     .filter(([name]) => sources.some((file) => read(checkout, file)?.includes(name)))
     .flatMap(([, pattern]) => globSync(pattern, { cwd: checkout }));
-  return [...sources, ...named].every((file) => read(checkout, file) === read(later, file));
+  const isSame = (file: string): boolean => read(checkout, file) === read(later, file);
+  const codeIn = (root: string, file: string): string => codeLinesOf(read(root, file) ?? "").join("\n");
+  const hasSameCode = (file: string): boolean => codeIn(checkout, file) === codeIn(later, file);
+  // A helper may have moved.
+  const isExtended = (file: string): boolean =>
+    laterTexts.some((text) => isExtendedBy(text, read(checkout, file) ?? ""));
+  const [before, after] = [testFileOf(checkout, path), testFileOf(later, path)];
+  const runsThere = after.leftOut === before.leftOut && after.startsCluster === before.startsCluster;
+  return runsThere && named.every(isSame) && sources.every(mayAdd ? isExtended : hasSameCode);
 }
 
 function reasonAgainst(used: readonly string[]): string | null {

@@ -84,5 +84,23 @@ it.each([
     }
   }
   writeFileSync(join(next, changed), "changed");
-  expect(isRepeatedIn(next, release, "test/a.test.ts")).toBe(isRepeated);
+  expect(isRepeatedIn(next, release, "test/a.test.ts", false)).toBe(isRepeated);
+});
+
+it.each([
+  ["// A comment.\none();\nadded();\n  two();", true],
+  ["one();", false],
+  ["two();\none();", false],
+  ["one();\ntwo(2);", false],
+  ['one();\ntwo();\nimport "playwright-core";', false],
+])("the next release repeats a test with %j: %s", (text, isRepeated) => {
+  const directory = mkdtempSync(join(tmpdir(), "synod-selection-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  for (const [root, code] of Object.entries({ release: "one();\ntwo();", next: text })) {
+    mkdirSync(join(directory, root, "test"), { recursive: true });
+    writeFileSync(join(directory, root, "test/a.test.ts"), `import "../src/client/index.ts";\n${code}`);
+  }
+  const isFound = (mayAdd: boolean) =>
+    isRepeatedIn(join(directory, "next"), join(directory, "release"), "test/a.test.ts", mayAdd);
+  expect([isFound(true), isFound(false)]).toEqual([isRepeated, false]);
 });

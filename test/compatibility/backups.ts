@@ -1,0 +1,143 @@
+/**
+ * The command of each release backs up, verifies and restores a current server that holds every kind of data. The kinds
+ * come from the source, so the check fails until `writeEverything` writes a new kind too.
+ */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { join, resolve } from "node:path";
+import { promisify } from "node:util";
+import { lineSchema, type Line } from "../../src/backup/lines.ts";
+import { finishedManifest, pagesOf } from "../../src/backup/read.ts";
+import { openDirectory } from "../../src/cli/backup/directory.ts";
+import { spaceOf } from "../../src/store/shared/key-space.ts";
+import { byteString } from "../../src/support/bytes.ts";
+import { Client } from "../released/client.ts";
+import { start, type Running } from "../released/opened.ts";
+import { ordersRule } from "../released/requests/tokens.ts";
+import { writeApp } from "../released/stored-app.ts";
+import { writeExpiring } from "../released/stored-expiring.ts";
+import { writeJobs } from "../released/stored-jobs.ts";
+import { checkedPort, writeKinds } from "../released/stored-kinds.ts";
+import { writeSettings, writeTokens } from "../released/stored-operating.ts";
+import { serveChecked } from "../released/stored-sets.ts";
+import type { Release } from "../released/versions.ts";
+import type { Result } from "./verdict.ts";
+
+/** The name of this check for `--only`. */
+export const backupsFile = "backups";
+
+const root = resolve(import.meta.dirname, "../..");
+
+async function writeEverything({ urls: [url = ""], connect }: Running): Promise<void> {
+  const at = (namespace: string): Client => new Client(url, `/ns/${namespace}`, false);
+  const synod = await connect("default");
+  await using _checked = { [Symbol.asyncDispose]: await serveChecked() };
+  await writeApp(at("default"), synod);
+  await writeExpiring(at("default"), synod);
+  await writeKinds(at("kinds"));
+  // The results of its health check could differ between two backups.
+  await at("kinds").send("deregister", "DELETE /services/web/web-3");
+  await writeJobs(at("jobs"), { every: 1, job: { queue: "reports" } });
+  await writeSettings(at("jobs"));
+  const system = new Client(url, "", false);
+  await writeTokens(system);
+  const trust = { issuer: `https://127.0.0.1:${checkedPort}`, audience: "synod", claims: { sub: "ci" } };
+  await system.send("trust", "POST /tokens", { name: "trusting", rules: [ordersRule], trust });
+}
+
+/** Each field of each type of line, such as `lease.expires`, and each key space. */
+const allKinds = (): ReadonlySet<string> =>
+  new Set([
+    ...lineSchema.options.flatMap(({ entries }) =>
+      Object.keys(entries).map((name) => `${entries.type.literal}.${name}`),
+    ),
+    ...Array.from({ length: 2 ** 16 }, (_, at) => spaceOf(byteString(Uint8Array.of(at >> 8, at))).space),
+  ]);
+
+const kindsOf = (line: Line): readonly string[] => [
+  ...Object.keys(line).map((name) => `${line.type}.${name}`),
+  ...("space" in line ? [line.space] : []),
+];
+
+/** The kinds that the check lacks, by reason. */
+const unwritten = {
+  "no line names these key spaces": ["user", "jobs", "system", "other"],
+  "binary keys and values have the same fields in a `key`": [
+    "record.keyEncoding",
+    "record.encoding",
+    "job-row.keyEncoding",
+  ],
+  "this lasts only while Synod deletes the keys of a lease": ["lease.ended"],
+  "only `synod recover` saves votes, from 0.4.0 on": ["decision.ballot"],
+};
+
+/** Backs up with the current command. @returns the lines, each with its namespace. */
+async function linesOf({ synod }: Running, directory: string): Promise<readonly (Line & { readonly in: string })[]> {
+  await synod("backup", directory, "--all");
+  const archive = await openDirectory(directory);
+  const found = [];
+  for (const namespace of await archive.namespaces()) {
+    const place = { namespace, name: (await archive.names(namespace))[0] ?? "" };
+    for await (const { lines } of pagesOf(archive, place, await finishedManifest(archive, place)))
+      found.push(...lines.map((text) => ({ ...(JSON.parse(text) as Line), in: namespace })));
+  }
+  return found;
+}
+
+/** @returns what a restore must bring back of the line, or null. The rest expires soon, or a restore changes it. */
+function lastingPartOf(line: Line): string | null {
+  if (line.type === "outcome") return line.fingerprint === undefined ? null : JSON.stringify({ ...line, deadline: 0 });
+  if (line.type === "session") return JSON.stringify({ ...line, expires: 0 });
+  if (line.type === "lease" && (line.ttlMs < 3_600_000 || /^(lock|election)\//.test(line.id))) return null;
+  const changed = ["locks", "elections", "system-backup", "system-namespace"];
+  return line.type === "record" && changed.includes(line.space) ? null : JSON.stringify(line);
+}
+
+/** @param checkouts releases that have backups. @param directory for the data and the backups. */
+export async function backUpAndRestore(
+  checkouts: readonly (readonly [Release, string])[],
+  directory: string,
+): Promise<readonly Result[]> {
+  if (checkouts.length === 0) return [];
+  const source = await start(root, "plans", join(directory, "source"));
+  try {
+    await writeEverything(source);
+    // The system namespace records this first backup.
+    await source.synod("backup", join(directory, "first"), "--namespace", "kinds");
+    const saved = await linesOf(source, join(directory, "saved"));
+    const seen = new Set([...saved.flatMap(kindsOf), ...Object.values(unwritten).flat()]);
+    const missing = [...allKinds()].filter((kind) => !seen.has(kind));
+
+    const check = async (version: Release, checkout: string): Promise<void> => {
+      assert.ok(missing.length === 0, `writeEverything writes no ${missing.join(", ")}`);
+      const files = join(directory, `backup-${version}`);
+      const command = async (...args: readonly string[]): Promise<unknown> =>
+        promisify(execFile)(process.execPath, [join(checkout, "src/cli/main.ts"), ...args]);
+      await command("backup", files, "--all", "--url", source.urls[0] ?? "");
+      await command("backup", "verify", files);
+      const target = await start(root, "plans", `${files}-target`);
+      try {
+        await command("restore", files, "--all", "--url", target.urls[0] ?? "");
+        const restored = new Set((await linesOf(target, `${files}-restored`)).map(lastingPartOf));
+        assert.deepEqual(
+          saved.map(lastingPartOf).filter((line) => line !== null && !restored.has(line)),
+          [],
+        );
+      } finally {
+        await target.stop();
+      }
+    };
+    return await Promise.all(
+      checkouts.map(async ([version, checkout]): Promise<Result> => {
+        const errors = await check(version, checkout).then(
+          () => [],
+          (error: unknown) => [`${String(error)}${(error as { readonly stdout?: string }).stdout ?? ""}`],
+        );
+        const state = errors.length === 0 ? "passed" : "failed";
+        return { version, file: backupsFile, name: "its command restores what it has saved", state, errors };
+      }),
+    );
+  } finally {
+    await source.stop();
+  }
+}
