@@ -154,6 +154,8 @@ export class Changes implements Checker {
     const cluster = this.#cluster;
     const nodes = cluster.acceptorsIn(region);
     if (!cluster.replica(region).up || !this.#canLose(nodes)) return;
+    // An acceptor that has stored no set yet has promised nothing, so F2 lets it join the first set after the loss.
+    if (cluster.acceptor(region).storage.storedIdentity?.members === null) return;
     cluster.world.count("storage-lost", region);
     for (const node of nodes) if (node.storage.storedIdentity !== null) node.empty();
     cluster.replica(region).wipe();
