@@ -40,9 +40,11 @@ export class AnswerWait {
   readonly #longestMs: number;
   /** Null unless the request is small. */
   #patience: Patience | null;
-  /** Null if the replica is asked for signs of life instead. */
+  /** Null if no recent answer was measured. */
   #measuredMs: number | null = null;
   #nextSignBy: number;
+  /** The time after which the answer was late, if it was. */
+  #missedMs = Infinity;
 
   /** @param late the wait for an earlier copy, if that is late. */
   constructor(context: RequestContext, request: ClientRequest, region: string, late?: AnswerWait) {
@@ -64,11 +66,12 @@ export class AnswerWait {
     // A replica that was late, and has not answered since, probably still hangs.
     const wasLate = context.memory.unreachable.size > 0 && context.memory.unreachable.get(context, region);
     const longestMs = wasLate ? 0 : this.#patience.longestMs(this.#sentAt);
-    if (longestMs !== null && patienceMs(longestMs) < firstSignMs) this.#measuredMs = patienceMs(longestMs);
+    if (longestMs !== null) this.#measuredMs = patienceMs(longestMs);
   }
 
+  /** Signs of life also keep a replica that is known to be slow from getting copies. */
   get needsSigns(): boolean {
-    return this.#measuredMs === null;
+    return (this.#measuredMs ?? Infinity) >= firstSignMs;
   }
 
   /** The encoded request has turned out to be large. */
@@ -81,11 +84,14 @@ export class AnswerWait {
     this.#nextSignBy = this.#context.now() + nextMs + limits.log.slowMs;
   }
 
+  markLate(): void {
+    this.#missedMs = this.#context.now() - this.#sentAt;
+  }
+
   answered(reply: ClientReply | null): void {
     if (reply === null || reply.type === "failed") return;
     const now = this.#context.now();
-    // A very late answer shows a pause that is over. It shall not make the gateway patient for long.
-    this.#patience?.answered(now, Math.min(now - this.#sentAt, firstSignMs));
+    this.#patience?.answered(now, now - this.#sentAt, this.#missedMs);
     if (this.#isWrite) this.#times.wroteAt = now;
   }
 
@@ -93,10 +99,11 @@ export class AnswerWait {
   get dueAt(): number {
     const [context, times] = [this.#context, this.#times];
     const forBytesMs = workMs(times.unansweredBytes(context.now()), replicasOf(context).length);
-    if (this.#measuredMs !== null) return this.#sentAt + this.#measuredMs + forBytesMs;
+    const expectedAt = this.#sentAt + (this.#measuredMs ?? 0);
+    if (!this.needsSigns) return expectedAt + forBytesMs;
     // A replica that completes writes is only busy, and a copy would add to its work.
     const latestAt = Math.max(this.#sentAt, this.#isWrite ? times.wroteAt : 0) + this.#longestMs;
-    return times.givesSignsOfLife ? Math.min(latestAt, this.#nextSignBy + forBytesMs) : latestAt;
+    return times.givesSignsOfLife ? Math.min(latestAt, Math.max(expectedAt, this.#nextSignBy) + forBytesMs) : latestAt;
   }
 }
 
