@@ -12,6 +12,5 @@ it("is ASCII, because one other character makes V8 hold the whole source at two 
   const file = join(directory, "gateway.js");
   await bundleWorker(gatewayEntry, file);
   const lines = readFileSync(file, "utf8").split("\n");
-  // `json-faults.ts` still has this accent in a regular expression.
-  expect(lines.filter((line) => /[^\p{ASCII}´]/u.test(line))).toEqual([]);
+  expect(lines.filter((line) => /\P{ASCII}/u.test(line))).toEqual([]);
 });

@@ -110,7 +110,7 @@ class Walk {
 
   #refuseQuotes(): void {
     if (this.#is("'")) throw new Fault(this.#at, "text stands in double quotes, not in single ones");
-    if (/[\u2018-\u201f`´]/.test(this.#next)) throw new Fault(this.#at, `text stands in plain double quotes: "`);
+    if (/[\u2018-\u201f`\u00b4]/.test(this.#next)) throw new Fault(this.#at, `text stands in plain double quotes: "`);
   }
 
   /** @returns the string as written, with its quotes. */
