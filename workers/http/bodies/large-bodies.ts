@@ -104,6 +104,8 @@ const overloaded = (): Problem =>
 
 /** The room of one body. Its owner must call `release`. */
 export class Room {
+  /** How long the body has waited for its turn. Its write has that much less time. */
+  waitedMs = 0;
   readonly #context: BodyContext;
   readonly #isUrgent: boolean;
   #entry: Entry | null = null;
@@ -134,12 +136,14 @@ export class Room {
     const { promise, resolve } = Promise.withResolvers<void>();
     ledgerOf(context).wait(entry, resolve);
     if (entry.isUnderWay) return;
+    const waitsSince = context.clock();
     const cancel = context.after(limits.memory.bodyWaitMs, () => {
       // Nothing else may have happened since a cancelled request's room has expired.
       ledgerOf(context).advance(context.clock());
       resolve();
     });
     await promise.finally(cancel);
+    this.waitedMs = Math.min(limits.memory.bodyWaitMs, Math.max(0, context.clock() - waitsSince));
     if (!(entry.isUnderWay as boolean)) throw overloaded();
   }
 

@@ -1,9 +1,13 @@
 /** The bodies that a gateway holds and has under way, in virtual time. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { userKey } from "../../../../src/store/shared/key-space.ts";
+import { requestId } from "../../../../src/support/brand.ts";
+import { utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { firstValue } from "../../../../workers/compat/etcd/json.ts";
 import { bodyOf, lengthOf } from "../../../../workers/http/bodies/bodies.ts";
 import { roomOf, withRoom } from "../../../../workers/http/bodies/large-bodies.ts";
+import { askReplicas } from "../../../../workers/replica-client/stages.ts";
 import { contextWithTimers } from "../../../support/gateway/context.ts";
 
 const [KiB, MiB] = [1024, 1024 * 1024];
@@ -213,4 +217,20 @@ describe("[L17] of 1,000 bodies of 64 KiB at once", () => {
       expect(vi.getTimerCount()).toBe(14);
     },
   );
+});
+
+it("[G41] a write has only the time that the wait of its body has left", async () => {
+  const gateway = new Gateway();
+  const first = await gateway.send(1, 2 * MiB);
+  const { request } = await gateway.send(1, MiB);
+  await pass(2_000);
+  first.response.resolve();
+  await pass();
+  const timeoutsMs: number[] = [];
+  const context = contextWithTimers(async (_port, _to, _message, timeoutMs) => (timeoutsMs.push(timeoutMs), null));
+  const operation = { type: "delete", key: userKey(utf8("k")), condition: { type: "always" } } as const;
+  const client = { request, isAudited: false, address: () => null };
+  const written = askReplicas({ ...context, client }, { type: "write", id: requestId("w"), operation });
+  await Promise.all([expect(written).rejects.toThrow("no replica answered"), pass(100)]);
+  expect(timeoutsMs[0]).toBe(limits.gateway.gatewayMs - 2_000);
 });
