@@ -9,7 +9,16 @@ import type { Settings } from "./instruments.ts";
 
 export type Version = Release | "current";
 
-/** The text of a version's Worker. Without settings it is the Worker that is deployed. */
+/** Every version keeps less history than it does in production, so that forcing a snapshot takes fewer writes. */
+export const retention = { keptSlots: 200, historyRevisions: 1000 } as const;
+
+function withRetention(bundle: string): string {
+  const limit = /\b(keptSlots|historyRevisions): \d\w*/g;
+  if (new Set(bundle.match(limit)).size !== 2) throw new Error("a bundle does not have the two limits of the history");
+  return bundle.replaceAll(limit, (_, name: keyof typeof retention) => `${name}: ${retention[name]}`);
+}
+
+/** The text of a version's Worker. Without settings it has no instruments. */
 export type Builds = (version: Version, settings: Settings | null) => string;
 
 /** @throws {MissingHistory} */
@@ -17,7 +26,7 @@ export async function buildAll(): Promise<Builds> {
   const directory = mkdtempSync(join(tmpdir(), "synod-builds-"));
   const bundle = async (entry: string): Promise<string> => {
     await bundleWorker(entry, join(directory, "bundle.js"));
-    return readFileSync(join(directory, "bundle.js"), "utf8");
+    return withRetention(readFileSync(join(directory, "bundle.js"), "utf8"));
   };
   const built = new Map<Version, { readonly plain: string; readonly wrapped: string }>();
   try {

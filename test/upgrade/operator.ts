@@ -3,7 +3,7 @@ import { limits } from "../../src/support/limits.ts";
 import { version as currentVersion } from "../../src/support/version.ts";
 import { listIn, memberOf, numberIn, textIn, type Json } from "../released/json.ts";
 import type { Release } from "../released/versions.ts";
-import type { Builds, Version } from "./builds.ts";
+import { retention, type Builds, type Version } from "./builds.ts";
 import { Caller, expectStatus, isFinal, Violation } from "./caller.ts";
 import { Deployment, regions, type Region } from "./deployment.ts";
 import { reports } from "./instruments.ts";
@@ -194,12 +194,12 @@ export class Operator {
       const applied = async (): Promise<number> =>
         Math.max(...listIn(await this.#status(writer), "replicas").map((one) => numberIn(one, "applied")));
       // Acceptors delete their votes in steps. Until then, a replica can catch up from them.
-      const wanted = (await applied()) + limits.log.keptSlots + limits.log.trimStep + 10;
+      const wanted = (await applied()) + retention.keptSlots + limits.log.trimStep + 10;
       await this.#deployment.skip(limits.store.historyMs + 600_000);
       const operations = Array.from({ length: limits.requests.batchOperations }, () => ({
         put: { key: "filler", value: "" },
       }));
-      const revision = (await this.#caller.send("GET /kv/none")).revision + limits.store.historyRevisions;
+      const revision = (await this.#caller.send("GET /kv/none")).revision + retention.historyRevisions;
       while ((await this.#caller.send("GET /kv/none")).revision < revision) {
         expectStatus(await this.#caller.send("POST /batch", { operations }), "a batch", 200);
       }
