@@ -1,12 +1,13 @@
-/** `npm run bench -- growth`: how latency, memory and disk grow with keys, values, namespaces, watchers and the log. */
+/** `npm run bench -- growth`: how latency, memory and disk grow with keys, values, watchers and the log. */
 import { startCounted } from "../test/support/cost/counted.ts";
 import { log } from "./growth/log.ts";
-import { keys, namespaces, values, watchers, type Fixture } from "./growth/runtime.ts";
+import { keys, values, watchers, type Fixture } from "./growth/runtime.ts";
 import { keysOf, progress, runBenchmark, withResources, type Report, type Run } from "./run.ts";
 
-const parts = { keys, values, namespaces, watchers, log };
+const parts = { keys, values, watchers, log };
 
-async function measure({ isQuick, choices }: Run<"only">): Promise<Report> {
+async function measure({ isQuick, choices, integer }: Run<"only" | "keys">): Promise<Report> {
+  const mostKeys = integer("keys", isQuick ? 10_000 : 1_000_000);
   const rows = [["What grows", "What is measured", "From", "To"]];
   for (const name of choices("only", keysOf(parts)) ?? keysOf(parts)) {
     progress(name);
@@ -16,7 +17,7 @@ async function measure({ isQuick, choices }: Run<"only">): Promise<Report> {
         resources.add(synod.single.stop);
         return synod;
       };
-      return parts[name]({ start, isQuick, directory: resources.directory });
+      return parts[name]({ start, isQuick, mostKeys, directory: resources.directory });
     });
     const grows = `${what}, from ${sizes.map((size) => size.toLocaleString("en-US")).join(" to ")}`;
     for (const [at, [title, both]] of Object.entries(figures).entries())
@@ -28,6 +29,6 @@ async function measure({ isQuick, choices }: Run<"only">): Promise<Report> {
 await runBenchmark({
   name: "growth",
   method: "Three regions in one process, with the counting Worker of npm run cost. Times are medians.",
-  flags: { only: `of ${keysOf(parts).join(", ")} (all)` },
+  flags: { only: `of ${keysOf(parts).join(", ")} (all)`, keys: "the size of the larger store (1000000)" },
   measure,
 });

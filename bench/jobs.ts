@@ -11,8 +11,8 @@ import { progress, runBenchmark, type Report, type Run } from "./run.ts";
 const loads = [
   { title: "jobs done, one at a time in each worker", rate: "worked", clients: 64, batch: 1, jobs: 3_840 },
   { title: "jobs done, with `concurrency: 64`", rate: "worked", clients: 1, batch: 64, jobs: 6_400 },
-  { title: "jobs done, with `concurrency: 100`", rate: "worked", clients: 8, batch: 100, jobs: 12_800 },
-  { title: "jobs added in batches of 100", rate: "added", clients: 8, batch: 100, jobs: 12_800 },
+  { title: "jobs done, with `concurrency: 100`", rate: "worked", clients: 8, batch: 100, jobs: 6_400 },
+  { title: "jobs added in batches of 100", rate: "added", clients: 8, batch: 100, jobs: 6_400 },
 ] as const;
 
 async function measure({ resources, isQuick, rounds }: Run): Promise<Report> {

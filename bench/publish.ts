@@ -30,7 +30,8 @@ const parts = [
 /** These flags keep the whole run at about 40 minutes. */
 const fullFlags: Readonly<Record<string, readonly string[]>> = {
   outage: ["--rounds", String(outageRounds), "--seconds", "4"],
-  backup: ["--keys", "500000"],
+  growth: ["--keys", "250000"],
+  backup: ["--keys", "250000"],
   fleet: ["--instances", "1000", "--minutes", "1"],
 };
 /** A commit that changes none of these leaves the saved results valid. */

@@ -1,7 +1,7 @@
 /**
  * Measures cost as the log grows: many slots of one put each over 1,000 keys, with trimming and clearing.
- * The real store and acceptor storage run on SQLite files in this process, because a
- * million slots would take hours in workerd. The times include no network and no fsync.
+ * The real store and acceptor storage run on SQLite files in this process, because so many slots would take too long in
+ * workerd. The times include no network and no fsync.
  */
 import { join } from "node:path";
 import type { Command } from "../../src/store/shared/command.ts";
@@ -36,7 +36,7 @@ const bytesOf = (sql: NodeSql): number =>
   number(sql, "PRAGMA freelist_count") * number(sql, "PRAGMA page_size");
 
 export async function log({ directory, isQuick }: Fixture): Promise<Growth> {
-  const sizes = isQuick ? [1_000, 4_000] : [250_000, 1_000_000];
+  const sizes = isQuick ? [1_000, 4_000] : [100_000, 250_000];
   const sql = open(join(directory, "log-store"));
   const votes = open(join(directory, "log-votes"));
   const store = new Store(sql);
@@ -48,8 +48,8 @@ export async function log({ directory, isQuick }: Fixture): Promise<Growth> {
   for (const size of sizes) {
     const [first, began] = [store.appliedSlot, performance.now()];
     for (let at: number = first; at < size; at += 1) {
-      // At 100 slots a second, the hour of retained history has 360,000 slots.
-      const now = 1_700_000_000_000 + at * 10;
+      // At 25 slots a second, the hour of retained history has 90,000 slots.
+      const now = 1_700_000_000_000 + at * 40;
       const command: Command = {
         id: requestId(`log-${at}`),
         deadline: logTime(now + limits.store.commandLifeMs),
@@ -83,5 +83,5 @@ export async function log({ directory, isQuick }: Fixture): Promise<Growth> {
     "a replica's database, MiB": storeMiB,
     "an acceptor's database, MiB": votesMiB,
   };
-  return { what: "the log's slots, at 100 a second", sizes, figures };
+  return { what: "the log's slots, at 25 a second", sizes, figures };
 }

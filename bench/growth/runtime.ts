@@ -1,17 +1,19 @@
 /** The parts of `npm run bench -- growth` that run in workerd. Each measures a small size and a large one. */
 import { once } from "node:events";
-import { Client, keysFrom, together } from "../../test/support/cost/client.ts";
+import { Client, keysFrom } from "../../test/support/cost/client.ts";
 import type { Counted } from "../../test/support/cost/counted.ts";
 import { median } from "../../test/support/measuring/report.ts";
 import { treesOf } from "../../test/support/measuring/usage.ts";
 import { inTurns } from "../comparison.ts";
-import { timed, times } from "../run.ts";
+import { timed } from "../run.ts";
 
 export interface Fixture {
   /** Starts a local Synod. A second start finds the data of the first. */
   readonly start: () => Promise<Counted>;
   readonly isQuick: boolean;
   readonly directory: string;
+  /** The keys of the larger store. */
+  readonly mostKeys: number;
 }
 
 export interface Growth {
@@ -35,8 +37,8 @@ async function medians(
   return (await inTurns(rounds, sides)).map(median);
 }
 
-export async function keys({ start, isQuick }: Fixture): Promise<Growth> {
-  const [sizes, rounds] = isQuick ? [[1_000, 10_000], 20] : [[10_000, 1_000_000], 300];
+export async function keys({ start, isQuick, mostKeys }: Fixture): Promise<Growth> {
+  const [sizes, rounds] = isQuick ? [[1_000, mostKeys], 20] : [[10_000, mostKeys], 300];
   let synod = await start();
   const clientOf = (size: number): Client => new Client(synod.url, `keys-${size}`);
   for (const size of sizes)
@@ -70,16 +72,6 @@ export async function values({ start, isQuick }: Fixture): Promise<Growth> {
     "a linearizable get, ms": await medians(rounds, sizes, async (size) => client.get(`v-${size}`)),
   };
   return { what: "the bytes of a value", sizes, figures };
-}
-
-export async function namespaces({ start, isQuick }: Fixture): Promise<Growth> {
-  const [sizes, { url }] = [[1, isQuick ? 4 : 64], await start()];
-  const clients = times(Math.max(...sizes), (at) => new Client(url, `n-${at}`));
-  for (const client of clients) await client.put("first");
-  const took = await medians(isQuick ? 3 : 20, sizes, async (size, round) =>
-    together(64, async (at) => clients[at % size]?.put(`k-${at}-${round}`)),
-  );
-  return { what: "namespaces", sizes, figures: { "64 puts at once, ms": took } };
 }
 
 /** @returns an emitter of one `events` event for each message with events. */
