@@ -1,6 +1,5 @@
 /** `npm run bench -- start`: how long a region's process needs to start, and how long its first requests take. */
 import { startCluster } from "../src/launcher/cluster.ts";
-import { engineFlags } from "../src/launcher/config.ts";
 import { median } from "../test/support/measuring/report.ts";
 import { putKey, urlOf } from "../test/support/processes/gateway.ts";
 import { runBenchmark, timed, whole, type Report, type Run } from "./run.ts";
@@ -28,7 +27,7 @@ async function measure({ resources, rounds }: Run): Promise<Report> {
 
 await runBenchmark({
   name: "start",
-  method: `Three region processes are killed and started again. workerd has ${engineFlags}.`,
+  method: "Three region processes are killed and started again.",
   rounds: 9,
   measure,
 });

@@ -31,7 +31,7 @@ export const remoteCalls = `http = (capnpConnectHost = "synod-door")`;
  * saves about 5 % of the processor time, and costs 15 MB in each process. Turbofan is off because each full collection
  * discards most optimized code, so optimizing costs more than it saves.
  */
-export const engineFlags = `v8Flags = ["--min-semi-space-size=8", "--no-parallel-scavenge", "--no-turbofan"]`;
+const engineFlags = `v8Flags = ["--min-semi-space-size=8", "--no-parallel-scavenge", "--no-turbofan"]`;
 
 /** The name of the storage directory in the configuration. The command line contains its path. */
 export const storageName = "objects";
