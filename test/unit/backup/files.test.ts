@@ -70,6 +70,12 @@ async function written(
 }
 
 describe("writing", () => {
+  test("needs format 2 for a vote on any page, but not for a chosen value", async () => {
+    const vote = { ...decision, ballot: [1, "wnam", 1] };
+    expect((await written([[vote], [decision]])).manifest.format).toBe(2);
+    expect((await written([[decision]])).manifest.format).toBe(1);
+  });
+
   test("gives parts that gzip reads, a manifest with their counts, and files for the owner only", async () => {
     const { place, manifest, path, verify } = await written([[entry("a")], [entry("b")], [decision]], 100);
     expect([place.name, timeOfBackup(place.name)]).toEqual(["20261226T120000.000Z-7", state.time]);
@@ -195,6 +201,7 @@ describe("lines", () => {
     { ...entry("?unknown"), type: "record", space: "other" },
     { type: "job-row", space: "group", key: "q\0ä", value: "{}", modRevision: 3 },
     { type: "lease", id: "1", ttlMs: 1000, granted: true, group: "weur" },
+    { type: "lease", id: "1", ttlMs: 1000, granted: true, group: "expires:9000:2" },
     { type: "lease", id: "1", ttlMs: 1, granted: false, ended: true },
     { type: "session", id: "s", next: 2, expires: 9 },
     { type: "outcome", id: "o", deadline: 9, fingerprint: "f", result: ["p", 3, 2, 2, 0] },
@@ -207,11 +214,12 @@ describe("lines", () => {
     { type: "lease", id: "7", ttlMs: 1000, granted: false, expires: 9000 },
     { type: "rate-limit", id: 'ä/"', limit: 5, perMs: 1000, entries: [[1, 2, 1001]] },
     { type: "outcome", id: "o", deadline: 9, result: ["t", 3, 1, [["t", 1, [["a", 5]]]]] },
+    { type: "outcome", id: "granted", deadline: 9, result: ["q", "la", 3, 1, 3, "holder"] },
   ];
 
   test("[Y8] a scheduled backup has wrapped lines in format 1, but counts and restores what they wrap", async () => {
     const { archive, place, manifest } = await written([newer.map(wrapped)]);
-    expect(manifest).toMatchObject({ format: 1, counts: { lease: 1, "rate-limit": 1, outcome: 1 } });
+    expect(manifest).toMatchObject({ format: 1, counts: { lease: 1, "rate-limit": 1, outcome: 2 } });
     const restored: string[] = [];
     for await (const { lines } of pagesOf(archive, place, manifest)) restored.push(...lines);
     expect(restored.map((line): unknown => JSON.parse(line))).toEqual(newer);

@@ -1,5 +1,6 @@
 /** The routes of rate limits in front of one store. */
 import { describe, expect, it } from "vitest";
+import { charge } from "../../../../../workers/http/permissions/token-limits.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
 
 const one = { limit: 1, per: 60 };
@@ -45,6 +46,13 @@ describe("taking permits", () => {
     store.skip(16_000);
     expect(await take("a")).toBe(2);
   });
+});
+
+it("[Z15] sixty calls in one request use up a token's rate", async () => {
+  const app = Object.assign(new Gateway().token(rule("limits", "write")), { rate: 60 });
+  expect(charge(app.context, 0)).toBeNull();
+  await app.must("POST /limits", { calls: Array.from({ length: 60 }, () => ({ name: "a", ...one })) });
+  expect(charge(app.context, 0)?.code).toBe("rate-limited");
 });
 
 it("[K18] the limit 0 refuses and the cost 0 is allowed, without a write or a further permission", async () => {

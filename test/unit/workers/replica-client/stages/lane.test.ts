@@ -1,0 +1,47 @@
+/** The groups of a lane: their deadline, their size in bytes, and who waits for them. */
+import { expect, it } from "vitest";
+import { limits } from "../../../../../src/support/limits.ts";
+import { Lane } from "../../../../../workers/replica-client/stages/lane.ts";
+import { Fixture } from "../../fixture.ts";
+
+interface Group {
+  readonly items: readonly string[];
+  readonly until: number;
+  readonly settle: (at: number, result: string) => void;
+}
+
+function laneOf(maxItems: number): { readonly lane: Lane<string, string>; readonly groups: readonly Group[] } {
+  const groups: Group[] = [];
+  const lane = new Lane<string, string>(maxItems, (_, items, until, settle) => groups.push({ items, until, settle }));
+  return { lane, groups };
+}
+
+it("a group has the latest deadline of its items", () => {
+  const [{ context }, { lane, groups }] = [new Fixture(), laneOf(3)];
+  for (const until of [2_000, 9_000, 3_000]) lane.add(context, "a", 1, until);
+  expect(groups.map(({ until }) => until)).toEqual([9_000]);
+});
+
+it("a group is sent when its own bytes reach the limit", () => {
+  const [{ context }, { lane, groups }] = [new Fixture(), laneOf(10)];
+  for (const item of ["a", "b", "c", "d", "e"]) lane.add(context, item, limits.gateway.coalescedGroupBytes / 2, 9_000);
+  expect(groups.map(({ items }) => items.join(""))).toEqual(["ab", "cd"]);
+});
+
+it("a request stops waiting for the group of another request, but waits for its own", async () => {
+  const [fixture, { lane, groups }] = [new Fixture(), laneOf(3)];
+  const [sender, other] = [fixture.context, { ...fixture.context }];
+  const endsAt = sender.now() + 100;
+  const add = (context: typeof sender) => lane.add(context, "a", 1, endsAt);
+  const [foreign, ...own] = [add(other), add(sender), add(sender)];
+  const ended: string[] = [];
+  void lane.wait(other, [foreign], endsAt).then(() => ended.push("other"));
+  const sending = lane.wait(sender, own, endsAt).then(() => ended.push("sender"));
+  await fixture.pass(100);
+  groups[0]?.settle(1, "first");
+  await fixture.pass(100);
+  expect(ended).toEqual(["other"]);
+  groups[0]?.settle(2, "second");
+  await sending;
+  expect(own.map(({ result }) => result)).toEqual(["first", "second"]);
+});
