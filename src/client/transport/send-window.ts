@@ -18,10 +18,10 @@ export interface Upload {
 }
 
 export interface Turn {
-  /** Null if the request may be sent at once. Never resolves if the request could no longer finish by its deadline. */
+  /** Null if the request may be sent at once. Does not resolve if the request could not finish by its deadline. */
   readonly wait: Promise<void> | null;
   /** Gives up the wait, or frees the room. Must be called once the request has ended. */
-  readonly leave: () => void;
+  readonly leave: (hasSucceeded?: boolean) => void;
 }
 
 class SendWindow {
@@ -45,7 +45,7 @@ class SendWindow {
     return new Promise((resolve) => void this.#waiting.splice(at, 0, { upload, resolve }));
   }
 
-  leave(upload: Upload): void {
+  leave(upload: Upload, hasSucceeded: boolean): void {
     const [startedAt, now] = [this.#open.get(upload), performance.now()];
     if (startedAt === undefined) {
       const at = this.#waiting.findIndex((one) => one.upload === upload);
@@ -55,15 +55,24 @@ class SendWindow {
     this.#open.delete(upload);
     this.#openSize -= upload.size;
     this.#recentMs = Math.max(now - startedAt, 0.9 * this.#recentMs);
-    // A request that is sent just before its deadline only adds load, and leaves its caller with an unknown outcome.
-    const neededMs = Math.min(1.5 * this.#recentMs, limits.lastSendMs);
     while (this.#openSize < limits.windowSize) {
-      const next = this.#waiting.shift();
+      const at = this.#waiting.findIndex(
+        (one) => one.upload.deadline - now >= this.#neededMs(one.upload, hasSucceeded),
+      );
+      const [next] = at < 0 ? [] : this.#waiting.splice(at, 1);
       if (next === undefined) return;
-      if (next.upload.deadline - now < neededMs) continue;
       this.#start(next.upload);
       next.resolve();
     }
+  }
+
+  /**
+   * A request that is sent just before its deadline only adds load, and leaves its caller with an unknown outcome.
+   * While Synod works, fewer bytes need less time. So one slow window does not end the whole burst.
+   */
+  #neededMs({ size }: Upload, isWorking: boolean): number {
+    const fullness = isWorking ? Math.min(1, (this.#openSize + size) / limits.windowSize) : 1;
+    return Math.min(1.5 * this.#recentMs * fullness, limits.lastSendMs);
   }
 
   #start(upload: Upload): void {
@@ -88,8 +97,8 @@ export class SendWindows {
     // G14: after this microtask a Worker may run another of its requests, which must not wait for this one.
     if (window.isIdle && isInWorker()) void Promise.resolve().then(forget);
     this.#windows.set(name, window);
-    const leave = (): void => {
-      window.leave(upload);
+    const leave = (hasSucceeded = false): void => {
+      window.leave(upload, hasSucceeded);
       if (window.isIdle) forget();
     };
     return { wait: window.enter(upload), leave };

@@ -192,7 +192,7 @@ export class Transport {
       throw error.withOutcome(attempts.isInDoubt ? "unknown" : "not-applied");
     } finally {
       attempts.end();
-      turn?.leave();
+      turn?.leave(hasSucceeded);
       // Only a batch is sure to use up its idempotency key by succeeding. Other requests can succeed without a write.
       const isSettled = !attempts.isInDoubt || (hasSucceeded && operations !== undefined);
       if (key !== null && !isSettled) this.abandoned.add(key, request);

@@ -142,6 +142,20 @@ describe("a pipeline", () => {
     client.close();
   });
 
+  it("[G40] frees the room of calls that have timed out", async () => {
+    const client = pipeline({ timeoutMs: 1_000 });
+    for (let count = 0; count < 5; count += 1) void codeOf(client.put("k", "x".repeat(1_000_000)));
+    await turn();
+    at(0).open();
+    await vi.advanceTimersByTimeAsync(900);
+    at(0).answer([]);
+    await vi.advanceTimersByTimeAsync(400);
+    void codeOf(client.put("k", "later"));
+    await turn();
+    expect(at(0).requests).toHaveLength(6);
+    client.close();
+  });
+
   it("fills frames up to the gateway's limit, and rejects a request that fits no frame", async () => {
     const most = limits.requests.operationsBodyBytes;
     const lengthOf = (...calls: readonly [key: string, characters: number][]): number =>

@@ -2,6 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Synod, SynodError, op } from "../../../src/client/index.ts";
+import { Transport } from "../../../src/client/transport/transport.ts";
 import { sharingLimits } from "../../../src/support/limits/sharing.ts";
 import { forever, Queue } from "./scripted-queue.ts";
 import { refuse, scripted, ScriptedServer, silent, slow } from "./scripted-server.ts";
@@ -131,6 +132,14 @@ describe("[G40] a burst", () => {
     expect(keysAt(server)).toEqual(["fills-0", "fills-1", "slow"]);
   });
 
+  it.each([true, false])("with share: %s goes on after a pause that took half of its timeout", async (share) => {
+    const server = new ScriptedServer(slow(2_000, serve), { timeout: 4, share });
+    const calls = burst(100, async (at) => server.client.put(`k${at}`, large));
+    await vi.advanceTimersByTimeAsync(1_999);
+    server.script = slow(20, serve);
+    expect(await within(2_001, calls)).toEqual({ done: 100 });
+  });
+
   it("leaves one window unknown if Synod is silent, and tells the others what to do", async () => {
     const server = scripted(silent);
     fill(server.client);
@@ -182,6 +191,25 @@ describe("[G40] a full window", () => {
     const reads = Array.from({ length: 100 }, () => op.get("k".repeat(500)));
     const calls = [client.put("a", ""), client.put("b", medium), client.enqueue("q", large), client.batch(reads)];
     expect(await within(10, Promise.all(calls.map(outcomeOf)))).toEqual(["done", "done", "done", "done"]);
+  });
+
+  it("delays no request that waits on purpose, and no probe of an abandoned write", async () => {
+    const paths: string[] = [];
+    const fetch = async (url: string): Promise<Response> => {
+      paths.push(new URL(url).search);
+      // The refusal of the empty write makes the client send the probe.
+      if (url.endsWith("/txn")) return refuse(422, "idempotency-key-reused")({} as Received, 0) as Response;
+      return forever();
+    };
+    const transport = new Transport("http://synod.test", { fetch });
+    const request = { method: "POST", body: huge + huge, repeatable: "once" } as const;
+    void outcomeOf(transport.send({ ...request, path: "/queues?fills" }));
+    void outcomeOf(transport.send({ ...request, path: "/queues?waits", waitMs: 20_000 }));
+    transport.abandoned.add("key", { probe: { path: "/queues?probe", body: large } });
+    void outcomeOf(transport.send({ ...request, path: "/queues?later" }));
+    await vi.advanceTimersByTimeAsync(10);
+    expect(paths).toEqual(["?fills", "?waits", "", "?probe"]);
+    transport.lifetime.close("the test has ended");
   });
 
   it("of results delays no renewal, even with a checkpoint", async () => {
