@@ -11,6 +11,7 @@ import { audit } from "../../http/permissions/audit.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { knownSet } from "./acceptors.ts";
 import { mayUseCache } from "./confirming.ts";
+import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
 import { decisionDeadline, inquire, inquireAll, type Learned } from "./decide.ts";
 import { cachedDecision, keepDecision, rememberDecision, rememberedDecision } from "./decision-cache.ts";
 import { noRoomIn, refreshQuota } from "./quota.ts";
@@ -42,7 +43,7 @@ export async function decideAll(
 ): Promise<ReadonlyMap<Proposed, Decided | Error>> {
   const results = new Map<Proposed, Decided | Error>();
   if (all.length === 0) return results;
-  const until = decisionDeadline(context);
+  const until = decisionDeadline(context) - waitedMsOf(context);
   const set = await knownSet(context, "initialize", until);
   assert(set !== null, "an initialization ends with a set");
   for (const one of all) {

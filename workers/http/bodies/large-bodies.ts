@@ -104,17 +104,16 @@ const overloaded = (): Problem =>
 
 /** The room of one body. Its owner must call `release`. */
 export class Room {
-  /** How long the body has waited for its turn. Its write has that much less time. */
   waitedMs = 0;
   readonly #context: BodyContext;
-  readonly #isUrgent: boolean;
+  readonly #route: string | undefined;
   #entry: Entry | null = null;
   #onReleased = (): void => undefined;
 
-  /** @param isUrgent the body uses the lane of small bodies, whatever its size. */
-  constructor(context: BodyContext, isUrgent = false) {
+  /** @param route names the body's lane, if its route has one of its own. */
+  constructor(context: BodyContext, route?: string) {
     this.#context = context;
-    this.#isUrgent = isUrgent;
+    this.#route = route;
   }
 
   /**
@@ -158,7 +157,7 @@ export class Room {
 
   /** Small bodies have a lane of their own, so that they do not wait behind a burst of large ones. */
   #kindOf(bytes: number): string {
-    return bytes <= limits.memory.smallBodyBytes || this.#isUrgent ? "small" : "large";
+    return this.#route ?? (bytes <= limits.memory.smallBodyBytes ? "small" : "large");
   }
 
   #count(bytes: number, kind: string): void {
@@ -174,13 +173,16 @@ export class Room {
   }
 }
 
-/** These routes carry many renewals or calls of rate limits in one body. */
-const urgentPaths = /^\/(attempts|limits|nodes|services)(\/|$)/;
+/** Renewals, proposals and calls of rate limits must not wait behind a burst of another feature. */
+const routesWithLanes = /^\/(attempts|decisions|limits|nodes|services)(?:\/|$)/;
 
 const rooms = new WeakMap<object, Room>();
 
 /** The room of a request's body. Undefined if the body is too small to count. */
 export const roomOf = (request: object): Room | undefined => rooms.get(request);
+
+/** How long the request's body has waited for its turn. That counts towards the time within which Synod responds. */
+export const waitedMsOf = ({ client }: RequestContext): number => (client && roomOf(client.request))?.waitedMs ?? 0;
 
 /** Runs `handle`. The bytes that it reads of the request's body count until it returns. */
 export function withRoom<T>(
@@ -191,7 +193,7 @@ export function withRoom<T>(
   const announced = request.headers.get("content-length");
   if (announced === null ? request.method === "GET" : Number(announced) <= limits.memory.uncountedBodyBytes)
     return handle();
-  const room = new Room(context(), urgentPaths.test(partsOf(request.url).path));
+  const room = new Room(context(), routesWithLanes.exec(partsOf(request.url).path)?.[1]);
   rooms.set(request, room);
   return (async () => handle())().finally(() => room.release());
 }

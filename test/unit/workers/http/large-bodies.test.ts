@@ -136,6 +136,17 @@ describe("[G41] a body", () => {
     expect((await gateway.send(1, 64 * KiB, { path: "/ns/n/attempts" })).state).toBe("under way");
   });
 
+  it.each([
+    ["/kv/k", "/decisions"],
+    ["/attempts", "/services"],
+    ["/attempts", "/limits"],
+    ["/decisions", "/attempts"],
+  ])("does not wait behind a burst to %s if it goes to %s", async (busy, path) => {
+    const gateway = new Gateway();
+    await gateway.send(16, MiB, { path: busy });
+    expect((await gateway.send(1, 16 * KiB, { path })).state).toBe("under way");
+  });
+
   it("does not wait for a namespace that hangs", async () => {
     const gateway = new Gateway();
     await gateway.send(1, 2 * MiB - 1);
