@@ -1745,7 +1745,7 @@ export interface RegionsJson {
     readonly from: readonly string[];
     readonly waitingFor: readonly string[];
   } | null;
-  /** The regions to which a call has failed outright instead of timing out. Absent if there are none. */
+  /** The regions in which a call to the acceptor has failed outright instead of timing out. Absent if there are none. */
   readonly unreachable?: readonly string[];
   /** The lists of regions in the variable `SYNOD_REGIONS`, newest first. */
   readonly configured: readonly (readonly string[])[];

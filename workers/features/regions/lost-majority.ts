@@ -22,15 +22,26 @@ const findingsOf = memoryPart(() => new ByNamespace<Finding>());
 
 const advice = `. Most regions have lost their data or refuse all calls. If they are lost for good, run ${recoverCommand}`;
 
-export const lacksMajority = (error: unknown): error is Problem =>
-  error instanceof Problem && (error.code === "no-quorum" || error.code === "regions-refused");
+const lacksMajority = (problem: Problem | undefined): boolean =>
+  problem?.code === "no-quorum" || problem?.code === "regions-refused";
 
 /** @returns the problem, with the advice if that is justified. */
 export async function withRecoveryAdvice(context: RequestContext, problem: Problem): Promise<Problem> {
-  if (!lacksMajority(problem)) return problem;
+  if (!lacksMajority(problem) || problem.message.endsWith(advice)) return problem;
   const finding = recentFinding(context);
   if (finding.isRunning) await pause(context, limits.regions.surveyWaitMs);
   return finding.isGone ? new Problem(problem.code, problem.message + advice, problem.options) : problem;
+}
+
+/** The same for the results of a request with many items. */
+export async function withAdviceInEach<Result extends { readonly type: string; readonly problem?: Problem }>(
+  context: RequestContext,
+  results: readonly Result[],
+): Promise<readonly Result[]> {
+  if (!results.some(({ problem }) => lacksMajority(problem))) return results;
+  const advised = async (one: Result): Promise<Result> =>
+    one.problem === undefined ? one : { ...one, problem: await withRecoveryAdvice(context, one.problem) };
+  return Promise.all(results.map(advised));
 }
 
 /** The requests of an isolate share one survey, so that their failures add little load. */

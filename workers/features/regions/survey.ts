@@ -20,7 +20,7 @@ export interface Survey {
   /** In the order of the regions. Null for an object that did not answer. */
   readonly acceptors: readonly (AcceptorStatus | null)[];
   readonly replicas: readonly (ReplicaStatus | null)[];
-  /** The regions to which a call has failed outright, as when no process runs there. A timeout does not count. */
+  /** The regions whose acceptor has failed the call outright, as when no process runs there. A timeout does not count. */
   readonly unreachable: readonly LocationHint[];
 }
 
@@ -35,14 +35,14 @@ export async function survey<Also>(
     if (set !== null) recordRegions(context, regionsHint(set));
     const [regions, plan] = [regionsOf(context), set?.plan ?? null];
     const [askedAt, failed] = [context.now(), new Set<string>()];
-    const noted = async <Status>(region: string, asked: Promise<Status | null>): Promise<Status | null> => {
-      const status = await asked;
+    const askAcceptor = async (region: string): Promise<AcceptorStatus | null> => {
+      const status = await acceptorStatus(context, region, plan);
       if (status === null && context.now() - askedAt < limits.log.statusMs / 2) failed.add(region);
       return status;
     };
     const [acceptors, replicas, others] = await Promise.all([
-      Promise.all(regions.map(async (region) => noted(region, acceptorStatus(context, region, plan)))),
-      Promise.all(regions.map(async (region) => noted(region, replicaStatus(context, region, digest)))),
+      Promise.all(regions.map(askAcceptor)),
+      Promise.all(regions.map(async (region) => replicaStatus(context, region, digest))),
       also(regions),
     ]);
     const [first, ...rest] = [

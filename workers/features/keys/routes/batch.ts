@@ -2,13 +2,13 @@
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import type { Consistency, ReadRequest, WriteRequest } from "../../../../src/replica/messages.ts";
-import { askBatch, type Part } from "../../../replica-client/batches.ts";
+import { askBatch } from "../../../replica-client/batches.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { pause } from "../../../context.ts";
 import { clientOf } from "../../../http/permissions/fair-scheduler.ts";
 import { jsonBody, type ParsedJson } from "../../../http/bodies/bodies.ts";
 import { fields, named } from "../../../http/bodies/schemas.ts";
-import { lacksMajority, withRecoveryAdvice } from "../../regions/lost-majority.ts";
+import { withAdviceInEach } from "../../regions/lost-majority.ts";
 import { guardIn } from "../../../http/guards.ts";
 import { idempotencyKey, partIdentity } from "../../../http/identity.ts";
 import {
@@ -103,11 +103,7 @@ async function executeBatch(call: Call<typeof batchRoute>): Responds<typeof batc
       return writeRequest(context, { identity, guard, operation: one.operation });
     }),
   );
-  let parts = await askBatch(context, requests, refusals);
-  const advised = async (part: Part): Promise<Part> =>
-    part.type === "problem" ? { ...part, problem: await withRecoveryAdvice(context, part.problem) } : part;
-  if (parts.some((part) => part.type === "problem" && lacksMajority(part.problem)))
-    parts = await Promise.all(parts.map(advised));
+  const parts = await withAdviceInEach(context, await askBatch(context, requests, refusals));
   const results = parts.map((part, index) => toJson(part, operations[index], consistency));
   return jsonResponse({ results }, 200, {
     "cache-control": "no-store",

@@ -35,7 +35,7 @@ const showRoute = route({
         fields({
           ...setFields,
           unreachable: about(
-            "The regions to which a call has failed outright instead of timing out. Absent if there are none",
+            "The regions in which a call to the acceptor has failed outright instead of timing out. Absent if there are none",
             v.optional(regionsSchema),
           ),
           configured: about(

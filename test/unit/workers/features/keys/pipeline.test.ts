@@ -49,6 +49,8 @@ class Fixture {
       async (_port, _to, message) =>
         new Promise((end) => {
           const decoded = decodeClientRequest(message);
+          // After a failure, the gateway asks the regions for their state.
+          if (message === "" || (decoded.ok && decoded.body.type === "status")) return end(null);
           if (!decoded.ok || decoded.body.type !== "batch") throw new Error("not a batch");
           this.calls.push({ requests: decoded.body.requests, end });
         }),
@@ -56,6 +58,7 @@ class Fixture {
     // One replica, and all the time in the world.
     const after = (ms: number, then: () => void): (() => void) => {
       if (ms === limits.gateway.pipelineLookMs) this.#timers.push(then);
+      if (ms === limits.regions.surveyWaitMs) then();
       return () => undefined;
     };
     const patient = { ...context, memory, regions: ["wnam"] as const, after, now: () => this.#now };

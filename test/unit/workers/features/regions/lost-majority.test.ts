@@ -1,8 +1,13 @@
 /** When errors and warnings advise `synod recover`, in virtual time. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { logRefusal } from "../../../../../workers/adapters/refused-calls.ts";
+import { Pipeline } from "../../../../../workers/features/keys/routes/pipeline.ts";
+import { principalOf } from "../../../../../workers/features/tokens/lookup.ts";
 import { initialized, type Deployment, type Gateway } from "./deployment.ts";
 
 const others = ["enam", "weur"];
+const json = { "content-type": "application/json" };
+const token = JSON.stringify({ name: "t", rules: [{ ns: "n", on: "keys", may: ["read"] }] });
 const puts = { operations: ["a", "b"].map((key) => ({ put: { key, value: "" } })) };
 
 /** The bodies of the responses to a read, to writes of each kind, and to an operator. */
@@ -14,6 +19,8 @@ async function responsesOf(gateway: Gateway): Promise<readonly string[]> {
     ["POST /batch", puts],
     ["PUT /decisions/d", "v"],
     ["POST /decisions", { proposals: [{ id: "e", value: "v" }] }],
+    ["POST /limits", { calls: ["a", "b"].map((name) => ({ name, limit: 1, per: 1 })) }],
+    ["POST /services", { renew: ["a", "b"].map((instance) => ({ service: "s", instance })) }],
     ["POST /regions", { regions: ["wnam", "eeur", "apac"], epoch: 0 }],
     ["GET /status"],
   ] as const)
@@ -51,6 +58,39 @@ describe("[G42] the advice to recover", () => {
       expect(text).toMatch(/no-quorum|majority/);
       expect(text).not.toContain("recover");
     }
+  });
+
+  it("is given in a pipeline, and if an API token cannot be checked", async () => {
+    const { deployment, gateway } = await initialized();
+    await gateway.fetch(new Request("http://synod.test/tokens", { method: "POST", body: token, headers: json }));
+    for (const region of others) deployment.wipe(region);
+    const frame = new Promise((send) => {
+      const pipeline = new Pipeline(gateway.context, { unread: 0, send, close: () => undefined });
+      pipeline.take(JSON.stringify({ requests: [{ id: 1, ...puts.operations[0] }] }));
+    });
+    expect(await deployment.until(frame)).toContain("synod recover");
+    const checked = Promise.resolve(principalOf(gateway.context, crypto.randomUUID())).catch(String);
+    expect(await deployment.until(checked)).toMatch(/cannot be checked.*synod recover/);
+  });
+
+  it("is not given if only replicas fail, because the acceptors have the data", async () => {
+    const { deployment, gateway } = await initialized();
+    deployment.fate = ({ port }) => (port === "client" ? "lost" : 0);
+    // The second error also has the result of the survey that the first one has started.
+    for (let count = 0; count < 2; count += 1) {
+      expect((await gateway.send("GET /kv/k")).json["detail"]).toBe("no replica answered in time");
+      await deployment.pass(500);
+    }
+  });
+
+  it("is not given while the platform refuses calls because of an overload", async () => {
+    const { deployment, gateway } = await initialized();
+    await deployment.pass(3_600_000);
+    for (const region of others) deployment.down.add(region);
+    vi.spyOn(console, "error").mockImplementationOnce(() => undefined);
+    logRefusal(new Error("Durable Object is overloaded."), {}, deployment.now);
+    const { json: problem } = await gateway.send("GET /kv/k");
+    expect([problem["code"], problem["detail"]]).toEqual(["no-quorum", expect.not.stringContaining("recover")]);
   });
 
   it("ends when the regions are back", async () => {
