@@ -14,7 +14,7 @@ import { isMajorityGone, survey } from "./survey.ts";
 interface Finding {
   readonly askedAt: number;
   isRunning: boolean;
-  /** While the survey is running, the result of the previous one. Distant regions answer too late for the first error. */
+  /** While the survey is running, the result of the previous one. */
   isGone: boolean;
 }
 
@@ -44,8 +44,11 @@ export async function withAdviceInEach<Result extends { readonly type: string; r
   return Promise.all(results.map(advised));
 }
 
-/** The requests of an isolate share one survey, so that their failures add little load. */
-function recentFinding(context: RequestContext): Finding {
+/**
+ * The requests of an isolate share one survey, so that their failures add little load. A slow write starts it before
+ * it fails, because its error has no time to wait for distant regions.
+ */
+export function recentFinding(context: RequestContext): Finding {
   const findings = findingsOf(context);
   const known = findings.get(context);
   const ageMs = context.now() - (known?.askedAt ?? -Infinity);

@@ -8,20 +8,21 @@ import { limits } from "../../../src/support/limits.ts";
 import type { BatchRequest, ClientReply, ClientRequest, WriteRequest } from "../../../src/replica/messages.ts";
 import { failed } from "../../../src/replica/replies.ts";
 import type { RequestContext } from "../../context.ts";
-import { roomOf } from "../../http/bodies/large-bodies.ts";
+import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { ReplicaReply, SendToAny } from "./stage.ts";
 
 export const setDeadline =
   (next: SendToAny): SendToAny =>
-  (context, request, until) =>
-    request.type === "write" || request.type === "batch"
-      ? sendInLogTime(next, context, request, Math.min(until, context.now() + writeMsOf(context)))
-      : next(context, request, until);
-
-/** G41: the wait of a request's body counts towards the time within which Synod responds. */
-const writeMsOf = ({ client }: RequestContext): number =>
-  limits.gateway.gatewayMs - ((client && roomOf(client.request))?.waitedMs ?? 0);
+  (context, request, until) => {
+    if (request.type !== "write" && request.type !== "batch") return next(context, request, until);
+    const latest = context.now() + limits.gateway.gatewayMs - waitedMsOf(context);
+    const answer = sendInLogTime(next, context, request, Math.min(until, latest));
+    const { onSlowWrite } = context;
+    return onSlowWrite
+      ? answer.finally(context.after(limits.regions.surveyAfterMs, () => onSlowWrite(context)))
+      : answer;
+  };
 
 /** The deadline of a new write. If the client chose the id (`fingerprint` is set), the outcome is kept for longer. */
 export const deadlineOf = (context: RequestContext, { fingerprint }: Pick<WriteRequest, "fingerprint">): LogTime =>

@@ -2,8 +2,9 @@
 import { describe, expect, it, vi } from "vitest";
 import { logRefusal } from "../../../../../workers/adapters/refused-calls.ts";
 import { Pipeline } from "../../../../../workers/features/keys/routes/pipeline.ts";
+import { recentFinding } from "../../../../../workers/features/regions/lost-majority.ts";
 import { principalOf } from "../../../../../workers/features/tokens/lookup.ts";
-import { initialized, type Deployment, type Gateway } from "./deployment.ts";
+import { initialized, Gateway, type Deployment } from "./deployment.ts";
 
 const others = ["enam", "weur"];
 const json = { "content-type": "application/json" };
@@ -58,6 +59,20 @@ describe("[G42] the advice to recover", () => {
       expect(text).toMatch(/no-quorum|majority/);
       expect(text).not.toContain("recover");
     }
+  });
+
+  it("is given in the first error of a write, also if the regions are distant", async () => {
+    const { deployment, gateway } = await initialized();
+    const observant = new Gateway(deployment, { ...gateway.context, onSlowWrite: recentFinding });
+    const calls = await deployment.callsOf(async () =>
+      observant.must("PUT /kv/k", "v").then(async () => deployment.pass(5_000)),
+    );
+    expect(calls.filter(({ port }) => port === "acceptor-status")).toEqual([]);
+    for (const region of others) deployment.wipe(region);
+    deployment.fate = ({ to }) => (others.includes(to.region) ? 400 : 0);
+    const { text, tookMs } = await observant.send("PUT /kv/k", "v");
+    expect(text).toContain("synod recover");
+    expect(tookMs).toBeLessThan(5_000);
   });
 
   it("is given in a pipeline, and if an API token cannot be checked", async () => {
