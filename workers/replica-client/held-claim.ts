@@ -59,7 +59,7 @@ async function holdAtOneReplica(context: RequestContext, claim: ClaimRequest, si
   const until = context.now() + claim.waitMs + limits.gateway.hedgeMs;
   const wait = new AnswerWait(context, claim, region);
   const answer = askOneReplica(context, signal.aborted ? { ...claim, waitMs: 0 } : claim, until, region, wait);
-  const reply = await firstOf(context, [answer], () => wait.dueAt);
+  const reply = await firstOf(context, [answer], () => wait.dueAt, until);
   stop();
   signal.removeEventListener("abort", withdraw);
   if (reply?.type === "result" && lost[0] !== undefined) throw lost[0];

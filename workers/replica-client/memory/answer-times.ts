@@ -6,9 +6,17 @@ export class AnswerTimes {
   readonly patience = { write: new Patience(), read: new Patience(), local: new Patience() } as const;
   /** False if the replica runs a version before 0.6.0. */
   givesSignsOfLife = true;
+  /** When the replica last sent an answer or a sign of life to this gateway. */
+  heardAt = -Infinity;
+  /** True if the replica has failed to answer in time, and has sent nothing since. It probably still hangs. */
+  isMissing = false;
   /** When the replica last completed a write of this gateway. */
   wroteAt = -Infinity;
   readonly #largeCalls = new Set<{ readonly bytes: number; readonly until: number }>();
+
+  heard(now: number): void {
+    [this.heardAt, this.isMissing] = [now, false];
+  }
 
   /** Counts a large call as unanswered. @returns a function to call when it has ended. */
   beginLargeCall(now: number, bytes: number, timeoutMs: number): () => void {

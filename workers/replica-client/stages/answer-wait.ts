@@ -40,9 +40,8 @@ export class AnswerWait {
   readonly #longestMs: number;
   /** Null unless the request is small. */
   #patience: Patience | null;
-  /** Null if no recent answer was measured. */
-  #measuredMs: number | null = null;
-  #nextSignBy: number;
+  #needsSigns: boolean;
+  #nextSignBy = -Infinity;
   /** The time after which the answer was late, if it was. */
   #missedMs = Infinity;
 
@@ -53,7 +52,6 @@ export class AnswerWait {
     this.#context = context;
     this.#times = answerTimesOf(context, region);
     this.#sentAt = context.now();
-    this.#nextSignBy = this.#sentAt + firstSignMs;
     this.#isWrite = isWrite(request);
     this.#longestMs =
       late === undefined
@@ -62,26 +60,29 @@ export class AnswerWait {
     // The answer to a later copy may include a takeover, so it is neither expected nor counted as usual.
     const kind = late !== undefined || isMarkedWrite(context, request) ? null : kindOf(request);
     this.#patience = kind === null ? null : this.#times.patience[kind];
-    if (this.#patience === null) return;
-    // A replica that was late, and has not answered since, probably still hangs.
-    const wasLate = context.memory.unreachable.size > 0 && context.memory.unreachable.get(context, region);
-    const longestMs = wasLate ? 0 : this.#patience.longestMs(this.#sentAt);
-    if (longestMs !== null) this.#measuredMs = patienceMs(longestMs);
+    // The measured wait has an upper bound. A replica that needs that long would get a copy of every request.
+    this.#needsSigns = (this.#measuredMs ?? Infinity) >= limits.log.silenceMaxMs;
   }
 
-  /** Signs of life also keep a replica that is known to be slow from getting copies. */
   get needsSigns(): boolean {
-    return (this.#measuredMs ?? Infinity) >= firstSignMs;
+    return this.#needsSigns;
+  }
+
+  /** Null if no recent answer was measured. It grows during this wait if earlier requests turn out to be slow. */
+  get #measuredMs(): number | null {
+    if (this.#patience === null) return null;
+    const longestMs = this.#times.isMissing ? 0 : this.#patience.longestMs(this.#sentAt);
+    return longestMs === null ? null : patienceMs(longestMs);
   }
 
   /** The encoded request has turned out to be large. */
   markLarge(): void {
-    this.#patience = this.#measuredMs = null;
+    [this.#patience, this.#needsSigns] = [null, true];
   }
 
-  /** The replica has given a sign of life, and will give the next one within `nextMs`. */
-  alive(nextMs: number): void {
-    this.#nextSignBy = this.#context.now() + nextMs + limits.log.slowMs;
+  /** The replica has given a sign of life, and will give the next one by the time `nextAt`. */
+  alive(nextAt: number): void {
+    this.#nextSignBy = nextAt + limits.log.slowMs;
   }
 
   markLate(): void {
@@ -99,11 +100,14 @@ export class AnswerWait {
   get dueAt(): number {
     const [context, times] = [this.#context, this.#times];
     const forBytesMs = workMs(times.unansweredBytes(context.now()), replicasOf(context).length);
-    const expectedAt = this.#sentAt + (this.#measuredMs ?? 0);
-    if (!this.needsSigns) return expectedAt + forBytesMs;
+    const expectedAt = this.#sentAt + (this.#measuredMs ?? firstSignMs);
+    if (!this.#needsSigns) return expectedAt + forBytesMs;
     // A replica that completes writes is only busy, and a copy would add to its work.
     const latestAt = Math.max(this.#sentAt, this.#isWrite ? times.wroteAt : 0) + this.#longestMs;
-    return times.givesSignsOfLife ? Math.min(latestAt, Math.max(expectedAt, this.#nextSignBy) + forBytesMs) : latestAt;
+    if (!times.givesSignsOfLife) return latestAt;
+    // Under load, a call can wait long for its turn. Other calls then show that the replica is alive.
+    const silentAt = Math.min(times.heardAt + firstSignMs, this.#sentAt + this.#longestMs);
+    return Math.min(latestAt, Math.max(expectedAt, this.#nextSignBy, silentAt) + forBytesMs);
   }
 }
 
@@ -112,20 +116,24 @@ function hedgeMsOf(context: RequestContext, request: ClientRequest): number {
   return isMarkedWrite(context, request) ? limits.gateway.renewalHedgeMs : limits.gateway.hedgeMs;
 }
 
-/** @returns the first of the answers, or null once the time is `dueAt()`, which may move meanwhile. */
+/** @returns the first of the answers, or null once the time is `dueAt()`, which may move meanwhile, or `until`. */
 export const firstOf = <Answer>(
   context: RequestContext,
   answers: Iterable<Promise<Answer>>,
   dueAt: () => number,
+  until: number,
 ): Promise<Answer | null> =>
   new Promise((resolve, reject) => {
     let cancel = (): void => undefined;
-    const look = (wasDue: boolean): void => {
-      const leftMs = dueAt() - context.now();
+    const look = (plannedAt: number, wasDue: boolean): void => {
+      const now = context.now();
+      const leftMs = Math.min(dueAt(), until) - now;
       if (leftMs <= 0 && wasDue) return resolve(null);
-      // After a pause of this process, timers fire before the messages that have arrived. So it looks once more.
-      cancel = context.after(Math.max(0, leftMs), () => look(leftMs <= 0));
+      // A late timer shows a pause of this process, which has held up the answer too. So the answer gets that time again.
+      const pausedMs = Math.min(now - plannedAt, limits.log.slowMs, until - now);
+      const waitMs = leftMs > 0 ? leftMs : Math.max(0, pausedMs);
+      cancel = context.after(waitMs, () => look(now + waitMs, leftMs <= 0));
     };
-    look(false);
+    look(context.now(), false);
     for (const answer of answers) void answer.then(resolve, reject).then(() => cancel());
   });

@@ -10,7 +10,7 @@ import type { Trimming } from "../../../../../src/replica/start.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../../../src/wire/acceptor-codec.ts";
 import { acceptorStatusOf } from "../../../../../workers/adapters/acceptor-handler.ts";
-import { objectName, type ObjectAddress, type Port } from "../../../../../workers/adapters/port.ts";
+import { objectName, type ObjectAddress, type OnAlive, type Port } from "../../../../../workers/adapters/port.ts";
 import { configOf, replicaIdentityOf, type Config, type LocationHint } from "../../../../../workers/config.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
 import { AcceptorExecutor } from "../../../../../workers/objects/acceptor-executor.ts";
@@ -188,8 +188,8 @@ export class Deployment {
 
   #context(by: string, home: string, after: Deployment["after"], regions?: string): RequestContext {
     const config = configFor(regions ?? this.regionsAt.get(home) ?? this.regions, home);
-    const call: RequestContext["transport"]["call"] = async (port, to, message, timeoutMs) =>
-      new Promise((resolve) => this.#call({ by, from: home, port, to, message }, timeoutMs, after, resolve));
+    const call: RequestContext["transport"]["call"] = async (port, to, message, timeoutMs, onAlive) =>
+      new Promise((resolve) => this.#call({ by, from: home, port, to, message }, timeoutMs, after, resolve, onAlive));
     const nearest = nearestFirst(config.regions, home as LocationHint, null);
     const now = (): number => this.now;
     return {
@@ -204,7 +204,13 @@ export class Deployment {
     };
   }
 
-  #call(call: Call, timeoutMs: number, after: Deployment["after"], answered: (reply: string | null) => void): void {
+  #call(
+    call: Call,
+    timeoutMs: number,
+    after: Deployment["after"],
+    answered: (reply: string | null) => void,
+    onAlive?: OnAlive,
+  ): void {
     this.calls.push(call);
     const state = { isOpen: true };
     const end = (reply: string | null): void => {
@@ -219,13 +225,14 @@ export class Deployment {
         cancel();
         end(fate === "reply-lost" || this.down.has(from) ? null : reply);
       });
+    const sign = onAlive && ((nextMs: number): void => void after(wayMs, () => onAlive(nextMs)));
     this.after(wayMs, () => {
       if (fate === "lost" || this.down.has(from) || this.down.has(to.region)) back(null);
-      else this.#deliver(call, back);
+      else this.#deliver(call, back, sign);
     });
   }
 
-  #deliver({ port, to, message }: Call, reply: (text: string | null) => void): void {
+  #deliver({ port, to, message }: Call, reply: (text: string | null) => void, onAlive?: OnAlive): void {
     const dataCentre = this.dataCentres.get(to.region) ?? to.region;
     switch (port) {
       case "acceptor": {
@@ -243,7 +250,7 @@ export class Deployment {
       case "acceptor-status":
         return reply(JSON.stringify(acceptorStatusOf(this.#acceptor(to).executor.storage, to.region, dataCentre)));
       case "client":
-        return this.#replica(to).client(to, message, (text) => reply(text()));
+        return this.#replica(to).client(to, message, (text) => reply(text()), onAlive);
       case "peer":
         return this.#replica(to).peer(to, message, reply);
       case "checker":
