@@ -76,12 +76,10 @@ async function check(checkouts: Checkouts, { only, files, postponed, timeoutMs }
     for (const [version, checkout] of withExports)
       programs.push(...compareTypes(version, checkout, join(directory, version)));
     // Before Vitest, whose setup leaves the path of a deleted bundle in the environment.
-    const mixed = await Promise.all([
-      mixWorkers(withWorkers, directory, timeoutMs),
-      backUpAndRestore(withBackups, directory),
-    ]);
+    const mixed = await mixWorkers(withWorkers, directory, timeoutMs);
+    const restored = await backUpAndRestore(withBackups, directory);
     const { results: own = [], strays = [] } = files.length === 0 ? {} : await runTests(directory, files, timeoutMs);
-    const results = [...mixed.flat(), ...own];
+    const results = [...mixed, ...restored, ...own];
 
     const silent = files.filter((name) => !results.some(({ version, file }) => `${version}/${file}` === name));
     const faults = [
