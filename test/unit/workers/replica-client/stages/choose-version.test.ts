@@ -85,7 +85,7 @@ it.each([
 ])("[O6] a write reaches a replica that is old (%s) with the author %s", async (isOld, author) => {
   const { asked, ask } = replica(isOld, each(outcome(told(2), 2)));
   expect(await ask({ ...request, author: "ann", operation: put("a", "1") })).toEqual(outcome(told(2), 2));
-  const sent = asked.flatMap((one): readonly ClientRequest[] => (one.type === "batch" ? one.requests : [one]));
+  const sent = asked.flatMap((one): typeof asked => (one.type === "batch" ? [...one.requests] : [one]));
   expect(sent.filter((one) => one.type === "write").map((one) => one.author)).toEqual([author]);
 });
 
