@@ -84,7 +84,8 @@ describe.each(Object.entries(loads))("[L25] [L33] with %s", (name, load) => {
     ["a follower hangs", (one) => one.hang("weur", true), three, 750],
     ["the leader is 300 ms slower", (one) => one.cluster.network.lag("wnam", 300), others, 1_150],
     ["the leader is 900 ms slower", (one) => one.cluster.network.lag("wnam", 900), others, 1_000],
-    ["the leader slows down gradually", slowsGradually, others, 1_900],
+    // This leader keeps completing writes, so it may stay (L33). A put then takes its usual 300 ms and the lag twice.
+    ["the leader slows down gradually", slowsGradually, others, 300 + 2 * 900],
     ["messages to the leader are lost", (one) => one.cluster.network.cut("enam", "wnam"), three, 750],
     ["messages from the leader are lost", (one) => one.cluster.network.cut("wnam", "enam"), three, 1_300],
   ])("no caller waits long if %s", async (_, fault, regions, mostMs) => {
