@@ -1,4 +1,5 @@
 /** Writes and follow-up jobs that Synod applies together with the result of a job (SPEC J2). Sends nothing. */
+import { withWholeDelay } from "./delay.ts";
 import { jsonOf } from "./json.ts";
 import type { NewJobJson } from "../json-types.ts";
 import type { Operation } from "../keys/operation.ts";
@@ -31,6 +32,6 @@ export function withEffects(earlier: EffectsJson, given: Effects): EffectsJson {
   const writes = (earlier.writes ?? []).concat(
     copy(effects.writes?.map((one) => ("resultOf" in one ? (one as Operation<unknown>).body : one))),
   );
-  const jobs = (earlier.jobs ?? []).concat(copy(effects.jobs));
+  const jobs = (earlier.jobs ?? []).concat(copy(effects.jobs?.map(withWholeDelay)));
   return { ...(writes.length > 0 && { writes }), ...(jobs.length > 0 && { jobs }) };
 }

@@ -14,6 +14,7 @@ import type {
 import { callRules, checkArgument, is, knownOptions, type CallOptions, type Rule } from "../arguments/options.ts";
 import type { Resource, WaitOptions } from "../transport/resource.ts";
 import type { Buildable, Options, Released } from "../released.ts";
+import { withWholeDelay } from "./delay.ts";
 import { elementsOf, keyQuery, orderQuery, orderRules, plainMethods, type OrderOptions } from "./methods.ts";
 import { remedies } from "../arguments/mistakes.ts";
 
@@ -136,7 +137,8 @@ export function jobQueue(call: Resource): QueueClient {
     async add(jobs, given) {
       checkArgument("the jobs", jobs, is.listOf(is.object));
       const options = knownOptions("queue.add", given, callRules);
-      return jobs.length === 0 ? [] : (await plain("add", "POST", "/jobs", { jobs })<AddResultsJson>(options)).results;
+      const body = { jobs: jobs.map(withWholeDelay) };
+      return jobs.length === 0 ? [] : (await plain("add", "POST", "/jobs", body)<AddResultsJson>(options)).results;
     },
     async find(key, options) {
       checkArgument("the key", key, is.string, remedies.key);

@@ -4,6 +4,7 @@
  */
 import { traceMethods } from "../errors/call-site.ts";
 import type { JobData, QueueName, Unchecked } from "./typed-queues.ts";
+import { delayRule } from "./delay.ts";
 import { enqueueThrough, type Added, type Enqueue } from "./enqueue.ts";
 import { jobQueue, type EnqueueOptions, type QueueClient } from "./job-queue.ts";
 import { elementsOf, readWhenEnded } from "./methods.ts";
@@ -27,7 +28,7 @@ const enqueueRules = {
   onConflict: is.oneOf("keep", "replace"),
   group: is.string,
   priority: is.integer(0),
-  delay: is.integer(0),
+  delay: delayRule,
   attempts: is.integer(1),
 };
 

@@ -1,6 +1,7 @@
 /** The requests that the methods of a queue send, and the arguments that they refuse. */
 import { expect, test } from "vitest";
 import type { QueueClient, Synod } from "../../../src/client/index.ts";
+import { withEffects } from "../../../src/client/jobs/effects.ts";
 import { scripted } from "./scripted-server.ts";
 
 type Use = (queue: QueueClient, synod: Synod) => Promise<unknown>;
@@ -28,6 +29,19 @@ test.each<[string, Use, unknown?]>([
   expect(server.requests).toMatchObject([{ line, body, key: expect.any(String) as string }]);
 });
 
+test.each([
+  [59.001, 60],
+  [60, 60],
+  [-0.2, 0],
+  [-90, 0],
+])("the delay %d is sent as %d", async (given, delay) => {
+  const server = scripted(() => ({ ...response, results: [] }));
+  await server.client.enqueue("q", 1, { delay: given });
+  await server.client.queue("q").add([{ delay: given }, {}]);
+  expect(server.requests.map(({ body }) => body)).toEqual([{ data: 1, delay }, { jobs: [{ delay }, {}] }]);
+  expect(withEffects({}, { jobs: [{ queue: "q", delay: given }] })).toEqual({ jobs: [{ queue: "q", delay }] });
+});
+
 test("enqueue passes on what the server has ignored", async () => {
   const existing = { id: "q:2-0", state: "waiting", ignored: ["delay"] };
   expect(await scripted(() => existing).client.enqueue("q", 1)).toEqual({ ...existing, created: false });
@@ -51,6 +65,7 @@ test.each<Use>([
   async (queue) => queue.add({ data: 1 } as never),
   async (_, synod) => synod.cancelJob("q:2-0", { force: "yes" } as never),
   async (_, synod) => synod.enqueue("q", 1, { delay: "5" } as never),
+  async (_, synod) => synod.enqueue("q", 1, { delay: Number.NaN }),
 ])("a wrong argument sends nothing: %s", async (use) => {
   const server = scripted(() => response);
   await expect(use(server.client.queue("q"), server.client)).rejects.toMatchObject({ code: "invalid-argument" });

@@ -23,7 +23,7 @@ export const jobFields = {
   ),
   ...orderSchemas,
   delay: about(
-    "The time in whole seconds before the job may start",
+    "The time in whole seconds before the job may start. The library rounds a fraction up, and takes a negative number for 0",
     v.optional(secondsSchema(0, limits.jobs.jobDelaySecondsMax), 0),
   ),
   attempts: attemptsSchema,
