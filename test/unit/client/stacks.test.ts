@@ -63,6 +63,27 @@ it("has the causes of an error, each once", () => {
   expect(lines?.filter((line) => line.includes("outer"))).toHaveLength(1);
 });
 
+const cycle: Record<string, unknown> = { status: 502 };
+cycle["self"] = cycle;
+
+it.each<[unknown, RegExp]>([
+  [Object.assign(new Error("no"), { code: "E42", errno: -2 }), /^Error: no\n[^]*\n {4}code: "E42"\n {4}errno: -2$/],
+  [new Error("no", { cause: Object.assign(new Error("inner"), { code: 7n }) }), /Error: inner\n[^]*code: 7$/],
+  [new Error("no", { cause: { status: 502, body: { why: "full" } } }), /by: {"status":502,"body":{"why":"full"}}$/],
+  [new Error("no", { cause: cycle }), /Caused by: { status: 502 }$/],
+  [new Error("no", { cause: new Response(null, { status: 429 }) }), /Caused by: { status: 429 }$/],
+  [new Error("no", { cause: 404 }), /Caused by: 404$/],
+  [{ message: "no", code: "E42" }, /^no\n {4}code: "E42"$/],
+])("has the fields and the cause of an error: %#", (thrown, expected) => {
+  expect(stackOf(thrown)).toMatch(expected);
+});
+
+it("leaves out the objects that an error holds, and fields that cannot be read", () => {
+  const error = Object.assign(new Error("no"), { config: { headers: { authorization: "secret" } }, retry: false });
+  Object.defineProperty(error, "code", { get: sendMail });
+  expect(stackOf(error)).toBe(error.stack);
+});
+
 it.each(["text", null, undefined, 5, { stack: 5 }])("is absent for the thrown value %j", (thrown) => {
   expect(stackOf(thrown)).toBeUndefined();
 });
