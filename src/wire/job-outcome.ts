@@ -14,12 +14,15 @@ export interface Snooze {
   readonly after: number;
 }
 
-/** `result` is JSON. `released`: the attempt has stopped unfinished, and does not count. */
-export type Outcome =
-  | { readonly type: "done"; readonly result: string }
-  | Failure
-  | Snooze
-  | { readonly type: "released" };
+/** The attempt has stopped unfinished, and does not count. */
+interface Release {
+  readonly type: "released";
+  /** True if a restart has stopped a running handler. The job's history then shows the attempt (SPEC J93). */
+  readonly isInterrupted?: true;
+}
+
+/** `result` is JSON. */
+export type Outcome = { readonly type: "done"; readonly result: string } | Failure | Snooze | Release;
 
 /** `refused`: the app can run no job of the queue. The job waits, and the attempt does not count (SPEC J28). */
 export type PushOutcome = Outcome | { readonly type: "refused"; readonly message: string };

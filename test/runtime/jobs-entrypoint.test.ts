@@ -12,7 +12,7 @@ const sent: unknown[] = [];
 const binding: Binding = {
   async fetch(_url, { body }) {
     sent.push(body);
-    return Response.json({ results: [{ id: "mail:2-0", status: 200 }] });
+    return Response.json({ results: [{ id: "mail:2-0", status: 200, cancel: true }] });
   },
 };
 const synod = () => ({ binding });
@@ -54,7 +54,7 @@ it.each([
   expect(await statusOf(handler, namespace, async () => new Promise(() => undefined))).toBe(status);
 });
 
-it("[J9] a handler is told to stop if its replica is gone", async () => {
+it("[J71] a handler whose replica is gone learns of a cancel through its own client", async () => {
   const connection = Promise.withResolvers<void>();
   const untilStopped: JobHandler = async ({ signal }) =>
     new Promise((resolve) => {

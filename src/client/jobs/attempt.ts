@@ -1,6 +1,6 @@
 /**
- * One attempt at a job, for `work`, `serve` and `jobs`: `run` takes the handler, and returns the outcome. Upholds SPEC G9
- * and J74.
+ * One attempt at a job, for `work`, `serve` and `jobs`: `run` takes the handler, and returns the outcome. Upholds SPEC G9,
+ * J71 and J74.
  *
  * The lease counts from the moment when the claim or the last renewal was sent. The job's signal aborts before the
  * lease can expire. A handler that never reads `job.signal` cannot have stopped early, so its attempt continues until
@@ -16,10 +16,11 @@ import { after, checkOnRead, moment, msSince, pause, type Moment } from "../life
 import { checkArgument, is } from "../arguments/options.ts";
 import { withEffects, type Effects, type EffectsJson } from "./effects.ts";
 import { announce, nextAfter, queueOf, type FailureHook } from "./failures.ts";
-import { failedReport, failure, outcomeOf, released, reportText, snoozeOf } from "./outcome.ts";
+import { failedReport, failure, interrupted, outcomeOf, released, reportText, snoozeOf } from "./outcome.ts";
 import { isRefusal } from "./reports.ts";
 import type { RunningJob } from "./running-job.ts";
 import type { WorkerRequests } from "./worker-requests.ts";
+import { jobLimits } from "../../support/limits/jobs.ts";
 import type { Outcome } from "../../wire/job-outcome.ts";
 
 /** Fractions of the lease. A renewal is due after `renewedShare`. The signal aborts after `trustedShare`. */
@@ -104,6 +105,7 @@ export class Attempt {
   #reported: Moment;
   #renewal: Promise<void> | undefined;
   #stopWatching = (): void => undefined;
+  #endGrace = (): void => undefined;
   /** For `onFailure`: what the handler has thrown, or else why the attempt cannot succeed. */
   #error: unknown;
   #attemptLimit: number | undefined;
@@ -134,6 +136,7 @@ export class Attempt {
     }
     this.#phase = this.#isOver ? "over" : "settling";
     cancelTimeout();
+    this.#endGrace();
     if (this.#timeoutInMs() <= 0) this.#timeOut();
     return this.#settle(outcome);
   }
@@ -182,10 +185,10 @@ export class Attempt {
     return type === "done" && (this.#keepsResult || isStepFinished);
   }
 
-  /** J71: true if an interrupted handler has run to its end, and Synod has not told the attempt to stop. */
+  /** J71: true if a handler without its replica has run to its end, and Synod has not told the attempt to stop. */
   async #hasFinished({ type }: Outcome): Promise<boolean> {
-    if (this.#mayHaveNoticed || this.#announced !== undefined || (this.#stops.has("cancel") && type !== "done"))
-      return false;
+    if (this.isAborted && this.#mayHaveNoticed) return false;
+    if (this.#announced !== undefined || (this.#stops.has("cancel") && type !== "done")) return false;
     // Only the answer to a new renewal tells a restart from a cancel.
     await this.#renewal;
     await this.renew();
@@ -218,6 +221,10 @@ export class Attempt {
 
   get #isOver(): boolean {
     return this.#phase === "over" || this.#phase === "lost-in-handler";
+  }
+
+  get isAborted(): boolean {
+    return this.#aborted !== undefined;
   }
 
   get hasNews(): boolean {
@@ -268,14 +275,41 @@ export class Attempt {
   }
 
   /** Aborts a pushed job for its replica. That alone is no failure, because the job may have been cancelled. */
-  interrupt(cause: "stop" | "restart", outcome: Outcome): void {
-    // Some servers abort the request's signal after the response, too.
+  interrupt(outcome: Outcome): void {
     if (!this.#isInHandler) return;
+    this.#noteStop();
+    this.abort(this.#mustStop("it was cancelled, has timed out or has lost its lease"), outcome);
+  }
+
+  #noteStop(): void {
+    this.#stops.add("replica").add("cancel");
+    if (this.#timeoutInMs() <= timeoutLeadMs) this.#timeOut();
+  }
+
+  /**
+   * J71: lets the handler go on without its replica. The signal aborts at the end of the grace period, or earlier if
+   * no renewal shows that the lease still holds.
+   * @param cause `closed` if the request to a URL has closed, which may also mean a stop.
+   * @returns false if the handler has already returned. Some servers abort a request's signal after the response, too.
+   */
+  outlive(cause: "gone" | "closed"): boolean {
+    if (!this.#isInHandler) return false;
     this.#stops.add("replica");
-    if (cause === "stop") this.#stops.add("cancel");
-    if (cause === "stop" && this.#timeoutInMs() <= timeoutLeadMs) this.#timeOut();
-    const why = cause === "stop" ? "it was cancelled, has timed out or has lost its lease" : "Synod has restarted";
-    this.abort(this.#lost(`the job ${this.#name.id} must stop: ${why}`), outcome);
+    if (cause === "closed") this.#noteStop();
+    const [began, renewedBefore] = [moment(), this.#renewed];
+    // A replica that is gone has renewed the lease on time. One that closes a request may have failed to (J9).
+    const firstAnswerMs =
+      cause === "gone"
+        ? this.#leaseMs * (trustedShare - renewedShare)
+        : Math.min(this.#leaseMs * (1 - trustedShare), jobLimits.closedRequestAnswerMs);
+    const check = (): void => {
+      const trustedMs = this.#renewed === renewedBefore ? firstAnswerMs - msSince(began) : this.#trustedMs();
+      const leftMs = Math.min(trustedMs, jobLimits.restartGraceMs - msSince(began));
+      if (leftMs > 0) this.#endGrace = after(leftMs, check);
+      else this.abort(this.#mustStop("Synod has restarted, or does not respond"), interrupted);
+    };
+    check();
+    return true;
   }
 
   /** Aborts the attempt because Synod no longer accepts writes with its fencing token. */
@@ -336,8 +370,9 @@ export class Attempt {
       this.#owner.onError(error);
       if (SynodError.is(error, "closed")) this.#lose();
       if (!isRefusal(error)) return;
+      // The API token of a pushed job's handler needs no permission to renew, unless the handler reports progress.
+      if (this.hasNews || !this.#stops.has("replica")) this.#refusal = error;
       this.#news = {};
-      this.#refusal = error;
       this.abort(error);
     }
   }
@@ -370,8 +405,9 @@ export class Attempt {
     if (hasStack && !requests.takesStacks) return this.send({ ...outcome, stack: undefined });
     const hasEffects = outcome.type === "done" && this.hasEffects;
     const text = reportText({ ...this.#name, ...(hasEffects && this.#effects) }, outcome);
+    const isInterrupted = outcome.type === "released" && outcome.isInterrupted === true;
     try {
-      const { status, error, attemptLimit, jobs = [] } = await requests.end({ id, text }, hasEffects);
+      const { status, error, attemptLimit, jobs = [] } = await requests.end({ id, text, isInterrupted }, hasEffects);
       this.#phase = "over";
       this.#attemptLimit ??= attemptLimit;
       for (const other of jobs.filter((one) => one.status === 422)) {
@@ -419,7 +455,11 @@ export class Attempt {
   }
 
   #leftMs(): number {
-    return this.#isPushed ? Infinity : this.#leaseMs * trustedShare - msSince(this.#renewed);
+    return this.#isPushed ? Infinity : this.#trustedMs();
+  }
+
+  #trustedMs(): number {
+    return this.#leaseMs * trustedShare - msSince(this.#renewed);
   }
 
   #timeoutInMs(): number {
@@ -458,6 +498,10 @@ export class Attempt {
     return new SynodError("invalid-body", `the attempt at the job ${this.#name.id} has failed: ${reason}`);
   }
 
+  #mustStop(why: string): SynodError {
+    return this.#lost(`the job ${this.#name.id} must stop: ${why}`);
+  }
+
   #lost(message = `another worker may have the job ${this.#name.id}`): SynodError {
     return new SynodError("attempt-lost", message);
   }
@@ -470,8 +514,9 @@ function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, tran
     onError: ({ code }) => void (code === "attempt-lost" && attempt.fence()),
   });
   const { progress, withResult, keepResult, snooze } = attempt;
-  return {
-    ...{ ...job, store, progress, withResult, keepResult, snooze, lease: leaseMs / 1000 },
+  const lease = leaseMs / 1000;
+  const running = {
+    ...{ ...job, store, progress, withResult, keepResult, snooze, lease },
     get signal() {
       return attempt.signal;
     },
@@ -479,4 +524,6 @@ function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, tran
       return attempt.deadline;
     },
   };
+  // Loggers write the job as JSON. Without this function they would read `signal`, as a handler that obeys it does.
+  return Object.defineProperty(running, "toJSON", { value: () => ({ ...job, lease, deadline: attempt.deadline }) });
 }

@@ -31,7 +31,10 @@ export interface Push extends ClaimedJobJson {
 
 /** The replica that has pushed the job. Behind a URL, only `stop` is known. */
 export interface CallingReplica {
-  /** Aborts when the replica stops the attempt. If the reason is a `Failure`, the replica will report that. */
+  /**
+   * Aborts when the replica stops the attempt. If the reason is a `Failure`, the replica will report that. Behind a URL,
+   * it aborts when the request closes, which a restart causes too.
+   */
   readonly stop: AbortSignal;
   /** Aborts if the replica has restarted, or cannot be reached. */
   readonly gone?: AbortSignal;
@@ -87,20 +90,28 @@ export function misconfigured(error: unknown): PushOutcome {
 
 /** Runs the handler. Meanwhile it passes the replica's signals on, and sends the renewals that the replica does not. */
 async function runWith({ stop, gone }: CallingReplica, attempt: Attempt, handler: (job: RunningJob) => unknown) {
+  let isAlone = false;
+  let checks: ReturnType<typeof setInterval>;
   const renew = (): void => {
     if (attempt.deadline <= Date.now()) clearInterval(renewals);
-    else if (attempt.hasNews || gone?.aborted) void attempt.renew();
+    else if (attempt.hasNews || isAlone) void attempt.renew();
   };
+  const check = (): void => (attempt.isAborted ? clearInterval(checks) : renew());
   const renewals = setInterval(renew, Math.min(attempt.renewInMs, (attempt.deadline - Date.now()) / 3));
+  const outlive = (cause: "gone" | "closed"): void => {
+    if (!attempt.outlive(cause)) return;
+    isAlone = true;
+    // Only the answers to renewals tell a restart from a replica that has stopped the attempt.
+    checks = setInterval(check, jobLimits.restartCheckMs);
+    check();
+  };
   stop.addEventListener("abort", () => {
     const reason = Object(stop.reason) as Outcome;
-    attempt.interrupt("stop", reason.type === "failed" ? reason : released);
+    if (gone === undefined) outlive("closed");
+    else attempt.interrupt(reason.type === "failed" ? reason : released);
   });
-  gone?.addEventListener("abort", () => {
-    attempt.interrupt("restart", released);
-    renew();
-  });
-  return attempt.run(handler).finally(() => clearInterval(renewals));
+  gone?.addEventListener("abort", () => outlive("gone"));
+  return attempt.run(handler).finally(() => [renewals, checks].forEach((timer) => clearInterval(timer)));
 }
 
 /** Sends through the client what the replica cannot report. @returns the outcome for the replica. */
@@ -115,7 +126,8 @@ async function forReplica(
   if (outcome.type !== "done") {
     const fitsResponse = outcome.type === "failed" && outcome.after === undefined;
     // The replica knows why it has stopped the attempt. A release by the handler could hide that the attempt failed.
-    if (!fitsResponse && !stop.aborted && !gone?.aborted) await attempt.send(outcome).catch(onError);
+    const isDue = stop.aborted ? outcome.type === "failed" && !attempt.isAborted : !fitsResponse && !gone?.aborted;
+    if (isDue) await attempt.send(outcome).catch(onError);
     return outcome;
   }
   if (utf8Length(outcome.result) > jobLimits.jobDataBytes)

@@ -181,6 +181,12 @@ export const jobLimits = {
   pushRetryAfterMostMs: 3_600_000,
   /** The longest time between renewals of pushed jobs, in ms. The push of a cancelled job ends at the next renewal. */
   pushBeatMs: 10_000,
+  /** How long a handler goes on undisturbed after its replica is gone, in ms. Cloudflare may end it after 30 s. */
+  restartGraceMs: 20_000,
+  /** How often it renews in that time, in ms. A replica that has only lost the connection ends the attempt soon after. */
+  restartCheckMs: 1000,
+  /** How long a handler behind a URL waits to learn whether its request has closed for a restart, in ms. */
+  closedRequestAnswerMs: 3000,
   /** How often a replica tries to claim jobs to push, or to report a push's result. The tries span over a minute. */
   pushWriteTries: 10,
   /** The secrets that sign a queue's pushes. A rotation needs two. */

@@ -131,21 +131,22 @@ describe("a running pushed job", () => {
     expect(await within(1, answer)).toMatch(/^500 timeout/);
   });
 
-  it("[G10] is aborted when its request closes, and leaves the report to the replica", async () => {
-    const { answer, server, close } = push(async (job) =>
-      aborted(job).then((): unknown => withFollowUp(job, "", server.client)),
+  it("[G10] is aborted when a cancel closes its request, and leaves the report to the replica", async () => {
+    const { answer, server, reports, close } = push(
+      async (job) => aborted(job).then((): unknown => withFollowUp(job, "", server.client)),
+      cancelled,
     );
     await within(1000, answer);
     close();
-    expect([await within(0, answer), server.lines]).toEqual([expect.stringMatching(/^500/), []]);
+    expect([await within(0, answer), reports()]).toEqual([expect.stringMatching(/^500/), [name]]);
   });
 
   it("reports a kept result through the client after its request has closed", async () => {
-    const { answer, reports, close } = push(async (job) => aborted(job).then(job.keepResult));
+    const { answer, reports, close } = push(async (job) => aborted(job).then(job.keepResult), cancelled);
     await within(1000, answer);
     close();
     await within(0, answer);
-    expect(reports()).toEqual([{ ...name, done: null }]);
+    expect(reports()).toEqual([name, { ...name, done: null }]);
   });
 
   it.each([
@@ -158,19 +159,22 @@ describe("a running pushed job", () => {
       await new Promise((resolve) => void setTimeout(resolve, 2000));
       return "paid";
     };
-    const { answer, reports, close } = push(handler, accepted, step);
+    const { answer, reports, close } = push(handler, cancelled, step);
     await within(1000, answer);
     close();
     await within(1000, answer);
-    expect(reports()).toEqual(expected);
+    expect(reports()).toEqual([name, ...expected]);
   });
 
   it("[G10] sends its last checkpoint after its request has closed", async () => {
-    const { answer, reports, close } = push(async (job) => aborted(job).then(() => job.progress(0.5, "half")));
+    const { answer, reports, close } = push(
+      async (job) => aborted(job).then(() => job.progress(0.5, "half")),
+      cancelled,
+    );
     await within(1000, answer);
     close();
     expect(await within(0, answer)).toMatch(/^500/);
-    expect([reports(), vi.getTimerCount()]).toEqual([[{ ...name, progress: 0.5, checkpoint: "half" }], 0]);
+    expect([reports(), vi.getTimerCount()]).toEqual([[name, { ...name, progress: 0.5, checkpoint: "half" }], 0]);
   });
 
   it("does not start if its request is already closed", async () => {

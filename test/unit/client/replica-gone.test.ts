@@ -1,6 +1,7 @@
 /** A pushed job whose replica restarts, against a scripted Synod. `test/processes/deployed` restarts real objects. */
-import { beforeEach, expect, it, vi } from "vitest";
-import type { JobHandler } from "../../../src/client/index.ts";
+import { once } from "node:events";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import type { JobHandler, RunningJob } from "../../../src/client/index.ts";
 import { runPushed, type CallingReplica } from "../../../src/client/jobs/pushed.ts";
 import { sleep } from "./scripted-queue.ts";
 import { batchOf, refuse, scripted, silent, useVirtualTime, type Script } from "./scripted-server.ts";
@@ -11,6 +12,7 @@ beforeEach(() => void vi.spyOn(console, "error").mockReturnValue());
 const name = { id: "mail:2-0", token: 3 };
 const accepted = batchOf({ id: name.id, status: 200 });
 const cancelled = batchOf({ id: name.id, status: 200, cancel: true });
+const lost = batchOf({ id: name.id, status: 412, code: "attempt-lost" });
 const disconnected = async (): Promise<boolean> => false;
 const finishes: JobHandler = async () => sleep(2000).then(() => "sent");
 
@@ -44,11 +46,84 @@ async function run(handler: JobHandler, { script = accepted, replica, restarts =
   expect(vi.getTimerCount()).toBe(0);
   const reports = server.requests.flatMap((one) => (one.body as { attempts?: object[] }).attempts ?? []);
   const ends = reports.filter((one) => ["done", "failed", "released"].some((end) => end in one));
-  return { ends, timersAtEnd, renewals: reports.length - ends.length, failures: onFailure.mock.calls.length };
+  const isInterrupted = server.requests.some(({ headers }) => headers.has("synod-interrupted"));
+  return {
+    ends,
+    isInterrupted,
+    timersAtEnd,
+    renewals: reports.length - ends.length,
+    failures: onFailure.mock.calls.length,
+  };
 }
 
-it.each([{}, null])("[J71] a handler that has run to its end reports its result: %j", async (replica) => {
-  expect(await run(finishes, { replica })).toMatchObject({ ends: [{ done: "sent" }], failures: 0 });
+/** Works for some time after it has done something with its job. */
+const lasting =
+  (ms: number, use: (job: RunningJob) => unknown): JobHandler =>
+  async (job) => {
+    use(job);
+    return sleep(ms).then(() => "sent");
+  };
+
+/** @returns how many ms after the restart the signal has aborted. */
+async function abortedAfter(scene: Scene): Promise<number> {
+  const restartAt = Date.now() + 1000;
+  let abortedAt = Infinity;
+  await run(async ({ signal }) => once(signal, "abort").then(() => (abortedAt = Date.now())), scene);
+  return abortedAt - restartAt;
+}
+
+describe.each([
+  ["in a Worker", {}],
+  ["behind a URL", null],
+])("[J71] a handler %s", (_, replica) => {
+  it.each<[string, JobHandler]>([
+    ["ignores its job", lasting(20_900, () => undefined)],
+    ["logs its job", lasting(20_900, JSON.stringify)],
+    ["spreads its job", lasting(20_900, (job) => ({ ...job }))],
+    ["obeys its signal", async ({ signal }) => sleep(20_900).then(() => (signal.aborted ? "stopped" : "sent"))],
+  ])("that %s and ends within 20 s reports its result", async (_use, handler) => {
+    expect(await run(handler, { replica })).toMatchObject({ ends: [{ done: "sent" }], failures: 0 });
+  });
+
+  it.each([() => undefined, JSON.stringify])("that cannot have stopped early may take longer: %#", async (use) => {
+    expect(await run(lasting(100_000, use), { replica })).toMatchObject({ ends: [{ done: "sent" }], failures: 0 });
+  });
+
+  it("that fails by itself uses its attempt", async () => {
+    const fails: JobHandler = async ({ signal }) => {
+      await sleep(2000);
+      signal.throwIfAborted();
+      throw new Error("no mailbox");
+    };
+    expect(await run(fails, { replica })).toMatchObject({ ends: [{ failed: { message: "no mailbox" } }], failures: 1 });
+  });
+
+  it("is told to stop after 20 s", async () => {
+    expect(await abortedAfter({ replica })).toBe(20_000);
+  });
+
+  it.each([cancelled, lost])("is told to stop at once if Synod says so: %#", async (script) => {
+    expect(await abortedAfter({ replica, script })).toBe(0);
+  });
+});
+
+it.each([
+  [{}, 14_000],
+  [null, 3000],
+])("[J71] a handler stops before its lease can end if no renewal is answered: %j", async (replica, ms) => {
+  expect(await abortedAfter({ replica, script: silent })).toBeCloseTo(ms, -1);
+});
+
+it.each([{}, null])("[J71] a handler learns within a second that its attempt has ended: %j", async (replica) => {
+  const endedAt = Date.now() + 1100;
+  const script: Script = (...request) => (Date.now() < endedAt ? accepted : lost)(...request);
+  expect(await abortedAfter({ replica, script })).toBe(1000);
+});
+
+it("[J71] a handler behind a URL that may not renew stops at once, and has not failed", async () => {
+  const scene = { replica: null, script: refuse(403, "forbidden") };
+  expect(await abortedAfter(scene)).toBe(0);
+  expect((await run(async ({ signal }) => once(signal, "abort"), scene)).failures).toBe(0);
 });
 
 it("[J71] a finished handler keeps its result although its renewals fail", async () => {
@@ -61,21 +136,16 @@ it("[J71] a finished handler leaves no timer for renewals", async () => {
   expect((await run(finishes)).timersAtEnd).toBe(0);
 });
 
-it("[J71] a handler that fails by itself uses its attempt", async () => {
-  const fails: JobHandler = async () => sleep(2000).then(async () => Promise.reject(new Error("no mailbox")));
-  expect(await run(fails)).toMatchObject({ ends: [{ failed: { message: "no mailbox" } }], failures: 1 });
-});
-
 it.each<JobHandler>([
-  async ({ signal }) => sleep(2000).then(() => signal.throwIfAborted()),
-  async ({ signal }) => sleep(2000).then(() => signal.aborted),
-])("[J71] a handler that obeys its signal releases its job: %#", async (handler) => {
-  expect(await run(handler)).toMatchObject({ ends: [{ released: true }], failures: 0 });
+  async ({ signal }) => sleep(22_000).then(() => signal.throwIfAborted()),
+  async ({ signal }) => sleep(22_000).then(() => signal.aborted),
+])("[J71] [J93] a longer handler that obeys its signal releases its job: %#", async (handler) => {
+  expect(await run(handler)).toMatchObject({ ends: [{ released: true }], isInterrupted: true, failures: 0 });
 });
 
 it("[J71] a handler that has seen its signal can keep its result", async () => {
   const keeps: JobHandler = async (job) =>
-    sleep(2000)
+    sleep(22_000)
       .then(job.keepResult)
       .then(() => job.signal.aborted);
   expect((await run(keeps)).ends).toMatchObject([{ done: true }]);
@@ -86,11 +156,13 @@ it.each<[Scene, object[]]>([
   [{ replica: null }, []],
   [{ data: { run: "w:1-0", step: "charge", input: null, results: {} } }, [{ done: "sent" }]],
 ])("[J71] a restart does not change what a cancel does: %j", async (scene, ends) => {
-  expect(await run(finishes, { ...scene, script: cancelled })).toMatchObject({ ends, failures: 0 });
+  const ran = await run(lasting(2000, JSON.stringify), { ...scene, script: cancelled });
+  expect(ran).toMatchObject({ ends, isInterrupted: false, failures: 0 });
 });
 
 it("[J71] a handler renews its lease in the replica's place, until its timeout", async () => {
-  expect((await run(async () => new Promise(() => undefined))).renewals).toBe(60);
+  // One each second for 20 s, and one each 10 s until the timeout.
+  expect((await run(async () => new Promise(() => undefined))).renewals).toBe(20 + 59);
 });
 
 it.each([

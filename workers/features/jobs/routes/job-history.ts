@@ -8,6 +8,7 @@ import type { RequestContext } from "../../../context.ts";
 import { about, fields, integer, named, timestamp, type Json } from "../../../http/bodies/schemas.ts";
 import { readJobRecords } from "../job-records.ts";
 import { shownMessage } from "../error-message.ts";
+import { isInterruption } from "../interruptions.ts";
 import type { FoundJob } from "../jobs.ts";
 import { jobErrorPhrases } from "../../../../src/support/text/phrases.ts";
 
@@ -19,7 +20,8 @@ const attemptSchema = named(
       integer,
     ),
     state: about(
-      "The state of the attempt. It is `cancelled` if the job was cancelled with `force` during this attempt",
+      "The state of the attempt. It is `cancelled` if the job was cancelled with `force` during this attempt, or if " +
+        "the handler gave the job back after a restart of Synod",
       v.picklist(["running", "done", "failed", "cancelled"]),
     ),
     worker: about(
@@ -31,14 +33,14 @@ const attemptSchema = named(
       "When the attempt ended, in milliseconds since 1970. Absent while the attempt is running",
       v.optional(timestamp),
     ),
-    message: about("The error message of a failed attempt", v.optional(v.string())),
+    message: about("The error message of a failed attempt, or why the attempt was interrupted", v.optional(v.string())),
     stack: about("The stack trace of a failed attempt, if the worker sent one", v.optional(v.string())),
   }),
 );
 type AttemptJson = Json<typeof attemptSchema>;
 
 export const historyField = about(
-  `The job's last ${limits.jobs.jobFailures} failed attempts, oldest first. If an attempt is running, or ` +
+  `The job's last ${limits.jobs.jobFailures} failed or interrupted attempts, oldest first. If an attempt is running, or ` +
     "if an attempt has ended the job, that attempt comes last in the list",
   v.optional(v.array(attemptSchema)),
 );
@@ -60,7 +62,7 @@ export async function historyOf(
     return {
       ...error,
       message: shownMessage(error),
-      state: "failed",
+      state: isInterruption(error) ? "cancelled" : "failed",
       endedAt: at,
       ...(stack === undefined ? {} : { stack }),
     };
