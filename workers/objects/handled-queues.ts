@@ -11,6 +11,7 @@ import { withoutNewerDefaults } from "../../src/store/jobs/queues/settings-codec
 import { partsOf } from "../../src/store/jobs/storage/keys.ts";
 import type { QueueSettings } from "../../src/store/jobs/storage/record.ts";
 import { jobPrefixes } from "../../src/store/shared/key-space.ts";
+import { isInterruption } from "../features/jobs/interruptions.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
 import type { Store } from "../../src/store/store.ts";
 import type { HandlerSource } from "../adapters/port.ts";
@@ -39,6 +40,8 @@ interface WaitingQueue {
   readonly settings: QueueSettings;
   /** The log time from which a job can start. */
   readonly startAt: number;
+  /** J93: the queue backs off only because an attempt was interrupted. A write of its settings ends that. */
+  readonly isInterrupted: boolean;
 }
 
 export class HandledQueues {
@@ -131,7 +134,8 @@ export class HandledQueues {
     const declaration = this.#declared.get(queue);
     if (declaration === undefined || stored?.push !== null) return null;
     const changes = changesFor(stored, declaration.settings);
-    if (changes === null || this.#platform.store.provenSemantics >= logSemantics.jobRulesOf040) return changes;
+    if (changes === null) return this.#waiting.get(queue)?.isInterrupted === true ? {} : null;
+    if (this.#platform.store.provenSemantics >= logSemantics.jobRulesOf040) return changes;
     // A replica of 0.3.0 cannot store the declaration, so the values themselves are compared (L10).
     const older = withoutNewerDefaults({ ...changes, declared: null, ordered: true });
     return sameValue(stored, { ...stored, ...older }) ? null : older;
@@ -171,7 +175,10 @@ export class HandledQueues {
     for (const queue of changed ?? this.#allQueues()) {
       const { state, settings } = store.queue(queue);
       if (state.waiting === 0 || settings.push !== null) this.#waiting.delete(queue);
-      else this.#waiting.set(queue, { settings, startAt: now + (store.claimable(queue, now).inMs ?? Infinity) });
+      else {
+        const startAt = now + (store.claimable(queue, now).inMs ?? Infinity);
+        this.#waiting.set(queue, { settings, startAt, isInterrupted: isInterruption(state.pushBackoff) });
+      }
     }
     const isChanged = this.#hasLooked;
     this.#hasLooked = true;
