@@ -221,7 +221,7 @@ export class Pusher {
     this.#running.add(attempt);
     const reported = Promise.withResolvers<boolean>();
     try {
-      const update = stop.reportOf(await this.#deliver(attempt, stop, reported.promise));
+      const update = await this.#deliver(attempt, stop, reported.promise);
       // A command may name each job only once, and has room for only a few large reports.
       if (this.#ended.some(({ report }) => report.job === attempt.job)) this.look();
       this.#running.delete(attempt);
@@ -254,12 +254,8 @@ export class Pusher {
    * Sends the job to its URL or handler. Releases the job instead if this replica does not yet have the claim's data, if the queue
    * no longer pushes, or if the attempt must stop.
    */
-  async #deliver(
-    { queue, job, token }: Attempt,
-    { signal, times: { leaseMs, timeoutMs } }: PushStop,
-    reported: Promise<boolean>,
-  ): Promise<AttemptUpdate> {
-    const { store, namespace, region } = this.#platform;
+  async #deliver({ queue, job, token }: Attempt, stop: PushStop, reported: Promise<boolean>): Promise<AttemptUpdate> {
+    const [{ store, namespace, region }, { signal }, { leaseMs, timeoutMs }] = [this.#platform, stop, stop.times];
     const [view, entry] = [store.queue(queue), store.get(recordKey(queue, job))?.value];
     const [claimed] = store.claimedJobs(queue, [job], token);
     const { push } = view.settings;
@@ -280,7 +276,7 @@ export class Pusher {
       reported,
     };
     if (push === null) return this.#deliverToHandler(pushed, signal);
-    const update = await this.#platform.deliver(push, pushed, signal);
+    const update = stop.reportOf(await this.#platform.deliver(push, pushed, signal));
     // Replicas of older versions do not know the update `refused`, so it is reported as a failure (L10).
     if (update.type !== "refused" || store.provenSemantics >= logSemantics.jobRows) return update;
     return { type: "failed", message: update.message, retry: true, afterMs: update.afterMs };

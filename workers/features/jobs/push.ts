@@ -144,7 +144,7 @@ const invocationLimit = /depth limit|too many (subrequests|api requests)/i;
 
 /**
  * Like `deliver`, for a handler in a Worker. A handler that was told to stop gets the time of SPEC J36 to return, because
- * the report lets the next attempt start.
+ * the report lets the next attempt start. J94: the attempt counts only if the app has asked to begin.
  * @param hops the length of the chain of calls, with the handler's invocation.
  * @returns "limit" if the platform has refused the call.
  */
@@ -160,7 +160,10 @@ export async function deliverToHandler(
   const [stopped, givenUp] = [Promise.withResolvers<unknown>(), Promise.withResolvers<AttemptUpdate>()];
   /** Set once the handler was told to stop. It is reported unless the handler still has a result. */
   let interruption: AttemptUpdate | undefined;
-  const interrupt = (update: AttemptUpdate, waitMs: number): void => {
+  let begun: Promise<boolean> | undefined;
+  const interrupt = (cause: AttemptUpdate, waitMs: number): void => {
+    const update = begun === undefined && cause.type === "failed" ? refusal(`${name} has not started the job`) : cause;
+    begun ??= Promise.resolve(false);
     interruption ??= update;
     stopped.resolve(update);
     timers.push(after(waitMs, () => givenUp.resolve(update)));
@@ -179,7 +182,6 @@ export async function deliverToHandler(
   let reply: (Promise<HandlerReply> & Partial<Disposable>) | undefined;
   const early = Promise.withResolvers<HandlerReply>();
   let awaitsReport = false;
-  let begun: Promise<boolean> | undefined;
   const answer: AskReplica = async (question) => {
     if (typeof question === "object") {
       awaitsReport = true;
@@ -198,8 +200,11 @@ export async function deliverToHandler(
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     if (invocationLimit.test(message)) return "limit";
-    return interruption ?? failure(`the call of ${name} failed (${message})`, true);
+    const why = `the call of ${name} failed (${message})`;
+    return interruption ?? (begun === undefined ? refusal(why) : failure(why, true));
   } finally {
+    // A call that arrives after its failure must not start the handler.
+    begun ??= Promise.resolve(false);
     stop.removeEventListener("abort", onStop);
     for (const cancel of timers) cancel();
     stopped.resolve(undefined);

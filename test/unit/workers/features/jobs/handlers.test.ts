@@ -5,9 +5,16 @@ import { defaultSettings, readSettings, type QueueSettings } from "../../../../.
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
-import type { HandlerCall, HandlerReply, HandlerSource, JobsEntrypoint } from "../../../../../workers/adapters/port.ts";
+import type {
+  AskReplica,
+  HandlerCall,
+  HandlerReply,
+  HandlerSource,
+  JobsEntrypoint,
+} from "../../../../../workers/adapters/port.ts";
 import { requestTimer } from "../../../../../workers/adapters/timers.ts";
 import { declarationsOf } from "../../../../../workers/features/jobs/declarations.ts";
+import { asInterruption } from "../../../../../workers/features/jobs/interruptions.ts";
 import { deliverToHandler } from "../../../../../workers/features/jobs/push.ts";
 import { jobToJson } from "../../../../../workers/features/jobs/routes/job-json.ts";
 import { Pusher } from "../../../../../workers/objects/pusher.ts";
@@ -236,14 +243,41 @@ it.each([{ paused: false }, { push: null }, { declared: {} }, { attempts: 0 }, {
 );
 
 it.each([
-  ["Worker exceeded CPU time limit.", "dead"],
-  ["Subrequest depth limit exceeded. This request recursed through Workers too many times.", "done"],
-])("a call that fails with %j leaves a job with one attempt %s", async (message, state) => {
+  ["Worker exceeded CPU time limit.", true, "dead"],
+  ["Network connection lost.", true, "dead"],
+  ["Network connection lost.", false, "done"],
+  ["Subrequest depth limit exceeded. This request recursed through Workers too many times.", false, "done"],
+])("[J94] a call that fails with %j (begun: %s) leaves a job with one attempt %s", async (message, hasBegun, state) => {
   const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 1 } })];
-  worker.respond = async () => (worker.runs > 1 ? Response.json(1) : Promise.reject(new Error(message)));
+  worker.respond = async (stopped) => {
+    if (worker.runs > 1) return Response.json(1);
+    if (hasBegun) void stopped();
+    throw new Error(message);
+  };
   const [job = ""] = jobs.add({});
-  await replicasOf(jobs, worker).pass(1000);
-  expect(jobs.job(job).state).toBe(state);
+  await replicasOf(jobs, worker).pass(5000);
+  expect(jobs.job(job)).toMatchObject({ state, attempts: 1 });
+});
+
+it("[J94] calls that keep failing are repeated ever more slowly, and none starts its handler late", async () => {
+  const [jobs, asks] = [newJobs(), [] as AskReplica[]];
+  const run: JobsEntrypoint["run"] = async (_call, ask) => {
+    asks.push(ask);
+    throw new Error("Network connection lost.");
+  };
+  const [job = ""] = jobs.add({});
+  await replicasOf(jobs, Object.assign(new Worker({ q: { attempts: 1 } }), { run })).pass(300_000);
+  expect(jobs.job(job)).toMatchObject({ state: "waiting", attempts: 0 });
+  expect(asks.length).toBeLessThan(12);
+  expect(await asks[0]?.("begin")).toBe(false);
+});
+
+it("[J94] a call that never arrives uses no attempt", async () => {
+  const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 1 } })];
+  worker.respond = async () => (worker.runs > 1 ? Response.json(1) : new Promise(() => undefined));
+  const [job = ""] = jobs.add({});
+  await replicasOf(jobs, worker).pass(640_000);
+  expect(jobs.job(job)).toMatchObject({ state: "done", attempts: 1 });
 });
 
 it("[J9] a handler is told to stop after the longest time of a push", async () => {
@@ -511,6 +545,23 @@ it("[J73] a job from before the restart is released while claims are always on t
   claimedBy(jobs, "push/region-0");
   expect(note.takeUnsent("push/region-0", [], [before])).toEqual([]);
   expect(note.takeUnsent("push/region-0", [], [late.token])).toEqual([late]);
+});
+
+it("[J93] an interrupted attempt is recorded, and neither uses an attempt nor holds the queue back", async () => {
+  const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 1 } })];
+  worker.respond = async (stopped) => stopped().then(() => Response.json(null));
+  jobs.update({ attempts: 1, concurrency: 6, declared: { attempts: 1 } });
+  const [first, second] = [claimedBy(jobs, "push/region-1"), claimedBy(jobs, "push/region-1")];
+  claimedBy(jobs, "push/region-1");
+  const { pass } = replicasOf(jobs, worker);
+  await pass(1000);
+  for (const one of [first, second])
+    jobs.report(one.job, one.token, asInterruption({ ...one, update: { type: "released" } }).update);
+  await pass(100);
+  expect([worker.runs, jobs.state.pushBackoff]).toEqual([2, null]);
+  const record = jobs.job(first.job);
+  expect(record).toMatchObject({ state: "running", attempts: 1, errors: [{ worker: "push/region-1" }] });
+  expect(jobToJson({ ...first, record, data: "null" }).errors).toBeUndefined();
 });
 
 it("[J79] a handler with a concurrency of null runs up to the cap", async () => {
