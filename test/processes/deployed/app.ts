@@ -13,6 +13,8 @@ export const sources = ["Jobs", "SYNOD_JOBS"] as const;
 
 export interface App {
   readonly logged: readonly string[];
+  /** The arguments of each call of the console. Needs `keepsLogs`. */
+  keptLogs(): Promise<unknown>;
   /** The address of Synod's API. All requests come from Frankfurt. */
   url(): string;
   client(namespace: string): Synod;
@@ -20,7 +22,18 @@ export interface App {
   ask(path: string): Promise<unknown>;
 }
 
-export function useApp(source: (typeof sources)[number]): App {
+/** Receives the app's logs as JSON, as Cloudflare does for a Worker with `observability`. */
+const logKeeper = {
+  name: "logs",
+  modules: true,
+  script: `const kept = [];
+    export default {
+      tail: (events) => void kept.push(...events.flatMap(({ logs }) => logs.map(({ message }) => message))),
+      fetch: () => Response.json(kept),
+    };`,
+};
+
+export function useApp(source: (typeof sources)[number], { keepsLogs = false } = {}): App {
   let miniflare: Miniflare;
   let origin: string;
   const logged: string[] = [];
@@ -33,9 +46,11 @@ export function useApp(source: (typeof sources)[number]): App {
       bindings: { ...worker.bindings, SYNOD_CHECK_PRIVATE: "true", SYNOD_CHECK_ADDRESSES: "true" },
       durableObjects,
       ...(isSeparate && { serviceBindings }),
+      ...(keepsLogs && { tails: [logKeeper.name] }),
     };
+    const workers = keepsLogs ? [app, { ...logKeeper, compatibilityDate: app.compatibilityDate }] : [app];
     miniflare = new Miniflare({
-      ...convertV4MiniflareOptions({ workers: [app], host: "127.0.0.1", port: 0, cf: frankfurt }),
+      ...convertV4MiniflareOptions({ workers, host: "127.0.0.1", port: 0, cf: frankfurt }),
       handleStructuredLogs: ({ message }) => void logged.push(message),
       telemetry: { enabled: false },
     });
@@ -44,6 +59,7 @@ export function useApp(source: (typeof sources)[number]): App {
   afterAll(async () => miniflare.dispose());
   return {
     logged,
+    keptLogs: async () => (await (await miniflare.getWorker(logKeeper.name)).fetch("http://127.0.0.1/")).json(),
     url: () => `${origin}/synod`,
     client: (namespace) => new Synod(`${origin}/synod`, { token, namespace, timeout: 120 }),
     ask: async (path) => (await fetch(origin + path)).json(),

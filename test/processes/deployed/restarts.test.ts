@@ -6,33 +6,29 @@ import { describe, expect, it } from "vitest";
 import { sources, useApp } from "./app.ts";
 
 type Seen = Readonly<Record<"started" | "finished" | "failed", readonly string[]>>;
-const queues = ["ignores", "obeys", "counts"];
+const queues = ["ignores", "logs", "spreads", "obeys", "counts"];
 
 describe.each(sources)("an app with %s", (source) => {
-  const app = useApp(source);
+  const app = useApp(source, { keepsLogs: true });
   const seen = async (): Promise<Seen> => (await app.ask("/seen")) as Seen;
 
-  it("[J71] [J72] [J73] finishes each job once across ten restarts", async () => {
+  it("[J71] [J72] [J73] runs each handler once across ten restarts", async () => {
     const synod = app.client("shop-steady");
     const ids: string[] = [];
     const add = async (queue: string, ms: number): Promise<number> => ids.push((await synod.enqueue(queue, ms)).id);
-    const adding = new AbortController();
-    const added = queues.map(async (queue) => {
-      while (!adding.signal.aborted) await Promise.all([0, 5, 150].map(async (ms) => add(queue, ms)));
-    });
-    try {
-      for (let restarts = 0; restarts < 10; restarts += 1) {
-        const before = (await seen()).started.length;
-        const startedSince = async (): Promise<boolean> => {
-          const started = (await seen()).started.slice(before);
-          return queues.every((queue) => started.filter((id) => id.startsWith(queue)).length > 8);
-        };
-        await expect.poll(startedSince, { interval: 10 }).toBe(true);
-        expect(await app.ask("/restart/shop-steady")).toBe(6);
-      }
-    } finally {
-      adding.abort();
-      await Promise.all(added);
+    const addNine = async (queue: string): Promise<void> => {
+      for (let round = 0; round < 3; round += 1) await Promise.all([0, 5, 400].map(async (ms) => add(queue, ms)));
+    };
+    for (let restarts = 0; restarts < 10; restarts += 1) {
+      // Each restart meets jobs that are being added, that start, that run and that end.
+      const added = Promise.all(queues.map(addNine));
+      const haveStarted = async (): Promise<boolean> => {
+        const { started } = await seen();
+        return queues.every((queue) => started.filter((id) => id.startsWith(queue)).length > 9 * restarts + 2);
+      };
+      await expect.poll(haveStarted, { interval: 25 }).toBe(true);
+      expect(await app.ask("/restart/shop-steady")).toBe(6);
+      await added;
     }
     const countOf = (queue: string): number => ids.filter((id) => id.startsWith(queue)).length;
     for (const queue of queues) {
@@ -41,19 +37,27 @@ describe.each(sources)("an app with %s", (source) => {
         .toMatchObject({ waiting: 0, running: 0, dead: 0, done: countOf(queue) });
     }
     const { started, finished, failed } = await seen();
-    expect([finished.toSorted(), failed]).toEqual([ids.toSorted(), []]);
+    expect([started.toSorted(), finished.toSorted(), failed]).toEqual([ids.toSorted(), ids.toSorted(), []]);
     expect((await synod.get("counted"))?.text()).toBe(String(countOf("counts")));
-    expect(started.filter((id) => !id.startsWith("obeys"))).toHaveLength(ids.length - countOf("obeys"));
+    await expect
+      .poll(async () => app.keptLogs())
+      .toContainEqual(["working on", expect.objectContaining({ attempt: 1 })]);
   });
 
-  it("[J71] starts the jobs of a full queue again without a request, and uses no attempt", async () => {
+  // This waits 20 s for the signals to abort, so it runs for one source only.
+  it.runIf(source === "Jobs")("[J71] [J93] starts a full queue's long jobs again, and uses no attempt", async () => {
     const [synod, before] = [app.client("shop-full"), (await seen()).started.length];
     const starts = async (): Promise<number> => (await seen()).started.length - before;
     const jobs = await Promise.all(Array.from({ length: 8 }, async () => synod.enqueue("obeys", 500_000)));
-    await expect.poll(starts).toBe(8);
+    const logging = await synod.enqueue("logs", 22_000);
+    await expect.poll(starts).toBe(9);
     await app.ask("/restart/shop-full");
-    await expect.poll(starts).toBe(16);
-    for (const { id } of jobs)
-      expect(await synod.job(id)).toMatchObject({ state: "running", attempts: 1, history: [{ state: "running" }] });
+    await expect.poll(starts).toBe(17);
+    const history = [
+      { state: "cancelled", message: expect.stringMatching(/^interrupted/) as string },
+      { state: "running" },
+    ];
+    for (const { id } of jobs) expect(await synod.job(id)).toMatchObject({ state: "running", attempts: 1, history });
+    await expect.poll(async () => synod.job(logging.id)).toMatchObject({ history: [{ state: "done" }] });
   });
 });

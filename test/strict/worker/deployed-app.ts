@@ -66,6 +66,11 @@ const handlers: JobHandlers<Env> = {
   ...failingHandlers,
   ignores: lasting(async (job) => scheduler.wait(job.data)),
   obeys: lasting(async (job) => scheduler.wait(job.data, { signal: job.signal })),
+  logs: lasting(async (job) => {
+    console.log("working on", job);
+    await scheduler.wait(job.data);
+  }),
+  spreads: lasting(async (job) => scheduler.wait({ ...job }.data)),
   counts: lasting(async (job) => {
     await scheduler.wait(job.data);
     job.withResult({ writes: [{ add: { key: "counted", by: 1 } }] });
