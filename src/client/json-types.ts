@@ -817,7 +817,7 @@ export interface JobJson {
   readonly readyAt?: number;
   /** When the job became `done`, `dead` or `cancelled`, in milliseconds since 1970. */
   readonly endedAt?: number;
-  /** The job's last 10 failed attempts, oldest first. If an attempt is running, or if an attempt has ended the job, that attempt comes last in the list. */
+  /** The job's last 10 failed or interrupted attempts, oldest first. If an attempt is running, or if an attempt has ended the job, that attempt comes last in the list. */
   readonly history?: readonly JobAttemptJson[];
   /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
@@ -837,7 +837,7 @@ export interface JobAddedJson {
 export interface JobAttemptJson {
   /** The number of the attempt, counted from 1. The numbers start at 1 again when you retry a dead or cancelled job. */
   readonly attempt: number;
-  /** The state of the attempt. It is `cancelled` if the job was cancelled with `force` during this attempt. */
+  /** The state of the attempt. It is `cancelled` if the job was cancelled with `force` during this attempt, or if the handler gave the job back after a restart of Synod. */
   readonly state: "running" | "done" | "failed" | "cancelled";
   /** The name of the worker that ran the attempt. Absent if the worker gave no name. */
   readonly worker?: string;
@@ -845,7 +845,7 @@ export interface JobAttemptJson {
   readonly startedAt?: number;
   /** When the attempt ended, in milliseconds since 1970. Absent while the attempt is running. */
   readonly endedAt?: number;
-  /** The error message of a failed attempt. */
+  /** The error message of a failed attempt, or why the attempt was interrupted. */
   readonly message?: string;
   /** The stack trace of a failed attempt, if the worker sent one. */
   readonly stack?: string;
@@ -1324,7 +1324,7 @@ export interface NewJobJson {
   readonly group?: string;
   /** Jobs with a higher priority start first. The range is 0 to 9. By default `5`. */
   readonly priority?: number;
-  /** The time in whole seconds before the job may start. By default `0`. */
+  /** The time in whole seconds before the job may start. The library rounds a fraction up, and takes a negative number for 0. By default `0`. */
   readonly delay?: number;
   /** The number of failed attempts after which the job is dead, and is not tried again. By default the queue's setting `attempts`. */
   readonly attempts?: number;
