@@ -1,6 +1,6 @@
 /**
- * Codec for decisions, the values that Paxos chooses once outside of the log: the proposals that acceptors store, and
- * cached results. A proposal has an id, so that a proposer recognizes its own value without comparing bytes.
+ * Codec for decisions, the values that Paxos chooses once outside of the log: the proposals that acceptors store.
+ * A proposal has an id, so that a proposer recognizes its own value without comparing bytes.
  */
 import * as v from "valibot";
 import { packBytes, unpackBytes } from "../support/bytes.ts";
@@ -31,22 +31,4 @@ export function decodeProposal(text: string): Proposal | null {
   const read = v.safeParse(stored, parseJson(text));
   const value = read.success ? unpackBytes(read.output.value) : null;
   return read.success && value !== null ? { id: read.output.proposal, value } : null;
-}
-
-const decided = v.strictObject({
-  value: v.string(),
-  ballot: v.strictObject({ round: v.number(), proposer: v.string() }),
-  acceptors: v.array(v.string()),
-});
-
-export const encodeDecided = ({ proposal, ballot, acceptors }: Decided): string =>
-  JSON.stringify({ value: encodeProposal(proposal), ballot, acceptors });
-
-/** @returns null when `text` was not written by `encodeDecided`. */
-export function decodeDecided(text: string): Decided | null {
-  const read = v.safeParse(decided, parseJson(text));
-  if (!read.success) return null;
-  const { value, ballot, acceptors } = read.output;
-  const proposal = decodeProposal(value);
-  return proposal === null ? null : { proposal, ballot, acceptors };
 }

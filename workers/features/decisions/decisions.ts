@@ -13,7 +13,7 @@ import { knownSet } from "./acceptors.ts";
 import { mayUseCache } from "./confirming.ts";
 import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
 import { decisionDeadline, inquire, inquireAll, type Learned } from "./decide.ts";
-import { cachedDecision, keepDecision, rememberDecision, rememberedDecision } from "./decision-cache.ts";
+import { rememberDecision, rememberedDecision } from "./decision-cache.ts";
 import { noRoomIn, refreshQuota } from "./quota.ts";
 import { propose } from "./sharing.ts";
 import { awaitDecision } from "./waiting.ts";
@@ -93,7 +93,7 @@ export async function lookUp(
   let until = decisionDeadline(context);
   const set = await knownSet(context, "lookup", until);
   if (set === null && wait === undefined) return null;
-  const kept = set === null ? null : await cachedDecision(context, set, id);
+  const kept = set === null ? null : rememberedDecision(context, set, id);
   if (set !== null && kept !== null && (await mayUseCache(context, set))) return { decided: kept, wasKept: true };
   let learned: Learned | null = null;
   if (wait !== undefined) {
@@ -101,10 +101,7 @@ export async function lookUp(
     until = decisionDeadline(context);
   }
   learned ??= await inquire(context, id, until);
-  if (learned === null) return null;
-  const { set: chosenBy, ...decided } = learned;
-  keepDecision(context, chosenBy, id, decided);
-  return { decided, wasKept: false };
+  return learned === null ? null : { decided: remember(context, id, learned), wasKept: false };
 }
 
 /** Caches the decision under the set of acceptors that chose it. The gateway may know another set by now. */

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import { bytesField } from "../../../../src/wire/bytes-field.ts";
-import { decodeDecided, decodeProposal, encodeDecided, encodeProposal } from "../../../../src/wire/decision-value.ts";
+import { decodeProposal, encodeProposal } from "../../../../src/wire/decision-value.ts";
 import { Lru } from "../../../../src/support/memory/lru.ts";
 import { nearestFirst } from "../../../../workers/replica-client/regions.ts";
 import { lagOf, leaderOf, warningsOf } from "../../../../workers/features/status/routes/summary.ts";
@@ -44,8 +44,6 @@ describe("a decision as stored", () => {
   it("survives a round trip, and equal decisions have equal texts", () => {
     expect(decodeProposal(encodeProposal(proposal))).toEqual(proposal);
     expect(encodeProposal({ ...proposal })).toBe(encodeProposal(proposal));
-    const decided = { proposal, ballot: { round: 3, proposer: "p" }, acceptors: ["enam", "wnam"] };
-    expect(decodeDecided(encodeDecided(decided))).toEqual(decided);
   });
 
   it.each([
@@ -58,9 +56,6 @@ describe("a decision as stored", () => {
     '{"proposal":1,"value":"t"}',
   ])("refuses %j", (text) => {
     expect(decodeProposal(text)).toBeNull();
-    expect(
-      decodeDecided(JSON.stringify({ value: text, ballot: { round: 1, proposer: "p" }, acceptors: [] })),
-    ).toBeNull();
   });
 
   it("is shown as text where it is text", () => {
