@@ -57,7 +57,9 @@ export const generators: Readonly<Record<Subject, Generators>> = {
   },
   decisions: {
     getDecision: (d) => [`GET /decisions/${d.name("decisions")}${d.query({ wait: 1 })}`],
-    listDecisions: (d) => [`GET /decisions?prefix=${d.prefix()}${d.page().replace("?", "&")}`],
+    listDecisions: (d) => [
+      `GET /decisions?prefix=${d.prefix()}${d.page({ after: d.name("decisions") }).replace("?", "&")}`,
+    ],
     decideMany: (d) => [
       "POST /decisions",
       {

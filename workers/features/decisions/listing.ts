@@ -1,4 +1,5 @@
 /** Lists decisions (write-once values) for clients (SPEC P12). */
+import { compareSubjects } from "../../../src/paxos/change/pages.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
@@ -6,7 +7,7 @@ import { decisionDeadline } from "./decide.ts";
 import { openSet, requireRestored } from "./restoring.ts";
 import { chosenPage, type ChosenPage } from "./transfer.ts";
 
-/** @param after the `next` of the previous page, or null for the first. @throws {Problem} without a majority. */
+/** @param after any text, such as the `next` of the previous page. The list has only greater ids. @throws {Problem} without a majority. */
 export async function listDecisions(
   context: RequestContext,
   prefix: string,
@@ -16,7 +17,10 @@ export async function listDecisions(
   const isUnused = (await openSet(context, "lookup", decisionDeadline(context))) === null;
   // No id has a zero byte, and `justBefore` cannot go below it.
   if (isUnused || prefix.includes("\0")) return { found: [], next: null };
-  const page = await chosenPage(context, after ?? justBefore(prefix), prefix, rows);
+  // The acceptors must not begin outside of the prefix, because the client's permission covers only the prefix.
+  const start = after?.startsWith(prefix) === true ? after : null;
+  if (start === null && after !== null && compareSubjects(after, prefix) > 0) return { found: [], next: null };
+  const page = await chosenPage(context, start ?? justBefore(prefix), prefix, rows);
   // The acceptors may have led this gateway to a new set, which lacks the decisions of the backup until its restore.
   if (page.set !== null) await requireRestored(context, page.set);
   return page;

@@ -20,6 +20,11 @@ const prefixParameter = textParameter(
   "Lists only the decisions whose ids begin with this text",
   decisionIdBytes,
 );
+const afterParameter = textParameter(
+  "after",
+  "Lists only the decisions whose ids sort after this text. Ids sort by their bytes, so `log/10` comes before `log/9`",
+  decisionIdBytes,
+);
 const limitParameter = wholeParameter(
   "limit",
   `The maximum number of decisions in one page. By default ${defaultPageKeys}`,
@@ -37,7 +42,7 @@ const listRoute = route(
     path: "/decisions",
     about: "list the decisions that have a value",
     permission: needs("query", "decisions:read"),
-    parameters: [prefixParameter, limitParameter, cursorParameter],
+    parameters: [prefixParameter, limitParameter, cursorParameter, afterParameter],
     responses: {
       200: {
         about: "A page of decisions, sorted by id. Even an empty page may have a cursor for a further page",
@@ -58,8 +63,9 @@ const listRoute = route(
 export const listServed: Served = served(listRoute, list);
 
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
-  const [prefix, after] = [query.get(prefixParameter) ?? "", query.get(cursorParameter)];
-  if (after !== null && !after.startsWith(prefix)) throw foreignCursor();
+  const [prefix, continued] = [query.get(prefixParameter) ?? "", query.get(cursorParameter)];
+  if (continued !== null && !continued.startsWith(prefix)) throw foreignCursor();
+  const after = continued ?? query.get(afterParameter);
   const { found, next } = await listDecisions(context, prefix, after, query.get(limitParameter) ?? defaultPageKeys);
   const cursor = next === null ? null : encodeCursor({ revision: revision(0), after: byteString(utf8(next)) });
   const decisions = found.map(({ id, decided }) => toJson(id, decided));
