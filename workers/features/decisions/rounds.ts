@@ -57,6 +57,10 @@ export class Rounds {
     return !outranks(chosenUnder, this.#voted.get(region)?.get(subject) ?? null);
   }
 
+  get hasSeenVote(): boolean {
+    return [...this.#voted.values()].some(({ size }) => size > 0);
+  }
+
   ask(region: string, requests: readonly ProtocolRequest[], holdMs = 0): Promise<Replies> {
     const call = askGroup(this.#context, this.set, region, requests, this.#until, holdMs).then((replies) => {
       this.#record(region, requests, replies);
@@ -154,14 +158,16 @@ export class Rounds {
   ): Promise<void> {
     const { members } = this.set;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    // Once `enough` acceptors have answered, the others get `restMs`. A held inquiry ends with the first vote.
-    const [enough, restMs] =
-      holdMs > 0 ? [1, limits.decisions.pollMs] : [majorityOf(members.length), limits.log.openSlotWaitMs];
+    const majority = majorityOf(members.length);
     let [ended, answers, isOver] = [0, 0, false];
-    let cancel = ignore;
+    // Once a majority has answered, the others get `restMs`. Held inquiries get it after the first vote. They also get
+    // it once a majority's calls have ended in any way, because that majority can now choose a value unnoticed.
+    const isEnough = (): boolean => (holdMs > 0 ? this.hasSeenVote || ended >= majority : answers >= majority);
+    const restMs = holdMs > 0 ? limits.decisions.pollMs : limits.log.openSlotWaitMs;
+    let cancel: (() => void) | undefined;
     const finish = (): void => {
       isOver = true;
-      cancel();
+      cancel?.();
       resolve();
     };
     for (const { region } of members) {
@@ -170,9 +176,8 @@ export class Rounds {
         ended += 1;
         // `sealed` means that new acceptors have replaced these, so the remaining replies cannot help.
         if (answered(region, replies) || ended === members.length || this.set.sealed) return finish();
-        if (!isAnswer(replies)) return;
-        answers += 1;
-        if (answers === enough) cancel = this.#context.after(restMs, finish);
+        if (isAnswer(replies)) answers += 1;
+        if (isEnough()) cancel ??= this.#context.after(restMs, finish);
       };
       this.ask(region, requests, holdMs).then(handle).catch(reject);
     }

@@ -2,6 +2,7 @@
  * Waits until a decision has a value (SPEC P9). Acceptors hold an inquiry until they have a vote. The requests of this
  * isolate that wait for one decision share those calls. Only a chosen value is shared, and never its absence.
  */
+import { isMajority } from "../../../src/paxos/membership.ts";
 import { decisionSubject } from "../../../src/paxos/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { isWaitOver, pause, type RequestContext, type Wait } from "../../context.ts";
@@ -13,16 +14,26 @@ import { decidedBy, decisionDeadline, inquire, type Learned } from "./decide.ts"
 import { openSet } from "./restoring.ts";
 import { Rounds, type Finding } from "./rounds.ts";
 
+/** `not-held`: the acceptors have no vote, and have answered without waiting for one, because they hold too many calls. */
+type Watched = Learned | "not-held" | null;
+
 /** @returns null if this gateway has learned no value in time. Only an ordinary read can show that there is none. */
 export async function awaitDecision(context: RequestContext, id: string, wait: Wait): Promise<Learned | null> {
+  let pollsSince = context.now();
   while (!isWaitOver(context, wait)) {
-    const learned = await whilePermitted(context, [], async () => shareWatch(context, id, wait.until));
-    if (learned !== null) return learned;
+    const askedAt = context.now();
+    const watched = await whilePermitted(context, [], async () => shareWatch(context, id, wait.until));
+    if (watched === "not-held") {
+      // The pause is not part of the shared watch, so a request that arrives meanwhile reads at once.
+      const nextAt = Math.min(askedAt + (askedAt - pollsSince) / 2, wait.until);
+      if (context.now() < nextAt) await whilePermitted(context, [], async () => pause(context, nextAt - context.now()));
+    } else if (watched === null) pollsSince = context.now();
+    else return watched;
   }
   return null;
 }
 
-async function shareWatch(context: RequestContext, id: string, until: number): Promise<Learned | null> {
+async function shareWatch(context: RequestContext, id: string, until: number): Promise<Watched> {
   const now = context.now();
   const holdMs = Math.ceil(Math.min(limits.decisions.holdMs, until - now));
   const { decisionWatches: watches } = context.memory;
@@ -31,14 +42,14 @@ async function shareWatch(context: RequestContext, id: string, until: number): P
   const watch =
     running !== null && now < running.until
       ? running
-      : { until: now + holdMs + limits.log.callMs, waiters: new Set<(learned: Learned | null) => void>() };
-  const { promise, resolve, reject } = Promise.withResolvers<Learned | null>();
+      : { until: now + holdMs + limits.log.callMs, waiters: new Set<(watched: Watched) => void>() };
+  const { promise, resolve, reject } = Promise.withResolvers<Watched>();
   watch.waiters.add(resolve);
   if (watch !== running) {
     watches.set(context, id, watch);
-    const tell = (learned: Learned | null): void => {
+    const tell = (watched: Watched): void => {
       if (watches.get(context, id) === watch) watches.delete(context, id);
-      for (const waiter of watch.waiters) waiter(learned);
+      for (const waiter of watch.waiters) waiter(watched);
     };
     context.afterwards(watchVotes(actingAs(context, system), id, holdMs).then(tell, reject));
   }
@@ -52,23 +63,28 @@ async function shareWatch(context: RequestContext, id: string, until: number): P
 }
 
 /** Takes at least `pollMs` unless it finds a value. So it polls an unused namespace, or acceptors that hold nothing. */
-async function watchVotes(context: RequestContext, id: string, holdMs: number): Promise<Learned | null> {
+async function watchVotes(context: RequestContext, id: string, holdMs: number): Promise<Watched> {
   const nextAt = context.now() + Math.min(holdMs, limits.decisions.pollMs);
-  const learned = await heldRead(context, id, holdMs).catch((error: unknown) => {
+  const watched = await heldRead(context, id, holdMs).catch((error: unknown) => {
     if (error instanceof Problem) return null;
     throw error;
   });
-  if (learned === null && context.now() < nextAt) await pause(context, nextAt - context.now());
-  return learned;
+  const hasValue = watched !== null && watched !== "not-held";
+  if (!hasValue && context.now() < nextAt) await pause(context, nextAt - context.now());
+  return watched;
 }
 
-async function heldRead(context: RequestContext, id: string, holdMs: number): Promise<Learned | null> {
+async function heldRead(context: RequestContext, id: string, holdMs: number): Promise<Watched> {
   const set = await openSet(context, "lookup", decisionDeadline(context));
   if (set === null) return null;
   const findings: Finding[] = [];
-  const rounds = new Rounds(context, set, Infinity);
+  const [rounds, sentAt] = [new Rounds(context, set, Infinity), context.now()];
   await rounds.read([decisionSubject(id)], { found: (_, finding) => void findings.push(finding) }, holdMs);
   const [finding] = findings;
-  if (finding === undefined) return inquire(context, id, decisionDeadline(context));
-  return finding.type === "chosen" ? { ...decidedBy(finding), set } : null;
+  if (finding?.type === "chosen") return { ...decidedBy(finding), set };
+  // An ordinary read completes an unfinished proposal, and finds the acceptors that have replaced these.
+  const needsRead = rounds.hasSeenVote || set.sealed || rounds.silent.size === set.members.length;
+  if (needsRead) return finding === undefined ? inquire(context, id, decisionDeadline(context)) : null;
+  if (isMajority(set.members, rounds.silent)) return null;
+  return context.now() - sentAt < holdMs / 2 ? "not-held" : null;
 }

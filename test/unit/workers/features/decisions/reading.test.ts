@@ -1,5 +1,5 @@
 /** Lists of decisions, waiting reads, and the gateways' caches. Times are virtual. */
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { lookUp } from "../../../../../workers/features/decisions/decisions.ts";
@@ -8,8 +8,14 @@ import { lower } from "../../../../support/lower-limits.ts";
 import { Deployment, first, Gateway, isOfType, tripMs } from "../regions/deployment.ts";
 import { decideEach, hanging, idsOf, warmed, warmGateway, type Item } from "./observing.ts";
 
-async function pagesOf(gateway: Gateway, prefix: string, limit: number): Promise<readonly (readonly unknown[])[]> {
+async function pagesOf(
+  gateway: Gateway,
+  prefix: string,
+  limit: number,
+  after?: string,
+): Promise<readonly (readonly unknown[])[]> {
   const [query, pages] = [new URLSearchParams({ prefix, limit: String(limit) }), new Array<unknown[]>()];
+  if (after !== undefined) query.set("after", after);
   for (;;) {
     const { json } = await gateway.must(`GET /decisions?${query.toString()}`);
     const { decisions, cursor } = json as { decisions: Item[]; cursor: string | null };
@@ -42,6 +48,18 @@ describe("[P12] a list", () => {
       ["b", "b/1"],
       ["b/2", "b😀"],
     ]);
+  });
+
+  it("begins after any text, and stays within its prefix", async () => {
+    const { gateway } = await warmed();
+    const ids = ["a", "a/1", "b", "b/1", "b/2", "b/3", "b/\ue000", "b/😀", "c", "\ue000", "😀"];
+    await decideEach(gateway, ids);
+    for (const prefix of ["", "b", "b/", "\ue000", "😀"]) {
+      for (const after of ["", "b/11", "b/1\0", "b0", "z", ...ids]) {
+        const later = ids.filter((id) => id.startsWith(prefix) && Buffer.compare(utf8(id), utf8(after)) > 0);
+        expect((await pagesOf(gateway, prefix, 2, after)).flat(), `${prefix} after ${after}`).toEqual(later);
+      }
+    }
   });
 
   it("has the decisions that the answering majority does not prove", async () => {
@@ -117,6 +135,53 @@ describe("[P9] waiting reads", () => {
     expect([(await wait()).length, (await wait()).length]).toEqual([6, 6]);
   });
 
+  it("poll ever more slowly if the acceptors hold no more, but a new one reads at once", async () => {
+    onTestFinished(lower({ heldInquiries: 0 }));
+    const { deployment, gateway } = await warmed();
+    const calls = await deployment.callsOf(async () => gateway.send("GET /decisions/d?wait=60"));
+    expect(calls.length).toBeLessThanOrEqual(36);
+    const wait = async (): Promise<number> => {
+      const began = deployment.now;
+      expect(await lookUp(gateway.context, "d", { until: began + 60_000 })).not.toBeNull();
+      return deployment.now - began;
+    };
+    const early = wait();
+    await deployment.pass(25_000);
+    await deployment.gateway("enam").must("PUT /decisions/d", "v");
+    expect(await deployment.until(wait())).toBeLessThan(1_000);
+    expect(await deployment.until(early)).toBeLessThan(1.5 * 26_000);
+  });
+
+  it("are still held if only one acceptor holds nothing", async () => {
+    const { deployment, gateway } = await warmed();
+    deployment.outdated.add("weur");
+    expect(await deployment.callsOf(async () => gateway.send("GET /decisions/d?wait=60"))).toHaveLength(12);
+  });
+
+  it.each([0, 15_000])(
+    "learn the value soon after two regions were away for %i ms, while the third hangs",
+    async (awayMs) => {
+      const { deployment, gateway } = await warmed();
+      const proposer = await warmGateway(deployment, "enam");
+      // The calls that two restarting acceptors hold fail in turn.
+      const { transport } = gateway.context;
+      const restartsAt: Record<string, number> = { wnam: deployment.now + 2_000, enam: deployment.now + 3_000 };
+      const call: typeof transport.call = async (...sent) => {
+        const leftMs = (restartsAt[sent[1].region] ?? -Infinity) - deployment.now;
+        if (leftMs > 0) return deployment.sleep(leftMs).then(() => null);
+        return leftMs > -awayMs ? null : transport.call(...sent);
+      };
+      deployment.fate = hanging("weur");
+      const waiting = lookUp({ ...gateway.context, transport: { call } }, "d", { until: deployment.now + 60_000 });
+      const calls = await deployment.callsOf(async () => deployment.pass(3_000 + awayMs));
+      expect(calls.filter((one) => isOfType(one, "prepare"))).toEqual([]);
+      await proposer.must("PUT /decisions/d", "v");
+      const chosenAt = deployment.now;
+      expect((await deployment.until(waiting))?.decided.proposal.value).toEqual(utf8("v"));
+      expect(deployment.now - chosenAt).toBeLessThan(1_500);
+    },
+  );
+
   it("do not report 404 without a majority", async () => {
     const { deployment, gateway } = await warmed();
     deployment.down.add("enam").add("weur");
@@ -148,6 +213,17 @@ describe("[P11] a cached decision", () => {
     await deployment.pass(limits.decisions.confirmedMs);
     expect((await again()).map((call) => isOfType(call, "identify"))).toEqual([true, true, true]);
     expect(await again()).toEqual([]);
+  });
+
+  it("takes none of the app's subrequests", async () => {
+    const subrequest = vi.fn<() => Promise<undefined>>(async () => undefined);
+    vi.stubGlobal("caches", { default: { match: subrequest, put: subrequest } }).stubGlobal("fetch", subrequest);
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const { deployment, gateway } = await warmed();
+    await decideEach(gateway, idsOf(30));
+    const reader = deployment.gateway("enam");
+    for (const id of idsOf(30)) await reader.must(`GET /decisions/${id}`);
+    expect(subrequest).not.toHaveBeenCalled();
   });
 
   it("counts as confirmed from the sending of a call, and not from its late reply", async () => {
