@@ -1,10 +1,12 @@
 /** The decisions of one client. Concurrent proposals share a `POST /decisions`. Upholds G7 and G12. */
 import { decisionLimits } from "../support/limits/decisions.ts";
+import { Hash } from "../support/hash.ts";
+import { requestLimits } from "../support/limits/requests.ts";
 import { problem, SynodError } from "./error.ts";
 import type { DecisionJson, DecisionPageJson, DecisionResultJson } from "./json-types.ts";
 import { bytesFrom, decodeValue, Value, valueFields, type Bytes } from "./keys/value.ts";
 import { pause } from "./lifetime/limited.ts";
-import { callRules, is, knownOptions, orDigits, type CallOptions } from "./arguments/options.ts";
+import { callRules, is, knownOptions, orDigits, type CallOptions, type Rule } from "./arguments/options.ts";
 import { readPages } from "./transport/reads.ts";
 import { newIdentity } from "./transport/identity.ts";
 import { sendAlone } from "./transport/shared-request.ts";
@@ -18,7 +20,8 @@ export interface Decision extends Value {
   /** The chosen value as text. */
   readonly value: string;
   /**
-   * True if Synod chose the proposal of this call. False if Synod chose another proposal, even one with the same value.
+   * True if Synod chose the proposal of this call, or of another call with the same `idempotencyKey`. False if Synod
+   * chose another proposal, even one with the same value.
    */
   readonly yours: boolean;
 }
@@ -29,6 +32,25 @@ export interface ListedDecision extends Value {
   readonly id: string;
   /** The chosen value as text. */
   readonly value: string;
+}
+
+export interface DecideOptions extends CallOptions {
+  /**
+   * Names the proposal, so that you can repeat a call that has failed or was interrupted. If the proposal was chosen,
+   * each call with the same key, value and API token gets `yours: true`. So competing clients must use different keys.
+   * A call with the chosen proposal's key and another value fails with `idempotency-key-reused`. Default: a random key.
+   */
+  readonly idempotencyKey?: string | undefined;
+}
+
+export interface DecisionListOptions extends CallOptions {
+  /** Only decisions whose ids begin with this prefix are listed. */
+  readonly prefix?: string | undefined;
+  /**
+   * Only decisions whose ids sort after this text are listed. Pass the last id that you have read. Ids sort by their
+   * bytes, so pad numbers with zeros.
+   */
+  readonly after?: string | undefined;
 }
 
 export interface DecisionOptions extends CallOptions {
@@ -51,6 +73,13 @@ const unsharedMs = 60_000;
 /** The least time between two requests of a waiting call, in ms. It applies if the server does not wait. */
 const pollMs = 1_000;
 
+/** Takes a number as its digits, and null as no value. */
+const optionalText: Rule = [
+  is.string[0],
+  is.string[1],
+  (value) => (typeof value === "number" ? String(value) : (value ?? undefined)),
+];
+
 export class Decisions {
   readonly #transport: Transport;
   readonly #sharing: Sharing;
@@ -62,10 +91,13 @@ export class Decisions {
   }
 
   /** The proposal has the same idempotency key in every request, so `yours` is right whichever request has won. */
-  async propose(id: string, value: Bytes, given: CallOptions): Promise<Decision> {
-    const { signal } = knownOptions("decide", given, callRules);
+  async propose(id: string, value: Bytes, given: DecideOptions): Promise<Decision> {
+    const { signal, idempotencyKey: key } = knownOptions("decide", given, {
+      ...callRules,
+      idempotencyKey: optionalText,
+    });
     const [bytes, path] = [bytesFrom(value, "the value", remedies.value), pathOf(id)];
-    const [idempotencyKey, began] = [newIdentity(), performance.now()];
+    const [idempotencyKey, began] = [key ? sendableKey(key) : newIdentity(), performance.now()];
     /** Whether an earlier request may have made the proposal. A later refusal then proves nothing (G7). */
     let isInDoubt = false;
     let wasAlone = false;
@@ -125,13 +157,25 @@ export class Decisions {
     }
   }
 
-  async *list(given: CallOptions & { readonly prefix?: string | undefined }): AsyncGenerator<ListedDecision, void> {
-    const { signal, prefix } = knownOptions("decisions", given, { ...callRules, prefix: is.string });
-    const query = { prefix: prefix ? encodeURIComponent(prefix.toWellFormed()) : undefined };
+  async *list(given: DecisionListOptions): AsyncGenerator<ListedDecision, void> {
+    const rules = { ...callRules, prefix: is.string, after: optionalText };
+    const { signal, prefix, after } = knownOptions("decisions", given, rules);
+    const query = { prefix: inQuery(prefix), after: inQuery(after) };
     for await (const { decisions } of readPages<DecisionPageJson>(this.#transport, route.path, { signal }, query))
       yield* decisions.map((json) => Object.assign(chosenIn(json), { id: json.id }));
   }
 }
+
+/** The server takes only short keys of visible ASCII characters. Any other key is sent as its hash. */
+function sendableKey(key: string): string {
+  if (key.length <= requestLimits.idempotencyKeyCharacters && /^[!-~]+$/.test(key)) return key;
+  const hash = new Hash();
+  hash.add(key);
+  return `hash-${hash.hex()}`;
+}
+
+const inQuery = (text: string | undefined): string | undefined =>
+  text ? encodeURIComponent(text.toWellFormed()) : undefined;
 
 /** The usual advice is to delete data, which makes no room for decisions. */
 function omitQuotaAdvice(error: unknown): void {

@@ -38,6 +38,29 @@ describe("proposals", () => {
     expect([server.lines, new Set(server.requests.flatMap(keysOf)).size]).toEqual([["POST /decisions"], 3]);
   });
 
+  it("have the caller's key, alone and in a shared request", async () => {
+    const server = scripted(won, batchOf(chosen("own"), chosen("own")));
+    const propose = async (idempotencyKey: string) => server.client.decide("a", "own", { idempotencyKey });
+    await within(0, propose("run-1"));
+    await within(0, Promise.all([propose("run-1"), propose("run-2")]));
+    expect(server.requests.map(keysOf)).toEqual([["run-1"], ["run-1", "run-2"]]);
+  });
+
+  it.each([
+    ["order 7", true],
+    ["ü".repeat(200), true],
+    [7, true],
+    ["", false],
+    [null, false],
+  ])("send a valid key in place of another (%#)", async (key, isStable) => {
+    const server = scripted(won);
+    for (const one of [key, key, "order 8"])
+      await within(0, server.client.decide("a", "own", { idempotencyKey: one as string }));
+    const [first, second, other] = server.requests.flatMap(keysOf);
+    expect(first).toMatch(/^[!-~]{1,128}$/);
+    expect([first === second, first === other]).toEqual([isStable, false]);
+  });
+
   it("are split into requests of the size that the server takes", async () => {
     const server = scripted((request) => ({ results: proposalsOf(request).map(() => chosen("own")) }));
     await within(100, proposeAll(server.client, ...Array.from({ length: 300 }, (_, at) => String(at))));
