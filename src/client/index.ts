@@ -1,5 +1,5 @@
 /** The package's main module: `import { Synod } from "synod"`. */
-export type { Decision, DecisionOptions, ListedDecision } from "./decisions.ts";
+export type { DecideOptions, Decision, DecisionListOptions, DecisionOptions, ListedDecision } from "./decisions.ts";
 export { SynodError } from "./error.ts";
 export type { ErrorCode, Outcome } from "./error.ts";
 export type { Interval } from "./interval.ts";

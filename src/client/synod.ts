@@ -4,6 +4,7 @@
  */
 import { traceMethods } from "./errors/call-site.ts";
 import { Decisions, type Decision, type DecisionOptions, type ListedDecision } from "./decisions.ts";
+import type { DecideOptions, DecisionListOptions } from "./decisions.ts";
 import { asyncDispose } from "./lifetime/dispose.ts";
 import { invalid, nullIf } from "./error.ts";
 import { timeOf, type Interval } from "./interval.ts";
@@ -406,7 +407,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * the proposals. The chosen value can never be changed or deleted.
    * @returns The chosen value, which may be the proposal of another client.
    */
-  async decide(id: string, value: Bytes, options: CallOptions = {}): Promise<Decision> {
+  async decide(id: string, value: Bytes, options: DecideOptions = {}): Promise<Decision> {
     return this.#decisions.propose(id, value, options);
   }
 
@@ -420,12 +421,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /** Lists the decisions with their values, sorted by id. The list has every value that was chosen before it began. */
-  async *decisions(
-    options: CallOptions & {
-      /** Only decisions whose ids begin with this prefix are listed. */
-      readonly prefix?: string | undefined;
-    } = {},
-  ): AsyncGenerator<ListedDecision, void> {
+  async *decisions(options: DecisionListOptions = {}): AsyncGenerator<ListedDecision, void> {
     yield* this.#decisions.list(options);
   }
 
