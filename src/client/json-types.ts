@@ -587,7 +587,7 @@ export interface DecisionJson {
   };
   /** The regions whose votes for the value Synod has seen. They are at least a majority of the regions. */
   readonly acceptors: readonly string[];
-  /** True if your own proposal was chosen. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal. */
+  /** True if the chosen proposal is that of this request, or has the same idempotency key and API token. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal. */
   readonly yours?: boolean;
 }
 
@@ -613,7 +613,7 @@ export type DecisionResultJson =
       };
       /** The regions whose votes for the value Synod has seen. They are at least a majority of the regions. */
       readonly acceptors: readonly string[];
-      /** True if your own proposal was chosen. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal. */
+      /** True if the chosen proposal is that of this request, or has the same idempotency key and API token. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal. */
       readonly yours?: boolean;
     }
   | {

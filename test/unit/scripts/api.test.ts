@@ -57,6 +57,7 @@ describe("the OpenAPI document", () => {
   it.each([
     ["POST /txn", true],
     ["POST /runs/{id}/retry", false],
+    ["PUT /decisions/{id}", false],
   ])("states whether %s requires a body", (name, required) => {
     expect(operations.find(({ request }) => request === name)?.requestBody).toMatchObject({ required });
   });

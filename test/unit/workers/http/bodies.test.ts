@@ -37,7 +37,10 @@ describe("an upload that breaks off", () => {
 describe("a route that needs no body", () => {
   const post = (body: string | null, type = "application/json"): Request =>
     new Request("http://synod.test/", { method: "POST", headers: { "content-type": type }, body });
-  const optional = routes.flatMap(({ id, body }) => (body === noBody || body?.optional ? [[id, body] as const] : []));
+  // A body with a `type` is a value, in which `{}` means these two bytes.
+  const optional = routes.flatMap(({ id, body }) =>
+    body === noBody || (body?.optional && body.type === undefined) ? [[id, body] as const] : [],
+  );
   const meaningOf = (read: unknown): unknown => (read as { value: unknown } | null | undefined)?.value ?? null;
 
   it.each(optional)("%s reads a blank body like none", async (_, { read }) => {

@@ -21,7 +21,7 @@ export const decisionFields = {
     v.array(v.string()),
   ),
   yours: about(
-    "True if your own proposal was chosen. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal",
+    "True if the chosen proposal is that of this request, or has the same idempotency key and API token. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal",
     v.optional(v.boolean()),
   ),
 };

@@ -63,7 +63,8 @@ const putRoute = route({
   permission: needs("path", "decisions:write"),
   headers: ["Idempotency-Key"],
   precheck: idempotencyKey,
-  body: bytesBody(limits.requests.decisionValueBytes),
+  // A request without a body proposes the empty value.
+  body: { ...bytesBody(limits.requests.decisionValueBytes), optional: true },
   responses: {
     200: { about: "Another proposal was chosen. The response has the value of that proposal", json: decisionSchema },
     201: { about: "Your proposal was chosen", json: decisionSchema },

@@ -88,7 +88,7 @@ const putRoute = route(
     parameters: [leaseParameter, ttlParameter],
     headers: ["If-Match", "If-None-Match", ...writeHeaders],
     precheck: writeCondition,
-    body: bytesBody(limits.requests.valueBytes),
+    body: { ...bytesBody(limits.requests.valueBytes), optional: true },
     responses: {
       200: {
         about: "The write has replaced the value of an existing key",
