@@ -1,4 +1,4 @@
-/** The table of all commands of `synod`, in the order of its help. Each one is declared in its own module. */
+/** The table of all commands of `synod`, in the groups of its help. Each one is declared in its own module. */
 import { namespaces, token } from "./tokens/token.ts";
 import { backup } from "./backup/backup.ts";
 import { recover } from "./backup/recover.ts";
@@ -35,48 +35,30 @@ import { exportKeys } from "./transfer/export.ts";
 import { importKeys } from "./transfer/import.ts";
 import { move } from "./transfer/move.ts";
 
-export const commands: readonly Command[] = [
-  init,
-  start,
-  kv,
-  txn,
-  watch,
-  compact,
-  exportKeys,
-  importKeys,
-  move,
-  lock,
-  locks,
-  elect,
-  elections,
-  lease,
-  leases,
-  limit,
-  enqueue,
-  work,
-  job,
-  queue,
-  schedule,
-  workflow,
-  run,
-  services,
-  instance,
-  check,
-  decide,
-  decisions,
-  time,
-  status,
-  token,
-  namespaces,
-  regions,
-  quota,
-  backup,
-  restore,
-  recover,
-  doctor,
-  ntp,
-  dns,
-  etcd,
-  receipts,
-  completion(() => commands),
-];
+export const groups: Readonly<Record<string, readonly Command[]>> = {
+  Decisions: [decide, decisions],
+  Services: [services, instance, check],
+  Time: [time, receipts],
+  Keys: [kv, txn, watch],
+  "Locks, elections and rate limits": [lock, locks, elect, elections, lease, leases, limit],
+  Jobs: [enqueue, work, job, queue, schedule, workflow, run],
+  "Setting up": [init, start, completion(() => commands)],
+  "Servers for other protocols": [ntp, dns, etcd],
+  Operating: [
+    status,
+    doctor,
+    token,
+    namespaces,
+    regions,
+    quota,
+    compact,
+    exportKeys,
+    importKeys,
+    move,
+    backup,
+    restore,
+    recover,
+  ],
+};
+
+export const commands: readonly Command[] = Object.values(groups).flat();

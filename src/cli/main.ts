@@ -3,14 +3,19 @@
 import { fileURLToPath } from "node:url";
 import { version } from "../support/version.ts";
 import { columns, invoke } from "./command.ts";
-import { commands } from "./commands.ts";
+import { commands, groups } from "./commands.ts";
 import { explain, UsageError } from "../program/errors.ts";
 import { log, outputFailure, print } from "../program/output.ts";
 import { enableWatchdog, runWatchdog, watchdogArgument } from "../program/processes/watchdog.ts";
 
+const lists = Object.entries(groups).map(
+  ([title, members]) =>
+    `${title}:\n${columns(members.map(({ name, usage, about }) => [`synod ${name} ${usage[0]}`, about]))}`,
+);
+
 const help = `synod: coordination and time from Durable Objects.
 
-${columns(commands.map(({ name, usage, about }) => [`synod ${name} ${usage[0]}`, about]))}
+${lists.join("\n\n")}
 
 synod COMMAND --help says more. SYNOD_URL is the address of Synod, and SYNOD_TOKEN its API token.
 `;

@@ -8,9 +8,14 @@ import { clientOf, connectionFlags, connectionNotes, explained, line, valueToJso
 export const decide = command({
   name: "decide",
   about: "propose a value, and print the one that is chosen for ever",
-  usage: ["ID [VALUE]", "ID --wait SECONDS"],
+  usage: ["ID [VALUE]", "ID VALUE --must-win && COMMAND", "ID --wait SECONDS"],
   words: [1, 2],
   flags: {
+    "must-win": { about: "exit with 1 if another proposal was chosen, even one with the same value" },
+    "idempotency-key": {
+      value: "KEY",
+      about: "name this proposal, so that a repeated command still wins. Competitors must use different keys",
+    },
     wait: { value: "SECONDS", about: "without VALUE: how long to wait until a value is chosen, or Infinity (0)" },
     json: { about: "print JSON, which says whether this proposal was chosen" },
     ...connectionFlags,
@@ -21,11 +26,17 @@ export const decide = command({
       const wait = readNumber("--wait", values.wait);
       if (wait !== undefined && value !== undefined)
         throw new UsageError("give either a VALUE or --wait: a proposal always ends with a chosen value");
+      const [mustWin, idempotencyKey] = [switches.has("must-win"), values["idempotency-key"]];
+      if (value === undefined && (mustWin || idempotencyKey !== undefined))
+        throw new UsageError(`${mustWin ? "--must-win" : "--idempotency-key"} needs a VALUE to propose`);
+      if (idempotencyKey === "") throw new UsageError("--idempotency-key must not be empty");
       const synod = clientOf(values);
-      const chosen = value === undefined ? await synod.decision(id, { wait }) : await synod.decide(id, value);
+      const chosen =
+        value === undefined ? await synod.decision(id, { wait }) : await synod.decide(id, value, { idempotencyKey });
       if (chosen === null) throw new CommandError(`no value was chosen for ${id} yet`);
       const yours = "yours" in chosen && chosen.yours;
       print(switches.has("json") ? line({ ...valueToJson(chosen), yours }) : `${chosen.text()}\n`);
+      if (mustWin && !yours) throw new CommandError(`another proposal was chosen for ${id}`);
       return 0;
     }),
 });

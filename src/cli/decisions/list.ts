@@ -16,10 +16,16 @@ export const decisions = command({
   about: "list the decisions with their chosen values",
   usage: ["[PREFIX]"],
   words: [0, 1],
-  flags: { ...alwaysJson, ...connectionFlags },
+  flags: {
+    after: { value: "ID", about: "list only the ids that sort after this one" },
+    ...alwaysJson,
+    ...connectionFlags,
+  },
   notes: connectionNotes,
   run: async ({ values, words: [prefix] }) =>
     explained(async () =>
-      printEach(clientOf(values).decisions({ prefix }), (one) => line({ id: one.id, ...valueToJson(one) })),
+      printEach(clientOf(values).decisions({ prefix, after: values.after }), (one) =>
+        line({ id: one.id, ...valueToJson(one) }),
+      ),
     ),
 });

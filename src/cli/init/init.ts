@@ -19,7 +19,7 @@ export function quoted(directory: string): string {
 
 export const init = command({
   name: "init",
-  about: "write a new project: a Worker with a lock, a job, a workflow and a schedule",
+  about: "write a new project: a Worker with a decision, a lock, a job, a workflow and a schedule",
   usage: ["DIR"],
   words: [1, 1],
   flags: { standalone: { about: "write a deployment of Synod alone, without an app" } },

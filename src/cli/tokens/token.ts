@@ -57,7 +57,7 @@ ${connectionNotes}`;
 export const token = command({
   name: "token",
   about: "create, show, change, rotate, revoke or explain API tokens",
-  usage: [verbsOf(forms).join("|"), ...forms.map((form) => form.replace(settingForm.join(" "), "[SETTINGS]"))],
+  usage: ["create|list|revoke|...", ...forms.map((form) => form.replace(settingForm.join(" "), "[SETTINGS]"))],
   verbs: verbsOf(forms),
   words: [1, Infinity],
   flags,

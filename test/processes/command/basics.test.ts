@@ -274,6 +274,27 @@ describe("single requests", () => {
     expect((await run(["decisions", "race/"])).stdout).toBe(
       '{"id":"race/1","value":"/w==","encoding":"base64"}\n{"id":"race/2","value":"ada"}\n',
     );
+    expect((await run(["decisions", "race/", "--after", "race/1"])).stdout).toBe('{"id":"race/2","value":"ada"}\n');
+  });
+
+  it("tell the winner of a decision by the exit code, also when it asks again", async () => {
+    const propose = async (...flags: string[]) => run(["decide", "release", "1.0", ...flags]);
+    const keyed = ["--must-win", "--idempotency-key", "runner 1"];
+    const results = [
+      await propose(...keyed),
+      ...(await Promise.all([propose(...keyed), propose("--must-win"), propose()])),
+    ];
+    expect(results.map(({ code, stdout }) => `${code} ${stdout}`)).toEqual([
+      "0 1.0\n",
+      "0 1.0\n",
+      "1 1.0\n",
+      "0 1.0\n",
+    ]);
+  });
+
+  it("begin the help with decisions, services and time, and end it with the operator's commands", async () => {
+    const titles = (await run(["--help"])).stdout.match(/^\w.*(?=:$)/gm) ?? [];
+    expect([...titles.slice(0, 3), titles.at(-1)]).toEqual(["Decisions", "Services", "Time", "Operating"]);
   });
 });
 
