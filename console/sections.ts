@@ -2,7 +2,7 @@
 import type { FunctionComponent } from "preact";
 import type { IconName } from "./parts/icon.tsx";
 import type { Name } from "./state/names.ts";
-import { Decision, Decisions } from "./views/decisions.tsx";
+import { Decision, Decisions } from "./views/decisions/decisions.tsx";
 import { Job } from "./views/jobs/job.tsx";
 import { Queue, Queues } from "./views/jobs/queues.tsx";
 import { Run } from "./views/jobs/run.tsx";
@@ -42,7 +42,11 @@ const section = (
 ): Section => ({ view, title, icon, letter, List, details });
 
 export const groups: Readonly<Record<string, readonly Section[]>> = {
-  "": [section("", "Overview", "overview", "o", Overview)],
+  "": [
+    section("", "Overview", "overview", "o", Overview),
+    section("decisions", "Decisions", "decision", "d", Decisions, { decisions: Decision }),
+    section("services", "Services", "service", "s", Services, { services: Service }),
+  ],
   Store: [
     section("keys", "Keys", "key", "k", Keys, { keys: Key, "new-key": NewKey }),
     section("watch", "Watch", "watch", "w", Watch),
@@ -52,8 +56,6 @@ export const groups: Readonly<Record<string, readonly Section[]>> = {
     section("locks", "Locks", "lock", "l", Locks, { locks: Lock }),
     section("elections", "Elections", "leader", "e", Elections, { elections: Election }),
     section("limits", "Rate limits", "limit", "m", RateLimits),
-    section("decisions", "Decisions", "decision", "d", Decisions, { decisions: Decision }),
-    section("services", "Services", "service", "s", Services, { services: Service }),
   ],
   Jobs: [
     section("queues", "Queues", "queue", "q", Queues, { queues: Queue, jobs: Job }),

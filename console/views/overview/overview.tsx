@@ -1,4 +1,4 @@
-/** The first view: what needs attention, the leader, each region with its lag, and the clocks. */
+/** The first view: what needs attention, the leader, each region with its lag, and the clocks. An empty namespace also gets a welcome. */
 import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import type { AttentionJson, StatusJson } from "../../../src/client/json-types.ts";
@@ -15,6 +15,7 @@ import { durationText, plural, storageText } from "../../state/format.ts";
 import { localState, noteMajority } from "../../state/local-state.ts";
 import { queryOf } from "../../state/names.ts";
 import { useJson } from "../../state/resource.ts";
+import { Proposal } from "../decisions/proposal.tsx";
 import { Attention } from "./attention.tsx";
 import { Clocks } from "./clocks.tsx";
 import { headlineOf, regionsOf, summaryOf, type Region } from "./health.ts";
@@ -30,10 +31,14 @@ export function Overview(): VNode {
   const headline = headlineOf(regions, attention.error === undefined ? attention.data : undefined);
   useAnnounced(attention.data === undefined ? null : headline.text);
   useEffect(() => noteSource(attention.data), [attention.data]);
+  // The welcome stays after the first proposal, because it shows the result.
+  const wasEmpty = useRef(false);
+  if (data?.set?.epoch === null && regions?.hasMajority === true) wasEmpty.current = true;
   const about =
     data === undefined ? "Regions, leader and clocks" : `Synod ${data.version}, cluster ${shortened(data.cluster, 16)}`;
   return (
     <View title="Overview" about={about} source={status.error?.status === 403 ? attention : status}>
+      {wasEmpty.current && <Welcome />}
       {attention.data !== undefined || regions?.tone === "bad" ? (
         <Attention headline={headline} regions={regions?.text} attention={attention.data} />
       ) : (
@@ -53,6 +58,16 @@ export function Overview(): VNode {
     </View>
   );
 }
+
+const Welcome = (): VNode => (
+  <Panel title="Make your first decision">
+    <p class="welcome">
+      Synod lets your programs agree on a value, find each other, and get the time. It keeps its data in several
+      regions, so it goes on working when one of them fails.
+    </p>
+    <Proposal id="lunch" value="pizza" />
+  </Panel>
+);
 
 /** Tells all views whether a majority answers, so that they need not wait for a read to fail. */
 function noteSource(attention: AttentionJson | undefined): void {

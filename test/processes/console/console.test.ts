@@ -9,6 +9,7 @@ import "./liveness.ts";
 import "./jobs.ts";
 import "./attempts.ts";
 import "./waiting.ts";
+import "./proposals.ts";
 import "./coordination.ts";
 import "./rate-limits.ts";
 import "./tokens.ts";

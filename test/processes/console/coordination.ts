@@ -82,7 +82,7 @@ it("lists decisions by prefix and in pages, and waits for one", async () => {
   await page.keyboard.press("Enter");
   await expect.poll(async () => rows.count()).toBe(10);
   await page.getByRole("link", { name: "order/117" }).click();
-  await sees(/Confirmed by.*parcel 17/s);
+  await sees(/parcel 17.*Confirmed by [23] of 3 regions/s);
 
   const waiting = page.waitForRequest(/\/decisions\/winner\?wait=/);
   await page.getByRole("searchbox").fill("winner");
@@ -90,7 +90,7 @@ it("lists decisions by prefix and in pages, and waits for one", async () => {
   await waiting;
   await sees("This view waits for one");
   await synod.decide("winner", "ada");
-  await sees(/Confirmed by.*ada/s);
+  await sees(/ada.*Confirmed by/s);
 });
 
 it("counts instances by health, and starts and ends a maintenance", async () => {

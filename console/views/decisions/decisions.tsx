@@ -1,29 +1,29 @@
-/** The list of decisions, and one decision, which the view awaits if it has no value yet. */
+/** The list of decisions with the form for a proposal, and one decision, which the view awaits if it has no value yet. */
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import type { DecisionJson, DecisionPageJson, QuotaJson } from "../../src/client/json-types.ts";
-import { decodeValue } from "../../src/client/keys/value.ts";
-import { Readable } from "../parts/access.tsx";
-import { Lookup, PrefixLookup } from "../parts/controls.tsx";
-import { Code } from "../parts/inline.tsx";
-import { Empty, Facts, Loaded, Panel } from "../parts/panel.tsx";
-import { ListPanel } from "../parts/table.tsx";
-import { previewOf, Value } from "../parts/value.tsx";
-import { View } from "../parts/view.tsx";
-import { useRules } from "../state/access.ts";
-import { linkTo, parameter } from "../state/address.ts";
-import { send } from "../state/api.ts";
-import { storageText } from "../state/format.ts";
-import { path, type Name } from "../state/names.ts";
-import { useJson, useList, useResource, type Resource } from "../state/resource.ts";
+import type { DecisionJson, DecisionPageJson, QuotaJson } from "../../../src/client/json-types.ts";
+import { decodeValue } from "../../../src/client/keys/value.ts";
+import { Readable } from "../../parts/access.tsx";
+import { Lookup, PrefixLookup } from "../../parts/controls.tsx";
+import { Code } from "../../parts/inline.tsx";
+import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
+import { ListPanel } from "../../parts/table.tsx";
+import { Value } from "../../parts/value.tsx";
+import { View } from "../../parts/view.tsx";
+import { useRules } from "../../state/access.ts";
+import { linkTo, parameter } from "../../state/address.ts";
+import { send } from "../../state/api.ts";
+import { storageText } from "../../state/format.ts";
+import { path, type Name } from "../../state/names.ts";
+import { useJson, useList, useResource, type Resource } from "../../state/resource.ts";
+import { Majority, useRegions } from "./majority.tsx";
+import { ChosenValue, Proposal } from "./proposal.tsx";
 
 const about = "A decision is a value that is chosen once, and never changes";
 
 const lookup = (value: string): VNode => (
   <Lookup label="Id of a decision" action="Look up" value={value} linkOf={(id) => linkTo("decisions", id)} />
 );
-
-const valueOf = ({ value, encoding }: DecisionJson): VNode => <Code of={previewOf(decodeValue(value, encoding))} />;
 
 /** Shows nothing if the size cannot be read, because the list does not depend on it. */
 function Size(): VNode | null {
@@ -46,6 +46,9 @@ export function Decisions(): VNode {
   const list = useList("/decisions", { prefix, limit: 100 }, ({ decisions }: DecisionPageJson) => decisions, Infinity);
   return (
     <View title="Decisions" about={[about, mayReadSize && <Size />]} tools={lookup("")} source={list} isFixed>
+      <Panel title="Propose a value">
+        <Proposal key={parameter("id").text} id={parameter("id").text} />
+      </Panel>
       <ListPanel
         title="Decisions"
         list={list}
@@ -60,7 +63,7 @@ export function Decisions(): VNode {
         idOf={({ id }) => id}
         columns={[
           ["Id", ({ id }) => <Code of={id} href={linkTo("decisions", id)} />],
-          ["Value", valueOf, "wide"],
+          ["Value", (decision) => <ChosenValue of={decision} />, "wide"],
         ]}
       />
       {list.error?.status === 403 && <Readable on="decisions" />}
@@ -88,6 +91,7 @@ function useDecision(name: Name): Resource<DecisionJson> {
 export function Decision({ name }: { readonly name: Name }): VNode {
   const decision = useDecision(name);
   const { data, error } = decision;
+  const regions = useRegions();
   const bytes = useMemo(() => decodeValue(data?.value ?? "", data?.encoding), [data]);
   return (
     <View
@@ -99,19 +103,19 @@ export function Decision({ name }: { readonly name: Name }): VNode {
     >
       <Panel title="Decision" tools={lookup(name.text)}>
         {error?.code === "decision-not-found" ? (
-          <Empty>No value has been chosen under this id. This view waits for one.</Empty>
+          <Empty>
+            No value has been chosen under this id. This view waits for one.{" "}
+            <a href={linkTo("decisions", null, { id: name })}>Propose a value</a>
+          </Empty>
         ) : (
           <Loaded from={decision}>
             {({ ballot, acceptors }) => (
               <>
-                <Facts
-                  of={{
-                    Round: ballot.round,
-                    Proposer: <Code of={ballot.proposer} />,
-                    "Confirmed by": acceptors.join(", "),
-                  }}
-                />
                 <Value bytes={bytes} name={name.text} />
+                <div class="form">
+                  <Majority voters={acceptors} regions={regions} />
+                </div>
+                <Facts of={{ Round: ballot.round, Proposer: <Code of={ballot.proposer} /> }} />
               </>
             )}
           </Loaded>

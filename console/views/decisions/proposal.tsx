@@ -1,0 +1,128 @@
+/** The form that proposes a value for a decision, and explains the result. */
+import type { VNode } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { SynodError } from "../../../src/client/error.ts";
+import type { DecisionJson } from "../../../src/client/json-types.ts";
+import { decodeValue } from "../../../src/client/keys/value.ts";
+import { announce } from "../../parts/announcer.tsx";
+import { Form } from "../../parts/controls.tsx";
+import { Icon } from "../../parts/icon.tsx";
+import { Code } from "../../parts/inline.tsx";
+import { Problem } from "../../parts/problem.tsx";
+import { previewOf } from "../../parts/value.tsx";
+import { useRules } from "../../state/access.ts";
+import { linkTo } from "../../state/address.ts";
+import { failureOf, write } from "../../state/api.ts";
+import { countText } from "../../state/format.ts";
+import { path } from "../../state/names.ts";
+import { Majority, useRegions } from "./majority.tsx";
+
+interface Result {
+  readonly decision: DecisionJson;
+  /** From the sending of the request to its response, as this browser has measured it. */
+  readonly tookMs: number;
+}
+
+export const ChosenValue = ({ of: { value, encoding } }: { readonly of: DecisionJson }): VNode => (
+  <Code of={previewOf(decodeValue(value, encoding))} />
+);
+
+/** @param first the texts with which the fields begin. */
+export function Proposal(first: { readonly id: string; readonly value?: string }): VNode {
+  const [id, setId] = useState(first.id);
+  const [value, setValue] = useState(first.value ?? "");
+  const [result, setResult] = useState<Result | null>(null);
+  const [error, setError] = useState<SynodError | null>(null);
+  const [isSending, setSending] = useState(false);
+  const output = useRef<HTMLDivElement>(null);
+  // On a phone, the result is below the edge of the screen.
+  useEffect(() => {
+    if (result !== null) output.current?.scrollIntoView({ block: "nearest" });
+  }, [result]);
+  const mayPropose = useRules("decisions", "write")?.length !== 0;
+  const regions = useRegions();
+
+  /** If the user has left the view when the response arrives, the outcome is announced instead. */
+  async function propose(): Promise<void> {
+    if (isSending) return;
+    setSending(true);
+    setResult(null);
+    setError(null);
+    const sentAt = performance.now();
+    try {
+      const decision = await write<DecisionJson>({ method: "PUT", path: path`/decisions/${id}`, body: value });
+      setResult({ decision, tookMs: Math.ceil(performance.now() - sentAt) });
+      if (output.current === null) announce(`${headlineOf(decision)} for ${id}`);
+      // A second click would send a new proposal, and report that it has lost against the first.
+      setValue("");
+    } catch (thrown) {
+      const failure = failureOf(thrown);
+      if (output.current === null) announce(`The proposal for ${id} failed: ${failure.message}`);
+      setError(failure.status === 401 ? null : failure);
+    }
+    setSending(false);
+  }
+
+  if (!mayPropose) return <p class="form muted">Your API token lacks decisions:write, so you cannot propose.</p>;
+  const text = { required: true, readOnly: isSending, autocapitalize: "off", spellcheck: false } as const;
+  return (
+    <Form class="form proposal" submit={() => void propose()}>
+      <div class="inputs">
+        <label>
+          Id
+          <input
+            {...text}
+            placeholder="orders/7"
+            pattern="(?!\.\.?$).*"
+            title="Any text except . and .."
+            value={id}
+            onInput={({ currentTarget }) => setId(currentTarget.value)}
+          />
+        </label>
+        <label>
+          Value
+          <input {...text} value={value} onInput={({ currentTarget }) => setValue(currentTarget.value)} />
+        </label>
+        <button class="primary" aria-disabled={isSending}>
+          Propose
+        </button>
+      </div>
+      {error !== null && <Problem error={error} isWrite />}
+      {error?.outcome === "unknown" && <p>Propose the same value again to learn whether it has won.</p>}
+      <div class="fields" aria-live="polite" ref={output}>
+        {result === null ? (
+          <p class="muted">One proposal wins for each id. Its value can never be changed or deleted.</p>
+        ) : (
+          <>
+            <Outcome {...result} />
+            <Majority voters={result.decision.acceptors} regions={regions} />
+          </>
+        )}
+      </div>
+    </Form>
+  );
+}
+
+const headlineOf = ({ yours }: DecisionJson): string => (yours ? "Your proposal won" : "Another proposal won");
+
+function Outcome({ decision, tookMs }: Result): VNode {
+  const { id, yours } = decision;
+  const tone = yours ? "good" : "off";
+  return (
+    <div class={`notice ${tone}`}>
+      <Icon name={tone} />
+      <div>
+        <strong>{headlineOf(decision)}</strong>
+        <p>
+          The value of <Code of={id} href={linkTo("decisions", id)} /> is <ChosenValue of={decision} />, for ever. The
+          answer took {countText(tookMs)}&nbsp;ms.
+        </p>
+        <p>
+          {yours
+            ? "Propose another value for this id, and you get this one back."
+            : "Everyone who proposes for this id gets that value. For a new decision, use another id."}
+        </p>
+      </div>
+    </div>
+  );
+}
