@@ -22,6 +22,13 @@ app.use(async (c, next) => {
 
 app.get("/", (c) => c.html('The app runs. Open <a href="/synod">the console</a>, or try the requests in README.md.'));
 
+// A decision: of all drivers who accept a ride, in any region, exactly one gets it. That can never be changed.
+app.post("/rides/:ride/accept/:driver", async (c) => {
+  const { ride, driver } = c.req.param();
+  const { value } = await c.var.synod.decide(`rides/${ride}`, driver);
+  return c.json({ driver: value }, value === driver ? 200 : 409);
+});
+
 // A lock: requests in all regions take turns, so no two get the same number.
 app.post("/tickets", async (c) => {
   await using lock = await c.var.synod.lock("tickets", { ttl: 10, wait: 10 });

@@ -20,6 +20,14 @@ const day = 86_400;
 
 beforeEach(reset);
 
+it("gives a ride to one of the drivers who accept it", async () => {
+  const accept = async (driver: string) => app.fetch(`https://app.test/rides/7/accept/${driver}`, { method: "POST" });
+  const responses = await Promise.all(["ada", "grace", "linus"].map(accept));
+  expect(responses.filter(({ status }) => status === 200)).toHaveLength(1);
+  const driver = (await synod.decision("rides/7"))?.text();
+  for (const response of responses) expect(await response.json()).toEqual({ driver });
+});
+
 it("gives each ticket another number", async () => {
   expect(await post("/tickets")).toEqual({ ticket: 1 });
   expect(await post("/tickets")).toEqual({ ticket: 2 });
