@@ -19,7 +19,7 @@ export function select(all: readonly InstanceView[], lookup: Lookup): Selected {
     all.filter((one) => matches(one, lookup)),
     lookup,
   );
-  return bounded(ordered(found, lookup.order), lookup);
+  return bounded(suspectsLast(found, lookup.order), lookup);
 }
 
 const folded = (tags: readonly string[]): readonly string[] => tags.map((tag) => tag.toLowerCase());
@@ -34,11 +34,28 @@ function matches(instance: InstanceView, { health, tags, notTags, meta, regions 
   return folded(tags).every((tag) => own.includes(tag)) && !folded(notTags).some((tag) => own.includes(tag));
 }
 
-/** Keeps only the first region of the failover list that has instances. */
+/** Leaves out the instances that are suspect or have the weight 0, unless no other remains (SPEC S4). */
+export function forTraffic(found: readonly InstanceView[]): readonly InstanceView[] {
+  // A critical instance has no weight. Only a lookup that asks for such instances finds them.
+  const wanted = found.filter((one) => !one.suspect && (one.status === "critical" || weightOf(one) > 0));
+  return wanted.length > 0 ? wanted : found;
+}
+
+/** Keeps only the first region of the failover list that has instances for traffic. */
 function firstRegionOf(found: readonly InstanceView[], { failover }: Lookup): readonly InstanceView[] {
   if (failover.length === 0) return found;
-  const region = failover.find((one) => found.some((instance) => instance.region === one));
-  return found.filter((instance) => instance.region === region);
+  const left = forTraffic(found.filter(({ region }) => failover.includes(region)));
+  const region = failover.find((one) => left.some((instance) => instance.region === one));
+  return left.filter((instance) => instance.region === region);
+}
+
+/** Suspect instances come last, because clients use the first ones. Only the order of names ignores the mark. */
+function suspectsLast(found: readonly InstanceView[], order: Lookup["order"]): readonly InstanceView[] {
+  if (order.type === "name") return found;
+  return [false, true].flatMap((isSuspect) => {
+    const part = found.filter(({ suspect }) => suspect === isSuspect);
+    return ordered(part, order);
+  });
 }
 
 function ordered(found: readonly InstanceView[], order: Lookup["order"]): readonly InstanceView[] {

@@ -29,7 +29,12 @@ const instances = fc
   )
   .map((parts) =>
     parts
-      .map((part, i): InstanceView => ({ ...view, ...part, instance: instanceOf(`i${String(i).padStart(2, "0")}`) }))
+      .map((part, i): InstanceView => ({
+        ...view,
+        ...part,
+        suspect: false,
+        instance: instanceOf(`i${String(i).padStart(2, "0")}`),
+      }))
       .toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)),
   );
 
@@ -74,10 +79,12 @@ describe("[S4] a lookup's result", () => {
     );
   });
 
-  test("with failover contains exactly the matches of the first region that has any", () => {
+  test("with failover contains exactly the matches of the first region that has any, those with weight preferred", () => {
     fc.assert(
       fc.property(instances, filters, fc.uniqueArray(region, { minLength: 1 }), (all, asked, failover) => {
-        const found = select(all, lookup(asked)).instances;
+        const matches = select(all, lookup(asked)).instances.filter((one) => failover.includes(one.region));
+        const weighted = matches.filter(({ status, weights }) => status === "critical" || weights[status] > 0);
+        const found = weighted.length > 0 ? weighted : matches;
         const first = failover.find((one) => found.some((instance) => instance.region === one));
         expect(names(select(all, lookup({ ...asked, failover })).instances)).toEqual(
           names(found.filter((one) => one.region === first)),

@@ -54,8 +54,9 @@ export function judgeInstances(
   if (!isOne || shown.length !== Math.min(limit, right.length)) tell(right);
   if (lookup.order.type !== "near") return;
   const { regions } = lookup.order;
-  const far = ({ region }: Pick<InstanceView, "region">): number =>
-    regions.includes(region) ? regions.indexOf(region) : regions.length;
+  // A suspect instance counts as farther than any other.
+  const far = ({ region, suspect }: Pick<InstanceView, "region" | "suspect">): number =>
+    (regions.includes(region) ? regions.indexOf(region) : regions.length) + (suspect ? regions.length + 1 : 0);
   const nearest = chosen.map(far).toSorted((a, b) => a - b);
   if (instances.some((one, i) => far(one) !== nearest[i])) tell(right);
 }

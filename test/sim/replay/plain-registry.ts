@@ -174,9 +174,14 @@ export function chosenBy(lookup: Lookup, all: readonly PlainInstance[]): readonl
     );
   });
   if (lookup.failover.length === 0) return found;
-  for (const preferred of lookup.failover) {
-    const there = found.filter(({ region }) => region === preferred);
-    if (there.length > 0) return there;
+  const forTraffic = found.filter(
+    ({ suspect, status, weights }) => !suspect && (status === "critical" || weights[status] > 0),
+  );
+  for (const candidates of [forTraffic, found]) {
+    for (const preferred of lookup.failover) {
+      const there = candidates.filter(({ region }) => region === preferred);
+      if (there.length > 0) return there;
+    }
   }
   return [];
 }
@@ -185,8 +190,9 @@ export function chosenBy(lookup: Lookup, all: readonly PlainInstance[]): readonl
 export function orderedBy({ order }: Lookup, chosen: readonly PlainInstance[]): readonly PlainInstance[] | null {
   if (order.type === "name") return chosen;
   if (order.type === "weighted" || (order.type === "near" && order.seed !== undefined)) return null;
-  if (order.type === "round-robin")
-    return chosen.map((_, i) => chosen[(i + order.seed) % chosen.length] as PlainInstance);
-  const near = order.regions.flatMap((region) => chosen.filter((one) => one.region === region));
-  return [...near, ...chosen.filter(({ region }) => !order.regions.includes(region))];
+  return [chosen.filter(({ suspect }) => !suspect), chosen.filter(({ suspect }) => suspect)].flatMap((part) => {
+    if (order.type === "round-robin") return part.map((_, i) => part[(i + order.seed) % part.length] as PlainInstance);
+    const near = order.regions.flatMap((region) => part.filter((one) => one.region === region));
+    return [...near, ...part.filter(({ region }) => !order.regions.includes(region))];
+  });
 }

@@ -11,6 +11,7 @@ const made = (instance: string, parts: Partial<InstanceView> = {}): InstanceView
   ...view,
   instance: instanceOf(instance),
   status: "passing",
+  suspect: false,
   ...parts,
 });
 const in_ = (instance: string, region: string, parts: Partial<InstanceView> = {}) =>
@@ -47,12 +48,32 @@ describe("filters", () => {
   });
 });
 
+test.each<Lookup["order"]>([
+  { type: "near", regions: regions("oc", "weur") },
+  { type: "near", regions: regions("oc", "weur"), seed: 1 },
+  { type: "weighted", seed: 1 },
+  { type: "round-robin", seed: 0 },
+])("[S4] suspect instances come last in the order %j", (order) => {
+  const all = [in_("a", "oc", { suspect: true, weights: { passing: 1000, warning: 1 } }), in_("b", "weur")];
+  expect(names(all, { order })).toEqual(["b", "a"]);
+});
+
 describe("failover", () => {
   const all = [in_("a", "oc", { status: "critical" }), in_("b", "weur"), in_("c", "wnam"), in_("d", "weur")];
 
   test("goes to the first region that has anything healthy", () => {
     expect(names(all, { health: "healthy", failover: regions("oc", "weur", "wnam") })).toEqual(["b", "d"]);
     expect(names(all, { health: "any", failover: regions("oc", "weur") })).toEqual(["a"]);
+  });
+
+  test.each<Partial<InstanceView>>([
+    { suspect: true },
+    { weights: { passing: 0, warning: 1 } },
+    { status: "warning", weights: { passing: 1, warning: 0 } },
+  ])("[S4] passes over a region whose instances have %j, unless no other region of the list remains", (parts) => {
+    const some = [in_("a", "oc", parts), in_("b", "weur", parts), in_("c", "weur"), in_("d", "wnam")];
+    expect(names(some, { failover: regions("oc", "weur") })).toEqual(["c"]);
+    expect(names(some, { failover: regions("oc", "me") })).toEqual(["a"]);
   });
 
   test("finds nothing where none of the regions has any", () => {

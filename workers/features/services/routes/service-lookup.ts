@@ -80,12 +80,12 @@ const nearParameter = parsedParameter(
 );
 const orderParameter = choiceParameter(
   "order",
-  "The default, `near`, lists the nearest region first, and sorts by name within a region. `weighted` is a random order in which an instance with a higher weight comes first more often. `round-robin` moves the next instance to the front with each request",
+  "The default, `near`, lists the nearest region first, and sorts by name within a region. `weighted` is a random order in which an instance with a higher weight comes first more often. `round-robin` moves the next instance to the front with each request. In these three orders, suspect instances come last",
   ["near", "name", "weighted", "round-robin"],
 );
 const failoverParameter = textParameter(
   "failover",
-  "Fallback regions, separated by commas. With this parameter, the response has the instances of only one region, normally the nearest. If that region has no matching instance, Synod uses the first fallback region that has one",
+  "Fallback regions, separated by commas. With this parameter, the response has the instances of only one region, normally the nearest. If that region has no matching instance, Synod uses the first fallback region that has one. Instances that are suspect or have the weight 0 count only if none of these regions has another instance",
   limits.gateway.queryCharacters,
 );
 const limitParameter = wholeParameter(
