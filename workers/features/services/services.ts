@@ -22,6 +22,7 @@ import type { Outcome } from "../../../src/store/shared/command.ts";
 import { sizeOf } from "../../../src/store/shared/transaction.ts";
 import { changeByReads, changeOne, lastAttempt, onlyResult, plainly } from "./changes.ts";
 import type { Author, ServiceChange, Done, Result } from "./changes.ts";
+import { replacedAmong, replacedLately, type Addressed } from "./own-address.ts";
 import { prepare } from "./registering.ts";
 import { readAll } from "./send-many.ts";
 import { asPartialFailure, Problem } from "../../http/responses/problems.ts";
@@ -36,8 +37,8 @@ export const lookUp = async (
 
 export type Task =
   | { readonly type: "register"; readonly registration: Registration }
-  | { readonly type: "renew"; readonly ref: InstanceRef }
-  | { readonly type: "deregister"; readonly ref: InstanceRef };
+  | ({ readonly type: "renew" } & Addressed)
+  | ({ readonly type: "deregister" } & Addressed);
 
 /**
  * Applies all tasks in one message to a replica, if they fit. This is normally one slot of the log.
@@ -58,9 +59,11 @@ export async function applyTasks(
       throw first;
     const removed = open.filter((task) => task.type === "deregister");
     const removals = await removalsOf(context, removed, attempt === lastAttempt);
+    const renewed = open.filter((task) => task.type === "renew");
+    const replaced = await replacedLately(context, renewed);
     return open.map((task) => {
       if (task.type === "renew")
-        return { operation: renew(task.ref), problem: (outcome) => missing(outcome, task.ref) };
+        return replaced.get(task) ?? { operation: renew(task.ref), problem: (outcome) => missing(outcome, task.ref) };
       const change = (task.type === "register" ? registrations : removals).shift();
       assert(change !== undefined, "every task has a change");
       return change;
@@ -86,12 +89,15 @@ async function removalsOf(
   context: RequestContext,
   tasks: readonly Extract<Task, { readonly type: "deregister" }>[],
   isLast: boolean,
-): Promise<ServiceChange[]> {
+): Promise<(ServiceChange | Problem)[]> {
   const most = 2 * limits.services.checksPerInstance;
   const queries = tasks.map(({ ref }): Query => ({ type: "lease", lease: keys.instanceLease(ref), keys: most }));
   const answers = await readAll(context, { type: "linearizable" }, queries);
+  // The addresses are read second, so the removal is refused if an address changes after its read.
+  const replaced = await replacedAmong(context, { type: "linearizable" }, tasks);
   return tasks.map((task, at) => {
-    const answer = answers[at];
+    const [refusal, answer] = [replaced.get(task), answers[at]];
+    if (refusal !== undefined) return refusal;
     if (answer instanceof Problem) throw answer;
     assert(answer?.result.type === "lease", "a read is answered with its result");
     const named = answer.result.keys.map(keys.indexedCheck).filter((check) => check !== null);

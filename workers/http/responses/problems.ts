@@ -130,7 +130,8 @@ const kinds = {
   "instance-elsewhere": {
     status: 409,
     title: "The instance is registered under another service",
-    cause: "An instance with this name is already registered under another service",
+    cause:
+      "An instance with this name is already registered under another service, or with another address than the one in `If-Address`",
   },
   "backup-gone": {
     status: 409,

@@ -46,6 +46,7 @@ import {
 import { checkSegment, instanceSegment, serviceSegment } from "./service-segments.ts";
 import { onPrefix } from "../../../../src/tokens/needs.ts";
 import { demandReferences, needsOfInstance } from "../permissions.ts";
+import { addressIn } from "../own-address.ts";
 import { renewing } from "../../../replica-client/renewing.ts";
 
 const reasonSchema = v.strictObject({ reason: v.pipe(v.string(), v.maxLength(limits.services.checkTextCharacters)) });
@@ -207,7 +208,7 @@ const deleteRoute = route({
   segments,
   about: "remove an instance",
   permission: needs("path", "services:write"),
-  headers: writeHeaders,
+  headers: [...writeHeaders, "If-Address"],
   responses: {
     200: {
       about: "The instance is not registered now. `deleted` says whether it existed before",
@@ -215,7 +216,7 @@ const deleteRoute = route({
       headers: writeResponseHeaders,
     },
   },
-  problems: [...readCodes, ...writeCodes],
+  problems: [...readCodes, ...writeCodes, "instance-elsewhere"],
   example: {
     after: ["registerInstance"],
     url: "/services/web/web-1",
@@ -353,7 +354,7 @@ async function put(call: Call<typeof putRoute>): Responds<typeof putRoute> {
 async function remove(call: Call<typeof deleteRoute>): Responds<typeof deleteRoute> {
   const ref = refIn(call.params);
   const author = authorOf(call, pathOf(ref), new Uint8Array(0));
-  const done = await applyTask(call, { type: "deregister", ref }, author);
+  const done = await applyTask(call, { type: "deregister", ref, ifAddress: addressIn(call.request.headers) }, author);
   const { service, instance } = ref;
   const answerBody = { service, instance, deleted: existed(done.outcome), revision: done.revision };
   return jsonResponse(answerBody, 200, resultHeaders(done));

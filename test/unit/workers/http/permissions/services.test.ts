@@ -292,3 +292,12 @@ it.each([
   const client = gateway.token(own, services("write", "shop"));
   expect((await client.send(register, { ...sent, ID: "web-1" })).status).toBe(status);
 });
+
+it("[S15] a token that may only write a service renews and removes an instance with If-Address", async () => {
+  const token = new Gateway().token(services("write", "web"));
+  const headers = { "if-address": `${at.address}:${at.port}` };
+  await token.must("PUT /services/web/web-1", at);
+  const renew = [{ service: "web", instance: "web-1" }];
+  expect(await token.must("POST /services", { renew }, headers)).toMatchObject({ renew: [{ status: 200 }] });
+  expect(await token.must("DELETE /services/web/web-1", undefined, headers)).toMatchObject({ deleted: true });
+});
