@@ -9,5 +9,5 @@ const { port } = /** @type {import("node:net").AddressInfo} */ (server.address()
 const stopping = once(process, "SIGTERM");
 const me = await synod.register("hello", { instance: `hello-${port}`, address: "127.0.0.1", port, ttl: 15 });
 await stopping;
-await me.release();
+await me.drain();
 process.exit();

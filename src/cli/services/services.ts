@@ -61,7 +61,8 @@ export const services = command({
       }
       if (switches.has("counts")) throw new UsageError("--counts is for the list of services: leave out NAME");
       const lookup = lookupOf(values);
-      const service = clientOf(values).service(name, { ...lookup, consistency });
+      // A named consistency keeps the library from falling back on one region's list.
+      const service = clientOf(values).service(name, { ...lookup, consistency: consistency ?? "linearizable" });
       if (switches.has("watch")) return printEach(service.changes());
       const instances = await service.instances();
       if (instances.length === 0) {

@@ -6,7 +6,7 @@ import { rateLimitLimits, reserveMsOf } from "../../support/limits/rate-limits.t
 import { Lru } from "../../support/memory/lru.ts";
 import { RefusalMemory, type Demand, type Standing } from "../../support/memory/refusal-memory.ts";
 import { msSince, type Moment } from "../lifetime/limited.ts";
-import { isInWorker } from "../transport/runtime.ts";
+import { sharedMemory } from "../transport/shared-memory.ts";
 import type { Transport } from "../transport/transport.ts";
 import { warnOnce } from "../errors/warning.ts";
 import { Floods } from "./floods.ts";
@@ -121,21 +121,4 @@ export class LimitMemory {
   }
 }
 
-/** The most combinations of address, namespace and token for which a Worker keeps a memory, for each `fetch`. */
-const sharedMemories = 64;
-
-const shared = new WeakMap<object, Lru<LimitMemory>>();
-
-/**
- * A Worker often makes a client for each request. So there, clients share a memory if they send equal requests through
- * the same binding, or through the platform's `fetch`.
- */
-export function memoryFor({ origin }: Transport): LimitMemory {
-  if (origin === null || !isInWorker()) return new LimitMemory();
-  const memories = shared.get(origin.through) ?? new Lru<LimitMemory>(sharedMemories);
-  const known = memories.get(origin.address);
-  const memory = known?.epoch === testEpoch() ? known : new LimitMemory();
-  memories.set(origin.address, memory);
-  shared.set(origin.through, memories);
-  return memory;
-}
+export const memoryFor = (transport: Transport): LimitMemory => sharedMemory(transport, LimitMemory);

@@ -1,15 +1,16 @@
 /**
  * The registration of one instance of a service. An instance that was removed, or has expired in an outage, is
  * registered again. A renewal never creates an instance, so a delayed renewal cannot undo a release. `state` is
- * computed from this machine's clock.
+ * computed from this machine's clock. Renewals and the release name the instance's address, so they do not act on a
+ * later registration of the same id at another address (SPEC S15).
  */
 import { asyncDispose } from "../lifetime/dispose.ts";
 import { problem, SynodError } from "../error.ts";
 import type { InstanceResultsJson, RegisteredJson, RegistrationJson } from "../json-types.ts";
-import type { Moment } from "../lifetime/limited.ts";
+import { after, type Moment } from "../lifetime/limited.ts";
 import { notify } from "../errors/listener.ts";
 import { releaseMs } from "../locks/hold.ts";
-import { callRules, is, knownOptions } from "../arguments/options.ts";
+import { callRules, is, knownOptions, orDigits } from "../arguments/options.ts";
 import type { Options } from "../released.ts";
 import { Renewal } from "../lifetime/renewal.ts";
 import { exchange } from "../transport/resource.ts";
@@ -30,7 +31,7 @@ export interface RegisterOptions
    */
   readonly ttl?: number | undefined;
   /**
-   * Up to 16 health checks, such as `{ kind: "http", url, interval: 10 }`. The manual's page on health checks lists
+   * Up to 16 health checks, such as `{ kind: "http", url, interval: 10, timeout: 2 }`. The manual's page on health checks lists
    * their fields.
    */
   readonly checks?: readonly object[] | undefined;
@@ -50,7 +51,17 @@ export interface RegisterOptions
  */
 export type RegistrationState = "registered" | "lost";
 
+export interface DrainOptions {
+  /**
+   * How long the call waits after the removal, in seconds. Choose the largest `maxAge` of the service's callers plus 2.
+   * Default: 4.
+   */
+  readonly wait?: number | undefined;
+}
+
 const defaultTtl = 30;
+/** A caller's default `maxAge` of 2 s, the second for which it waits for a new list, and a second for its request. */
+const defaultDrain = 4;
 const registerRules = {
   ...callRules,
   instance: is.string,
@@ -91,6 +102,7 @@ export class Registration {
   readonly #transport: Transport;
   readonly #put: (signal: AbortSignal) => Promise<Moment>;
   readonly #onState: RegisterOptions["onState"];
+  readonly #ifOwn: Readonly<Record<string, string>>;
   readonly #renewal: Renewal;
   #renewing: Promise<void> | undefined;
   #wasLost = false;
@@ -99,7 +111,7 @@ export class Registration {
   constructor(
     transport: Transport,
     service: string,
-    { instance, ttl = defaultTtl, onState }: RegisterOptions,
+    { instance, address, port, ttl = defaultTtl, onState }: RegisterOptions,
     put: (signal: AbortSignal) => Promise<Moment>,
     sent: Moment,
   ) {
@@ -108,6 +120,7 @@ export class Registration {
     this.#transport = transport;
     this.#put = put;
     this.#onState = onState;
+    this.#ifOwn = { "if-address": `${address}:${port}` };
     this.#renewal = new Renewal(transport.lifetime, {
       ttlMs: ttl * 1000,
       trustedMs: ttl * 1000,
@@ -132,7 +145,8 @@ export class Registration {
   }
 
   /**
-   * Removes the instance from the service, and stops the renewals. The call never rejects.
+   * Removes the instance from the service, and stops the renewals. If another process has since registered the same id
+   * with another address or port, that registration stays. The call never rejects.
    * @returns False if Synod has not confirmed the removal. The instance then expires after its `ttl`.
    */
   async release(): Promise<boolean> {
@@ -141,11 +155,23 @@ export class Registration {
     // A renewal in progress may be registering the instance again. Wait for it to end, so that the transport can keep
     // that write from taking effect after the deletion.
     await this.#renewing?.catch(() => undefined);
-    const path = instancePath(this.service, this.instance);
-    return exchange(this.#transport, "DELETE", path, undefined, { timeoutMs: releaseMs }).then(
+    const [path, headers] = [instancePath(this.service, this.instance), this.#ifOwn];
+    return exchange(this.#transport, "DELETE", path, undefined, { timeoutMs: releaseMs, headers }).then(
       () => true,
-      () => false,
+      (error: unknown) => SynodError.is(error, "instance-elsewhere"),
     );
+  }
+
+  /**
+   * Calls `release`, and then waits until the service's callers no longer have the instance in their cached lists. Close
+   * your server after this call, and no call of it fails.
+   * @returns The result of `release`.
+   */
+  async drain(given: DrainOptions = {}): Promise<boolean> {
+    const { wait = defaultDrain } = knownOptions("drain", given, { wait: orDigits(is.number(0)) });
+    const isRemoved = await this.release();
+    await new Promise<void>((resolve) => void after(wait * 1000, resolve));
+    return isRemoved;
   }
 
   /** Calls `release` at the end of an `await using` block. */
@@ -166,7 +192,7 @@ export class Registration {
         repeatable: "same-effect",
         timeoutMs: leftMs > 0 ? leftMs : undefined,
         signal,
-        fence: { headers },
+        fence: { headers: { ...headers, ...this.#ifOwn } },
         accept: ({ json }) => {
           const [result] = (json as InstanceResultsJson).renew;
           if (result === undefined || !("problem" in result)) return;

@@ -1,10 +1,7 @@
-/**
- * Lookups of one service. Keeps the last known instances, refreshes them when they are used, and keeps returning them
- * while Synod cannot be reached. Has no timers and no open requests between two calls.
- */
-import { traceMethods } from "../errors/call-site.ts";
+/** The public face of one service: its options, its lookups, the choice of an instance, and changes of its instances. */
+import { nameText, traceMethods } from "../errors/call-site.ts";
 import { nullIf, SynodError } from "../error.ts";
-import type { CheckStatusJson, InstanceJson, LookupJson } from "../json-types.ts";
+import type { CheckStatusJson, InstanceJson } from "../json-types.ts";
 import { pause } from "../lifetime/limited.ts";
 import {
   callRules,
@@ -20,7 +17,11 @@ import type { Released } from "../released.ts";
 import { resourceAt } from "../transport/resource.ts";
 import { Stream } from "../transport/stream.ts";
 import { backOff, segment, type Transport } from "../transport/transport.ts";
-import { warnOfFailure } from "../errors/warning.ts";
+import { choose, trafficTests, type Test } from "./balancing.ts";
+import { callService, type ServiceFetchOptions } from "./calling.ts";
+import { InstanceList, isOutage } from "./instance-list.ts";
+import { withParameters } from "./lookup.ts";
+import { memoryOf } from "./memory.ts";
 import { instancePath } from "./registration.ts";
 
 /** One registered instance of a service. */
@@ -41,6 +42,7 @@ export interface ServiceOptions {
   /**
    * The regions to fall back on. With this option, lookups return the instances of one region only. A lookup tries the
    * nearest region, and then the regions of this list in order. It stops at the first one with a matching instance.
+   * `fetch` and `pick` also go on to the next region if the instances of a region have failed.
    */
   readonly failover?: readonly string[] | undefined;
   /**
@@ -50,7 +52,8 @@ export interface ServiceOptions {
   readonly health?: "passing" | "healthy" | "any" | undefined;
   /**
    * With `local`, lookups work even while most of Synod's regions are unreachable, but their results may be out of
-   * date. Default: `"linearizable"`.
+   * date. With `linearizable`, the first lookup fails in such an outage. Default: lookups are linearizable, but fall
+   * back on `local` after 1 s, unless `maxAge` is 0.
    */
   readonly consistency?: "linearizable" | "local" | undefined;
   /**
@@ -91,10 +94,18 @@ const serviceRules = {
 };
 const instanceRule: Rule = ["an instance", (value) => "instance" in Object(value)];
 
-/** The timeout of a refresh if instances are already cached, in ms. After it, the cached instances are returned. */
-const refreshMs = 1_000;
-/** How long the server waits for a change, in seconds. */
-const waitSeconds = 30;
+const locatedRule: Rule = ["an instance", (value) => "address" in Object(value) && "port" in Object(value)];
+
+/** How long `changes` waits for a linearizable first list, in ms. Longer than for a pick, which delays a call. */
+const streamPatienceMs = 2_000;
+
+/** Leaves out what changes while an instance stays the same: a health page may show a time or a counter. */
+const withoutOutputs = (instances: readonly InstanceJson[]): string =>
+  JSON.stringify(instances, (name, value: unknown) =>
+    (name === "checks" || name === "nodeChecks") && Array.isArray(value)
+      ? value.map((check: object) => ({ ...check, output: "" }))
+      : value,
+  );
 
 /**
  * Describes what a lookup searches for, for the message that it has found nothing.
@@ -108,23 +119,25 @@ export function wantedInstance(health: ServiceOptions["health"], filters: readon
 }
 
 /**
- * Looks up the instances of one service, and caches them. The options of `synod.service` apply to `instances`, `pick`
- * and `changes`.
+ * Calls one service, and looks up and caches its instances. The options of `synod.service` apply to `fetch`,
+ * `instances`, `pick` and `changes`.
  */
 export class Service {
   static {
-    traceMethods(this.prototype);
+    // A query may contain a secret.
+    traceMethods(this.prototype, { fetch: { argumentText: (path) => nameText(String(path).split("?")[0]) } });
   }
 
   /** The name of the service. */
   readonly name: string;
   readonly #transport: Transport;
-  readonly #path: string;
-  readonly #maxAgeMs: number;
   /** What the lookups search for, in words, such as `healthy instance that matches the option tags`. */
   readonly #wanted: string;
-  #known: LookupJson | null = null;
-  #askAgainAt = -Infinity;
+  /** The regions of the option `failover` that the option `regions` allows. */
+  readonly #failover: readonly string[];
+  #list: InstanceList;
+  /** The instances of all `failover` regions. Synod leaves them out of `#list` until it knows of a region's failure. */
+  #reserve: InstanceList | null;
 
   /** @internal */
   constructor(transport: Transport, name: string, given: ServiceOptions) {
@@ -151,38 +164,58 @@ export class Service {
       health,
       consistency,
     };
-    const query = new URLSearchParams();
-    for (const [parameter, values = []] of Object.entries(parameters)) {
-      for (const value of [values].flat()) query.append(parameter, value);
-    }
-    this.#path = `/services/${segment(name, "the service")}?${query.toString()}`;
-    this.#maxAgeMs = maxAge * 1000;
+    const lookup = { path: `/services/${segment(name, "the service")}`, parameters };
+    this.#list = new InstanceList(name, lookup, maxAge * 1000);
+    this.#failover = (failover ?? []).filter((region) => !regions?.length || regions.includes(region));
+    const reserve = withParameters(lookup, {
+      region: this.#failover,
+      failover: undefined,
+      consistency: consistency ?? "local",
+    });
+    this.#reserve = this.#failover.length === 0 ? null : new InstanceList(name, reserve, maxAge * 1000);
     const filters = Object.entries({ tags, notTags, meta: parameters.meta, regions, failover });
     const used = filters.filter(([, values = []]) => values.length > 0).map(([option]) => option);
     this.#wanted = wantedInstance(health, used);
   }
 
   /**
-   * Returns the healthy instances, the nearest first. While Synod is unreachable, the call returns the last known
-   * instances.
+   * Sends an HTTP request to an instance that `pick` would choose. If the connection fails or the instance does not
+   * respond in time, the call tries another instance where that is safe, and later calls avoid the first one. The call
+   * uses HTTPS if the instance has `meta: { scheme: "https" }` or the port 443.
+   * @param path The path and the query, such as `/charges/7`.
+   * @returns The instance's response, whatever its status.
+   * @throws {SynodError} `instance-not-found` if the service has no healthy instance.
+   * @throws {SynodError} `network` or `deadline` if no instance has responded. `outcome` is `not-applied` if the request
+   * has certainly reached none.
+   */
+  async fetch(path: string, options: ServiceFetchOptions = {}): Promise<Response> {
+    const memory = memoryOf(this.#transport);
+    this.#list = memory.share(this.#list);
+    this.#reserve &&= memory.share(this.#reserve);
+    const balancer = {
+      name: this.name,
+      lifetime: this.#transport.lifetime,
+      failures: memory.failures,
+      pick: this.#pick.bind(this),
+      expire: () => this.#list.expire(),
+      notFound: () => this.#notFound(),
+    };
+    return callService(balancer, path, options);
+  }
+
+  /**
+   * Returns all healthy instances, the nearest first, and suspect ones last. While Synod is unreachable or slow, the
+   * call returns the last known instances.
    */
   async instances(given: CallOptions = {}): Promise<readonly Instance[]> {
     const { signal } = knownOptions("instances", given, callRules);
-    const known = this.#known;
-    if (known !== null && performance.now() < this.#askAgainAt) return known.instances;
-    try {
-      return (await this.#ask("", signal, known === null ? undefined : refreshMs)).instances;
-    } catch (error) {
-      if (known === null || !SynodError.is(error) || !error.retryable) throw error;
-      this.#warn(error);
-      this.#askAgainAt = performance.now() + this.#maxAgeMs;
-      return known.instances;
-    }
+    return this.#list.current(this.#transport, signal);
   }
 
   /**
    * Picks one healthy instance from the nearest region that has any. The choice is random, in proportion to the
-   * instances' weights.
+   * instances' weights. An instance that has just failed, is suspect or has the weight 0 is picked only if no other
+   * remains in any region.
    * @throws {SynodError} `instance-not-found` if no healthy instance matches the options of `synod.service`, or if
    * `not` excludes all that match.
    */
@@ -191,23 +224,27 @@ export class Service {
       ...callRules,
       not: is.either(instanceRule, is.listOf(instanceRule)),
     });
-    const avoided = new Set((Array.isArray(not) ? not : [not]).map((one: Pick<Instance, "instance">) => one.instance));
-    const all = await this.instances({ signal });
-    const left = all.filter(({ instance }) => !avoided.has(instance));
-    const near = left.filter(({ region }) => region === left[0]?.region);
-    const weightOf = ({ weights, status }: Instance): number =>
-      status === "passing" ? weights.passing : weights.warning;
-    let drawn = Math.random() * near.reduce((sum, one) => sum + weightOf(one), 0);
-    const found = near.find((one) => (drawn -= weightOf(one)) < 0) ?? near[0];
-    if (found !== undefined) return found;
-    const message =
-      all.length === 0
-        ? `the service ${this.name} has no ${this.#wanted}`
-        : `the option \`not\` excludes every instance of the service ${this.name} that the lookup has found`;
-    throw new SynodError("instance-not-found", message, { retryable: true });
+    const excluded = new Set([not].flat().map(({ instance }) => instance));
+    const isAllowed: Test = ({ instance }) => !excluded.has(instance);
+    const found = await this.#pick(isAllowed, () => true, signal);
+    if (found === undefined) throw this.#notFound();
+    return found;
   }
 
-  /** Follows the service. The stream yields the list of healthy instances at once, and again after each change. */
+  /**
+   * Reports that a call of this instance has failed, if you call it without `fetch`. For 5 s, this client's `pick` and
+   * `fetch` then prefer any other instance. The time doubles with each further failure, up to 60 s. Synod and other
+   * clients are not told.
+   */
+  avoid(instance: Pick<Instance, "address" | "port">): void {
+    checkArgument("avoid: the argument", instance, locatedRule);
+    memoryOf(this.#transport).failures.noteFailure(instance);
+  }
+
+  /**
+   * Follows the service. The stream yields the list of healthy instances at once, and again after each change. A new
+   * `output` of a health check does not count as a change.
+   */
   changes(given: CallOptions = {}): Stream<readonly Instance[]> {
     const options = knownOptions("changes", given, callRules);
     return new Stream(this.#transport.lifetime, options.signal, (own) => this.#changes(own));
@@ -263,39 +300,43 @@ export class Service {
     return call(body === undefined ? "DELETE" : "PUT", rest, options, body);
   }
 
+  async #pick(isAllowed: Test, isPreferred: Test, signal?: AbortSignal): Promise<InstanceJson | undefined> {
+    const { failures } = memoryOf(this.#transport);
+    const tests = [(one: InstanceJson) => !failures.isAvoided(one), ...trafficTests, isPreferred];
+    // The reserve is kept current before it is needed, because Synod may fail together with a region.
+    const reserve = this.#reserve?.current(this.#transport, signal).catch(() => []);
+    const near = (await this.#list.current(this.#transport, signal)).filter(isAllowed);
+    const best = choose(near, tests);
+    if (reserve === undefined || (best !== undefined && tests.every((test) => test(best)))) return best;
+    const others = (await reserve).filter(isAllowed);
+    signal?.throwIfAborted();
+    const inOrder = this.#failover.flatMap((region) => others.filter((one) => one.region === region));
+    return choose([...near, ...inOrder], tests);
+  }
+
+  /** The error for a pick without a result. Only the option `not` can leave none of a list that has instances. */
+  #notFound(): SynodError {
+    const message = this.#list.isEmpty
+      ? `the service ${this.name} has no ${this.#wanted}`
+      : `the option \`not\` excludes every instance of the service ${this.name} that the lookup has found`;
+    return new SynodError("instance-not-found", message, { retryable: true });
+  }
+
   async *#changes(signal: AbortSignal): AsyncGenerator<readonly Instance[], void> {
     let last: string | null = null;
-    for (let index: number | null = null; ;) {
+    for (let index: number | undefined; ;) {
       try {
-        const found = await this.#ask(index === null ? "" : `&index=${index}&wait=${waitSeconds}`, signal);
+        const found = await this.#list.read(this.#transport, { signal, index }, streamPatienceMs);
         ({ index } = found);
         // Compare the instances, because the response's `index` can rise without a change of this service.
-        const text = JSON.stringify(found.instances);
+        const text = withoutOutputs(found.instances);
         if (text !== last) yield found.instances;
         last = text;
       } catch (error) {
-        if (last === null || !SynodError.is(error) || !error.retryable) throw error;
-        this.#warn(error);
+        if (last === null || !isOutage(error)) throw error;
+        this.#list.warn(error);
         await pause(backOff(5), this.#transport.lifetime, signal);
       }
     }
-  }
-
-  #warn(error: SynodError): void {
-    warnOfFailure(`the instances of ${this.name} cannot be read, so the last known ones are used`, error);
-  }
-
-  async #ask(
-    more: string,
-    signal: AbortSignal | undefined,
-    timeoutMs = this.#transport.timeoutMs,
-  ): Promise<LookupJson> {
-    const waitMs = more === "" ? 0 : waitSeconds * 1000;
-    const request = { method: "GET", path: `${this.#path}${more}`, repeatable: "reads", waitMs, signal } as const;
-    const { json } = await this.#transport.send({ ...request, timeoutMs: timeoutMs + waitMs });
-    const found = json as LookupJson;
-    this.#known = found;
-    this.#askAgainAt = performance.now() + this.#maxAgeMs;
-    return found;
   }
 }

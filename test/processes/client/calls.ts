@@ -39,7 +39,7 @@ describe("every call", () => {
       name,
       await call(client, { signal: gone.signal }).catch((error: unknown) => error),
     ]);
-    await expect.poll(() => proxy.requests.length).toBe(waiting.length);
+    await expect.poll(() => proxy.requests.length).toBeGreaterThanOrEqual(waiting.length);
     gone.abort(reason);
     expect(await Promise.all(waiting)).toEqual(Object.keys(calls).map((name) => [name, reason]));
     for (const call of Object.values(calls)) await expect(call(client, { signal: gone.signal })).rejects.toBe(reason);
@@ -56,10 +56,10 @@ describe("every call", () => {
   });
 
   it("settles when the client is closed", async () => {
-    const { client, proxy } = await createFixture();
+    const { client, proxy } = await createFixture({ share: false });
     proxy.faultOf = () => "hang";
     const waiting = Object.values(calls).map(async (call) => codeOf(call(client, {})));
-    await expect.poll(() => proxy.requests.length).toBe(waiting.length);
+    await expect.poll(() => proxy.requests.length).toBeGreaterThanOrEqual(waiting.length);
     client.close();
     const ended = Object.keys(calls).map((name) => (isStream(name) ? "done" : "closed"));
     expect(await Promise.all(waiting)).toEqual(ended);

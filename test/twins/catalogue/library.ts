@@ -115,8 +115,9 @@ const twins: readonly Omit<Twin, "area" | "check">[] = [
     rule: "G6",
     wrong: "A late copy of a release removes the next registration of the instance.",
     file: "src/client/services/registration.ts",
-    find: 'exchange(this.#transport, "DELETE", path, undefined, { timeoutMs: releaseMs })',
-    replace: 'this.#transport.send({ method: "DELETE", path, repeatable: "same-effect", timeoutMs: releaseMs })',
+    find: 'exchange(this.#transport, "DELETE", path, undefined, { timeoutMs: releaseMs, headers })',
+    replace:
+      'this.#transport.send({ method: "DELETE", path, repeatable: "same-effect", timeoutMs: releaseMs, headers })',
     expected: /\[G6\] an earlier release/,
   },
   {

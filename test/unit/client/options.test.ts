@@ -44,6 +44,7 @@ const signatures: readonly (readonly [readonly unknown[], string])[] = [
   [[{}], "txn queue.put queue.update schedule.put workflow.put workflow.start"],
   [[[{}]], "queue.add"],
   [[[]], "queue.add"],
+  [["/a"], "service.fetch"],
   [[], "service.instances service.pick service.changes queue.get queue.pause queue.resume queue.delete"],
   [[], "schedule.get schedule.delete schedule.pause schedule.resume schedule.start"],
   [[], "workflow.get workflow.delete workflow.runs run.get run.ended run.cancel run.retry"],
@@ -66,7 +67,7 @@ describe("every method", () => {
       ...namesOf(client),
       ...kinds.flatMap((kind) => namesOf(client[kind]("a")).map((name) => `${kind}.${name}`)),
     ];
-    const others = /^(close|work|once|queue|schedule|workflow|run|run\.id|service\.name)$|constructor/;
+    const others = /^(close|work|once|queue|schedule|workflow|run|run\.id|service\.(name|avoid))$|constructor/;
     expect(methods.map(({ path }) => path)).toEqual(expect.arrayContaining(paths.filter((path) => !others.test(path))));
   });
 
@@ -185,6 +186,9 @@ it.each<[string, readonly unknown[], string]>([
   ["register", ["a", { instance: "a", address: "a", port: 1, meta: { zone: 1 } }], "an object of strings"],
   ["service", ["a", { tags: "blue" }], "an array"],
   ["service.pick", [{ not: "web-1" }], "an instance"],
+  ["service.avoid", ["web-1"], "an instance"],
+  ["service.fetch", ["http://127.0.0.1/a"], "the path must be a text that begins with /"],
+  ["service.fetch", ["/a", { body: "a" }], "the request is invalid"],
   ["service.maintenance", ["a", false], "the reason"],
   ["compact", ["3"], "an integer"],
 ])("%s refuses %j", expectRefusal);

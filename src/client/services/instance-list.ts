@@ -1,0 +1,176 @@
+/**
+ * The cached result of one lookup (SPEC S16). Callers share one refresh, which may outlast their wait. Has no timer and
+ * no request while nobody has asked for the list lately. Keeps no transport, because the clients of a Worker share it.
+ */
+import { SynodError } from "../error.ts";
+import { warnOfFailure } from "../errors/warning.ts";
+import type { InstanceJson, LookupJson } from "../json-types.ts";
+import { after, limited, withResolvers } from "../lifetime/limited.ts";
+import { hasNextFetch } from "../transport/next-js.ts";
+import { isInWorker } from "../transport/runtime.ts";
+import type { Transport } from "../transport/transport.ts";
+import { lookUp, withParameters, type Lookup, type Reading } from "./lookup.ts";
+
+type Instances = readonly InstanceJson[];
+
+interface Refresh {
+  readonly transport: Transport;
+  /** When its request was sent. Infinity until then. */
+  sentAt: number;
+  /** Settles when the refresh has ended, or when it is late and there is an earlier list. */
+  readonly result: Promise<Instances>;
+}
+
+/** A lookup that takes longer is late, in ms. */
+const lateMs = 1_000;
+
+export const isOutage = (error: unknown): boolean => SynodError.is(error) && error.retryable;
+
+const untilAborted = async <Result>(
+  { lifetime }: Transport,
+  signal: AbortSignal | undefined,
+  work: () => Promise<Result>,
+): Promise<Result> => limited({ lifetime, signal, ms: Infinity, late: () => undefined }, work);
+
+export class InstanceList {
+  /** Equal for lists that can replace each other. */
+  readonly key: string;
+  readonly #name: string;
+  readonly #lookup: Lookup;
+  readonly #maxAgeMs: number;
+  #known: LookupJson | null = null;
+  /** True until a lookup succeeds, and again from the moment when a refresh is late or has failed. */
+  #isInDoubt = true;
+  /** When the list needs a refresh. */
+  #dueAt = -Infinity;
+  /** Until then, callers do not wait for a refresh. */
+  #slowUntil = -Infinity;
+  #refresh: Refresh | null = null;
+
+  constructor(name: string, lookup: Lookup, maxAgeMs: number) {
+    this.key = JSON.stringify([lookup, maxAgeMs]);
+    this.#name = name;
+    this.#lookup = lookup;
+    this.#maxAgeMs = maxAgeMs;
+  }
+
+  get isEmpty(): boolean {
+    return !this.#known?.instances.length;
+  }
+
+  /** Returns the cached instances while they are fresh or Synod is slow. Otherwise waits for a refresh. */
+  async current(transport: Transport, signal: AbortSignal | undefined): Promise<Instances> {
+    const [known, now] = [this.#known, performance.now()];
+    if (known !== null && now < this.#dueAt) return known.instances;
+    signal?.throwIfAborted();
+    const isSlow = known !== null && now < this.#slowUntil;
+    // A Worker or Next.js may stop a refresh with the request that began it. So that request waits, and no other (G14).
+    const isAlone = isInWorker() || hasNextFetch();
+    const joinableMs = isAlone ? 0 : isSlow ? Infinity : this.#maxAgeMs;
+    let refresh = this.#refresh;
+    if (refresh?.transport !== transport || now - refresh.sentAt >= joinableMs) {
+      refresh = this.#begin(transport);
+      if (isSlow) this.#dueAt = now + this.#maxAgeMs;
+    }
+    if (isSlow && !isAlone) return known.instances;
+    const { result } = refresh;
+    return untilAborted(transport, signal, async () => result);
+  }
+
+  /** Makes the next call refresh the list. */
+  expire(): void {
+    this.#dueAt = -Infinity;
+  }
+
+  /**
+   * Looks the instances up, and caches them.
+   * @param patienceMs how long a lookup may take before the nearest region's list is good enough.
+   */
+  async read(transport: Transport, reading: Reading, patienceMs = lateMs): Promise<LookupJson> {
+    const isStrict = this.#maxAgeMs === 0 || this.#lookup.parameters["consistency"] !== undefined;
+    const mayBeLocal = this.#isInDoubt && !isStrict && reading.index === undefined;
+    const found = await (mayBeLocal
+      ? this.#readExactOrLocal(transport, reading, patienceMs)
+      : this.#readExact(transport, reading));
+    this.#known = found;
+    this.#dueAt = performance.now() + this.#maxAgeMs;
+    return found;
+  }
+
+  warn(cause: unknown): void {
+    warnOfFailure(`the instances of ${this.#name} cannot be read, so the last known ones are used`, cause);
+  }
+
+  async #readExact(transport: Transport, reading: Reading): Promise<LookupJson> {
+    const found = await lookUp(transport, this.#lookup, reading);
+    this.#isInDoubt = false;
+    return found;
+  }
+
+  /** Reads the nearest region's list. That region may be behind the list that is known. */
+  async #readLocal(transport: Transport, reading: Reading): Promise<LookupJson> {
+    const found = await lookUp(transport, withParameters(this.#lookup, { consistency: "local" }), reading);
+    return this.#known !== null && this.#known.revision > found.revision ? this.#known : found;
+  }
+
+  /** Also asks the nearest region if the lookup is late or finds no majority. The first list that arrives counts. */
+  async #readExactOrLocal(transport: Transport, { signal }: Reading, patienceMs: number): Promise<LookupJson> {
+    const ended = new AbortController();
+    const { promise: wanted, resolve: wantLocal } = withResolvers<void>();
+    const cancel = after(Math.min(patienceMs, transport.timeoutMs / 2), wantLocal);
+    const race = async (): Promise<LookupJson> => {
+      const local = wanted.then(async () => this.#readLocal(transport, { signal: ended.signal }));
+      const exact = this.#readExact(transport, { signal: ended.signal }).catch(async (error: unknown) => {
+        if (!SynodError.is(error, "no-quorum")) throw error;
+        wantLocal();
+        return local;
+      });
+      return Promise.race([exact, local.catch(async () => exact)]);
+    };
+    return untilAborted(transport, signal, race).finally(() => {
+      cancel();
+      ended.abort();
+    });
+  }
+
+  #begin(transport: Transport): Refresh {
+    const { promise: result, resolve, reject } = withResolvers<Instances>();
+    // Nobody may be waiting.
+    result.catch(() => undefined);
+    const refresh = (this.#refresh = { transport, sentAt: Infinity, result });
+    // The calls that begin before the next microtask get a list that is newer than each of them.
+    queueMicrotask(() => void this.#run(refresh, resolve).catch(reject));
+    return refresh;
+  }
+
+  /** @param give ends the callers' wait. Only its first call counts. */
+  async #run(refresh: Refresh, give: (instances: Instances) => void): Promise<void> {
+    const { transport } = refresh;
+    refresh.sentAt = performance.now();
+    const giveKnown = (cause: unknown): void => {
+      this.#isInDoubt = true;
+      if (this.#known === null) return;
+      this.warn(cause);
+      give(this.#known.instances);
+    };
+    const cancel = after(lateMs, () => {
+      this.#slowUntil = performance.now() + transport.timeoutMs;
+      giveKnown(transport.late(lateMs));
+    });
+    let isSlow = false;
+    try {
+      give((await this.read(transport, {})).instances);
+      isSlow = performance.now() - refresh.sentAt >= lateMs;
+    } catch (error) {
+      isSlow = this.#known !== null && isOutage(error);
+      this.#dueAt = isSlow ? performance.now() + this.#maxAgeMs : -Infinity;
+      if (!isSlow) throw error;
+      giveKnown(error);
+    } finally {
+      cancel();
+      // A caller that comes much later waits again, because Synod may have recovered.
+      this.#slowUntil = isSlow ? this.#dueAt + this.#maxAgeMs : -Infinity;
+      if (this.#refresh === refresh) this.#refresh = null;
+    }
+  }
+}

@@ -1,0 +1,63 @@
+/** Reads all instances that match a lookup, also if they do not fit into one response. */
+import type { InstanceJson, LookupJson } from "../json-types.ts";
+import { pagesOf } from "../transport/reads.ts";
+import type { Transport } from "../transport/transport.ts";
+
+/** The parameters of `GET /services/{service}`. Undefined ones are left out. */
+type Parameters = Readonly<Record<string, string | readonly string[] | undefined>>;
+
+export interface Lookup {
+  /** The path of the service. */
+  readonly path: string;
+  readonly parameters: Parameters;
+}
+
+export interface Reading {
+  readonly signal?: AbortSignal | undefined;
+  /** The `index` of an earlier result. The lookup then waits for a change. */
+  readonly index?: number | undefined;
+}
+
+/** How long the server waits for a change, in seconds. */
+const waitSeconds = 30;
+
+export const withParameters = ({ path, parameters }: Lookup, more: Parameters): Lookup => ({
+  path,
+  parameters: { ...parameters, ...more },
+});
+
+export async function lookUp(transport: Transport, lookup: Lookup, { signal, index }: Reading): Promise<LookupJson> {
+  const ask = async (more: Parameters, waitMs = 0): Promise<LookupJson> => {
+    const query = new URLSearchParams();
+    for (const [name, values = []] of Object.entries({ ...lookup.parameters, ...more })) {
+      for (const value of [values].flat()) query.append(name, value);
+    }
+    const request = { method: "GET", path: `${lookup.path}?${query.toString()}`, repeatable: "reads" } as const;
+    const { json } = await transport.send({ ...request, signal, waitMs, timeoutMs: transport.timeoutMs + waitMs });
+    return json as LookupJson;
+  };
+  const first = await (index === undefined
+    ? ask({})
+    : ask({ index: `${index}`, wait: `${waitSeconds}` }, waitSeconds * 1000));
+  if (!first.more) return first;
+
+  // Only the order of names has pages, so the instances are sorted here.
+  const all: InstanceJson[] = [];
+  const readPage = async (cursor: string | null) => ({
+    cursor: null,
+    ...(await ask({ order: "name", cursor: cursor ?? undefined })),
+  });
+  for await (const page of pagesOf(readPage)) all.push(...page.instances);
+  // Only the server knows the distances. Each request finds the nearest of the remaining regions.
+  const [left, nearest] = [new Set(all.map(({ region }) => region)), [] as string[]];
+  while (left.size > 1) {
+    const [found] = (await ask({ region: [...left], limit: "1" })).instances;
+    if (found === undefined || !left.delete(found.region)) break;
+    nearest.push(found.region);
+  }
+  nearest.push(...left);
+  const instances = all.toSorted(
+    (a, b) => Number(a.suspect) - Number(b.suspect) || nearest.indexOf(a.region) - nearest.indexOf(b.region),
+  );
+  return { ...first, instances, more: false };
+}

@@ -1,0 +1,261 @@
+/** Lookups, picks and registrations of the library against the gateway's routes, on virtual time. */
+import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import type { Instance, RegisterOptions, Service, ServiceOptions, Synod } from "../../../src/client/index.ts";
+import { digestAtOnce } from "../../support/gateway/http.ts";
+import { deployment, pause, type Network } from "./deployment.ts";
+import { problemOf, scripted, useVirtualTime, within } from "./scripted-server.ts";
+
+useVirtualTime();
+afterAll(digestAtOnce());
+beforeEach(() => void vi.spyOn(console, "warn").mockImplementation(() => undefined));
+afterEach(() => void vi.unstubAllGlobals());
+
+const pass = async (ms: number): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
+const idsOf = (found: unknown): readonly string[] => (found as readonly Instance[]).map(({ instance }) => instance);
+const isLocal = ({ url }: Request): boolean => url.includes("consistency=local");
+const never = async (): Promise<never> => new Promise(() => undefined);
+
+/** Registers the instance `web-PORT`. */
+const add = async (synod: Synod, port: number, more: Partial<RegisterOptions> = {}) =>
+  synod.register("web", { instance: `web-${port}`, address: "127.0.0.1", port, ttl: 3600, region: "wnam", ...more });
+
+/** The instances that 50 picks return. */
+async function picked(service: Service): Promise<readonly string[]> {
+  const all = await Promise.all(Array.from({ length: 50 }, async () => service.pick()));
+  return [...new Set(idsOf(all))].toSorted();
+}
+
+/** A service with one instance, and a caller whose requests are recorded and pass `link.network`. */
+async function withCaller(options: ServiceOptions = {}) {
+  const client = deployment();
+  const owner = client();
+  await add(owner, 1);
+  const link: { network: Network } = { network: async (_, send) => send() };
+  const requests: Request[] = [];
+  const caller = client(async (request, send) => (requests.push(request), link.network(request, send)));
+  return { owner, link, requests, web: caller.service("web", options) };
+}
+
+describe("[S16] the list of instances", () => {
+  it.each([2, 0])("is refreshed by one request for 200 calls, with maxAge %d", async (maxAge) => {
+    const { web, requests } = await withCaller({ maxAge });
+    for (const round of [1, 2]) {
+      await Promise.all(Array.from({ length: 200 }, async () => web.pick()));
+      expect(requests).toHaveLength(round);
+      await pass(2000);
+    }
+  });
+
+  it("follows lookups that take 1.2 s, for which only the first callers wait", async () => {
+    const { owner, web, link, requests } = await withCaller();
+    await web.instances();
+    link.network = async (_, send) => pause(1200).then(send);
+    await add(owner, 2);
+    await pass(2000);
+    expect(idsOf(await within(1000, web.instances()))).toEqual(["web-1"]);
+    expect(idsOf(await within(0, web.instances()))).toEqual(["web-1"]);
+    await add(owner, 3);
+    await pass(2200);
+    await add(owner, 4);
+    expect(idsOf(await within(0, web.instances()))).toHaveLength(3);
+    await pass(1200);
+    expect([idsOf(await web.instances()).length, requests.length]).toEqual([4, 3]);
+  });
+
+  it("is no older than maxAge once Synod responds again", async () => {
+    const { owner, web, link } = await withCaller();
+    await web.instances();
+    link.network = never;
+    await pass(2000);
+    await within(1000, web.instances());
+    link.network = async (_, send) => send();
+    await pass(60_000);
+    await add(owner, 2);
+    expect(await web.instances()).toHaveLength(2);
+  });
+
+  it("with maxAge 0 does not come from a request that began before the call", async () => {
+    const { owner, web, link } = await withCaller({ maxAge: 0 });
+    link.network = async (_, send) => (await Promise.all([send(), pause(500)]))[0];
+    const early = web.instances();
+    await pass(100);
+    await add(owner, 2);
+    expect([await within(500, web.instances()), await early].map((found) => idsOf(found).length)).toEqual([2, 1]);
+  });
+
+  it("reaches the other callers if one aborts", async () => {
+    const { web, link } = await withCaller();
+    link.network = async (_, send) => pause(500).then(send);
+    const stop = new AbortController();
+    const calls = Promise.allSettled([web.instances({ signal: stop.signal }), web.instances()]);
+    stop.abort();
+    expect(await within(500, calls)).toMatchObject([{ status: "rejected" }, { status: "fulfilled" }]);
+  });
+
+  it("does not hide a refusal that a refresh gets after its callers have left", async () => {
+    const { web, link } = await withCaller();
+    await web.instances();
+    link.network = async () => pause(1200).then(() => Response.json(problemOf(403, "forbidden"), { status: 403 }));
+    await pass(2000);
+    expect(await within(1200, web.instances())).toHaveLength(1);
+    link.network = async () => Response.json(problemOf(403, "forbidden"), { status: 403 });
+    expect(await within(0, web.instances())).toMatchObject({ code: "forbidden" });
+  });
+
+  it("[G14] in a Worker does not wait for the refresh of another request", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const { web, link } = await withCaller();
+    link.network = never;
+    expect(await within(10, web.instances())).toBe("pending");
+    link.network = async (_, send) => send();
+    expect(await within(0, web.instances())).toHaveLength(1);
+  });
+
+  const noQuorum: Network = async () =>
+    Response.json(problemOf(503, "no-quorum"), { status: 503, headers: { "retry-after": "20" } });
+
+  it.each<[string, Network]>([
+    ["hang", never],
+    ["fail", noQuorum],
+  ])("comes from the nearest region within 1 s if linearizable lookups %s", async (_name, fault) => {
+    const { owner, web, link } = await withCaller();
+    link.network = async (request, send) => (isLocal(request) ? send() : fault(request, send));
+    expect(await within(1000, web.pick())).toMatchObject({ instance: "web-1" });
+    await add(owner, 2);
+    await pass(2000);
+    await within(1000, web.instances());
+    expect(await within(0, web.instances())).toHaveLength(2);
+  });
+
+  it("begins changes() with the nearest region's list if linearizable lookups hang", async () => {
+    const { web, link } = await withCaller();
+    link.network = async (request, send) => (isLocal(request) ? send() : never());
+    expect(await within(2000, web.changes().next())).toMatchObject({ value: [{ instance: "web-1" }] });
+  });
+
+  it.each<ServiceOptions>([{ consistency: "linearizable" }, { maxAge: 0 }])(
+    "needs a majority with %j",
+    async (options) => {
+      const { web, link } = await withCaller(options);
+      link.network = async (request, send) => (isLocal(request) ? send() : noQuorum(request, send));
+      expect(await within(15_000, web.pick())).toMatchObject({ code: "no-quorum" });
+    },
+  );
+
+  it("has all of 1,200 instances, the nearest first", { tags: "long" }, async () => {
+    const client = deployment();
+    const regionOf = (at: number): string => (at < 50 ? "oc" : at < 150 ? "enam" : "weur");
+    const owner = client();
+    for (let at = 0; at < 1200; at += 1) await add(owner, at + 1, { region: regionOf(at) });
+    const web = client().service("web", { near: "weur" });
+    for (const found of [await web.instances(), (await web.changes().next()).value ?? []]) {
+      expect(new Set(idsOf(found)).size).toBe(1200);
+      const regions = found.map(({ region }) => region);
+      expect(regions.filter((region, at) => region !== regions[at - 1])).toEqual(["weur", "enam", "oc"]);
+    }
+  });
+});
+
+it("changes() yields a new status of a check, but not a new output", async () => {
+  const synod = deployment()();
+  await add(synod, 1, { checks: [{ kind: "plain", id: "page", status: "passing" }] });
+  const web = synod.service("web");
+  const changes = web.changes();
+  await changes.next();
+  const next = changes.next();
+  await web.report("web-1", "page", { status: "passing", output: "up for 60 s" });
+  expect(await within(2000, next)).toBe("pending");
+  await web.report("web-1", "page", { status: "warning" });
+  expect(await within(2000, next)).toMatchObject({ value: [{ status: "warning" }] });
+});
+
+describe("[S17] pick", () => {
+  it.each([{ suspect: true }, { weights: { passing: 0, warning: 0 } }, { status: "critical" }])(
+    "prefers another region to instances with %j, but takes them if no other remains",
+    async (fault) => {
+      const fine = { status: "passing", suspect: false, weights: { passing: 1, warning: 1 } };
+      const [near, far] = [
+        { ...fine, instance: "near", region: "wnam", ...fault },
+        { ...fine, instance: "far", region: "oc" },
+      ];
+      const web = scripted(() => ({ index: 1, revision: 1, instances: [near, far] })).client.service("web");
+      expect(await picked(web)).toEqual(["far"]);
+      expect(await web.pick({ not: far })).toMatchObject({ instance: "near" });
+    },
+  );
+
+  it.each<ServiceOptions>([{}, { failover: ["oc", "enam"] }])(
+    "with %j avoids a reported instance for a growing time, unless no other remains",
+    async (options) => {
+      const synod = deployment()();
+      await add(synod, 1);
+      await add(synod, 2, { region: "oc" });
+      const web = synod.service("web", options);
+      const near = await web.pick();
+      for (const seconds of [5, 10, 20, 40, 60, 60]) {
+        // Reports count once, and also for other objects of the client.
+        for (const _ of [1, 2, 3]) synod.service("web").avoid(near);
+        await pass(seconds * 1000 - 1);
+        expect(await picked(web)).toEqual(["web-2"]);
+        await pass(1);
+        expect(await picked(web)).toEqual(["web-1"]);
+      }
+      web.avoid(near);
+      web.avoid(await web.pick());
+      expect(await picked(web)).toEqual(["web-1"]);
+    },
+  );
+
+  it("does not avoid a new process that has the id of a failed one", async () => {
+    const synod = deployment()();
+    await add(synod, 1);
+    await add(synod, 2, { region: "oc" });
+    const web = synod.service("web", { maxAge: 0 });
+    web.avoid(await web.pick());
+    await add(synod, 3, { instance: "web-1" });
+    expect(await web.pick()).toMatchObject({ port: 3 });
+  });
+});
+
+describe("[S15] a process whose id a successor has taken", () => {
+  async function replaced(at: Partial<RegisterOptions>) {
+    const client = deployment();
+    const old = await add(client(), 1, { ttl: 30 });
+    const successor = client();
+    await add(successor, 1, { ttl: 30, ...at });
+    return { old, successor, found: async () => client().service("web").instance("web-1") };
+  }
+
+  describe.each([{ port: 2 }, { address: "::1" }])("with %j", (at) => {
+    it("does not remove the successor", async () => {
+      const { old, found } = await replaced(at);
+      expect([await old.release(), await found()]).toMatchObject([true, at]);
+    });
+
+    it("does not displace the successor, and returns once that has crashed and expired", async () => {
+      const { old, successor, found } = await replaced(at);
+      await pass(61_000);
+      expect([old.state, await found()]).toMatchObject(["lost", at]);
+      successor.close();
+      await pass(35_000);
+      expect([old.state, await found()]).toMatchObject(["registered", { address: "127.0.0.1", port: 1 }]);
+    });
+  });
+
+  it("is not one whose tags an operator has changed", async () => {
+    const { old, successor, found } = await replaced({ tags: ["blue"] });
+    successor.close();
+    await pass(61_000);
+    expect(await found()).toMatchObject({ tags: ["blue"] });
+    expect([await old.release(), await found()]).toEqual([true, null]);
+  });
+});
+
+it("drain() resolves only when a caller's cached list no longer has the instance", async () => {
+  const { owner, web } = await withCaller();
+  const leaving = await add(owner, 2);
+  await web.instances();
+  const draining = leaving.drain();
+  expect([await within(1999, draining), await picked(web)]).toEqual(["pending", ["web-1", "web-2"]]);
+  expect([await within(2001, draining), await picked(web)]).toEqual([true, ["web-1"]]);
+});
