@@ -30,6 +30,10 @@ export interface Strict {
   /** Changes these switches and keeps the others. */
   readonly set: (switches: Partial<Switches>) => Promise<void>;
   readonly evict: (selector: Selector) => Promise<void>;
+  /** The platform refuses each call of these objects as too deep, until they restart. */
+  readonly stick: (selector: Selector) => Promise<void>;
+  /** Sets all clocks forward, and rings the alarms that are then due. Replaces the switch `clockOffsetMs`. */
+  readonly skip: (ms: number) => Promise<void>;
   readonly report: () => Promise<Report>;
   /** Suspends the whole process. */
   readonly pause: (ms: number) => Promise<void>;
@@ -64,11 +68,18 @@ export async function startStrict({ switches = {}, environment = {}, code = {} }
     evictions = setInterval(() => void control("evict-one", "*").catch(() => undefined), changed.evictEveryMs);
   };
   await set(switches);
+  let skippedMs = 0;
   return {
     url: synod.url,
     log,
     set,
     evict: async (selector) => void (await control("evict", selector)),
+    stick: async (selector) => void (await control("stick", selector)),
+    async skip(ms) {
+      skippedMs += ms;
+      await set({ clockOffsetMs: { "*": skippedMs } });
+      await control("move-alarms", null);
+    },
     report: async () => control("report", null),
     async pause(ms) {
       process.kill(synod.pid, "SIGSTOP");

@@ -92,6 +92,8 @@ export interface Report {
   mostFetches: number;
   mostObjectCalls: number;
   mostConnections: number;
+  /** All calls of objects. */
+  objectCalls: number;
   /** All calls of the export `Jobs`. */
   workerCalls: number;
   /** One line for each call that a limit has refused: the limit and the caller. */

@@ -9,6 +9,9 @@ const quietMicrotasks = 32;
 
 let frozen: { readonly at: number; quiet: number } | null = null;
 
+/** Must be called before an object aborts, which drops the microtasks that would end the reading. */
+export const thaw = (): void => void (frozen = null);
+
 function frozenNow(): number {
   if (frozen === null) {
     const reading = { at: real.now(), quiet: 0 };

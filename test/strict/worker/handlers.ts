@@ -28,7 +28,13 @@ async function call(method: string, args: readonly unknown[]): Promise<unknown> 
   const host = currentHost();
   if (host === undefined) throw new Error(`${method} was called outside of a request or an object`);
   const wrapper = (exports as unknown as { readonly Jobs: Pick<Jobs, "invoke"> }).Jobs;
-  return host.delivered(wrapper.invoke({ ...host.identity, kind: "jobs" }, host.callWorker(), method, args));
+  // RPC would run a callback outside of its host, and so with another clock.
+  const bound = args.map((arg) =>
+    typeof arg === "function"
+      ? (...given: unknown[]): unknown => host.run((): unknown => Reflect.apply(arg, null, given))
+      : arg,
+  );
+  return host.delivered(wrapper.invoke({ ...host.identity, kind: "jobs" }, host.callWorker(), method, bound));
 }
 
 /** `ctx.exports` as Synod's code sees it. */

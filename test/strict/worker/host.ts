@@ -20,6 +20,8 @@ const tooDeep = "Subrequest depth limit exceeded. This request recursed through 
 export class Host {
   readonly identity: Identity;
   readonly clock: HostClock;
+  /** True if no invocation begins a new chain any more. */
+  isStuck = false;
   /** The newest invocation. */
   #invocation = { depth: 1, fetches: 0, objectCalls: 0, workerCalls: 0 };
   #connections = 0;
@@ -50,12 +52,13 @@ export class Host {
   callObject(): number {
     const { switches, report } = state;
     const invocation = this.#invocation;
-    if (invocation.depth >= (switches.callDepth ?? Infinity)) throw this.#refuse("callDepth", tooDeep);
+    if (this.isStuck || invocation.depth >= (switches.callDepth ?? Infinity)) throw this.#refuse("callDepth", tooDeep);
     if (switches.accountError !== null) throw this.#refuse("accountError", switches.accountError);
     if (invocation.objectCalls >= (switches.objectCalls ?? Infinity)) {
       throw this.#refuse("objectCalls", "Too many API requests by single worker invocation.");
     }
     invocation.objectCalls += 1;
+    report.objectCalls += 1;
     report.mostObjectCalls = Math.max(report.mostObjectCalls, invocation.objectCalls);
     return invocation.depth + 1;
   }

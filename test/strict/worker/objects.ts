@@ -2,6 +2,7 @@
 import { DurableObject } from "cloudflare:workers";
 import { checkRowSize } from "../../support/platform-limits.ts";
 import { StrictAlarm } from "./alarms.ts";
+import { thaw } from "./clock.ts";
 import { limitedExports } from "./handlers.ts";
 import { Host } from "./host.ts";
 import { bindingOf, isolateOf, type ClassName, type Env, type Kind, type SynodObject } from "./isolates.ts";
@@ -25,6 +26,11 @@ class Wrapper extends DurableObject<Env> {
     this.#host = new Host(identity);
     this.#alarm = new StrictAlarm(this.#host, ctx);
     Object.defineProperty(ctx, "exports", { value: limitedExports });
+    const abort = ctx.abort.bind(ctx);
+    ctx.abort = (reason) => {
+      thaw();
+      abort(reason);
+    };
     // The local runtime accepts larger rows than the platform.
     const { sql } = ctx.storage;
     const exec = sql.exec.bind(sql);
@@ -62,6 +68,12 @@ class Wrapper extends DurableObject<Env> {
     this.ctx.abort("evicted by the strict mode");
   }
 
+  /** Sets the runtime's alarm again, after a change of the clock. Runs none of Synod's code. */
+  async moveAlarm(): Promise<void> {
+    const at = await this.ctx.storage.getAlarm();
+    if (at !== null) await this.ctx.storage.setAlarm(at);
+  }
+
   override async fetch(request: Request): Promise<Response> {
     return (await this.invoke(Number(request.headers.get(depthHeader)), "fetch", [request])) as Response;
   }
@@ -89,6 +101,17 @@ export const wrapperOf = (className: ClassName): new (ctx: DurableObjectState, e
       super(ctx, env, className);
     }
   };
+
+export function stick(selector: string): void {
+  for (const { host } of started.values()) host.isStuck ||= applies(selector, host.identity);
+}
+
+export async function moveAlarms(env: Env): Promise<void> {
+  for (const [id, { kind }] of identities) {
+    const namespace = env[bindingOf[kind === "standby" ? "checker" : (kind as Kind)]];
+    await (namespace.get(namespace.idFromString(id)) as unknown as WrapperStub).moveAlarm();
+  }
+}
 
 /** Restarts the selected objects, or a random one of them. Their calls in progress fail. */
 export async function evict(env: Env, selector: string, howMany: "all" | "one"): Promise<void> {

@@ -8,6 +8,7 @@ export const state: { switches: Switches; readonly report: Report } = {
     mostFetches: 0,
     mostObjectCalls: 0,
     mostConnections: 0,
+    objectCalls: 0,
     workerCalls: 0,
     refused: [],
     alarms: 0,

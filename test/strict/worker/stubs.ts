@@ -8,6 +8,7 @@ export const depthHeader = "strict-depth";
 export interface WrapperStub {
   invoke(depth: number, method: string, args: readonly unknown[]): Promise<unknown>;
   evict(): Promise<void>;
+  moveAlarm(): Promise<void>;
   fetch(request: Request): Promise<Response>;
 }
 
