@@ -48,7 +48,8 @@ Exit codes: 0 no check failed, 1 a check failed, 2 wrong usage or token, 3 Synod
     const session = sessionOf(url, token, timeout * 1000, interruption.signal, redact);
     const [startedAt, isJson] = [performance.now(), switches.has("json")];
     const findings: (Finding & { readonly check: string })[] = [];
-    const error = await examine(session, target, (check, raw) => {
+    const namespace = process.env["SYNOD_NAMESPACE"]?.trim() || "default";
+    const error = await examine(session, namespace, target, (check, raw) => {
       const finding = { check, ...raw, detail: redact(raw.detail) };
       findings.push(finding);
       if (!isJson) print(linesOf(check, finding));

@@ -10,6 +10,7 @@ import {
   bestOf,
   clockFinding,
   dataCentresFinding,
+  namespacesFinding,
   regionsFinding,
   roundTripsFinding,
   silentParts,
@@ -17,7 +18,7 @@ import {
   type TimeSample,
 } from "./overview.ts";
 import { checkAlarms, checkSnapshot } from "./replica-checks.ts";
-import { leftoverTtl, type DoctorSession } from "./session.ts";
+import { isLostMajority, leftoverTtl, type DoctorSession } from "./session.ts";
 import type { ReportedStatus } from "./status.ts";
 import { checkLock, checkStream, checkWriteAndRead } from "./store-checks.ts";
 import { checkHealthCheck, checkPush, type DoctorTarget } from "./target-checks.ts";
@@ -28,13 +29,17 @@ export type OnFinding = (check: string, finding: Finding) => void;
 /** How long a Durable Object may take to start and answer, in ms. */
 const silenceMs = 6_000;
 
+const addressAdvice =
+  "If Synod runs inside your app, the URL needs Synod's path, as in https://my-app.example/synod. " +
+  "Otherwise check the URL, and that no login page or firewall stands before Synod.";
+
 const adviceByCode: Readonly<Record<string, string>> = {
   unauthorized: "Set SYNOD_TOKEN to the API token of the deployment.",
   forbidden: "The checks write to a namespace of their own. Set SYNOD_TOKEN to the root token, or use `synod status`.",
   "token-not-set":
     "Run `npx wrangler secret put SYNOD_TOKEN`. For `wrangler dev`, write SYNOD_TOKEN=... into .dev.vars.",
   misconfigured: "Change the Worker or its configuration as the message says, and deploy again.",
-  "not-synod": "Check the URL, and that no login page or firewall stands before Synod.",
+  "not-synod": addressAdvice,
   network: "Check the URL, and that Synod runs.",
   "founding-incomplete": `The first write of a namespace needs every region. ${platformAdvice}`,
   "wrong-regions":
@@ -53,6 +58,10 @@ const adviceByStatus: Readonly<Record<number, string>> = {
 export const isMisdirected = ({ code, status }: SynodError): boolean =>
   ["unauthorized", "not-synod"].includes(code) || [400, 404, 405].includes(status);
 
+/** An app's own error for an unknown path can look like Synod's. */
+const pathAdvice = (url: string): string =>
+  new URL(url).pathname === "/" ? addressAdvice : "Pass the URL of the deployment without a path.";
+
 export function findingOf(error: unknown, advice: string = platformAdvice): Finding {
   if (!SynodError.is(error)) throw error;
   return failed(
@@ -61,9 +70,13 @@ export function findingOf(error: unknown, advice: string = platformAdvice): Find
   );
 }
 
-/** @returns the error of the first request if that failed. Otherwise null, and the findings tell the result. */
+/**
+ * @param namespace the user's namespace. Its warnings are shown beside those of the default one.
+ * @returns the error of the first request if that failed. Otherwise null, and the findings tell the result.
+ */
 export async function examine(
   session: DoctorSession,
+  namespace: string,
   target: DoctorTarget | null,
   found: OnFinding,
 ): Promise<SynodError | null> {
@@ -77,15 +90,15 @@ export async function examine(
     first = await session.begin();
   } catch (error) {
     if (session.signal.aborted) return null;
-    const hasPath = SynodError.is(error) && isMisdirected(error);
+    const isWrongUrl = SynodError.is(error) && isMisdirected(error);
     // If the retries of a refused request end in a timeout, the error has no status. So the last status is used.
     const advice = adviceByStatus[session.lastStatus] ?? platformAdvice;
-    found("connection", findingOf(error, hasPath ? "Pass the URL of the deployment without a path." : advice));
+    found("connection", findingOf(error, isWrongUrl ? pathAdvice(session.url) : advice));
     return error as SynodError;
   }
   found("connection", ok(`the gateway accepts requests for the namespace ${doctorNamespace(session.generation)}`));
   try {
-    await runChecks(session, first, target, run);
+    await runChecks(session, namespace, first, target, run);
   } finally {
     const left = await session.cleanUp();
     const advice = `Keys and instances end by themselves within ${leftoverTtl / 60} minutes. Run synod doctor again for the rest.`;
@@ -103,6 +116,7 @@ type Run = (check: string, work: () => Promise<Finding>) => Promise<Finding | nu
 
 async function runChecks(
   session: DoctorSession,
+  namespace: string,
   first: ReportedStatus,
   target: DoctorTarget | null,
   run: Run,
@@ -126,8 +140,15 @@ async function runChecks(
   const time = await timeSample(session);
   const hasJobs = status.version !== undefined || (await servesJobs(session));
   const { app } = first;
+  const names = [...new Set([systemNamespace, "default", namespace])];
+  const warnings = new Map(
+    await Promise.all(names.map(async (name) => [name, await session.warningsOf(name)] as const)),
+  );
+  const lost = lostMajorities(warnings);
+  const namespaces = lost === null && namespacesFinding(warnings, status);
   const overview = {
-    regions: (await lostMajorities(session)) ?? regionsFinding(status),
+    regions: lost ?? regionsFinding(status),
+    ...(namespaces && { namespaces }),
     "data-centres": dataCentresFinding(status, session.url),
     versions: versionsFinding(status, hasJobs),
     "round-trips": roundTripsFinding(status, time),
@@ -158,13 +179,11 @@ async function runChecks(
 }
 
 /**
- * Checks whether the system and default namespaces have lost a majority of their regions. The doctor's own namespace
+ * Checks whether other namespaces have lost a majority of their regions. The doctor's own namespace
  * cannot show that: after a loss of storage it may be new, and look healthy.
  */
-async function lostMajorities(session: DoctorSession): Promise<Finding | null> {
-  const names = [systemNamespace, "default"];
-  const needs = await Promise.all(names.map(async (name) => session.needsRecovery(name)));
-  const lost = names.filter((_, at) => needs[at] === true);
+function lostMajorities(warnings: ReadonlyMap<string, readonly string[]>): Finding | null {
+  const lost = [...warnings].filter(([, texts]) => texts.some(isLostMajority)).map(([name]) => name);
   if (lost.length === 0) return null;
   const advice = "Run `synod recover DIR`, with your backups in DIR. It finds all such namespaces.";
   return failed(`these namespaces have lost their majority: ${lost.join(", ")}`, advice);

@@ -57,14 +57,35 @@ export const silentParts = ({ acceptors, replicas, clocks }: ReportedStatus): re
     parts.filter(({ reachable }) => !reachable).map(({ region }) => `the ${kind} in ${region} does not answer`),
   );
 
+/** Leaves out the warnings about silence, data centres and clocks, because other findings report them. */
+const withoutOwnFinding = (warnings: readonly string[]): readonly string[] =>
+  warnings.filter(
+    (text) =>
+      !text.endsWith(warningPhrases.silent) &&
+      !text.includes(warningPhrases.sharedDataCentre) &&
+      !text.includes(warningPhrases.clock),
+  );
+
+/**
+ * The warnings that only other namespaces have, such as those about their declared schedules.
+ * @param own the status of the doctor's namespace. @returns null if there are none.
+ */
+export function namespacesFinding(
+  warnings: ReadonlyMap<string, readonly string[]>,
+  own: ReportedStatus,
+): Finding | null {
+  const found = [...warnings].flatMap(([namespace, texts]) =>
+    withoutOwnFinding(texts).flatMap((text) => (own.warnings.includes(text) ? [] : [`in ${namespace}: ${text}`])),
+  );
+  if (found.length === 0) return null;
+  return warning(found.join("; "), "Correct the cause, and check with `synod status --namespace NAME`.");
+}
+
 export function regionsFinding(status: ReportedStatus): Finding {
   const { acceptors, warnings } = status;
   const silent = silentParts(status);
-  const { sharedDataCentre, clock, halted, retired, lostData, fullDisk, disputed, accountLimit } = warningPhrases;
-  // Warnings about data centres and clocks are left out, because other findings report them.
-  const others = warnings.filter(
-    (text) => !text.endsWith(warningPhrases.silent) && !text.includes(sharedDataCentre) && !text.includes(clock),
-  );
+  const { halted, retired, lostData, fullDisk, disputed, accountLimit } = warningPhrases;
+  const others = withoutOwnFinding(warnings);
   const detail = [...silent, ...others].join("; ");
   const isBroken = [halted, retired, lostData, fullDisk, disputed].some((phrase) => detail.includes(phrase));
   const runbook = "See the runbook in the manual's page on operations.";

@@ -25,7 +25,7 @@ export const leftoverTtl = 300;
  */
 const mostSlots = 2_000;
 
-const isLostMajority = (warning: string): boolean =>
+export const isLostMajority = (warning: string): boolean =>
   warning.startsWith(warningPhrases.lostMajority) || warning.startsWith(warningPhrases.closed);
 
 type Method = Request["method"];
@@ -118,8 +118,8 @@ export class DoctorSession {
     }
   }
 
-  /** Whether another namespace has lost a majority of its regions. False also if the API token may not read it. */
-  async needsRecovery(namespace: string): Promise<boolean> {
+  /** The warnings of another namespace. None if the API token may not read it. */
+  async warningsOf(namespace: string): Promise<readonly string[]> {
     const request = {
       method: "GET",
       path: "/status",
@@ -127,11 +127,10 @@ export class DoctorSession {
       signal: this.#signal,
       timeoutMs: 5_000,
     } as const;
-    const response = await this.#connect(namespace)
-      .send(request)
-      .catch(() => null);
+    // An invalid name throws at once.
+    const response = await (async () => this.#connect(namespace).send(request))().catch(() => null);
     const parsed = v.safeParse(statusSchema, response?.json);
-    return parsed.success && parsed.output.warnings.some(isLostMajority);
+    return parsed.success ? parsed.output.warnings : [];
   }
 
   /** Calls `look` after growing pauses, until it returns a result or `ms` have passed. */

@@ -120,10 +120,11 @@ it("the request for a reload leaves the replicas of other namespaces alone", asy
 it("tells a wrong address from a wrong command line, and prints no credentials", async () => {
   const closed = await served(createServer());
   await closed.stop();
-  const [away, foreign, withPath, ...wrong] = await Promise.all([
+  const [away, foreign, withPath, withoutPath, ...wrong] = await Promise.all([
     doctor.report(["--url", closed.url]),
     doctor.report(["--url", `${target.url}/refusing/path-secret`]),
     doctor.report(["--url", `${synod.url}/kv`]),
+    doctor.report(["--url", target.url]),
     ...[
       [],
       ["--url", synod.url.replace("//", "//user:secret@")],
@@ -141,6 +142,7 @@ it("tells a wrong address from a wrong command line, and prints no credentials",
     code: 2,
     findings: { connection: { advice: "Pass the URL of the deployment without a path." } },
   });
+  expect(withoutPath?.findings["connection"]?.advice).toContain("https://my-app.example/synod");
   expect(wrong[2]?.stderr).toContain("the url must have no query or fragment");
   expect(wrong.map(({ code }) => code)).toEqual([2, 2, 2, 2, 2]);
   expect([foreign, ...wrong].map(({ stdout, stderr }) => stdout + stderr).join()).not.toContain("secret");

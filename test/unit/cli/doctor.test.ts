@@ -6,6 +6,7 @@ import {
   bestOf,
   clockFinding,
   dataCentresFinding,
+  namespacesFinding,
   regionsFinding,
   roundTripsFinding,
 } from "../../../src/cli/doctor/overview.ts";
@@ -134,6 +135,16 @@ it("a lock that expires before a slow deployment has confirmed it is taken again
   const { detail } = await checkLock(new DoctorSession(url, undefined, 100_000, test.signal), "lease");
   expect(ttls).toEqual([2, 6]);
   expect(detail).toMatch(/^a lock with a ttl of 6 s had not passed/);
+});
+
+it("the warnings of other namespaces are shown, unless another finding has them", () => {
+  const [wrong, flag] = ["Jobs declares schedules.report, which Synod cannot store", "a flag is missing"];
+  const own = { ...healthy, warnings: [flag] };
+  expect(namespacesFinding(new Map([["default", [flag]]]), own)).toBeNull();
+  expect(namespacesFinding(new Map([["default", [flag, wrong]]]), own)).toMatchObject({
+    result: "warning",
+    detail: `in default: ${wrong}`,
+  });
 });
 
 it("a URL with a password is refused with the command's way to pass a token", async () => {
