@@ -6,7 +6,7 @@ import { IsolateTime } from "./adapters/isolate-time.ts";
 import { platformRandom } from "./adapters/random.ts";
 import type { ObjectAddress } from "./adapters/port.ts";
 import { requestTimer, type After } from "./adapters/timers.ts";
-import { transportOf } from "./adapters/transport.ts";
+import { transportOf, type OnCall } from "./adapters/transport.ts";
 import type { Bindings } from "./bindings.ts";
 import { configOf, locationHints, type Config } from "./config.ts";
 import { isolateMemory } from "./replica-client/memory.ts";
@@ -106,10 +106,17 @@ export function contextFrom(
   { namespace, region }: ObjectAddress,
   execution: Pick<ExecutionContext, "waitUntil">,
   after: After,
+  onCall?: OnCall,
 ): RequestContext {
   const config = configured(env);
   const home = locationHints.find((one) => one === region) ?? null;
-  return contextAt(env, config, { namespace, home, origin: () => undefined, principal: system }, execution, after);
+  return contextAt(
+    env,
+    config,
+    { namespace, home, origin: () => undefined, principal: system, onCall },
+    execution,
+    after,
+  );
 }
 
 interface Arrival {
@@ -121,12 +128,13 @@ interface Arrival {
   readonly origin: () => unknown;
   /** How many Workers the request has passed through. Replicas use it to limit chains of calls (SPEC W2). */
   readonly hops?: number;
+  readonly onCall?: OnCall | undefined;
 }
 
 function contextAt(
   env: Bindings,
   config: Config,
-  { namespace, principal, client, home, origin, hops = 0 }: Arrival,
+  { namespace, principal, client, home, origin, hops = 0, onCall }: Arrival,
   execution: Pick<ExecutionContext, "waitUntil">,
   after: After,
 ): RequestContext {
@@ -145,7 +153,7 @@ function contextAt(
       call(port, address, payload, timeoutMs, onAlive) {
         calls += 1;
         const message = hops > 0 && port === "client" ? withHops(payload, hops) : payload;
-        return transportOf(env, after).call(
+        return transportOf(env, after, onCall).call(
           port,
           address,
           port === "replica-plans" ? String(hops) : message,

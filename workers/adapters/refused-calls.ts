@@ -20,6 +20,8 @@ const limitIn = (error: unknown): PlatformLimit | null =>
 /** Whether the call was refused because of a limit whose count starts again in the next invocation. */
 export const endsWithInvocation = (error: unknown): boolean => (limitIn(error) ?? "overload") !== "overload";
 
+export const isTooDeep = (error: unknown): boolean => limitIn(error) === "call depth";
+
 /** When this isolate last logged each limit. Repeated lines are skipped, because the platform bills each line. */
 const loggedAt = new Map<PlatformLimit, number>();
 

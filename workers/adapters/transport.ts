@@ -9,7 +9,7 @@ import type { Bindings } from "../bindings.ts";
 import { Connections, type PeerEntrypoint } from "./connections.ts";
 import { noteFailure } from "./exhausted-limits.ts";
 import { objectName, type ObjectAddress, type OnAlive, type Port, type Transport } from "./port.ts";
-import { endsWithInvocation, logRefusal } from "./refused-calls.ts";
+import { logRefusal } from "./refused-calls.ts";
 import type { After } from "./timers.ts";
 import { Unanswered } from "./unanswered.ts";
 
@@ -120,8 +120,11 @@ async function callObject(
   return callHere(env, port, address, payload, onAlive);
 }
 
+/** Called when a call leaves. @returns the function that gets the call's error. */
+export type OnCall = () => (error: unknown) => void;
+
 /** The transport for requests. After its timeout a call resolves with null, but is not cancelled. */
-export const transportOf = (env: Bindings, after: After): Transport => ({
+export const transportOf = (env: Bindings, after: After, onCall?: OnCall): Transport => ({
   call: (port, address, payload, timeoutMs, onAlive) =>
     new Promise((resolve) => {
       const cancel = after(timeoutMs, () => resolve(null));
@@ -129,27 +132,31 @@ export const transportOf = (env: Bindings, after: After): Transport => ({
         cancel();
         resolve(answer);
       };
-      callObject(env, port, address, payload, onAlive).then(ended, () => ended(null));
+      const failed = onCall?.();
+      callObject(env, port, address, payload, onAlive).then(ended, (error: unknown) => {
+        ended(null);
+        failed?.(error);
+      });
     }),
 });
 
 /**
  * The transport of one object, which sends many messages to few others: keeps connections to objects of other processes
  * open, and stops calling an object that does not answer.
- * @param onSpent called when the platform has refused a call because of a limit of the current invocation.
  */
-export function transportOfObject(env: Bindings, after: After, memory: MemoryShare, onSpent: () => void): Transport {
+export function transportOfObject(env: Bindings, after: After, memory: MemoryShare, onCall: OnCall): Transport {
   const { SYNOD_SECRET: secret } = env;
   const connections = secret === undefined ? null : new Connections(secret);
   const unanswered = new Unanswered(after, memory);
   const call = async (port: Port, address: ObjectAddress, payload: string): Promise<string> => {
     const entrypoint = connections !== null && connectedPorts.has(port) ? entrypointOf(env, address) : undefined;
+    const failed = onCall();
     try {
       return await (entrypoint === undefined || connections === null
         ? callObject(env, port, address, payload)
         : noted(port, address, () => connections.call(entrypoint, port, address, payload)));
     } catch (error) {
-      if (endsWithInvocation(error)) onSpent();
+      failed(error);
       throw error;
     }
   };

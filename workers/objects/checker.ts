@@ -11,9 +11,14 @@ import type { Bindings } from "../bindings.ts";
 import { contextFrom } from "../arrival.ts";
 import { CheckerExecutor } from "./checker-executor.ts";
 import { showToTests } from "./observed.ts";
+import { StuckChain } from "./stuck-chain.ts";
 
 export class Checker extends DurableObject<Bindings> {
   readonly #executor: CheckerExecutor;
+  readonly #chain = new StuckChain((error) => {
+    console.error(JSON.stringify({ message: "checker stops", event: "stuck-chain", error: String(error) }));
+    this.ctx.abort("the platform refuses a Checker's calls; it starts again from storage");
+  });
 
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
@@ -29,7 +34,7 @@ export class Checker extends DurableObject<Bindings> {
       deleteAlarm: async () => storage.deleteAlarm(),
       afterwards: (work) => ctx.waitUntil(work),
       isHere: (address) => this.env.CHECKER.idFromName(objectName(address)).equals(ctx.id),
-      contextOf: (address) => contextFrom(this.env, address, ctx, after),
+      contextOf: (address) => contextFrom(this.env, address, ctx, after, () => this.#chain.leaving()),
       runCheck,
       logError: (error) => console.error(JSON.stringify({ message: "checker starts again", error: String(error) })),
     });
@@ -37,16 +42,19 @@ export class Checker extends DurableObject<Bindings> {
 
   /** See `CheckerExecutor.arm`. Responds only when the alarm is durable, and fails if the alarm cannot be set. */
   async arm(address: ObjectAddress, payload: string): Promise<string> {
+    this.#chain.called();
     await this.#executor.arm(address, payload);
     await this.ctx.storage.sync();
     return JSON.stringify({ armed: true });
   }
 
   async status(_address: ObjectAddress): Promise<string> {
+    this.#chain.called();
     return JSON.stringify(await this.#executor.status());
   }
 
   override async alarm(info?: AlarmInvocationInfo): Promise<void> {
+    this.#chain.rang();
     return this.#executor.alarm(info?.scheduledTime ?? Date.now());
   }
 }

@@ -2,11 +2,14 @@
  * Makes a namespace's stored workflows and schedules follow the deployed code (SPEC J62). Only the replica of one fixed
  * region does so. An object runs one version at a time, so two versions cannot overwrite each other in turns (J63).
  * Each check compares the store with the code, and so also finishes an interrupted one.
+ *
+ * A deployment wakes no object, and a write of the new code can reach a replica that still runs the old code. So this
+ * replica wakes once more after the last write (J62). It then has the new code, and also pushes the jobs of new queues.
  */
 import type { Operation } from "../../src/store/shared/command.ts";
 import type { Store } from "../../src/store/store.ts";
 import { limits } from "../../src/support/limits.ts";
-import { markedSchedules, markKey, planChanges } from "../features/jobs/routes/plans/changes.ts";
+import { changeRounds, markedSchedules, markKey, planChanges } from "../features/jobs/routes/plans/changes.ts";
 import { faultsOf, type Plans } from "../features/jobs/routes/plans/declared.ts";
 import { freshIdentity } from "../http/identity.ts";
 import type { PushPlatform } from "./pusher.ts";
@@ -33,23 +36,35 @@ export class PlanKeeper {
   #hasSchedules: boolean | null = null;
   /** True from the finding of a difference until all of its writes are applied. */
   #isBehind = false;
+  #seenRevision: number;
+  /** When this object has the code that sent the last write or request. After a restart it has that code already. */
+  #updatedAt = -Infinity;
 
   constructor(platform: KeeperPlatform) {
     this.#platform = platform;
+    this.#seenRevision = platform.store.revision;
   }
 
   /** Called after each step of the replica. It leaves an empty namespace empty, so that a backup can be restored there. */
   look(): void {
     const platform = this.#platform;
     if (platform.store.revision <= 1 || !platform.isKeeper()) return;
+    if (platform.store.revision !== this.#seenRevision) this.#updatedAt = platform.now() + limits.jobs.codeUpdateMs;
+    this.#seenRevision = platform.store.revision;
     this.#setAlarm();
     const isDue = Math.abs(platform.now() - this.#checkedAt) >= limits.jobs.declarationsMs;
-    if (isDue && this.#checking === null) platform.afterwards(this.check());
+    if (isDue && this.#checking === null) platform.afterwards(this.#check());
   }
 
-  /** Settles when the plans are stored, or that has failed. */
+  /** For a request. Settles when the plans are stored, or that has failed. */
   async check(): Promise<void> {
     if (!this.#platform.isKeeper()) return;
+    this.#updatedAt = this.#platform.now() + limits.jobs.codeUpdateMs;
+    this.#setAlarm();
+    await this.#check();
+  }
+
+  async #check(): Promise<void> {
     await (this.#checking ??= this.#follow().finally(() => {
       [this.#checking, this.#checkedAt] = [null, this.#platform.now()];
     }));
@@ -57,8 +72,9 @@ export class PlanKeeper {
 
   #setAlarm(): void {
     const platform = this.#platform;
+    if (this.#updatedAt > platform.now()) platform.alarmAt(this.#updatedAt);
     if (this.#isBehind) platform.alarmAt(platform.now() + limits.jobs.plansRetryMs);
-    // A deployment wakes no object. Without this alarm, a schedule that has left the code would fire once more.
+    // Without this alarm, a schedule that has left the code would fire once more.
     const earlyAt = platform.store.firstTimer("scheduleTimers") - limits.jobs.plansAheadMs;
     if (earlyAt <= platform.now() || earlyAt === Infinity) return;
     this.#hasSchedules ??= markedSchedules(platform.store).size > 0;
@@ -69,17 +85,20 @@ export class PlanKeeper {
     const platform = this.#platform;
     const plans = await this.#readPlans();
     if (plans.schedules.size > 0) this.#hasSchedules = true;
-    this.#isBehind = platform.isKeeper() && planChanges(platform.store, plans).flat().length > 0;
+    this.#isBehind = platform.isKeeper() && planChanges(platform.store, plans, platform.now()).groups.flat().length > 0;
     if (!this.#isBehind) return;
     this.#setAlarm();
-    // This replica may not have applied a pause or a write of the API yet.
-    const query = { type: "get", key: markKey("") } as const;
-    const reply = await platform.ask({ type: "read", consistency: { type: "linearizable" }, query });
-    if (reply.type !== "result" || !platform.isKeeper()) return;
-    for (const group of planChanges(platform.store, plans)) {
-      if ((await Promise.all(group.map(async (operation) => this.#write(operation)))).includes(false)) return;
+    for (let round = 0; round < changeRounds && this.#isBehind; round += 1) {
+      // This replica may not have applied a pause, a write of the API or its own last write yet.
+      const query = { type: "get", key: markKey("") } as const;
+      const reply = await platform.ask({ type: "read", consistency: { type: "linearizable" }, query });
+      if (reply.type !== "result" || !platform.isKeeper()) return;
+      const { groups, isLast } = planChanges(platform.store, plans, platform.now());
+      for (const group of groups) {
+        if ((await Promise.all(group.map(async (operation) => this.#write(operation)))).includes(false)) return;
+      }
+      this.#isBehind = !isLast;
     }
-    this.#isBehind = false;
   }
 
   async #readPlans(): Promise<Plans> {

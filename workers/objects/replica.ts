@@ -14,6 +14,7 @@ import { Connection } from "../adapters/connections.ts";
 import { databaseBytes } from "../adapters/database-size.ts";
 import { exhaustedLimits, noteFailure } from "../adapters/exhausted-limits.ts";
 import { platformRandom } from "../adapters/random.ts";
+import { endsWithInvocation } from "../adapters/refused-calls.ts";
 import { sqlOf } from "../adapters/sql.ts";
 import { ObjectTimers } from "../adapters/timers.ts";
 import { afterOthers, transportOfObject } from "../adapters/transport.ts";
@@ -30,6 +31,7 @@ import { plansOf } from "../features/jobs/routes/plans/declared.ts";
 import { PlanKeeper } from "./plan-keeper.ts";
 import { Pusher, type Handlers } from "./pusher.ts";
 import { ReplicaExecutor, type ReplicaPlatform, type Running } from "./replica-executor.ts";
+import { StuckChain } from "./stuck-chain.ts";
 import { WatchSockets } from "./watch-sockets.ts";
 import { showToTests } from "./observed.ts";
 
@@ -47,6 +49,7 @@ export class Replica extends DurableObject<Bindings> {
   readonly #after = this.#timers.after;
   readonly #executor: ReplicaExecutor;
   readonly #sockets: WatchSockets;
+  readonly #chain = new StuckChain((error) => this.#stop("stuck-chain", error));
   readonly #handlerSources: readonly HandlerSource[] = handlerSourcesIn(this.env);
   /** Without handlers, it is null until the first job has to be sent to a URL. */
   #pusher: Pusher | null = null;
@@ -73,7 +76,13 @@ export class Replica extends DurableObject<Bindings> {
 
   #platform(memory: MemoryShare): ReplicaPlatform {
     const { ctx, env } = this;
-    const transport = transportOfObject(env, this.#after, memory, () => this.#executor.invocation.refused());
+    const transport = transportOfObject(env, this.#after, memory, () => {
+      const restartIfStuck = this.#chain.leaving();
+      return (error) => {
+        restartIfStuck(error);
+        if (endsWithInvocation(error)) this.#executor.invocation.refused();
+      };
+    });
     return {
       sql: sqlOf(ctx.storage.sql),
       now: Date.now,
@@ -96,18 +105,16 @@ export class Replica extends DurableObject<Bindings> {
         this.#timers.afterDue(() => ctx.waitUntil(transport.call(port, address, message, timeoutMs).then(answer))),
       setAlarm: (at, failed) => ctx.waitUntil(ctx.storage.setAlarm(at).catch(failed)),
       allowed: () => ({ calls: configOf(env).subrequests, fetches: fetchesPerEvent(configOf(env)) }),
-      stop: (event, error) => {
-        const row = this.#executor.running?.row;
-        if (row !== undefined) noteFailure(row.region, error, Date.now());
-        console.error(JSON.stringify({ message: "replica stops", event, row, error: String(error) }));
-        ctx.abort("a replica's invariant broke; it starts again from storage");
-      },
+      stop: (event, error) => this.#stop(event, error),
       // With few sockets, watches read the rows after each event. With many, `#sendEvents` writes the rows later.
       othersReadRows: () => this.#sockets.size > 0 && this.#sockets.size <= limits.watches.watchSocketsNotifiedAtOnce,
-      onStarted: ({ store }) => {
+      onStarted: (running) => {
+        const { store } = running;
         // M23: a second start means that the rows were deleted. The pusher and the watches depended on those rows.
         if (this.#hasStarted) this.#sockets.closeAll("the namespace is being restored; reconnect");
         [this.#hasStarted, this.#pusher, this.#planKeeper] = [true, null, null];
+        // The keeper must know the store's revision before the first step.
+        this.#planKeeperOf(running);
         if (!this.#hasRung && needsAlarm(store)) ctx.waitUntil(this.#noteIfAlarmIsLost());
         // Events are sent before more of the log is applied, which could delete history that the watches still need.
         this.#sentSlot = store.appliedSlot;
@@ -117,8 +124,16 @@ export class Replica extends DurableObject<Bindings> {
     };
   }
 
+  #stop(event: string, error: unknown): void {
+    const row = this.#executor.running?.row;
+    if (row !== undefined) noteFailure(row.region, error, Date.now());
+    console.error(JSON.stringify({ message: "replica stops", event, row, error: String(error) }));
+    this.ctx.abort("a replica's invariant broke; it starts again from storage");
+  }
+
   /** Handles a client's request from the gateway. @throws {Error} when it cannot be decoded. */
   async fromClient(address: ObjectAddress, message: string, remote?: (nextMs: number) => unknown): Promise<string> {
+    this.#chain.called();
     // The callback is a remote call, which fails if the gateway's request has ended.
     const onAlive = remote && ((nextMs: number) => void (async () => remote(nextMs))().catch(() => undefined));
     const [text, from] = await new Promise<readonly [() => string, string]>((resolve) => {
@@ -130,6 +145,7 @@ export class Replica extends DurableObject<Bindings> {
 
   /** Handles another replica's request. @throws {Error} when it cannot be decoded. */
   async fromPeer(address: ObjectAddress, message: string): Promise<string> {
+    this.#chain.called();
     return new Promise((resolve) => {
       this.#executor.peer(address, message, resolve);
     });
@@ -155,6 +171,7 @@ export class Replica extends DurableObject<Bindings> {
    * @param hops how many Workers the request has passed through (W2).
    */
   async plans(address: ObjectAddress, hops: string): Promise<string> {
+    this.#chain.called();
     this.#executor.invocation.begin(Number(hops));
     const checked = this.#planKeeperOf(this.#executor.begin(address)).check();
     this.ctx.waitUntil(checked);
@@ -220,6 +237,7 @@ export class Replica extends DurableObject<Bindings> {
   override async alarm(info?: AlarmInvocationInfo): Promise<void> {
     const { durableAlarm } = this.#executor;
     this.#hasRung = true;
+    this.#chain.rang();
     this.#nextCheckAt = Date.now() + limits.watches.watchAlarmMs;
     if (info?.isRetry === true) {
       // An error may restart the object, which then cannot set an alarm. So the next alarm is made durable first.
@@ -333,9 +351,9 @@ export class Replica extends DurableObject<Bindings> {
     if (running.core.hasLeft) return this.#sockets.closeAll("the namespace has left this region; reconnect");
     const mayPush = this.#handlerSources.length > 0 || running.store.firstTimer("pushTimers") < Infinity;
     if (mayPush || expectedQueues.length > 0) (this.#pusher ??= this.#newPusher(running)).look(expectedQueues);
-    // Schedules also stop if the last Worker with handlers is gone.
-    const mayHavePlans = this.#handlerSources.length > 0 || running.store.firstTimer("scheduleTimers") < Infinity;
-    if (mayHavePlans) this.#planKeeperOf(running).look();
+    // A user's Worker may be about to get its first handlers. Schedules also stop if the last handlers are gone.
+    const followsCode = this.#handlerSources.length > 0 || "SYNOD_OWN_JOBS" in this.env;
+    if (followsCode || running.store.firstTimer("scheduleTimers") < Infinity) this.#planKeeperOf(running).look();
     if (this.#sockets.size === 0) return;
     this.#executor.setAlarm(this.#nextCheckAt);
     this.#retryForMemory(running);

@@ -66,3 +66,22 @@ it("a call that the platform refuses is logged", async () => {
   expect((await new Client(strict, "refused").once("GET", "/kv/a")).status).toBe(503);
   await expect.poll(() => strict.log.join("\n")).toContain('"the platform refused a call","limit":"call depth"');
 });
+
+it("[W2] a replica restarts itself if an alarm does not end its chain of calls", async () => {
+  const client = new Client(strict, "stuck");
+  await client.write("PUT", "/kv/a", "before");
+  await strict.stick("replica stuck");
+  await client.write("PUT", "/kv/a", "after");
+  expect(strict.log.join("\n")).toContain('"replica stops","event":"stuck-chain"');
+});
+
+it("[W2] a Checker restarts itself if an alarm does not end its chain of calls", async () => {
+  const client = new Client(strict, "stuck-checks");
+  await client.ask("PUT", "/services/web/web-1", httpCheck(`${target.url}/stuck`));
+  await expect.poll(async () => client.statusesOf("web")).toEqual(["passing"]);
+  await strict.stick("checker stuck-checks");
+  target.failing.add("/stuck");
+  await expect.poll(() => strict.log.join("\n")).toContain('"checker stops","event":"stuck-chain"');
+  await expect.poll(async () => client.statusesOf("web")).toEqual(["critical"]);
+  await client.ask("DELETE", "/services/web/web-1");
+});

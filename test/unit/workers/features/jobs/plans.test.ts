@@ -241,8 +241,107 @@ it("[J62] an idle namespace wakes in time to remove a schedule, and then sets no
   app.store.skip(app.alarmAt - app.store.now);
   await app.deploy({}).step();
   app.alarmAt = Infinity;
+  app.deploy({});
   await app.step();
   expect([store.firstTimer("scheduleTimers"), app.alarmAt]).toEqual([Infinity, Infinity]);
+});
+
+it.each(["PUT /kv/a", "GET /schedules"])(
+  "[J62] a replica with old code wakes once more, after it has the code that sent %s",
+  async (line) => {
+    const app = await deployed({});
+    await app.root.must("PUT /kv/a", "1");
+    await app.deploy({}).step();
+    expect(app.alarmAt).toBe(Infinity);
+    await app.serve(older).root.must(line, ...(line.startsWith("PUT") ? ["2"] : []));
+    const sentAt = app.store.now;
+    await app.step();
+    expect(app.alarmAt).toBeGreaterThan(sentAt + 300_000);
+    // An earlier alarm of the replica has taken its place.
+    const { alarmAt } = app;
+    app.alarmAt = Infinity;
+    await app.step();
+    expect(app.alarmAt).toBe(alarmAt);
+  },
+);
+
+const reportAt = (cron: string, more: object = {}): object => ({
+  schedules: { report: { cron, zone: "UTC", job: { queue: "report" }, ...more } },
+});
+
+/** Lets the time pass, with the steps of the replicas at each alarm and at the end. No request arrives. */
+async function passUntil(app: App, end: number): Promise<void> {
+  const { store } = app;
+  for (;;) {
+    await app.step();
+    for (const command of dueSchedules(store.driver.store, store.now))
+      store.do({ type: "jobs", command: { type: "schedule", command } });
+    if (store.now >= end) return;
+    const dueAt = store.driver.store.firstTimer("scheduleTimers");
+    const next = [dueAt - limits.jobs.plansAheadMs, dueAt].find((at) => at > store.now) ?? store.now;
+    store.skip(Math.max(0, Math.min(end, next) - store.now));
+  }
+}
+
+/** 1 March 2100 is a Monday. */
+const march = (dayAndTime: string): number => Date.parse(`2100-03-${dayAndTime.replace(" ", "T")}Z`);
+
+/** Stores `before` on 1 March, and deploys `after` at the given time. The replicas sleep on. */
+async function moved(before: object, after: object, at: string): Promise<App> {
+  const app = new App();
+  app.store.skip(march("01 00:00") - app.store.now);
+  await app.deploy(before).schedules();
+  await passUntil(app, march(at));
+  const { driver, now } = app.store;
+  app.store.skip(Math.max(0, driver.store.firstTimer("scheduleTimers") - limits.jobs.plansAheadMs - now));
+  return app.deploy(after);
+}
+
+async function firingsIn(app: App, queue = "report"): Promise<string> {
+  const { jobs } = (await app.root.must(`GET /queues/${queue}/jobs`)) as { jobs: { key: string }[] };
+  return jobs.map(({ key }) => key.slice("report@2100-03-".length, -":00Z".length).replace("T", " ")).join(", ");
+}
+
+it.each([
+  ["0 9 * * *", reportAt("0 8 * * *"), "01 09:00, 02 08:00, 03 08:00"],
+  ["0 9 * * *", reportAt("0 10 * * *"), "01 09:00, 02 10:00, 03 10:00"],
+  ["0 9 * * *", reportAt("0 22 * * *"), "01 09:00, 02 22:00, 03 22:00"],
+  ["0 22 * * *", reportAt("0 6 * * *"), "01 22:00, 02 06:00, 03 06:00"],
+  ["0 9 * * *", reportAt("0 9 * * *", { zone: "Europe/Berlin" }), "01 09:00, 02 08:00, 03 08:00"],
+  ["0 9 * * *", reportAt("0 8 * * *", { missed: "all", jitter: 60 }), "01 09:00, 02 08:00, 03 08:00"],
+  ["0 9 * * 3", reportAt("0 9 * * 2"), "02 09:00"],
+])("[J62] a schedule at %s loses no firing and gains none by its change to %j", async (cron, after, firings) => {
+  const app = await moved(reportAt(cron), after, "01 23:00");
+  await passUntil(app, march("03 23:00"));
+  expect(await firingsIn(app)).toBe(firings);
+});
+
+it("[J62] a time that a change has moved into the past starts the new job, or counts as missed", async () => {
+  const [nine, eight] = [reportAt("0 9 * * *"), "0 8 * * *"];
+  const other = await moved(nine, reportAt(eight, { job: { queue: "other" } }), "01 23:00");
+  await passUntil(other, march("02 12:00"));
+  expect([await firingsIn(other), await firingsIn(other, "other")]).toEqual(["01 09:00", "02 08:00"]);
+  const skipping = await moved(nine, reportAt(eight, { missed: "skip" }), "01 23:00");
+  await passUntil(skipping, march("02 12:00"));
+  expect(await skipping.root.must("GET /schedules/report")).toMatchObject({
+    cron: eight,
+    started: 1,
+    lastSkipped: { at: "2100-03-02T08:00:00Z", reason: "missed" },
+  });
+});
+
+it.each([1, 2, 3, 4])("[J62] a moved time fires once if write %i fails and the replica restarts", async (at) => {
+  const after = reportAt("0 8 * * *", { overlap: "replace" });
+  const app = await moved(reportAt("0 9 * * *"), after, "01 23:00");
+  app.failing = app.writes + at;
+  await app.step();
+  expect(app.writes).toBe(app.failing);
+  await passUntil(app.deploy(after), march("02 12:00"));
+  expect(await app.root.must("GET /schedules/report")).toMatchObject({
+    cron: "0 8 * * *",
+    started: 2,
+    last: { at: "2100-03-02T08:00:00Z" },
+  });
 });
 
 it("[J62] an empty namespace gets its plans with its first write, and Synod's own get none", async () => {
