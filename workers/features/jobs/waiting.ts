@@ -96,12 +96,17 @@ function permitted(context: RequestContext, wait: Wait): Wait {
 
 const isAboutWorkers = ({ reason }: Wait): boolean => ["ready", "no-worker", "workers-busy"].includes(reason);
 
+const oldCodeText =
+  "None is running now. If you have just deployed the handler, Synod's Durable Objects may still have the old code. " +
+  "The jobs then start by themselves within 6 minutes.";
+
 /** Synod itself passes jobs to a handler, so no worker has to ask for them (J44). */
 function withHandlers(wait: Wait, { byQueue, isComplete }: Declarations): Wait {
   if (!isAboutWorkers(wait)) return wait;
   const { since: _since, stalled: _stalled, ...rest } = wait;
   if (byQueue.has(wait.queue ?? "")) {
-    const message = `The jobs of the queue ${wait.queue} are passed to its handler in turn. ${capText}`;
+    const cause = wait.reason === "no-worker" ? ` ${oldCodeText}` : "";
+    const message = `The jobs of the queue ${wait.queue} are passed to its handler in turn.${cause} ${capText}`;
     return { ...rest, reason: "delivery", message };
   }
   if (wait.reason !== "no-worker") return wait;

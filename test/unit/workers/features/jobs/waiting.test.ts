@@ -44,6 +44,7 @@ it("[J50] a queue with a handler blames no worker", async () => {
   for (const line of [run, "GET /queues/mail"]) {
     const { waiting } = await root.must(line);
     expect(waiting).toMatchObject({ reason: "delivery" });
+    expect(JSON.stringify(waiting)).toContain("may still have the old code");
     expect(waiting).not.toHaveProperty("stalled");
   }
 });
