@@ -2,7 +2,14 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { appOperations, buildApp, countApp, type AppCost, type Traffic } from "../../test/support/cost/app.ts";
+import {
+  appOperations,
+  buildApp,
+  countApp,
+  timedOperations,
+  type AppCost,
+  type Traffic,
+} from "../../test/support/cost/app.ts";
 import { requestsByKind, requestsIn, rowsByTable, rowsReadIn, rowsWrittenIn } from "../../test/support/cost/counts.ts";
 import { dollarsPerMillion, prices } from "../../test/support/cost/prices.ts";
 import { print, printTable } from "../../test/support/measuring/report.ts";
@@ -29,16 +36,16 @@ const partsOf = ({ counts, times }: AppCost): readonly string[] =>
     parts.map(([what, n]) => `${what} ${(n / times).toFixed(1)}`).join(", "),
   );
 
-/** @param chosen names of traffics and operations. Without a name of a kind, all of that kind are counted. */
+/** @param chosen names of traffics and operations. Without a name of a kind, the usual ones are counted. */
 export async function printApp(chosen: readonly string[]): Promise<void> {
-  const isChosen = (name: string, all: readonly string[]): boolean =>
-    chosen.includes(name) || !all.some((other) => chosen.includes(other));
-  const operations = appOperations.filter((name) => isChosen(name, appOperations));
+  const hasTraffic = chosen.some((name) => name in traffics);
+  const named = [...appOperations, ...timedOperations].filter((name) => chosen.includes(name));
+  const operations = named.length > 0 ? named : appOperations;
   const directory = mkdtempSync(join(tmpdir(), "synod-app-"));
   try {
     const entry = await buildApp(directory);
     for (const [name, traffic] of Object.entries(traffics)) {
-      if (!isChosen(name, Object.keys(traffics))) continue;
+      if (hasTraffic && !chosen.includes(name)) continue;
       const counting: Promise<readonly [string, AppCost]>[] = [];
       for (const operation of operations) {
         counting.push(countApp(entry, operation, traffic).then((cost) => [operation, cost]));

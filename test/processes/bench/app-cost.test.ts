@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, it } from "vitest";
-import { appOperations, buildApp, countApp, type AppOperation } from "../../support/cost/app.ts";
+import { appOperations, buildApp, countApp } from "../../support/cost/app.ts";
 import { rowsByTable } from "../../support/cost/counts.ts";
 
-const mostRows: Readonly<Record<AppOperation, number>> = {
+const mostRows: Readonly<Record<(typeof appOperations)[number], number>> = {
   decision: 13,
   get: 3,
   put: 19,

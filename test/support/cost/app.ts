@@ -10,10 +10,12 @@ import { Counted } from "./counted.ts";
 import { difference, wrote, type Counts } from "./counts.ts";
 
 export const appOperations = ["decision", "get", "put", "lock", "limit", "job", "step", "firing"] as const;
-export type AppOperation = (typeof appOperations)[number];
+/** A put whose key expires after 30 s, and a job that snoozes for 60 s. Their counts hold for one call a minute. */
+export const timedOperations = ["ttl", "snooze"] as const;
+export type AppOperation = (typeof appOperations | typeof timedOperations)[number];
 
 /** How often the handler runs for each call. The workflow has three steps. */
-const handlerRuns: Partial<Record<AppOperation, number>> = { job: 1, step: 3, firing: 1 };
+const handlerRuns: Partial<Record<AppOperation, number>> = { job: 1, step: 3, firing: 1, snooze: 1 };
 
 export interface Traffic {
   readonly callers: number;
@@ -58,6 +60,7 @@ export async function countApp(entry: string, operation: AppOperation, traffic: 
     await client.put("first");
     // A schedule's interval is a whole number of seconds.
     const every = Math.max(1, Math.round(traffic.everyMs / 1000));
+    if (operation === "snooze") await client.ask("POST", "/queues/poll/jobs", {});
     if (operation !== "firing") return await count(synod, operation, traffic);
     await together(traffic.callers, async (at) =>
       client.ask("PUT", `/schedules/s-${at}`, { every, job: { queue: "work" } }),
@@ -93,7 +96,7 @@ async function run(synod: Counted, operation: AppOperation, { callers, calls, ev
   const handled = async (): Promise<number> => (await synod.reading()).counts["handled"] ?? 0;
   const expected = (await handled()) + callers * calls * (handlerRuns[operation] ?? 0);
   const began = await ask("until/0");
-  if (operation !== "firing") {
+  if (operation !== "firing" && operation !== "snooze") {
     await together(callers, async (caller) =>
       inTurn(calls, async (at) => {
         await ask(`${operation}/name-${caller}`);

@@ -2,7 +2,7 @@
  * An app with Synod inside, on the counting objects of `entry.ts`. Each request makes a new client and one operation, as in
  * the project of `synod init`. `../app.ts` starts it with the built library.
  */
-import { Synod } from "../../../../src/client/index.ts";
+import { Synod, type RunningJob } from "../../../../src/client/index.ts";
 import type { Bindings } from "../../../../workers/bindings.ts";
 import { complete } from "../../../../workers/defaults.ts";
 import { jobs, local } from "../../../../workers/package.ts";
@@ -43,8 +43,14 @@ const steps = {
   third: { queue: "work", after: ["second"] },
 } as const;
 
+function poll(job: RunningJob): unknown {
+  add("handled");
+  // oxlint-disable-next-line typescript/no-unsafe-call -- `job.snooze` has the type `any`
+  return job.snooze(60);
+}
+
 export const Jobs = jobs(
-  { work: { concurrency: 64, handler: () => add("handled") } },
+  { work: { concurrency: 64, handler: () => add("handled") }, poll },
   { workflows: { order: { steps } } },
 );
 
@@ -55,6 +61,7 @@ const operations: Readonly<Record<string, (synod: Synod, name: string) => Promis
   decision: async (synod) => synod.decide(crypto.randomUUID(), "red"),
   get: async (synod, name) => synod.get(name),
   put: async (synod, name) => synod.put(name, "x"),
+  ttl: async (synod) => synod.put(crypto.randomUUID(), "x", { ttl: 30 }),
   lock: async (synod, name) => (await synod.lock(name, { ttl: 30 })).release(),
   limit: async (synod, name) => synod.limit(name, { limit: 1_000_000, per: 3600 }),
   job: async (synod) => synod.enqueue("work", data),
