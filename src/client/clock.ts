@@ -7,7 +7,8 @@
 import { defaultSettings, type TimeSettings } from "../time/settings.ts";
 import type { SyncPlan } from "../time/plan.ts";
 import { Synchroniser, type Question, type SynchroniserStep } from "../time/synchroniser.ts";
-import type { Conclusion, Reading } from "../time/estimator/estimator.ts";
+import type { Conclusion } from "../time/estimator/estimator.ts";
+import type { Reading } from "../time/reading.ts";
 import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
 import { withResolvers } from "./lifetime/limited.ts";

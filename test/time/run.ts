@@ -1,7 +1,8 @@
 /** Runs one scenario with the real synchroniser in virtual time, and compares it with the true time every second. */
 import { seededRandom, type Random } from "../../src/support/random.ts";
 import type { TimeFailure } from "../../src/time/answer.ts";
-import type { Conclusion, Status } from "../../src/time/estimator/estimator.ts";
+import type { Conclusion } from "../../src/time/estimator/estimator.ts";
+import type { Status } from "../../src/time/reading.ts";
 import { defaultSettings } from "../../src/time/settings.ts";
 import { Synchroniser, type SynchroniserStep } from "../../src/time/synchroniser.ts";
 import { fromUnixMs, toUnixMs } from "../../src/time/timestamps.ts";
@@ -64,6 +65,9 @@ class Run {
     const { startUnixMs, seconds } = this.#scenario;
     this.#wake();
     for (let s = 1; s <= seconds; s += 1) this.#queue.at(startUnixMs + s * second - 0.5, () => this.#watch(s));
+    // A caller may read the clock as soon as the machine wakes, before a round can correct it.
+    for (const { untilMs } of this.#scenario.base.sleeps)
+      this.#queue.at(startUnixMs + untilMs, () => this.#watch(Math.ceil(untilMs / second)));
     this.#queue.runUntil(startUnixMs + seconds * second);
     return this.#sum();
   }
@@ -168,7 +172,10 @@ class Run {
   #observe(): void {
     const { wall } = this.#scenario;
     const now = this.#base.read(this.#queue.now);
-    if (wall !== null) this.#synchroniser.observe(now, Math.floor(this.#queue.now + wall(this.#elapsed)));
+    const hasJumped =
+      wall !== null && this.#synchroniser.observe(now, Math.floor(this.#queue.now + wall(this.#elapsed)));
+    // The round that follows may end before the next of the readings, which are a second apart.
+    if (hasJumped) this.#statuses[this.#synchroniser.read(now).status] += 1;
   }
 
   #watch(s: number): void {

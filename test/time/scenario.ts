@@ -2,7 +2,7 @@
 import type { Random } from "../../src/support/random.ts";
 import type { TimeSettings } from "../../src/time/settings.ts";
 import type { BaseSpec } from "./clocks.ts";
-import type { Status } from "../../src/time/estimator/estimator.ts";
+import type { Status } from "../../src/time/reading.ts";
 
 export interface SourceSpec {
   readonly name: string;

@@ -8,21 +8,7 @@
  * majority.
  */
 import type { Interval } from "./causality.ts";
-
-/**
- * The reasons why a round of a `SynodClock` finds no majority of sources that agree on the time. A round is one poll of
- * all time sources.
- */
-export type SelectionRefusal =
-  /**
-   * No source has given a usable response. The clock also reuses responses from earlier rounds, and reports this reason
-   * if a majority agrees but none of its responses is new.
-   */
-  | "no-answers"
-  /** Only half of the sources, or fewer, have given a usable response. */
-  | "too-few-answers"
-  /** Enough sources have responded, but their times differ so much that no majority agrees. */
-  | "no-majority";
+import type { SelectionRefusal } from "../reading.ts";
 
 export interface Selected {
   /** The true time lies here, if more than half of the sources are honest. */
