@@ -500,6 +500,12 @@ export interface ClockStatusJson {
 }
 
 export interface ClocksJson {
+  /** The text that the request had in `t1`, unchanged. */
+  readonly t1?: string;
+  /** When the request arrived at Synod's Worker. Present if the request has `t1`. */
+  readonly t2?: number;
+  /** When Synod's Worker created the response. Present if the request has `t1`. */
+  readonly t3?: number;
   readonly dataCentre: string;
   readonly region: string | null;
   readonly now: number;
@@ -534,9 +540,13 @@ export interface ClocksJson {
         readonly region: string;
         readonly reachable: boolean;
         readonly dataCentre: string;
+        /** When Synod's Worker called this region's clock, by the Worker's clock. */
         readonly t1: number;
+        /** When the call arrived, by this region's clock. */
         readonly t2: number;
+        /** When this region responded, by its clock. */
         readonly t3: number;
+        /** When the response reached Synod's Worker, by the Worker's clock. */
         readonly t4: number;
         readonly offset_ms: number;
         readonly delay_ms: number;
@@ -2336,8 +2346,8 @@ export interface ThroughputJson {
 }
 
 export interface TimeJson {
-  /** The text that the request had in `t1`, unchanged. */
-  readonly t1?: string;
+  /** The text or number that the request had in `t1`, unchanged. */
+  readonly t1?: string | number;
   /** When the request arrived, in ms since 1970. */
   readonly t2: number;
   /** When Synod created the response, in ms since 1970. */

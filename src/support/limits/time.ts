@@ -2,7 +2,7 @@
 import { KiB } from "./sizes.ts";
 
 export const timeLimits = {
-  /** The time requests that one address may send in a burst. */
+  /** The requests that one address may send in a burst: for each region's clock, and for all other time requests. */
   timeBurst: 120,
   /**
    * The time requests per second of one address, on average: twice the recommended rate (`timeIntervalMs`), because
@@ -22,7 +22,8 @@ export const timeLimits = {
   /** A socket is closed after this many messages that are invalid or too frequent. */
   timeFaults: 8,
   /**
-   * How often `/time/regions` reads each region's clock, to report the best reading. The first read wakes the clock.
+   * How often `/time/regions` without `t1` reads each region's clock, to report the best reading. The first read wakes
+   * the clock.
    */
   timeRounds: 4,
   /** The pause before a clock object tries again to find out in which data centre it runs, in ms. */

@@ -58,6 +58,13 @@ export class Budget {
 /** The client's address. When deployed, the platform sets this header and overwrites a value from the client. */
 export const addressOf = (headers: Headers): string | null => headers.get("cf-connecting-ip");
 
+/**
+ * The key under which a request is counted. Each region's clock has its own count, as each NTP server has. So clients
+ * that poll all regions are not counted several times, and do not use up the requests for the list of regions.
+ */
+export const counterKey = (address: string | null, region: string | null): string | null =>
+  address === null || region === null ? address : `${address} ${region}`;
+
 const retryAfterSeconds = Math.max(1, Math.ceil(limits.time.timeIntervalMs / 1000));
 
 /** The refusal of a client that asks for the time too often, like NTP's kiss-o'-death packet RATE. */
@@ -66,15 +73,14 @@ export const rateLimited = (): Problem =>
     headers: { "retry-after": String(retryAfterSeconds) },
   });
 
-/** @throws {Problem} if this address has sent too many requests. */
+/** @param key from `counterKey`. @throws {Problem} if there were too many requests with this key. */
 export async function spend(
-  address: string | null,
+  key: string | null,
   counter: Counter | undefined,
   buckets: Lru<Bucket>,
   now: number,
 ): Promise<void> {
-  if (address === null) return;
-  const allowed =
-    counter === undefined ? mayAsk(buckets, address, now) : (await counter.limit({ key: address })).success;
+  if (key === null) return;
+  const allowed = counter === undefined ? mayAsk(buckets, key, now) : (await counter.limit({ key })).success;
   if (!allowed) throw rateLimited();
 }

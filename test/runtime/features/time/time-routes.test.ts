@@ -131,10 +131,16 @@ describe("POST /time as JSON", () => {
     expect((await send("POST", "/time", { body: "{}", headers })).status).toBe(200);
   });
 
+  it.each([0, 1800000000000, 1800000000000.25])("returns the number %d as t1", async (t1) => {
+    const headers = { "content-type": "application/json" };
+    expect(await jsonIn(await send("POST", "/time", { headers, body: JSON.stringify({ t1 }) }))).toMatchObject({ t1 });
+  });
+
   it.each([
     ["", "invalid-body", 400],
     ["[]", "invalid-body", 400],
-    ['{"t1":1}', "invalid-body", 400],
+    ['{"t1":true}', "invalid-body", 400],
+    ['{"t1":1e999}', "invalid-body", 400],
     [`{"t1":"${"1".repeat(65)}"}`, "invalid-body", 400],
     ['{"t2":"1"}', "invalid-body", 400],
     ['{"t1":"1","t1":"2"}', "invalid-body", 400],
@@ -155,13 +161,14 @@ describe("POST /time as JSON", () => {
 
 describe("a rate", () => {
   it("is limited for each address: 429 with Retry-After, which is RATE", async () => {
-    const { statuses, refused, kiss } = await withinOneMinute(async (client) => {
+    const { statuses, refused, kiss, ofRegion } = await withinOneMinute(async (client) => {
       const all: number[] = [];
       for (let i = 0; i <= limits.time.timeBurst; i += 1) all.push((await get("/time", client)).status);
       return {
         statuses: all,
         refused: await get("/time/regions", client),
         kiss: await sendPacket(encodePacket(question), "/time", client),
+        ofRegion: await get("/time?region=weur", client),
       };
     });
     expect(statuses).toEqual([...Array.from({ length: limits.time.timeBurst }, () => 200), 429]);
@@ -171,6 +178,7 @@ describe("a rate", () => {
     const packet = decodePacket(await kiss.bytes());
     expect(packet === null ? null : kissCode(packet)).toBe("RATE");
     expect((await get("/time", newClient())).status).toBe(200);
+    expect(ofRegion.status).toBe(200);
   });
 
   it("is counted by this isolate where the platform counts nothing", async () => {
@@ -201,20 +209,12 @@ describe("a doubtful clock", () => {
     expect(() => ownReading(context, 1000)).toThrow("has not been set");
   });
 
-  it("is a region's that contradicts this gateway's", async () => {
-    for (const [ahead, wrong] of [
-      [50, false],
-      [100, true],
-      [-100, true],
-    ] as const) {
-      const now = Date.now();
-      const stamp = now + ahead;
-      const answer = JSON.stringify({ region: "weur", dataCentre: "FRA", t2: stamp, t3: stamp });
-      const context = contextWith(() => ({ call: async () => Promise.resolve(answer) }));
-      const reading = regionReading({ ...context, clock: () => now, now: () => now }, "weur");
-      if (wrong) await expect(reading).rejects.toMatchObject({ code: "clock-unsynchronised" });
-      else expect(await reading).toMatchObject({ t2: stamp, region: "weur" });
-    }
+  it.each([500, -500])("is not a region's that differs from this gateway's by %d ms", async (ahead) => {
+    const now = Date.now();
+    const answer = JSON.stringify({ region: "weur", dataCentre: "FRA", t2: now + ahead, t3: now + ahead });
+    const context = contextWith(() => ({ call: async () => Promise.resolve(answer) }));
+    const reading = await regionReading({ ...context, clock: () => now, now: () => now }, "weur");
+    expect(reading).toMatchObject({ t2: now + ahead, region: "weur" });
   });
 
   it("is unreachable when it does not answer", async () => {

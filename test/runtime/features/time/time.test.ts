@@ -58,6 +58,18 @@ describe("GET /time", () => {
 });
 
 describe("GET /time/regions", () => {
+  it("returns the caller's t1, and each region's t2 and t3", async () => {
+    const t1 = Date.now();
+    const answer = await jsonIn(await get(`/time/regions?t1=${t1}`));
+    const t4 = Date.now();
+    expect(answer).toMatchObject({ t1: String(t1), regions: regions.map((region) => ({ region, rounds: 1 })) });
+    for (const clock of answer["regions"] as readonly Readonly<Record<string, unknown>>[]) {
+      const stamps = [t1, answer["t2"], clock["t2"], clock["t3"], answer["t3"], t4] as number[];
+      expect(stamps.every(Number.isInteger)).toBe(true);
+      expect(stamps).toEqual(stamps.toSorted((a, b) => a - b));
+    }
+  });
+
   it("shows all clocks side by side", async () => {
     const answer = await jsonIn(await get("/time/regions"));
     const clocks = answer["regions"] as readonly Readonly<Record<string, unknown>>[];
@@ -127,7 +139,7 @@ describe("GET /", () => {
     const index = await get("/");
     expect(await jsonIn(index)).toMatchObject({
       name: "synod",
-      doors: { "/time/regions": expect.any(String) as unknown },
+      doors: { "/time/regions?t1=": expect.any(String) as unknown },
     });
     expect((await get("/ns/team-1")).status).toBe(200);
     expect((await send("HEAD", "/")).status).toBe(200);

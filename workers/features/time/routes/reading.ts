@@ -3,9 +3,7 @@
  * clock that is proven wrong, because every response promises an error bound.
  */
 import { limits } from "../../../../src/support/limits.ts";
-import { exchange } from "../../../../src/time/exchange.ts";
 import type { LocationHint } from "../../../config.ts";
-import { rootDispersionMs, tickMs } from "./clock-error.ts";
 import { readClock } from "../../../replica-client/objects.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import type { RequestContext } from "../../../context.ts";
@@ -47,24 +45,18 @@ export function ownReading(context: RequestContext, t2: number): TimeReading {
   return { t2, t3: context.clock(), region: config.home, dataCentre: context.dataCentre() };
 }
 
-/** @throws {Problem} if the region's clock does not answer or contradicts this gateway's clock. */
+/**
+ * A region's clock is not compared with this gateway's, because either could be the wrong one. The client finds the
+ * majority of the regions.
+ * @throws {Problem} if the region's clock does not answer, or has not been set.
+ */
 export async function regionReading(context: RequestContext, region: LocationHint): Promise<TimeReading> {
   const read = await readClock(context, region);
   if (read === null) throw new Problem("clock-unreachable", `the clock in ${region} did not answer`);
   const { t1, t2, t3, t4, dataCentre } = read;
-  if (contradicts(read) || t2 < earliestValidMs) {
-    throw unsynchronised(
-      `the clock in ${region} and this gateway's cannot both be within ${rootDispersionMs} ms of UTC`,
-    );
-  }
+  if (t2 < earliestValidMs) throw unsynchronised(`the clock in ${region} has not been set`);
   const { home } = context.config;
   return { t2, t3, region, dataCentre, hop: { t1, t4, region: home, dataCentre: context.dataCentre() } };
-}
-
-/** Whether two clocks differ by more than their assumed errors and the delay explain. Then one of them is wrong. */
-function contradicts(stamps: { readonly t1: number; readonly t2: number; readonly t3: number; readonly t4: number }) {
-  const { offset, errorBound } = exchange(stamps, tickMs);
-  return Math.abs(offset) > errorBound + 2 * rootDispersionMs;
 }
 
 /** Makes this gateway refuse time requests for a while, after the regions' clocks have shown its clock to be wrong. */

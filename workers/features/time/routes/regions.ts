@@ -1,6 +1,6 @@
 /**
- * Compares the clocks of all regions from this gateway. There are several rounds of exchanges, and each region keeps
- * the most precise one. A majority decides which clocks are right, including this gateway's own.
+ * Compares the clocks of all regions from this gateway. Of several exchanges with a region, the most precise one is
+ * kept. A majority decides which clocks are right, including this gateway's own.
  */
 import { limits } from "../../../../src/support/limits.ts";
 import {
@@ -30,9 +30,9 @@ interface Best {
 const ticks = { own: tickMs, theirs: tickMs };
 
 /** The most precise of several readings. They are sequential, because parallel ones would delay each other. */
-async function bestOf(context: RequestContext, region: LocationHint): Promise<Best | null> {
+async function bestOf(context: RequestContext, region: LocationHint, rounds: number): Promise<Best | null> {
   let best: Best | null = null;
-  for (let round = 0; round < limits.time.timeRounds; round += 1) {
+  for (let round = 0; round < rounds; round += 1) {
     const reading = await readClock(context, region);
     if (reading === null) break;
     const lead = causalityInterval(reading, ticks);
@@ -43,9 +43,11 @@ async function bestOf(context: RequestContext, region: LocationHint): Promise<Be
   return best;
 }
 
-export async function measureRegions(context: RequestContext) {
+export async function measureRegions(context: RequestContext, rounds: number = limits.time.timeRounds) {
   const { regions, home } = context.config;
-  const measured = await Promise.all(regions.map(async (region) => ({ region, best: await bestOf(context, region) })));
+  const measured = await Promise.all(
+    regions.map(async (region) => ({ region, best: await bestOf(context, region, rounds) })),
+  );
   const answered = measured.flatMap(({ region, best }) => (best === null ? [] : [{ region, best }]));
   // Each region votes with the interval in which UTC can lie: its measured lead, widened by the assumed error.
   const votes = answered.map(({ best }) => widened(best.lead, rootDispersionMs));

@@ -11,7 +11,7 @@ import type { Query } from "../../../http/routing/query.ts";
 
 export interface TimeRequest {
   /** The client's own timestamp. It is returned unchanged. */
-  readonly t1: string | null;
+  readonly t1: string | number | null;
   /** The region whose clock is read. Null: this gateway's own clock. */
   readonly region: LocationHint | null;
   /** A value that the client chose. If present, the response has a signed receipt that contains it. */
@@ -20,7 +20,7 @@ export interface TimeRequest {
   readonly previous: string | null;
 }
 
-const stampParameter = textParameter(
+export const stampParameter = textParameter(
   "t1",
   "A text that the response returns unchanged, usually the time at which the client sent the request",
   limits.gateway.stampCharacters,
@@ -51,10 +51,13 @@ export const requestParameters: readonly Parameter<unknown>[] = [
 /** Refuses arrays, because Valibot would accept one as an object without fields. */
 const noList = v.check((value) => !Array.isArray(value), "must be an object");
 
+/** A larger number may lose digits in JSON, so it could not be returned unchanged. */
+const exactNumber = v.pipe(v.number(), v.minValue(Number.MIN_SAFE_INTEGER), v.maxValue(Number.MAX_SAFE_INTEGER));
+
 const fieldsSchema = named(
   "TimeRequest",
   v.strictObject({
-    t1: v.optional(v.pipe(v.string(), v.maxLength(limits.gateway.stampCharacters))),
+    t1: v.optional(v.union([v.pipe(v.string(), v.maxLength(limits.gateway.stampCharacters)), exactNumber])),
     region: v.optional(v.string()),
     nonce: v.optional(v.string()),
     previous: v.optional(v.string()),
@@ -65,7 +68,7 @@ export const requestSchema = v.pipe(v.unknown(), noList, fieldsSchema);
 
 type RequestFields = Readonly<Partial<v.InferOutput<typeof fieldsSchema>>>;
 
-/** Reads a parsed JSON text. @throws {Problem} for unknown fields and for fields that are not strings. */
+/** Reads a parsed JSON text. @throws {Problem} for unknown fields and for fields of a wrong type. */
 export function readRequest(value: unknown): RequestFields {
   const read = readBy(requestSchema, value);
   if (read.ok) return read.value;

@@ -13,10 +13,17 @@ import type { Query } from "../../../http/routing/query.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { wantsSocket } from "../../../http/streams/sockets.ts";
 import { answer, reading } from "./response.ts";
-import { addressOf, spend } from "../../../http/permissions/time-rate-limit.ts";
+import { addressOf, counterKey, spend } from "../../../http/permissions/time-rate-limit.ts";
 import { keySetOf, timeKeyOf } from "./keys.ts";
 import { packetAnswer, packetRefusal, packetType, requestIn } from "./packet.ts";
-import { requestInQuery, requestOf, requestParameters, requestSchema, regionParameter } from "./request.ts";
+import {
+  requestInQuery,
+  requestOf,
+  requestParameters,
+  requestSchema,
+  regionParameter,
+  stampParameter,
+} from "./request.ts";
 import type { TimeRequest } from "./request.ts";
 import { measureRegions } from "./regions.ts";
 import { clocksSchema, keySetSchema, timeSchema } from "./schemas.ts";
@@ -134,8 +141,9 @@ const regionsRoute = route({
   id: "compareClocks",
   method: "GET",
   path: "/time/regions",
-  about: "compare the clocks of all regions, and find wrong ones",
+  about: "get the time of each region, and find wrong clocks",
   permission: "any-token",
+  parameters: [stampParameter],
   responses: {
     200: {
       about: "The reading of each region's clock, and the time on which most of the clocks agree",
@@ -218,8 +226,8 @@ export const timeRoutes: readonly Served[] = [
 const uncached = { "cache-control": "no-store" };
 
 /** @throws {Problem} if the client has sent too many requests. */
-async function spendOne({ request, env, context, arrived }: Call): Promise<void> {
-  await spend(addressOf(request.headers), env.TIME_RATE, context.memory.timeBudgets, arrived);
+async function spendOne({ request, env, context, arrived }: Call, region: string | null = null): Promise<void> {
+  await spend(counterKey(addressOf(request.headers), region), env.TIME_RATE, context.memory.timeBudgets, arrived);
 }
 
 function refuseNamed(query: Query, parameters: readonly Parameter<unknown>[], where: string): void {
@@ -235,7 +243,7 @@ async function ask(call: Call<typeof askRoute>): Responds<typeof askRoute> {
     return openTimeSocket(context, env, request.headers);
   }
   const wanted = requestInQuery(query, context.config);
-  await spendOne(call);
+  await spendOne(call, wanted.region);
   return jsonResponse(await answer(context, env, wanted, arrived), 200, uncached);
 }
 
@@ -243,7 +251,7 @@ async function post(call: Call<typeof postRoute>): Responds<typeof postRoute> {
   const { body, context, env, arrived } = call;
   if (body instanceof Uint8Array) return packet(call, body);
   const request = requestOf(body.value, context.config);
-  await spendOne(call);
+  await spendOne(call, request.region);
   return jsonResponse(await answer(context, env, request, arrived), 200, uncached);
 }
 
@@ -253,7 +261,7 @@ async function packet(call: Call<typeof postRoute>, bytes: Uint8Array): Promise<
   const wanted = requestIn(bytes);
   const headers = { ...uncached, "content-type": packetType };
   try {
-    await spendOne(call);
+    await spendOne(call, request.region);
     return new Response(packetAnswer(wanted, await reading(context, request, arrived)), { headers });
   } catch (error) {
     const problem = problemOf(error);
@@ -268,9 +276,13 @@ async function packet(call: Call<typeof postRoute>, bytes: Uint8Array): Promise<
 }
 
 async function regions(call: Call<typeof regionsRoute>): Responds<typeof regionsRoute> {
-  const { context } = call;
+  const { context, query, arrived } = call;
+  const t1 = query.get(stampParameter);
   await spendOne(call);
-  return jsonResponse(await measureRegions(context), 200, uncached);
+  if (t1 === null) return jsonResponse(await measureRegions(context), 200, uncached);
+  // The caller measures the round trip, and further readings would only lengthen it.
+  const measured = await measureRegions(context, 1);
+  return jsonResponse({ t1, t2: arrived, t3: measured.now, ...measured }, 200, uncached);
 }
 
 async function keys({ env }: Call<typeof keysRoute>): Responds<typeof keysRoute> {

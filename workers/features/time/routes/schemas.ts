@@ -36,7 +36,7 @@ const receiptSchema = fields({
 export const timeSchema = named(
   "Time",
   fields({
-    t1: about("The text that the request had in `t1`, unchanged", v.optional(text)),
+    t1: about("The text or number that the request had in `t1`, unchanged", v.optional(v.union([text, number]))),
     t2: about("When the request arrived, in ms since 1970", number),
     t3: about("When Synod created the response, in ms since 1970", number),
     hop: about(
@@ -65,10 +65,10 @@ const clockSchema = v.union([
     region: text,
     reachable: v.boolean(),
     dataCentre: text,
-    t1: number,
-    t2: number,
-    t3: number,
-    t4: number,
+    t1: about("When Synod's Worker called this region's clock, by the Worker's clock", number),
+    t2: about("When the call arrived, by this region's clock", number),
+    t3: about("When this region responded, by its clock", number),
+    t4: about("When the response reached Synod's Worker, by the Worker's clock", number),
     offset_ms: number,
     delay_ms: number,
     error_bound_ms: number,
@@ -81,6 +81,9 @@ const clockSchema = v.union([
 export const clocksSchema = named(
   "Clocks",
   fields({
+    t1: about("The text that the request had in `t1`, unchanged", v.optional(text)),
+    t2: about("When the request arrived at Synod's Worker. Present if the request has `t1`", v.optional(number)),
+    t3: about("When Synod's Worker created the response. Present if the request has `t1`", v.optional(number)),
     dataCentre: text,
     region,
     now: number,

@@ -11,7 +11,7 @@ import type { Conversation, SocketSink } from "../../../http/streams/socket-sink
 import { strictJson } from "../../../http/bodies/strict-json.ts";
 import { isSpent, type RequestContext } from "../../../context.ts";
 import { answer } from "./response.ts";
-import { addressOf, Budget, rateLimited, spend } from "../../../http/permissions/time-rate-limit.ts";
+import { addressOf, Budget, counterKey, rateLimited, spend } from "../../../http/permissions/time-rate-limit.ts";
 import { packetAnswer, packetRefusal, requestIn } from "./packet.ts";
 import { requestOf, readRequest } from "./request.ts";
 import { ownReading } from "./reading.ts";
@@ -97,8 +97,9 @@ class TimeSocket implements Conversation {
     if (!parsed.ok) throw new Problem("invalid-body", parsed.reason);
     const request = readRequest(parsed.value);
     try {
-      await this.#spend(arrived);
-      const stamps = await answer(this.#context, this.#env, requestOf(request, this.#context.config), arrived);
+      const wanted = requestOf(request, this.#context.config);
+      await this.#spend(arrived, wanted.region);
+      const stamps = await answer(this.#context, this.#env, wanted, arrived);
       // If a region's clock was read, `hop.t1` is the timestamp of this gateway's clock.
       const t2 = "hop" in stamps ? stamps.hop.t1 : stamps.t2;
       const before = this.#last === null ? {} : { interleaved: this.#last };
@@ -125,9 +126,9 @@ class TimeSocket implements Conversation {
     }
   }
 
-  async #spend(arrived: number): Promise<void> {
+  async #spend(arrived: number, region: string | null = null): Promise<void> {
     if (!this.#budget.mayAsk(arrived)) throw rateLimited();
-    await spend(this.#address, this.#env.TIME_RATE, this.#context.memory.timeBudgets, arrived);
+    await spend(counterKey(this.#address, region), this.#env.TIME_RATE, this.#context.memory.timeBudgets, arrived);
   }
 
   #send({ data, t2 }: Outgoing): void {
