@@ -44,6 +44,9 @@ export function secretOf(request: Request): string | null {
 const isLogin = (path: string): boolean =>
   path === "/tokens/exchange" || (path.endsWith("/acl/login") && consulPathOf(path)?.endpoint === "acl/login");
 
+/** The paths that `SYNOD_PUBLIC_TIME` opens to requests without a token. */
+const timePaths = new Set(["/time", "/time/regions", "/time/keys"]);
+
 /** @throws {Problem} if the request is not authenticated, or exceeds a limit of its token. */
 export function authenticate(request: Request, env: Bindings, execution: Execution): Entered {
   // Read once, because each access to a property of `Request` is a call into the runtime.
@@ -58,6 +61,9 @@ export function authenticate(request: Request, env: Bindings, execution: Executi
   }
   if (!isOpen && !env.SYNOD_TOKEN) throw tokenNotSet();
   const secret = secretOf(request);
+  if (secret === null && !isOpen && env.SYNOD_PUBLIC_TIME === "true" && timePaths.has(path)) {
+    return actingAs(contextOf(request, env, execution), anonymous);
+  }
   const form = secret === null || isRootSecret(secret, env) ? null : formOf(secret).type;
   if (secret !== null && (form === "synod" || form === "uuid")) {
     const context = contextOf(request, env, execution, namespace ?? "default");

@@ -29,6 +29,8 @@ export interface Bindings extends Variables {
   readonly SYNOD_AUDIT?: string;
   /** Authenticates the processes of a self-hosted cluster to each other. */
   readonly SYNOD_SECRET?: string;
+  /** "true" if requests for the time need no token. */
+  readonly SYNOD_PUBLIC_TIME?: string;
   /** The key that signs time receipts: Ed25519, PKCS #8 in base64. */
   readonly SYNOD_TIME_KEY?: string;
   /** "true" if a local server has generated `SYNOD_TIME_KEY` for this run only. */

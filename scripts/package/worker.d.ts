@@ -34,6 +34,11 @@ export interface SynodBindings {
    * other origins can only read the time.
    */
   readonly SYNOD_ORIGINS?: string;
+  /**
+   * `"true"` lets anyone read the time without a token, for example from a web page. The rate limit for each IP address
+   * still applies. Default: `"false"`.
+   */
+  readonly SYNOD_PUBLIC_TIME?: string;
   /** The R2 bucket to which Synod writes scheduled backups. The Worker also needs a cron trigger to start them. */
   readonly BACKUPS?: R2Bucket;
   /** How long scheduled backups are kept, in days. Default: `"7"`. */

@@ -27,8 +27,8 @@ export const start = command({
 
 The installed package takes the runtime (workerd) from SYNOD_WORKERD, from your project, or from ~/.cache/synod. If there is
 none, npm downloads it once. SYNOD_TOKEN, SYNOD_TOKEN_NEXT, SYNOD_AUDIT, SYNOD_ORIGINS, SYNOD_HOSTS and SYNOD_MASS_EXPIRY_PERCENT,
-_LEAST and _HOLD_TTLS in the environment have the same meaning as in a deployment. So has SYNOD_RENEWALS_WAIT, whose default here
-is never. Without SYNOD_TOKEN, requests need no token.`,
+_LEAST and _HOLD_TTLS in the environment have the same meaning as in a deployment. So have SYNOD_PUBLIC_TIME and
+SYNOD_RENEWALS_WAIT, whose default here is never. Without SYNOD_TOKEN, requests need no token.`,
   async run({ values, switches }) {
     const { launch } = await import("../launcher/launch.ts");
     await launch(values, switches.has("json"), switches.has("demo") ? runDemo : null);

@@ -169,6 +169,44 @@ describe("a token with characters that a subprotocol may not have", () => {
   });
 });
 
+describe("SYNOD_PUBLIC_TIME", () => {
+  const offered = { ...closed, SYNOD_PUBLIC_TIME: "true" };
+
+  it.each(["/time", "/time?region=weur&nonce=a", "/time/regions?t1=1", "/time/keys", "/ns/team/time"])(
+    "opens %s, which otherwise needs a token",
+    async (path) => {
+      await expectProblem(await at(closed, path), 401, "unauthorized");
+      await expectProblem(await at({ ...closed, SYNOD_PUBLIC_TIME: "false" }, path), 401, "unauthorized");
+      const response = await at(offered, path, { headers: { origin: "https://elsewhere.test" } });
+      expect([response.status, response.headers.get("access-control-allow-origin")]).toEqual([200, "*"]);
+    },
+  );
+
+  it("opens the WebSocket", async () => {
+    const socket = (await at(offered, "/time", { headers: { upgrade: "websocket" } })).webSocket;
+    socket?.accept();
+    const answer = new Promise((resolve) => socket?.addEventListener("message", ({ data }) => resolve(data)));
+    socket?.send('{"t1":7,"region":"weur"}');
+    expect(JSON.parse((await answer) as string)).toMatchObject({ t1: 7, region: "weur" });
+    socket?.close();
+  });
+
+  it.each(["/", "/kv/time", "/status", "/time/other", "/timers", "/tokens/self"])("does not open %s", async (path) => {
+    await expectProblem(await at(offered, path), 401, "unauthorized");
+  });
+
+  it("still refuses a wrong token, and a deployment without a root token", async () => {
+    await expectProblem(await at(offered, "/time", bearing("Bearer wrong")), 401, "unauthorized");
+    await expectProblem(await at({ ...offered, SYNOD_TOKEN: "" }, "/time"), 503, "token-not-set");
+  });
+
+  it.each(["/time", "/time?region=weur", "/time/regions"])("keeps the rate limit of %s", async (path) => {
+    const spent = { limit: async () => Promise.resolve({ success: false }) };
+    const headers = { "cf-connecting-ip": "203.0.113.1" };
+    await expectProblem(await at({ ...offered, TIME_RATE: spent }, path, { headers }), 429, "rate-limited");
+  });
+});
+
 describe("a web page", () => {
   const open = { SYNOD_OPEN: "true", SYNOD_HOSTS: "synod.test,synod.example" };
   const foreign = { origin: "https://elsewhere.test" };
