@@ -7,6 +7,8 @@ import { randomIdentity, type Random } from "../support/random.ts";
 import type { Answer, TimeFailure } from "../time/answer.ts";
 import { leapUnsynchronised } from "../time/leap.ts";
 import { routeAt } from "./transport/address.ts";
+import { Lifetime, limited } from "./lifetime/limited.ts";
+import { TimeNonce } from "./time-nonce.ts";
 import { is, knownOptions } from "./arguments/options.ts";
 
 /** The result of one request to a time source: the source's response, or the reason why the request failed. */
@@ -49,6 +51,7 @@ const replySchema = v.object({
   root_dispersion_ms: amount,
 });
 const problemSchema = v.object({ leap: v.optional(v.number()), code: v.optional(v.string()) });
+const detailSchema = v.object({ detail: v.string() });
 const regionsSchema = v.object({ regions: v.array(v.object({ region: v.string() })) });
 
 const lost: TimeFailure = { type: "lost" };
@@ -79,27 +82,49 @@ export interface HttpTimeSourceOptions {
 export function httpTimeSource(given: HttpTimeSourceOptions): TimeSource {
   const rules = { url: is.string, region: is.string, fetch: is.function, random: is.object };
   const { url, region, fetch, random } = knownOptions("httpTimeSource", given, rules, "url", "fetch", "random");
+  const nonce = new TimeNonce(() => randomIdentity(random));
+
+  const poll: TimeSource["ask"] = async (base, signal) => {
+    const sent = nonce.value;
+    const address = routeAt(url, "/time");
+    address.searchParams.set("t1", sent);
+    if (region !== undefined) address.searchParams.set("region", region);
+    const t1 = base();
+    const response = await fetch(address.href, { signal });
+    const t4 = base();
+    if (response.status !== 200) return failureOf(response);
+    const reply = v.safeParse(replySchema, await response.json());
+    signal.throwIfAborted();
+    // A wrong nonce marks the response to another request, which RFC 5905 calls bogus.
+    if (!reply.success || reply.output.t1 !== sent) return malformed;
+    if (nonce.isReplayed(reply.output.t3)) return poll(base, signal);
+    return { type: "answer", answer: answerOf(reply.output, t1, t4) };
+  };
+
   return {
     name: region ?? url,
-    ask: async (base, signal) => {
-      // Send a nonce instead of our time. It reveals nothing, and only a server that got the request can echo it.
-      const nonce = randomIdentity(random);
-      const address = routeAt(url, "/time");
-      address.searchParams.set("t1", nonce);
-      if (region !== undefined) address.searchParams.set("region", region);
-      try {
-        const t1 = base();
-        const response = await fetch(address.href, { signal });
-        const t4 = base();
-        if (response.status !== 200) return await failureOf(response);
-        const reply = v.safeParse(replySchema, await response.json());
-        // A wrong nonce marks the response to another request, which RFC 5905 calls bogus.
-        if (!reply.success || reply.output.t1 !== nonce) return malformed;
-        return { type: "answer", answer: answerOf(reply.output, t1, t4) };
-      } catch {
-        return lost;
-      }
-    },
+    ask: oneAtATime(poll, () => nonce.renew()),
+  };
+}
+
+/**
+ * Starts each poll after the previous one. A concurrent request would need its own connection and preflight, which
+ * delay it in one direction only, and so shift the estimate. Polls that wait behind a failed one share its failure.
+ */
+function oneAtATime(poll: TimeSource["ask"], onFailure: () => void): TimeSource["ask"] {
+  const unlimited = { lifetime: new Lifetime(), ms: Infinity, late: () => undefined };
+  let newest: Promise<PollResult> | null = null;
+  return async (base, signal) => {
+    const previous = newest;
+    const own = limited({ ...unlimited, signal }, async (aborted) => {
+      const earlier = await previous;
+      return earlier === null || earlier.type === "answer" ? poll(base, aborted) : earlier;
+    }).catch(() => lost);
+    newest = own;
+    const result = await own;
+    if (newest === own) newest = null;
+    if (result.type !== "answer") onFailure();
+    return result;
   };
 }
 
@@ -131,11 +156,14 @@ async function failureOf(response: Awaited<ReturnType<Fetch>>): Promise<TimeFail
 
 /**
  * Lists the regions of the Synod at `url`. Create one `httpTimeSource` for each of these regions.
- * @throws {Error} If the response is not a list of regions, for example because the API token is missing or wrong.
+ * @throws {Error} If the response is not a list of regions. The message has the HTTP status, and the cause that Synod
+ * has stated.
  */
 export async function regionsAt(url: string, fetch: Fetch, signal: AbortSignal): Promise<readonly string[]> {
   const response = await fetch(routeAt(url, "/time/regions").href, { signal });
-  const reply = v.safeParse(regionsSchema, await response.json());
-  if (!reply.success) throw new Error(`${url} does not say which regions it has`);
-  return reply.output.regions.map(({ region }) => region);
+  const json = await response.json().catch(() => signal.throwIfAborted());
+  const reply = v.safeParse(regionsSchema, json);
+  if (reply.success) return reply.output.regions.map(({ region }) => region);
+  const cause = v.is(detailSchema, json) ? `: ${json.detail}` : "";
+  throw new Error(`${url} does not say which regions it has. It answered ${response.status}${cause}`);
 }

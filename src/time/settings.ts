@@ -57,7 +57,7 @@ export interface TimeSettings extends RateAssumptions {
   readonly checkMs: number;
   /**
    * The number of requests to each source in the first round. The clock also sends this many after a failed round, and
-   * after the machine has slept. Default: 8.
+   * after the machine has slept. Default: 4.
    */
   readonly firstBurst: number;
   /** The number of requests to each source in the rounds to which `firstBurst` does not apply. Default: 4. */
@@ -81,8 +81,8 @@ export interface TimeSettings extends RateAssumptions {
   readonly wallTickMs: number;
   /**
    * The system clock and the monotonic clock move apart when the machine sleeps, or when the system clock is set. If
-   * they move apart by more than this, the status is `unknown` until a round succeeds. A smaller difference only widens
-   * the bounds. Default: 5,000.
+   * they move apart by more than this, the status is `unknown` until a round succeeds. A smaller difference widens the
+   * bounds by that much, which also gives `unknown` if they exceed `maxRadiusMs`. Default: 5,000.
    */
   readonly jumpMs: number;
 }
@@ -111,8 +111,8 @@ export const defaultSettings: TimeSettings = {
   pollMax: 10,
   // Short enough that the time is known again within a minute after a virtual machine was paused.
   checkMs: 30_000,
-  // RFC 5905's `iburst`.
-  firstBurst: 8,
+  // As chrony's `iburst`. RFC 5905's 8 would exhaust the rate limit when 16 clocks start behind one address.
+  firstBurst: 4,
   burst: 4,
   spacingMs: 100,
   timeoutMs: 4_000,

@@ -305,6 +305,10 @@ export const scenarios: readonly Scenario[] = [
     sources: sources(3, () => fixedWays(60, 20)),
     limits: { syncS: 210, maxMs: 25, rmsMs: 21.5 },
   }),
+  scenario("ways of 70 and 10 ms", "an asymmetry of more than a quarter of the round trip", {
+    sources: sources(3, () => fixedWays(70, 10)),
+    limits: { syncS: 210, maxMs: 35, rmsMs: 31.5 },
+  }),
   scenario("leap second, announced", "the promise holds throughout; right again when the majority has replied", {
     startUnixMs: Date.UTC(2026, 11, 31, 23),
     sources: sources(3, () => ({ leap: (elapsed) => (elapsed < hour ? 1 : 0) })),

@@ -63,7 +63,7 @@ export const twins: readonly TimeTwin[] = [
   twin(
     "bound-shrunk",
     "a quarter of the round trip is promised, as ntpd-rs votes with",
-    ["ways of 60 and 20 ms", "promise"],
+    ["ways of 70 and 10 ms", "promise"],
     [
       "estimator/causality",
       "  return { low, high };\n}\n\nexport const middle",

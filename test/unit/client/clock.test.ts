@@ -106,7 +106,7 @@ describe("the client's clock", () => {
     expect(latest - earliest).toBeLessThan(40);
     expect([clock.after(earliest - 1), clock.after(now)]).toEqual([true, false]);
     expect([clock.before(latest + 1), clock.before(now)]).toEqual([true, false]);
-    expect(asked).toHaveLength(24);
+    expect(asked).toHaveLength(12);
     expect(asked[0]).toMatch(/^https:\/\/synod\.example\/time\?t1=\w{26}&region=weur$/);
     clock.stop();
   });
@@ -230,5 +230,7 @@ describe("a source of time over HTTP", () => {
     expect(await regionsAt("https://synod.example", fetch, unused)).toEqual(["weur", "apac"]);
     const wrong: Fetch = async () => Promise.resolve(reply(200, {}));
     await expect(regionsAt("https://synod.example", wrong, unused)).rejects.toThrow("which regions");
+    const limited: Fetch = async () => Promise.resolve(reply(429, { detail: "ask less often" }));
+    await expect(regionsAt("https://synod.example", limited, unused)).rejects.toThrow("answered 429: ask less often");
   });
 });
