@@ -46,6 +46,7 @@ import type {
   RefundLimitOptions,
 } from "./rate-limits/options.ts";
 import { read, readPages, readRules, type ReadOptions } from "./transport/reads.ts";
+import { startClock, type RunningClock } from "./running-clock.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
 import { Service, type ServiceOptions } from "./services/service.ts";
@@ -450,12 +451,25 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Reads the time from Synod.
+   * Reads the time from the one server that receives the request. In a Worker, the result is the time of that Worker's
+   * last I/O, because Cloudflare's clock stands still while code runs.
    * @returns Two times, `earliest` and `latest`. When the response arrives, the true time lies between them.
    */
   async now(given: CallOptions = {}): Promise<Interval> {
     const options = knownOptions("now", given, callRules);
     return timeOf(this.#transport, options.signal);
+  }
+
+  /**
+   * Starts a clock, and resolves when that clock is synchronised. The clock follows the majority of the regions. It
+   * measures them every 64 seconds in the background, so reading it sends no request. A script does not exit until you
+   * close the clock or the client. `await using` closes the clock at the end of the block.
+   * @throws {SynodError} `clock-unreachable` if no majority of the regions has responded within the timeout.
+   * @throws {SynodError} `clock-unsynchronised` if no majority of the regions agrees on the time.
+   */
+  async clock(given: CallOptions = {}): Promise<RunningClock> {
+    const options = knownOptions("clock", given, callRules);
+    return startClock(this.#transport, options.signal);
   }
 
   /**
@@ -472,8 +486,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Closes the client. Pending calls fail with `closed`, and watches, workers and renewals stop. Closing does not
-   * release locks, leases or registrations of services. Release them first, or they remain until their `ttl` has
+   * Closes the client. Pending calls fail with `closed`, and watches, workers, clocks and renewals stop. Closing does
+   * not release locks, leases or registrations of services. Release them first, or they remain until their `ttl` has
    * passed.
    */
   close(): void {

@@ -205,8 +205,8 @@ export const sections: readonly Section[] = [
     title: "Time",
     module: "synod",
     introduction:
-      "`synod.now` sends a request each time. If you read the time often, or need it more precisely, use a [`SynodClock`](#synodclock).",
-    entries: [...client("now"), "Interval"],
+      "`synod.now` sends a request each time. If you read the time often, or need it more precisely, use `synod.clock`.",
+    entries: [...client("now"), "Interval", ...client("clock"), { name: "RunningClock", as: "clock" }],
   },
   {
     title: "The module `synod/worker`",

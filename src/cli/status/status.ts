@@ -8,19 +8,20 @@ import { readInteger } from "../flags.ts";
 import { log } from "../../program/output.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, transportOf } from "../verbs/client.ts";
 import { printResponse } from "../verbs/verbs.ts";
+import { compareClocks } from "./clocks.ts";
 
 export const time = command({
   name: "time",
   about: "print the bounds of the true time, in ms since 1970",
   usage: [""],
   flags: { regions: { about: "compare the clocks of all regions instead" }, ...alwaysJson, ...connectionFlags },
-  notes: connectionNotes,
+  notes: `With --regions, each region has the member machine: offset_ms is the region's clock minus this machine's clock, and
+delay_ms is the round trip from this machine. The region's other members are measured by Synod's gateway.
+${connectionNotes}`,
   run: async ({ values, switches }) =>
-    explained(async () => {
-      if (!switches.has("regions")) return printResponse(await clientOf(values).now());
-      const { json } = await transportOf(values).send({ method: "GET", path: "/time/regions", repeatable: "reads" });
-      return printResponse(json);
-    }),
+    explained(async () =>
+      printResponse(switches.has("regions") ? await compareClocks(transportOf(values)) : await clientOf(values).now()),
+    ),
 });
 
 export const status = command({

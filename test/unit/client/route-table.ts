@@ -172,7 +172,7 @@ export const table: Readonly<Record<string, readonly [library: Method | Reason, 
 
   getTime: [(synod) => synod.now(), "time"],
   exchangeTime: [{ reason: "GET /time gives the same stamps" }, { reason: "GET /time gives the same stamps" }],
-  compareClocks: [{ reason: "`regionsAt` of synod/time reads it" }, "time --regions"],
+  compareClocks: [(synod) => synod.clock(), "time --regions"],
   getTimeKeys: [{ reason: "`receiptKeys` of synod/time takes its response" }, { during: "receipts" }],
 
   getStatus: [(synod) => synod.status(), "status"],

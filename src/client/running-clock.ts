@@ -1,0 +1,121 @@
+/** The clock of `synod.clock()`: a `SynodClock` whose sources are the regions, which share their requests. */
+import type { Answer } from "../time/answer.ts";
+import type { Conclusion } from "../time/estimator/estimator.ts";
+import { exchange } from "../time/exchange.ts";
+import type { Reading } from "../time/reading.ts";
+import type { TimeSettings } from "../time/settings.ts";
+import { SynodClock } from "./clock.ts";
+import { SynodError } from "./error.ts";
+import type { ClocksJson } from "./json-types.ts";
+import { asyncDispose } from "./lifetime/dispose.ts";
+import { limited, withResolvers, type Lifetime } from "./lifetime/limited.ts";
+import { usualPlatform } from "./platform.ts";
+import { RegionTimes, type RegionTime } from "./region-times.ts";
+import type { TimeSource } from "./time-source.ts";
+import type { ReceivedResponse, Transport } from "./transport/transport.ts";
+
+/**
+ * A synchronised clock, as `synod.clock()` returns it. All times are in milliseconds since 1970. In a Worker, the clock
+ * shows the time of that Worker's last I/O, because Cloudflare's clock stands still while code runs.
+ */
+export interface RunningClock {
+  /** Returns the earliest and the latest that the true time can be now, and a best estimate. It sends no request. */
+  now(): Reading;
+  /** Returns true only if the current time is certainly before `unixMs`. */
+  before(unixMs: number): boolean;
+  /** Returns true only if the current time is certainly after `unixMs`. */
+  after(unixMs: number): boolean;
+  /**
+   * Resolves when `unixMs` is certainly in the past.
+   * @throws {Error} If the clock is closed or `signal` aborts before that time has passed.
+   */
+  waitUntilAfter(unixMs: number, signal?: AbortSignal): Promise<void>;
+  /** Stops the measurements. You can still read the clock, but `earliest` and `latest` move apart. */
+  close(): void;
+  /** Closes the clock at the end of an `await using` block. */
+  [asyncDispose](): Promise<void>;
+}
+
+/** The time for each of a round's two requests, in ms. A gateway waits 1.5 s for a region that hangs. */
+const requestMs = 4000;
+
+/**
+ * A round takes two requests, and rounds are more than a minute apart. So 60 clocks fit into the limit of 120 requests
+ * a minute from one address. Rounds at this interval make checks between them needless.
+ */
+const settings: Partial<TimeSettings> = {
+  pollMin: 6,
+  pollMax: 6,
+  checkMs: Infinity,
+  // All sources are asked once and at the same instant, so that they can share a measurement.
+  firstBurst: 1,
+  burst: 1,
+  spacingMs: 0,
+  timeoutMs: 2 * requestMs + 1000,
+};
+
+/** @throws {SynodError} if the first round fails, or the reason of `signal`. */
+export async function startClock(transport: Transport, signal: AbortSignal | undefined): Promise<RunningClock> {
+  const { lifetime } = transport;
+  const times = new RegionTimes(transport);
+  const first = await times.exchange({ signal, accept: requireMajority });
+  const firstRound = withResolvers<Conclusion>();
+  const sources = sourcesOf(times, first, lifetime);
+  const clock = new SynodClock({ sources, platform: usualPlatform(), settings, onRound: firstRound.resolve });
+  const forget = lifetime.add(() => clock.stop());
+  const close = (): void => {
+    forget();
+    clock.stop();
+  };
+  try {
+    clock.start();
+    const round = await limited({ lifetime, signal, ms: Infinity, late: () => undefined }, () => firstRound.promise);
+    if (round.type === "refused") {
+      const message = `no majority of the regions agrees on the time (${round.reason}): see \`synod time --regions\``;
+      throw new SynodError("clock-unsynchronised", message, { retryable: true });
+    }
+  } catch (error) {
+    close();
+    throw error;
+  }
+  return Object.assign(clock, { close, [asyncDispose]: async () => close() });
+}
+
+/** Makes the transport repeat the first request until most regions respond. */
+function requireMajority({ json }: ReceivedResponse): void {
+  const { regions } = json as ClocksJson;
+  const silent = regions.filter(({ reachable }) => !reachable).map(({ region }) => region);
+  if (2 * silent.length < regions.length) return;
+  throw new SynodError("clock-unreachable", `the clocks in ${silent.join(", ")} did not answer`, { retryable: true });
+}
+
+/**
+ * A source stands for a position in the list of regions, so that the clock survives a change of the regions.
+ * @param first the exchange that began the first round.
+ */
+function sourcesOf(times: RegionTimes, first: readonly RegionTime[], lifetime: Lifetime): readonly TimeSource[] {
+  let unused: readonly RegionTime[] | null = first;
+  let running: Promise<readonly (readonly RegionTime[])[]> | null = null;
+
+  /** The first request may open a connection, wait for a preflight or wake a region. The second is the precise one. */
+  const measure = async (signal: AbortSignal): Promise<readonly (readonly RegionTime[])[]> => {
+    const limits = { lifetime, signal, ms: requestMs, late: () => undefined };
+    // With a short timeout of its own, the transport would send copies of a slow request, which count for the limit.
+    const request = { timeoutMs: Infinity, final: ["rate-limited"] } as const;
+    const ask = async () => limited(limits, (own) => times.exchange({ ...request, signal: own })).catch(() => []);
+    const opening = unused ?? (await ask());
+    unused = null;
+    return opening.length === 0 ? [] : [opening, await ask()];
+  };
+
+  return first.map((_, at) => ({
+    name: String(at),
+    ask: async (_base, signal) => {
+      const exchanges = await (running ??= measure(signal).finally(() => (running = null)));
+      const [answer] = exchanges.flatMap((regions) => regions[at]?.answer ?? []).toSorted(byDelay);
+      return answer === undefined ? { type: "lost" } : { type: "answer", answer };
+    },
+  }));
+}
+
+const byDelay = (a: Answer, b: Answer): number => exchange(a).delay - exchange(b).delay;

@@ -1,0 +1,143 @@
+/** `synod.clock()` and the HTTP time source on virtual time: many clocks, wrong and hanging regions, browsers, caches. */
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { Synod, type RunningClock } from "../../../src/client/index.ts";
+import { httpTimeSource, regionsAt, SynodClock, usualPlatform } from "../../../src/client/time.ts";
+import { refuse, scripted, useVirtualTime, within } from "./scripted-server.ts";
+import { TimeGateway } from "./time-gateway.ts";
+
+type Send = (url: string) => Promise<Response>;
+type Readable = Pick<RunningClock, "now">;
+
+const url = "http://synod.test";
+
+useVirtualTime();
+// At the start of a minute, so that all first requests count for the same one.
+beforeEach(() => void vi.setSystemTime(Date.UTC(2026, 10, 23, 12)));
+
+const ofClient = async (fetch: Send): Promise<RunningClock> => new Synod(url, { fetch }).clock();
+
+async function ofSources(fetch: Send): Promise<SynodClock> {
+  const platform = usualPlatform();
+  const regions = await regionsAt(url, fetch, new AbortController().signal);
+  const sources = regions.map((region) => httpTimeSource({ url, region, fetch, random: platform.random }));
+  const clock = new SynodClock({ sources, platform });
+  clock.start();
+  await clock.waitUntilAfter(0);
+  return clock;
+}
+
+async function started<Result>(starting: Promise<Result>, ms = 4000): Promise<Result> {
+  expect(await within(ms, starting)).not.toBe("pending");
+  return starting;
+}
+
+function expectRight(clock: Readable): void {
+  const { status, earliest, latest } = clock.now();
+  expect([status, earliest <= Date.now(), Date.now() <= latest]).toEqual(["synchronised", true, true]);
+}
+
+/** Checks the clocks every 10 s. */
+async function expectRightFor(minutes: number, clocks: readonly Readable[]): Promise<void> {
+  for (let step = 0; step < 6 * minutes; step += 1) {
+    clocks.forEach(expectRight);
+    await vi.advanceTimersByTimeAsync(10_000);
+  }
+}
+
+describe("clocks behind one address", () => {
+  it.each([
+    ["by Cloudflare", true, 0],
+    ["by the gateway", false, 0],
+    ["by Cloudflare, while a region hangs", true, null],
+  ])("50 synchronise and stay so, if requests are counted %s", async (_, byMinute, weur) => {
+    const gateway = new TimeGateway(byMinute);
+    gateway.ahead["weur"] = weur;
+    const clocks = await started(Promise.all(Array.from({ length: 50 }, async () => ofClient(gateway.fetch))));
+    await expectRightFor(6, clocks);
+    expect(gateway.refusals).toBe(0);
+  });
+
+  it("30 with their own sources all get the time, if they start one after the other", async () => {
+    const gateway = new TimeGateway();
+    const starting: Promise<Readable>[] = [];
+    for (let count = 0; count < 30; count += 1) {
+      starting.push(ofSources(gateway.fetch));
+      await vi.advanceTimersByTimeAsync(400);
+    }
+    (await started(Promise.all(starting), 2000)).forEach(expectRight);
+    expect(gateway.refusals).toBe(0);
+  });
+});
+
+describe.each([
+  ["synod.clock()", ofClient],
+  ["a clock with HTTP sources", ofSources],
+])("%s", (_, start: (fetch: Send) => Promise<Readable>) => {
+  it("follows the majority, if the gateway's region is 500 ms fast", async () => {
+    const gateway = new TimeGateway();
+    gateway.ahead["wnam"] = 500;
+    const clock = await started(start(gateway.fetch));
+    expect(Math.abs((clock.now().estimate ?? 0) - Date.now())).toBeLessThan(3);
+    await expectRightFor(3, [clock]);
+  });
+
+  it.each([50, 200])("has no bias from preflights, with %d ms in each direction", async (linkMs) => {
+    const gateway = Object.assign(new TimeGateway(), { linkMs });
+    const clock = await started(start(gateway.browser()));
+    for (let minute = 0; minute < 15; minute += 1) {
+      expect(Math.abs((clock.now().estimate ?? 0) - Date.now())).toBeLessThan(3);
+      await vi.advanceTimersByTimeAsync(60_000);
+    }
+  });
+
+  it("takes no response from a cache", async () => {
+    await expectRightFor(4, [await started(start(new TimeGateway().cached()))]);
+  });
+});
+
+describe("synod.clock()", () => {
+  it.each([
+    ["close", (clock: RunningClock) => clock.close()],
+    ["await using", async (clock: RunningClock) => clock[Symbol.asyncDispose]()],
+    ["closing the client", (_: RunningClock, synod: Synod) => synod.close()],
+  ])("stops with %s", async (_, stop) => {
+    const synod = new Synod(url, { fetch: new TimeGateway().fetch });
+    const clock = await started(synod.clock());
+    await Promise.resolve(stop(clock, synod));
+    expect(vi.getTimerCount()).toBe(0);
+    expectRight(clock);
+  });
+
+  it.each([10, 250])(
+    "rejects with the signal's reason %d ms after the call, and leaves nothing running",
+    async (ms) => {
+      const [gateway, giveUp] = [new TimeGateway(), new AbortController()];
+      const starting = new Synod(url, { fetch: gateway.fetch }).clock({ signal: giveUp.signal });
+      expect(await within(ms, starting)).toBe("pending");
+      giveUp.abort("enough");
+      expect(await within(1000, starting)).toBe("enough");
+      expect(vi.getTimerCount()).toBe(0);
+    },
+  );
+
+  it("names the status of a refusal", async () => {
+    const { client } = scripted(refuse(401, "unauthorized"));
+    expect(await within(100, client.clock())).toMatchObject({ code: "unauthorized", status: 401 });
+  });
+
+  it("waits for a majority of the regions", async () => {
+    const gateway = new TimeGateway();
+    Object.assign(gateway.ahead, { enam: null, weur: null });
+    const starting = ofClient(gateway.fetch);
+    expect(await within(5000, starting)).toBe("pending");
+    gateway.ahead["enam"] = 0;
+    expectRight(await started(starting, 9000));
+  });
+
+  it("fails if the regions disagree, and leaves nothing running", async () => {
+    const gateway = new TimeGateway();
+    Object.assign(gateway.ahead, { enam: 1000, weur: 2000 });
+    expect(await within(1000, ofClient(gateway.fetch))).toMatchObject({ code: "clock-unsynchronised" });
+    expect(vi.getTimerCount()).toBe(0);
+  });
+});
