@@ -23,6 +23,9 @@ const privateCopy =
 const furtherMembers =
   "A test double of this method must supply the members that later releases have added, because their programs use them.";
 
+const firstRequests =
+  "A clock began with 24 requests, so a few clocks behind one address used up the rate limit, and the others got no time.";
+
 const doublesOf = (type: string): readonly string[] =>
   ["queue", "schedule", "workflow"].map((method) => `${type}.${method} cannot be constructed`);
 
@@ -127,6 +130,18 @@ export const differing: readonly Differing[] = [
     wrong:
       "`once` judged freshness by the caller's corrected clock, so a wrong clock could return an expired result. " +
       "These tests replace `GET /time` with a made-up clock. The time now comes with each read.",
+  },
+  {
+    versions: ["0.1.0"],
+    file: "test/unit/client/clock.test.ts",
+    tests: ["the client's clock > tells between which instants it is, and what is certainly before and after"],
+    wrong: firstRequests,
+  },
+  {
+    versions: ["0.2.0", "0.3.0", "0.4.0", "0.5.0"],
+    file: "test/unit/client/clock.test.ts",
+    tests: ["the client's clock > returns an interval, and reports which instants are certainly past or future"],
+    wrong: firstRequests,
   },
   {
     versions: ["0.1.0", "0.2.0"],
