@@ -30,7 +30,7 @@ async function expectRefusal(path: string, args: readonly unknown[], cause: stri
 
 /** The arguments before the options, and the methods that take them. */
 const signatures: readonly (readonly [readonly unknown[], string])[] = [
-  [[], "lease grantLease leases services now status queues schedules workflows"],
+  [[], "lease grantLease leases services now clock status queues schedules workflows"],
   [["a"], "get delete deletePrefix list pages lock stand leader lockInfo electionInfo breakLock breakElection"],
   [["a"], "renewLease revokeLease leaseInfo register service decision job cancelJob retryJob promoteJob"],
   [["a", "1"], "put decide enqueue run.send service.maintenance service.report"],

@@ -161,12 +161,12 @@ describe("the guaranteed time", () => {
 });
 
 describe("rounds and plans", () => {
-  it("begins with eight exchanges per source, then uses four at growing intervals", () => {
+  it("makes four exchanges with each source, at growing intervals", () => {
     const world = new World(three, honest);
     world.runUntil(5000);
-    expect(world.asked).toBe(24);
+    expect(world.asked).toBe(12);
     world.runUntil(25_000);
-    expect(world.asked).toBe(36);
+    expect(world.asked).toBe(24);
     world.runUntil(20_000_000);
     expect(world.concluded.length).toBeLessThan(80);
   });
