@@ -207,7 +207,7 @@ export const differing: readonly Differing[] = [
     wrong: furtherFields,
   },
   {
-    versions: ["0.3.0", "0.4.0"],
+    versions: ["0.3.0", "0.4.0", "0.5.0"],
     file: "test/unit/client/options.test.ts",
     tests: ["every method > is in this test"],
     wrong: "No result differs. The test checks that its own list names every method, so each new method fails it.",
