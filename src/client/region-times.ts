@@ -13,7 +13,7 @@ export interface RegionTime {
   readonly answer: Answer | null;
 }
 
-type Limits = Pick<Request, "signal" | "timeoutMs" | "final" | "accept">;
+type Limits = Pick<Request, "signal" | "timeoutMs" | "waitedMs" | "final" | "accept">;
 
 /** Makes one exchange at a time. */
 export class RegionTimes {
@@ -24,10 +24,17 @@ export class RegionTimes {
     this.#transport = transport;
   }
 
+  /**
+   * Makes an exchange on the connection of the request that has just ended. Node frees that connection only in the next
+   * turn of its event loop, and a new one would delay the request by a handshake.
+   */
+  async exchangeNext(limits: Limits = {}): Promise<readonly RegionTime[]> {
+    await pause(0, this.#transport.lifetime, limits.signal);
+    return this.exchange(limits);
+  }
+
   /** @throws {SynodError} if the request fails. */
   async exchange(limits: Limits = {}): Promise<readonly RegionTime[]> {
-    // Node frees a connection only in the next turn of its event loop. A new one would delay the request by a handshake.
-    await pause(0, this.#transport.lifetime, limits.signal);
     const nonce = this.#nonce.value;
     const request = { method: "GET", path: `/time/regions?t1=${nonce}`, repeatable: "reads", ...limits } as const;
     try {

@@ -39,6 +39,9 @@ export interface RunningClock {
 /** The time for each of a round's two requests, in ms. A gateway waits 1.5 s for a region that hangs. */
 const requestMs = 4000;
 
+/** The longest time from the end of one round to the end of the next, in ms. */
+const untilNextRoundMs = 75_000;
+
 /**
  * A round takes two requests, and rounds are more than a minute apart. So 60 clocks fit into the limit of 120 requests
  * a minute from one address. Rounds at this interval make checks between them needless.
@@ -54,13 +57,30 @@ const settings: Partial<TimeSettings> = {
   timeoutMs: 2 * requestMs + 1000,
 };
 
-/** @throws {SynodError} if the first round fails, or the reason of `signal`. */
+/** @throws {SynodError} if the clock is not synchronised within the client's timeout, or the reason of `signal`. */
 export async function startClock(transport: Transport, signal: AbortSignal | undefined): Promise<RunningClock> {
-  const { lifetime } = transport;
   const times = new RegionTimes(transport);
-  const first = await times.exchange({ signal, accept: requireMajority });
+  const began = performance.now();
+  for (let waitedMs = 0; waitedMs < transport.timeoutMs; waitedMs = performance.now() - began) {
+    const first = await times.exchange({ signal, waitedMs, accept: requireMajority });
+    const clock = await afterFirstRound(sourcesOf(times, first, transport.lifetime), transport.lifetime, signal);
+    const { latest, voidAfter } = clock.now();
+    if (voidAfter > latest + untilNextRoundMs) return clock;
+    // After round trips of about 2 s, the bounds are so wide that they become unknown before the next round.
+    clock.close();
+  }
+  throw new SynodError("deadline", "each request for the time took too long to synchronise a clock", {
+    retryable: true,
+  });
+}
+
+/** @throws {SynodError} if the regions disagree, or the reason of `signal`. */
+async function afterFirstRound(
+  sources: readonly TimeSource[],
+  lifetime: Lifetime,
+  signal: AbortSignal | undefined,
+): Promise<RunningClock> {
   const firstRound = withResolvers<Conclusion>();
-  const sources = sourcesOf(times, first, lifetime);
   const clock = new SynodClock({ sources, platform: usualPlatform(), settings, onRound: firstRound.resolve });
   const forget = lifetime.add(() => clock.stop());
   const close = (): void => {
@@ -102,7 +122,7 @@ function sourcesOf(times: RegionTimes, first: readonly RegionTime[], lifetime: L
     const limits = { lifetime, signal, ms: requestMs, late: () => undefined };
     // With a short timeout of its own, the transport would send copies of a slow request, which count for the limit.
     const request = { timeoutMs: Infinity, final: ["rate-limited"] } as const;
-    const ask = async () => limited(limits, (own) => times.exchange({ ...request, signal: own })).catch(() => []);
+    const ask = async () => limited(limits, (own) => times.exchangeNext({ ...request, signal: own })).catch(() => []);
     const opening = unused ?? (await ask());
     unused = null;
     return opening.length === 0 ? [] : [opening, await ask()];

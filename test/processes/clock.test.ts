@@ -13,7 +13,7 @@ afterAll(server.stop);
 
 it("50 clocks behind one address synchronise with the client's token", async () => {
   // A local server counts the requests of an address only if they have Cloudflare's header.
-  await using synod = new Synod(server.url, { token, timeout: 60, headers: { "cf-connecting-ip": "203.0.113.1" } });
+  await using synod = new Synod(server.url, { token, timeout: 100, headers: { "cf-connecting-ip": "203.0.113.1" } });
   const clocks = await Promise.all(Array.from({ length: 50 }, async () => synod.clock()));
   for (const clock of clocks) {
     const [before, { status, earliest, latest }, after] = [Date.now(), clock.now(), Date.now()];

@@ -11,7 +11,7 @@ export async function compareClocks(transport: Transport): Promise<object> {
   const { json } = await transport.send({ method: "GET", path: "/time/regions", repeatable: "reads" });
   const compared = json as ClocksJson;
   // A server before 0.6.0 refuses the parameter `t1`.
-  const times = await new RegionTimes(transport).exchange().catch(nullIf("invalid-query"));
+  const times = await new RegionTimes(transport).exchangeNext().catch(nullIf("invalid-query"));
   const regions = compared.regions.map((clock) => {
     const answer = times?.find(({ region }) => region === clock.region)?.answer;
     return answer ? { ...clock, machine: fromThisMachine(answer) } : clock;

@@ -134,6 +134,15 @@ describe("synod.clock()", () => {
     expectRight(await started(starting, 9000));
   });
 
+  it("measures again if the round trips were too long, until the timeout", async () => {
+    const gateway = Object.assign(new TimeGateway(), { linkMs: 1200 });
+    expect(await within(20_000, ofClient(gateway.fetch))).toMatchObject({ code: "deadline" });
+    const starting = ofClient(gateway.fetch);
+    expect(await within(7000, starting)).toBe("pending");
+    gateway.linkMs = 10;
+    expectRight(await started(starting));
+  });
+
   it("fails if the regions disagree, and leaves nothing running", async () => {
     const gateway = new TimeGateway();
     Object.assign(gateway.ahead, { enam: 1000, weur: 2000 });
