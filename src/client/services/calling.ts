@@ -61,6 +61,8 @@ const notConnected =
   /ECONNREFUSED|Connection ?refused|ENOTFOUND|EAI_AGAIN|dns error|CONNECT_TIMEOUT|\bconnect (E[A-Z]+|error)|bad port|CERT_|_CERT/;
 /** Node's `fetch` finds some faults of a request only when it sends the request. */
 const wrongRequest = /UND_ERR_(INVALID_ARG|NOT_SUPPORTED|REQ_CONTENT_LENGTH_MISMATCH)/;
+/** Node's `fetch` refuses such a response, although the instance works. */
+const wrongRedirect = /^(unexpected redirect|redirect count exceeded)/;
 /** Cloudflare responds with these statuses in place of a server that it cannot reach. */
 const unreachableStatuses = [521, 522, 523];
 
@@ -77,6 +79,7 @@ export async function callService(balancer: Balancer, path: string, given: Servi
   const pick = async () => balancer.pick(isUntried, isInLiveRegion, call.signal);
   let hasNewFailure = false;
   for (let instance = await pick(); instance !== undefined;) {
+    call.signal?.throwIfAborted();
     balancer.failures.noteAttempt(instance, call.timeoutMs);
     const result = await attempt(call, instance, balancer.lifetime);
     if (!("cause" in result)) {
@@ -85,6 +88,7 @@ export async function callService(balancer: Balancer, path: string, given: Servi
     }
     failed.push(result);
     hasNewFailure = balancer.failures.noteFailure(instance) || hasNewFailure;
+    call.signal?.throwIfAborted();
     const arrivals = failed.filter(({ mayHaveArrived }) => mayHaveArrived).length;
     if (call.isStreamed || arrivals === (call.isIdempotent ? mostArrivals : 1) || failed.length === mostAttempts) break;
     instance = await pick();
@@ -103,8 +107,11 @@ function callOf(path: string, given: ServiceFetchOptions) {
   checkArgument("fetch: the path", path, pathRule);
   const { signal, timeout = defaultTimeout, idempotent } = knownOptions<OwnOptions>("fetch", given, fetchRules);
   // These are read by name, because a `Request` in the place of the options has them as getters.
-  const { method = "GET", headers = {}, body = null, redirect = "manual", timeout: _, idempotent: __, ...rest } = given;
+  const { method = "GET", headers = {}, body = null, timeout: _, idempotent: __, ...rest } = given;
+  // A `Request` says `follow` although nobody has asked for that. So its getter does not count.
+  const { redirect = "manual" } = rest;
   const isStreamed = Symbol.asyncIterator in Object(body) || "getReader" in Object(body);
+  if (Reflect.get(Object(body) as object, "locked") === true) throw invalid("fetch: the body is already in use");
   const init = { ...rest, method, headers, body, redirect, ...(isStreamed && { duplex: "half" as const }) };
   try {
     void new Request("http://instance/", { ...init, body: body === null ? null : "", signal: null });
@@ -123,6 +130,19 @@ function originOf({ address, port, meta }: InstanceJson): string | null {
   return /^[\w.:-]+$/.test(address) && URL.canParse(origin) ? origin : null;
 }
 
+/** Keeps signals alive as long as a body. Node would otherwise collect an `AbortSignal.timeout` before it has fired. */
+const signalsOfBody = new WeakMap<object, readonly AbortSignal[]>();
+
+/** Calls `fetch`. The caller's signal still aborts the response's body after the call has returned. */
+async function send(url: string, { init, signal }: Call, own: AbortSignal): Promise<Response> {
+  // `AbortSignal.any` refuses the signal of a polyfill. Such a signal aborts only the call.
+  if (!(signal instanceof AbortSignal)) return fetch(url, { ...init, signal: own });
+  const either = AbortSignal.any([own, signal]);
+  const response = await fetch(url, { ...init, signal: either });
+  if (response.body) signalsOfBody.set(response.body, [signal, either]);
+  return response;
+}
+
 async function attempt(call: Call, instance: InstanceJson, lifetime: Lifetime): Promise<Response | Failure> {
   const { path, init, signal, timeoutMs: ms } = call;
   const origin = originOf(instance);
@@ -130,16 +150,16 @@ async function attempt(call: Call, instance: InstanceJson, lifetime: Lifetime): 
   const late = `no response within ${ms / 1000} s`;
   try {
     const response = await limited({ lifetime, signal, ms, late: () => late }, async (own) =>
-      // The caller's signal must still abort the response's body after the call has returned.
-      fetch(origin + path, { ...init, signal: signal === undefined ? own : AbortSignal.any([own, signal]) }),
+      send(origin + path, call, own),
     );
     if (!unreachableStatuses.includes(response.status)) return response;
     void response.body?.cancel().catch(() => undefined);
     return { instance, cause: `the status ${response.status}`, isLate: response.status === 522, mayHaveArrived: true };
   } catch (cause) {
-    signal?.throwIfAborted();
+    // The caller's own time limit counts as a failure. If it is below `timeout`, nothing else notices a hanging instance.
+    if (Reflect.get(Object(signal?.reason) as object, "name") !== "TimeoutError") signal?.throwIfAborted();
     const text = textOf(cause);
-    if (SynodError.is(cause, "closed") || isNextInterruption(cause)) throw cause;
+    if (SynodError.is(cause, "closed") || isNextInterruption(cause) || wrongRedirect.test(text)) throw cause;
     if (wrongRequest.test(text)) throw invalid(`fetch: the request is invalid: ${text}`);
     // After a redirect, the connection that failed may be the second one.
     const mayHaveArrived = init.redirect === "follow" || !notConnected.test(text);

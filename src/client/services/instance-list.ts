@@ -77,9 +77,10 @@ export class InstanceList {
     return untilAborted(transport, signal, async () => result);
   }
 
-  /** Makes the next call refresh the list. */
+  /** Makes the next call wait for a refresh, even if Synod has been slow. */
   expire(): void {
     this.#dueAt = -Infinity;
+    this.#slowUntil = -Infinity;
   }
 
   /**
@@ -153,9 +154,11 @@ export class InstanceList {
       this.warn(cause);
       give(this.#known.instances);
     };
-    const cancel = after(lateMs, () => {
+    // A Worker stops a late refresh with its request. So the next one gets more time, or the list would never change.
+    const waitMs = this.#isInDoubt && isInWorker() ? 2 * lateMs : lateMs;
+    const cancel = after(waitMs, () => {
       this.#slowUntil = performance.now() + transport.timeoutMs;
-      giveKnown(transport.late(lateMs));
+      giveKnown(transport.late(waitMs));
     });
     let isSlow = false;
     try {

@@ -170,7 +170,7 @@ export class Service {
     const reserve = withParameters(lookup, {
       region: this.#failover,
       failover: undefined,
-      consistency: consistency ?? "local",
+      consistency: consistency ?? (maxAge === 0 ? undefined : "local"),
     });
     this.#reserve = this.#failover.length === 0 ? null : new InstanceList(name, reserve, maxAge * 1000);
     const filters = Object.entries({ tags, notTags, meta: parameters.meta, regions, failover });
@@ -197,7 +197,10 @@ export class Service {
       lifetime: this.#transport.lifetime,
       failures: memory.failures,
       pick: this.#pick.bind(this),
-      expire: () => this.#list.expire(),
+      expire: () => {
+        this.#list.expire();
+        this.#reserve?.expire();
+      },
       notFound: () => this.#notFound(),
     };
     return callService(balancer, path, options);

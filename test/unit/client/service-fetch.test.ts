@@ -3,6 +3,8 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Synod, type ServiceFetchOptions } from "../../../src/client/index.ts";
 import { ScriptedServer } from "./scripted-server.ts";
@@ -155,6 +157,68 @@ describe("[S18] a request", () => {
     await expect(call("/", { signal: stop.signal })).rejects.toBe(stop.signal.reason);
     await call();
     expect(received).toEqual(["streams GET /", "streams GET /"]);
+  });
+
+  it("follows no redirect for a Request, and does not blame the instance for a refused redirect", async () => {
+    const { call, synod, received } = await serviceOf(["redirects"], ["works"]);
+    await expect(call("/", { redirect: "error" })).rejects.toThrow(TypeError);
+    const response = await synod.client.service("web").fetch("/", new Request("http://127.0.0.1:1/"));
+    expect([response.status, received]).toEqual([307, ["redirects GET /", "redirects GET /"]]);
+  });
+
+  it("that follows redirects is not repeated, because the refused connection may be its second", async () => {
+    const { call } = await serviceOf(["refuses"], ["works"]);
+    await expect(call("/", { method: "POST", redirect: "follow" })).rejects.toMatchObject({ outcome: "unknown" });
+  });
+
+  it("with a used body or a polyfill's signal does not count against the instance", async () => {
+    const { call } = await serviceOf(["works"], ["fails"]);
+    const body = new Blob(["a"]).stream();
+    body.getReader();
+    await expect(call("/", { method: "POST", body })).rejects.toMatchObject({ code: "invalid-argument" });
+    const signal = Object.assign(new EventTarget(), { aborted: false, throwIfAborted: () => undefined });
+    expect((await call("/", { signal: signal as unknown as AbortSignal })).status).toBe(200);
+  });
+
+  it.each([
+    ["TimeoutError", "works"],
+    ["AbortError", "hangs"],
+  ])("that its signal ends with a %s is followed by a pick of the instance that %s", async (name, next) => {
+    const { call, received, synod } = await serviceOf(["hangs"], ["works"]);
+    const [stop, reason] = [new AbortController(), new DOMException("ended", name)];
+    const calling = call("/", { signal: stop.signal });
+    while (received.length === 0) await new Promise(setImmediate);
+    stop.abort(reason);
+    await expect(calling).rejects.toBe(reason);
+    await expect(call("/", { signal: stop.signal })).rejects.toBe(reason);
+    expect(await synod.client.service("web").pick()).toMatchObject({ instance: next });
+  });
+
+  it("has a body that AbortSignal.timeout still aborts after a garbage collection", async () => {
+    const { call } = await serviceOf(["streams"]);
+    setFlagsFromString("--expose-gc");
+    const reading = call("/", { signal: AbortSignal.timeout(300) }).then(async (response) => {
+      setImmediate(runInNewContext("gc") as () => void);
+      return response.text();
+    });
+    await expect(reading).rejects.toMatchObject({ name: "TimeoutError" });
+  });
+
+  it("that tries a failed instance again keeps other calls away, until it succeeds", async () => {
+    const { call, list, synod } = await serviceOf(["works"], ["fails"]);
+    vi.useFakeTimers({ toFake: ["performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    for (const instance of list.instances.slice(0, 1)) synod.client.service("web").avoid(instance);
+    vi.advanceTimersByTime(5000);
+    const { promise: trial, resolve } = Promise.withResolvers<Response>();
+    const sending = vi.fn(fetch).mockReturnValueOnce(trial);
+    vi.stubGlobal("fetch", sending);
+    const trying = call();
+    while (sending.mock.calls.length === 0) await new Promise(setImmediate);
+    expect((await call()).status).toBe(500);
+    resolve(new Response());
+    await trying;
+    expect((await call()).status).toBe(200);
   });
 
   it.each([

@@ -111,6 +111,45 @@ describe("[S16] the list of instances", () => {
     expect(await within(0, web.instances())).toHaveLength(1);
   });
 
+  it("in a Worker follows lookups that take 1.2 s, although each ends with its caller's request", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const { owner, web, link } = await withCaller();
+    await web.instances();
+    await add(owner, 2);
+    await pass(2000);
+    link.network = never;
+    expect(await within(1000, web.instances())).toHaveLength(1);
+    link.network = async (_, send) => pause(1200).then(send);
+    expect(await within(1200, web.instances())).toHaveLength(2);
+  });
+
+  it("is awaited after a slow lookup if all known instances have failed", async () => {
+    const { owner, web, link } = await withCaller({ maxAge: 30 });
+    link.network = async (_, send) => pause(1200).then(send);
+    await within(1200, web.instances());
+    link.network = async (_, send) => pause(100).then(send);
+    await add(owner, 2);
+    vi.stubGlobal("fetch", async (url: string) => new Response(null, { status: url.endsWith(":1/") ? 521 : 200 }));
+    expect(await within(100, web.fetch("/"))).toMatchObject({ status: 200 });
+  });
+
+  it("with maxAge 0 and failover never comes from one region alone", async () => {
+    const { web, requests } = await withCaller({ maxAge: 0, failover: ["oc"] });
+    await web.pick();
+    expect(requests.filter(isLocal)).toEqual([]);
+  });
+
+  it("is not replaced by an older list of the nearest region", async () => {
+    const { web, link } = await withCaller();
+    await web.instances();
+    const behind = { index: 0, revision: 0, instances: [] };
+    link.network = async (request) => (isLocal(request) ? Response.json(behind) : never());
+    for (const _ of [1, 2, 3]) {
+      await pass(20_000);
+      expect(await within(1000, web.instances())).toHaveLength(1);
+    }
+  });
+
   const noQuorum: Network = async () =>
     Response.json(problemOf(503, "no-quorum"), { status: 503, headers: { "retry-after": "20" } });
 
