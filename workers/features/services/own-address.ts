@@ -25,6 +25,9 @@ export function addressIn(headers: Headers): string | undefined {
   throw new Problem("invalid-header", "the header If-Address must be an address and a port, such as 10.0.0.5:8080");
 }
 
+/** Ignores letter case, and the brackets around an IPv6 address. */
+const plain = (address: string): string => address.toLowerCase().replace(/^\[(.*)\]/, "$1");
+
 /** @returns a refusal for each instance that is stored with another address. @throws {Problem} if a read fails. */
 export async function replacedAmong(
   context: RequestContext,
@@ -40,7 +43,7 @@ export async function replacedAmong(
     if (answer instanceof Problem) throw asFailureOfWrite(answer);
     assert(answer?.result.type === "entry", "a read is answered with its result");
     const record = answer.result.entry === null ? null : decodeInstance(answer.result.entry.value);
-    if (record === null || `${record.address}:${record.port}` === one.ifAddress) continue;
+    if (record === null || plain(`${record.address}:${record.port}`) === plain(one.ifAddress ?? "")) continue;
     const detail = `another process has registered the instance ${one.ref.instance} with another address or port`;
     replaced.set(one, new Problem("instance-elsewhere", detail));
   }

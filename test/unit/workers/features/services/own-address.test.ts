@@ -29,6 +29,12 @@ it.each([
   expect((await gateway.send("GET", path)).status).toBe(status === 200 ? 404 : 200);
 });
 
+it("[S15] If-Address may have an IPv6 address in brackets and in capitals", async () => {
+  const gateway = new ConsulGateway();
+  await gateway.send("PUT", path, { address: "::ffff:7f00:1", port: 1 }, json);
+  expect((await gateway.send("DELETE", path, undefined, { "if-address": "[::FFFF:7F00:1]:1" })).status).toBe(200);
+});
+
 it("[S15] a removal spares a successor that registers between its reads and its write", async () => {
   const gateway = await registered();
   const { store } = gateway;
