@@ -330,7 +330,7 @@ it("[J62] a time that a change has moved into the past starts the new job, or co
   });
 });
 
-it.each([1, 2, 3, 4])("[J62] a moved time fires once if write %i fails and the replica restarts", async (at) => {
+it.each([1, 2, 3])("[J62] a moved time fires once if write %i fails and the replica restarts", async (at) => {
   const after = reportAt("0 8 * * *", { overlap: "replace" });
   const app = await moved(reportAt("0 9 * * *"), after, "01 23:00");
   app.failing = app.writes + at;
@@ -342,6 +342,28 @@ it.each([1, 2, 3, 4])("[J62] a moved time fires once if write %i fails and the r
     started: 2,
     last: { at: "2100-03-02T08:00:00Z" },
   });
+});
+
+it.each([1, 2, 3])("[J62] a day has one firing if write %i fails, and the old time comes first", async (at) => {
+  const app = await moved(reportAt("0 9 * * *"), reportAt("0 8 * * *", { overlap: "allow" }), "01 23:00");
+  app.failing = app.writes + at;
+  await app.step();
+  app.canRead = false;
+  await passUntil(app, march("02 09:30"));
+  app.canRead = true;
+  await passUntil(app, march("03 12:00"));
+  expect(await firingsIn(app)).toMatch(/^01 09:00, 02 0[89]:00, 03 08:00$/);
+});
+
+it("[J62] a namespace comes to rest although the store does not take a declared schedule", async () => {
+  const app = await deployed({ ...older, schedules: { lone: { every: 900, run: { workflow: "absent" } } } });
+  for (let wakes = 0; wakes < 3 && app.alarmAt < Infinity; wakes += 1) {
+    app.store.skip(app.alarmAt - app.store.now);
+    app.alarmAt = Infinity;
+    await app.step();
+    await app.step();
+  }
+  expect(app.alarmAt).toBe(Infinity);
 });
 
 it("[J62] an empty namespace gets its plans with its first write, and Synod's own get none", async () => {

@@ -73,10 +73,11 @@ function beforeMove(entry: Entry, plan: SetCommand, now: number): ScheduleComman
   const settings = { ...plan.settings, cron: record.cron, zone: record.zone };
   if (!sameValue(record, { ...record, ...settings })) return { ...plan, settings };
   const fire = { type: "fire", schedule, seen: entry.modRevision } as const;
-  if (record.next !== moved) return { ...fire, times: [], settledTo: record.settledTo, next: moved };
-  const due = planOrWait(record, upTo, 1);
-  // A pattern that this machine cannot read must not block its own replacement.
-  return due.next === null ? null : { ...fire, ...due };
+  // The next time comes from the new pattern, so the dropped time cannot fire too, even if the change is delayed.
+  const due = planOrWait({ ...record, ...plan.settings, next: moved }, upTo, 1);
+  if (due.times.length > 0 || record.next === moved) return { ...fire, ...due };
+  // The store records a time as missed only if that time was the next one.
+  return { ...fire, times: [], settledTo: record.settledTo, next: moved };
 }
 
 export function planChanges(store: Pick<Store, "get" | "list">, plans: Plans, now: number): PlanChanges {
