@@ -66,6 +66,8 @@ export class Pusher {
   /** The claims on their way with the store's revision at their start, and the running deliveries. */
   readonly #claims = new Map<Claim, number>();
   readonly #running = new Set<Attempt>();
+  /** J94: the record keys of the jobs whose last call has failed before their handler began. */
+  readonly #lost = new Set<string>();
   #turn: Promise<unknown> = Promise.resolve();
   #renewal: Promise<void> | undefined;
   #beat: { readonly everyMs: number; readonly cancel: () => void } | null = null;
@@ -285,7 +287,14 @@ export class Pusher {
   async #deliverToHandler(job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate> {
     const [{ handlers }, source] = [this.#platform, this.#handled?.sourceOf(job.queue) ?? null];
     if (handlers === undefined || source === null) return { type: "released" };
-    const update = await handlers.deliver(source, job, stop);
+    const key = recordKey(job.queue, job.job);
+    const wasLost = this.#lost.delete(key);
+    const noteLost = (): boolean => {
+      this.#lost.add(key);
+      this.#handled?.refused(job.queue);
+      return !wasLost;
+    };
+    const update = await handlers.deliver(source, { ...job, noteLost }, stop);
     if (update.type === "refused") this.#handled?.refused(job.queue);
     return update;
   }

@@ -272,6 +272,17 @@ it("[J94] calls that keep failing are repeated ever more slowly, and none starts
   expect(await asks[0]?.("begin")).toBe(false);
 });
 
+it("[J94] lost calls do not hold a queue back until its long jobs have ended", async () => {
+  const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 1 } })];
+  worker.respond = async (stopped) => {
+    if ([2, 3].includes(worker.runs)) throw new Error("Network connection lost.");
+    return stopped().then(() => Response.json(null));
+  };
+  const added = jobs.add({}, {}, {});
+  await replicasOf(jobs, worker).pass(5000);
+  expect(added.map((job) => jobs.job(job).state)).toEqual(["running", "running", "running"]);
+});
+
 it("[J94] a call that never arrives uses no attempt", async () => {
   const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 1 } })];
   worker.respond = async () => (worker.runs > 1 ? Response.json(1) : new Promise(() => undefined));
