@@ -157,6 +157,7 @@ export class Replica extends DurableObject<Bindings> {
   }
 
   async place(): Promise<string> {
+    this.#chain.called();
     return JSON.stringify({
       dataCentre: await dataCentre(this.env.SYNOD_TRACE_URL),
       ...exhaustedLimits(Date.now()),
@@ -181,6 +182,7 @@ export class Replica extends DurableObject<Bindings> {
 
   /** Accepts a WebSocket from the gateway: `/watch/{namespace}/{region}?` and the encoded watch. */
   override fetch(request: Request): Response {
+    this.#chain.called();
     const { pathname, search } = new URL(request.url);
     const [, route, namespace = "", region = ""] = pathname.split("/");
     const decoded = decodeClientRequest(decodeURIComponent(search.slice(1)));
