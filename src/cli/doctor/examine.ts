@@ -60,7 +60,9 @@ export const isMisdirected = ({ code, status }: SynodError): boolean =>
 
 /** An app's own error for an unknown path can look like Synod's. */
 const pathAdvice = (url: string): string =>
-  new URL(url).pathname === "/" ? addressAdvice : "Pass the URL of the deployment without a path.";
+  new URL(url).pathname === "/"
+    ? addressAdvice
+    : "Check the path of the URL. Synod inside an app has a path such as /synod, and a separate Synod has none.";
 
 export function findingOf(error: unknown, advice: string = platformAdvice): Finding {
   if (!SynodError.is(error)) throw error;

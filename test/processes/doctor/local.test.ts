@@ -140,7 +140,12 @@ it("tells a wrong address from a wrong command line, and prints no credentials",
   expect(foreign).toMatchObject({ code: 2, findings: { connection: { result: "failed" } } });
   expect(withPath).toMatchObject({
     code: 2,
-    findings: { connection: { advice: "Pass the URL of the deployment without a path." } },
+    findings: {
+      connection: {
+        advice:
+          "Check the path of the URL. Synod inside an app has a path such as /synod, and a separate Synod has none.",
+      },
+    },
   });
   expect(withoutPath?.findings["connection"]?.advice).toContain("https://my-app.example/synod");
   expect(wrong[2]?.stderr).toContain("the url must have no query or fragment");
