@@ -22,12 +22,14 @@ interface Scene {
   readonly replica?: Partial<CallingReplica> | null;
   readonly restarts?: boolean;
   readonly data?: unknown;
+  readonly lease?: number;
 }
 
-/** Runs the handler with a lease of 30 s. Its replica restarts after 1 s. */
-async function run(handler: JobHandler, { script = accepted, replica, restarts = true, data = null }: Scene = {}) {
+/** Runs the handler with a lease of 30 s by default. Its replica restarts after 1 s. */
+async function run(handler: JobHandler, scene: Scene = {}) {
+  const { script = accepted, replica, restarts = true, data = null, lease = 30 } = scene;
   const [server, gone, onFailure] = [scripted(script), new AbortController(), vi.fn<() => void>()];
-  const push = { ...name, attempt: 1, data, checkpoint: null, lease: 30 };
+  const push = { ...name, attempt: 1, data, checkpoint: null, lease };
   // As for a server of 0.4.0, which confirms nothing.
   const usual = {
     stop: new AbortController().signal,
@@ -112,6 +114,12 @@ it.each([
   [null, 3000],
 ])("[J71] a handler stops before its lease can end if no renewal is answered: %j", async (replica, ms) => {
   expect(await abortedAfter({ replica, script: silent })).toBeCloseTo(ms, -1);
+});
+
+it.each([{}, null])("[J71] a handler stops before a short lease can end if Synod falls silent: %j", async (replica) => {
+  const silentAt = Date.now() + 1100;
+  const script: Script = (...request) => (Date.now() < silentAt ? accepted : silent)(...request);
+  expect(await abortedAfter({ replica, script, lease: 10 })).toBeCloseTo(8000, -1);
 });
 
 it.each([{}, null])("[J71] a handler learns within a second that its attempt has ended: %j", async (replica) => {
