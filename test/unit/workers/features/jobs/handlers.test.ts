@@ -269,7 +269,8 @@ it("[J94] calls that keep failing are repeated ever more slowly, and none starts
   await replicasOf(jobs, Object.assign(new Worker({ q: { attempts: 1 } }), { run })).pass(300_000);
   expect(jobs.job(job)).toMatchObject({ state: "waiting", attempts: 0 });
   expect(asks.length).toBeLessThan(12);
-  expect(await asks[0]?.("begin")).toBe(false);
+  const [mayBegin] = await Promise.all([asks[0]?.("begin"), vi.advanceTimersByTimeAsync(10)]);
+  expect(mayBegin).toBe(false);
 });
 
 it("[J94] lost calls do not hold a queue back until its long jobs have ended", async () => {
