@@ -8,6 +8,7 @@ import { endpoints } from "../../../workers/compat/consul/routes.ts";
 import { routes } from "../../../workers/routes.ts";
 import { freshNamespace, get, jsonIn, problemIn, send } from "../api.ts";
 import { expectDeclared } from "../declared.ts";
+import releasedDoors from "./released-doors.json" with { type: "json" };
 
 const named = routes.map((route) => ({ name: `${route.method} ${route.path}`, route }));
 
@@ -66,6 +67,7 @@ it("GET / lists every route, and keeps `doors`", async () => {
   expect(index["doors"]).toMatchObject({
     "/kv/{key}?revision=&lease=&ttl=": expect.stringContaining("PUT: ") as unknown,
   });
+  expect(Object.keys(index["doors"] as object)).toEqual(expect.arrayContaining(releasedDoors));
 });
 
 describe("of several faults in a request", () => {

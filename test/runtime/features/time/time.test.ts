@@ -59,6 +59,8 @@ describe("GET /time", () => {
 
 describe("GET /time/regions", () => {
   it("returns the caller's t1, and each region's t2 and t3", async () => {
+    // Wakes the clocks, because a request with t1 does not wait long for the last one.
+    await get("/time/regions");
     const t1 = Date.now();
     const answer = await jsonIn(await get(`/time/regions?t1=${t1}`));
     const t4 = Date.now();
@@ -139,7 +141,7 @@ describe("GET /", () => {
     const index = await get("/");
     expect(await jsonIn(index)).toMatchObject({
       name: "synod",
-      doors: { "/time/regions?t1=": expect.any(String) as unknown },
+      doors: { "/time/regions": expect.any(String) as unknown },
     });
     expect((await get("/ns/team-1")).status).toBe(200);
     expect((await send("HEAD", "/")).status).toBe(200);

@@ -13,6 +13,28 @@ const others = {
   "/ns/{namespace}/…": "any of these routes in another namespace; without it: default",
 };
 
+/** A key of `doors` changes when its route gains a parameter. Programs may still read these keys of earlier releases. */
+const formerKeys: readonly string[] = [
+  "/backup?cursor=&replica=",
+  "/decisions/{id}",
+  "/decisions?prefix=&limit=&cursor=",
+  "/elections/{name}",
+  "/jobs/{id}?wait=",
+  "/kv/{key}?revision=&lease=",
+  "/kv?prefix=&limit=&cursor=&revision=",
+  "/queues/{queue}",
+  "/queues/{queue}/jobs?state=&key=&limit=&cursor=&wait=",
+  "/queues/{queue}/jobs?state=&limit=&cursor=",
+  "/queues/{queue}?wait=",
+  "/queues?ages=&limit=&cursor=",
+  "/restore/acceptors",
+  "/runs/{id}?wait=",
+  "/services?prefix=&limit=&cursor=",
+  "/time/regions",
+  "/watch?key=&prefix=&from=&to=&revision=&place=&events=&previous=",
+  "/workflows/{workflow}/runs?state=&limit=&cursor=",
+];
+
 const indexSchema = named(
   "Index",
   fields({
@@ -54,11 +76,15 @@ function addressOf(routes: readonly Route[]): string {
   return `${publicPath(routes[0]?.path ?? "")}${query === "" ? "" : `?${query}`}`;
 }
 
+const withoutQuery = (address: string): string => address.replace(/\?.*/, "");
+
 function indexOf(all: readonly Route[]): Json<typeof indexSchema> {
   const routes = all.map(({ id, method, path, about }) => ({ id, method, path: publicPath(path), about }));
-  const listed = [...byPath(all.filter((one) => one !== indexRoute)).values()].map((same) => {
+  const listed = [...byPath(all.filter((one) => one !== indexRoute)).values()].flatMap((same) => {
     const description = same.map(({ method, about }) => `${method}: ${about}`).join(". ");
-    return [addressOf(same), description] as const;
+    const address = addressOf(same);
+    const former = formerKeys.filter((key) => withoutQuery(key) === withoutQuery(address));
+    return [address, ...former].map((key) => [key, description] as const);
   });
   return { name: "synod", version, routes, doors: { ...Object.fromEntries(listed), ...others } };
 }
