@@ -3,6 +3,7 @@ import { decisionLimits } from "../support/limits/decisions.ts";
 import { Hash } from "../support/hash.ts";
 import { requestLimits } from "../support/limits/requests.ts";
 import { problem, SynodError } from "./error.ts";
+import { warnOnce } from "./errors/warning.ts";
 import type { DecisionJson, DecisionPageJson, DecisionResultJson } from "./json-types.ts";
 import { bytesFrom, decodeValue, Value, valueFields, type Bytes } from "./keys/value.ts";
 import { pause } from "./lifetime/limited.ts";
@@ -38,7 +39,7 @@ export interface DecideOptions extends CallOptions {
   /**
    * Names the proposal, so that you can repeat a call that has failed or was interrupted. If the proposal was chosen,
    * each call with the same key, value and API token gets `yours: true`. So competing clients must use different keys.
-   * A call with the chosen proposal's key and another value fails with `idempotency-key-reused`. Default: a random key.
+   * A call with the same key and another value is another proposal. Default: a random key.
    */
   readonly idempotencyKey?: string | undefined;
 }
@@ -73,12 +74,18 @@ const unsharedMs = 60_000;
 /** The least time between two requests of a waiting call, in ms. It applies if the server does not wait. */
 const pollMs = 1_000;
 
-/** Takes a number as its digits, and null as no value. */
-const optionalText: Rule = [
-  is.string[0],
-  is.string[1],
-  (value) => (typeof value === "number" ? String(value) : (value ?? undefined)),
-];
+/** Takes a number as its digits. Another type only causes a warning, because 0.5.0 ignored an option of this name. */
+function lenientText(name: string): Rule {
+  const convert = (value: unknown): string | undefined => {
+    if (typeof value === "string" || typeof value === "number" || typeof value === "bigint") return String(value);
+    if (value !== undefined && value !== null) warnOnce(`${name} is ignored, because it is not a string`);
+    return undefined;
+  };
+  return [is.string[0], is.string[1], convert];
+}
+
+const decideRules = { ...callRules, idempotencyKey: lenientText("decide: idempotencyKey") };
+const listRules = { ...callRules, prefix: is.string, after: lenientText("decisions: after") };
 
 export class Decisions {
   readonly #transport: Transport;
@@ -90,14 +97,21 @@ export class Decisions {
     this.#sharing = new Sharing(transport, undefined);
   }
 
-  /** The proposal has the same idempotency key in every request, so `yours` is right whichever request has won. */
   async propose(id: string, value: Bytes, given: DecideOptions): Promise<Decision> {
-    const { signal, idempotencyKey: key } = knownOptions("decide", given, {
-      ...callRules,
-      idempotencyKey: optionalText,
-    });
+    const { signal, idempotencyKey: key } = knownOptions("decide", given, decideRules);
+    try {
+      return await this.#propose(id, value, key ? sendableKey(key) : newIdentity(), signal);
+    } catch (error) {
+      if (!key || !SynodError.is(error, "idempotency-key-reused")) throw error;
+      // Another value was chosen with this key. A new proposal learns that value, and needs no permission to read.
+      return this.#propose(id, value, newIdentity(), signal);
+    }
+  }
+
+  /** The proposal has the same idempotency key in every request, so `yours` is right whichever request has won. */
+  async #propose(id: string, value: Bytes, idempotencyKey: string, signal: AbortSignal | undefined): Promise<Decision> {
     const [bytes, path] = [bytesFrom(value, "the value", remedies.value), pathOf(id)];
-    const [idempotencyKey, began] = [key ? sendableKey(key) : newIdentity(), performance.now()];
+    const began = performance.now();
     /** Whether an earlier request may have made the proposal. A later refusal then proves nothing (G7). */
     let isInDoubt = false;
     let wasAlone = false;
@@ -158,8 +172,7 @@ export class Decisions {
   }
 
   async *list(given: DecisionListOptions): AsyncGenerator<ListedDecision, void> {
-    const rules = { ...callRules, prefix: is.string, after: optionalText };
-    const { signal, prefix, after } = knownOptions("decisions", given, rules);
+    const { signal, prefix, after } = knownOptions("decisions", given, listRules);
     const query = { prefix: inQuery(prefix), after: inQuery(after) };
     for await (const { decisions } of readPages<DecisionPageJson>(this.#transport, route.path, { signal }, query))
       yield* decisions.map((json) => Object.assign(chosenIn(json), { id: json.id }));

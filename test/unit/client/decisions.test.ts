@@ -50,6 +50,8 @@ describe("proposals", () => {
     ["order 7", true],
     ["ü".repeat(200), true],
     [7, true],
+    [7n, true],
+    [{ order: 7 }, false],
     ["", false],
     [null, false],
   ])("send a valid key in place of another (%#)", async (key, isStable) => {
@@ -59,6 +61,13 @@ describe("proposals", () => {
     const [first, second, other] = server.requests.flatMap(keysOf);
     expect(first).toMatch(/^[!-~]{1,128}$/);
     expect([first === second, first === other]).toEqual([isStable, false]);
+  });
+
+  it("lose if another value was chosen with their key", async () => {
+    const server = scripted(refuse(422, "idempotency-key-reused"), () => chosen("first", false));
+    const decision = await within(0, server.client.decide("a", "second", { idempotencyKey: "run-1" }));
+    expect(decision).toMatchObject({ value: "first", yours: false });
+    expect(server.requests.map(({ key }) => key === "run-1")).toEqual([true, false]);
   });
 
   it("are split into requests of the size that the server takes", async () => {
