@@ -36,7 +36,7 @@ export interface RunningClock {
   [asyncDispose](): Promise<void>;
 }
 
-/** The time for each of a round's two requests, in ms. A gateway waits 1.5 s for a region that hangs. */
+/** The time for each of a round's two requests, in ms. A gateway waits up to 1.5 s for the regions. */
 const requestMs = 4000;
 
 /** The longest time from the end of one round to the end of the next, in ms. */

@@ -26,6 +26,11 @@ export const timeLimits = {
    * the clock.
    */
   timeRounds: 4,
+  /**
+   * How long `/time/regions` with `t1` waits for further regions once a majority agrees, in ms. It is longer than a round
+   * trip to the other side of the earth.
+   */
+  timeRestMs: 400,
   /** The pause before a clock object tries again to find out in which data centre it runs, in ms. */
   locationAgainMs: 60_000,
   /** How long a gateway that found its own clock wrong refuses time requests before it checks again, in ms. */

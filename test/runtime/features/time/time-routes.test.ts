@@ -1,4 +1,5 @@
 /** Tests the time API: NTP packets, WebSockets, rate limits and suspect clocks. */
+import { createExecutionContext } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { afterEach, describe, expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
@@ -6,8 +7,9 @@ import { decodePacket, encodePacket, kissCode, type NtpPacket } from "../../../.
 import { secondsFromShort, toUnixMs } from "../../../../src/time/timestamps.ts";
 import { Budget, mayAsk, spend, type Bucket } from "../../../../workers/http/permissions/time-rate-limit.ts";
 import { Lru } from "../../../../src/support/memory/lru.ts";
+import gateway from "../../../../workers/gateway.ts";
 import { isolateMemory } from "../../../../workers/replica-client/memory.ts";
-import { measureRegions } from "../../../../workers/features/time/routes/regions.ts";
+import { measureRegions, measureRegionsOnce } from "../../../../workers/features/time/routes/regions.ts";
 import { ownReading, regionReading } from "../../../../workers/features/time/routes/reading.ts";
 import { expectProblem, get, jsonIn, send } from "../../api.ts";
 import { ClientEnd, upgrade } from "../../sockets.ts";
@@ -181,6 +183,17 @@ describe("a rate", () => {
     expect(ofRegion.status).toBe(200);
   });
 
+  it("has no count for a region that does not exist", async () => {
+    const keys: string[] = [];
+    const limit = async ({ key }: { readonly key: string }) => ({ success: keys.push(key) > 0 });
+    const statuses: number[] = [];
+    for (const region of ["weur", "WEUR", "weur%20", "apac", "made-up"]) {
+      const request = new Request(`http://synod.test/time?region=${region}`, { headers: { "cf-connecting-ip": "a" } });
+      statuses.push((await gateway.fetch(request, { ...env, TIME_RATE: { limit } }, createExecutionContext())).status);
+    }
+    expect([statuses, keys]).toEqual([[200, 400, 400, 400, 400], ["a weur"]]);
+  });
+
   it("is counted by this isolate where the platform counts nothing", async () => {
     const buckets = new Lru<Bucket>(2);
     for (let i = 0; i < limits.time.timeBurst; i += 1) expect(mayAsk(buckets, "a", 0)).toBe(true);
@@ -253,6 +266,27 @@ describe("measureRegions", () => {
     expect(alone.answer).toMatchObject({ leap: 3, agreed: null, refusal: "too-few-answers" });
     expect(judged(alone.answer.regions)).toEqual([true, false, false]);
     expect((await measured({})).answer).toMatchObject({ leap: 3, agreed: null, refusal: "no-answers" });
+  });
+
+  it.each([
+    ["gives a late region little time once a majority agrees", 0, [true, true, false]],
+    ["waits for a late region while the others disagree", 5000, [true, false, true]],
+  ])("with t1, %s", async (_, enamAhead, expected) => {
+    const [now, late] = [Date.now(), Promise.withResolvers<void>()];
+    const context = contextWith(() => ({
+      call: async (_port, { region }) => {
+        if (region === "weur") await late.promise;
+        const stamp = region === "enam" ? now + enamAhead : now;
+        return JSON.stringify({ region, dataCentre: "X", t2: stamp, t3: stamp });
+      },
+    }));
+    const after: typeof context.after = (ms, then) => {
+      expect(ms).toBe(limits.time.timeRestMs);
+      return context.after(0, then);
+    };
+    if (enamAhead > 0) context.after(20, late.resolve);
+    const answer = await measureRegionsOnce({ ...context, clock: () => now, after });
+    expect(judged(answer.regions)).toEqual(expected);
   });
 
   it("notices when the gateway's own clock is the wrong one, and stops telling the time", async () => {

@@ -27,6 +27,12 @@ interface Best {
   readonly rounds: number;
 }
 
+interface Measured {
+  readonly region: LocationHint;
+  /** Null if the region has not answered. */
+  readonly best: Best | null;
+}
+
 const ticks = { own: tickMs, theirs: tickMs };
 
 /** The most precise of several readings. They are sequential, because parallel ones would delay each other. */
@@ -43,21 +49,50 @@ async function bestOf(context: RequestContext, region: LocationHint, rounds: num
   return best;
 }
 
-export async function measureRegions(context: RequestContext, rounds: number = limits.time.timeRounds) {
-  const { regions, home } = context.config;
-  const measured = await Promise.all(
-    regions.map(async (region) => ({ region, best: await bestOf(context, region, rounds) })),
+export async function measureRegions(context: RequestContext) {
+  const measure = async (region: LocationHint): Promise<Measured> => ({
+    region,
+    best: await bestOf(context, region, limits.time.timeRounds),
+  });
+  return comparisonOf(context, await Promise.all(context.config.regions.map(measure)));
+}
+
+/**
+ * For a caller that measures the round trip, which further readings would only lengthen. Once a majority agrees, the
+ * other regions get little time, so that a hanging region hardly delays the caller.
+ */
+export async function measureRegionsOnce(context: RequestContext) {
+  const { regions } = context.config;
+  const measured = regions.map((region): Measured => ({ region, best: null }));
+  const rest = Promise.withResolvers<void>();
+  let cancel = undefined as (() => void) | undefined;
+  const all = Promise.all(
+    regions.map(async (region, at) => {
+      measured[at] = { region, best: await bestOf(context, region, 1) };
+      if ("agreed" in selectionOf(measured)) cancel ??= context.after(limits.time.timeRestMs, rest.resolve);
+    }),
   );
-  const answered = measured.flatMap(({ region, best }) => (best === null ? [] : [{ region, best }]));
-  // Each region votes with the interval in which UTC can lie: its measured lead, widened by the assumed error.
-  const votes = answered.map(({ best }) => widened(best.lead, rootDispersionMs));
-  const selected = select(votes, regions.length);
+  context.afterwards(all);
+  await Promise.race([all, rest.promise]);
+  cancel?.();
+  return comparisonOf(context, measured);
+}
+
+/** Each region that has answered votes with the interval in which UTC can lie: its lead, widened by the assumed error. */
+function selectionOf(measured: readonly Measured[]): ReturnType<typeof select> {
+  const votes = measured.flatMap(({ best }) => (best === null ? [] : [widened(best.lead, rootDispersionMs)]));
+  return select(votes, measured.length);
+}
+
+function comparisonOf(context: RequestContext, measured: readonly Measured[]) {
+  const answered = measured.filter(({ best }) => best !== null);
+  const selected = selectionOf(measured);
   const agreed = "agreed" in selected ? selected.agreed : null;
   const truechimers = new Set("truechimers" in selected ? selected.truechimers.map((at) => answered[at]?.region) : []);
   const ownTrue = agreed === null ? null : judgeOwn(context, agreed);
   return {
     dataCentre: context.dataCentre(),
-    region: home,
+    region: context.config.home,
     now: context.clock(),
     ...quality,
     leap: agreed === null || ownTrue === false ? 3 : 0,

@@ -25,7 +25,7 @@ import {
   stampParameter,
 } from "./request.ts";
 import type { TimeRequest } from "./request.ts";
-import { measureRegions } from "./regions.ts";
+import { measureRegions, measureRegionsOnce } from "./regions.ts";
 import { clocksSchema, keySetSchema, timeSchema } from "./schemas.ts";
 import { openTimeSocket } from "./socket.ts";
 
@@ -280,8 +280,7 @@ async function regions(call: Call<typeof regionsRoute>): Responds<typeof regions
   const t1 = query.get(stampParameter);
   await spendOne(call);
   if (t1 === null) return jsonResponse(await measureRegions(context), 200, uncached);
-  // The caller measures the round trip, and further readings would only lengthen it.
-  const measured = await measureRegions(context, 1);
+  const measured = await measureRegionsOnce(context);
   return jsonResponse({ t1, t2: arrived, t3: measured.now, ...measured }, 200, uncached);
 }
 
