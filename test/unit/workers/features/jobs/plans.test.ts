@@ -265,6 +265,16 @@ it.each(["PUT /kv/a", "GET /schedules"])(
   },
 );
 
+it("[J62] a request that writes nothing makes a replica with old code wake once more", async () => {
+  const app = await deployed(older);
+  await app.deploy(older).step();
+  const { store } = app.store.driver;
+  const { revision } = store;
+  app.alarmAt = Infinity;
+  await app.keepers.get(keeperAmong(regions))?.check();
+  expect([store.revision, app.alarmAt]).toEqual([revision, app.store.now + limits.jobs.codeUpdateMs]);
+});
+
 const reportAt = (cron: string, more: object = {}): object => ({
   schedules: { report: { cron, zone: "UTC", job: { queue: "report" }, ...more } },
 });
