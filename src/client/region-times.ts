@@ -38,13 +38,15 @@ export class RegionTimes {
     const nonce = this.#nonce.value;
     const request = { method: "GET", path: `/time/regions?t1=${nonce}`, repeatable: "reads", ...limits } as const;
     try {
-      const { json, sent } = await this.#transport.send(request);
+      // A cache may answer a retry with the response to the first attempt, so the round trip begins with that attempt.
+      const sent = performance.now();
+      const { json } = await this.#transport.send(request);
       const received = performance.now();
       const clocks = json as ClocksJson;
       if (clocks.t1 !== nonce) {
         throw new SynodError("not-synod", "the time is the response to another request: check for caches");
       }
-      return this.#nonce.isReplayed(clocks.now) ? await this.exchange(limits) : timesIn(clocks, sent.steady, received);
+      return this.#nonce.isReplayed(clocks.now) ? await this.exchange(limits) : timesIn(clocks, sent, received);
     } catch (error) {
       this.#nonce.renew();
       throw error;

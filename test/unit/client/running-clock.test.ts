@@ -93,6 +93,18 @@ describe.each([
   it("takes no response from a cache", async () => {
     await expectRightFor(4, [await started(start(new TimeGateway().cached()))]);
   });
+
+  it("takes no response that a cache has kept after it was lost", async () => {
+    const [cached, lost] = [new TimeGateway().cached(), new Set<string | null>()];
+    const losingFirst: Send = async (address) => {
+      const [response, { searchParams }] = [await cached(address), new URL(address)];
+      if (!searchParams.has("t1") || lost.has(searchParams.get("region"))) return response;
+      lost.add(searchParams.get("region"));
+      await new Promise((resolve) => setTimeout(resolve, 500));
+      throw new TypeError("the connection was reset");
+    };
+    await expectRightFor(1, [await started(start(losingFirst), 20_000)]);
+  });
 });
 
 describe("synod.clock()", () => {
@@ -123,6 +135,11 @@ describe("synod.clock()", () => {
   it("names the status of a refusal", async () => {
     const { client } = scripted(refuse(401, "unauthorized"));
     expect(await within(100, client.clock())).toMatchObject({ code: "unauthorized", status: 401 });
+  });
+
+  it("refuses the response to another request", async () => {
+    const starting = ofClient(async () => new TimeGateway().fetch(`${url}/time/regions?t1=other`));
+    expect(await within(1000, starting)).toMatchObject({ code: "not-synod" });
   });
 
   it("waits for a majority of the regions", async () => {

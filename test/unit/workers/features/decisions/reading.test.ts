@@ -152,6 +152,16 @@ describe("[P9] waiting reads", () => {
     expect(await deployment.until(early)).toBeLessThan(1.5 * 26_000);
   });
 
+  it("end in time, also while they poll slowly", async () => {
+    onTestFinished(lower({ heldInquiries: 0 }));
+    const { deployment, gateway } = await warmed();
+    for (const waitMs of [40_000, 50_000]) {
+      const until = deployment.now + waitMs;
+      expect(await deployment.until(lookUp(gateway.context, "d", { until }))).toBeNull();
+      expect(deployment.now - until).toBeLessThan(1_000);
+    }
+  });
+
   it("are still held if only one acceptor holds nothing", async () => {
     const { deployment, gateway } = await warmed();
     deployment.outdated.add("weur");
