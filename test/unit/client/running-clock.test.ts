@@ -107,6 +107,14 @@ describe.each([
   });
 });
 
+it("an HTTP source sends another t1 after a failed request", async () => {
+  const fetch = vi.fn<Send>().mockRejectedValue(new TypeError("the connection was reset"));
+  const { base, random } = usualPlatform();
+  const source = httpTimeSource({ url, fetch, random });
+  for (let count = 0; count < 2; count += 1) await source.ask(base, new AbortController().signal);
+  expect(new Set(fetch.mock.calls.map(([address]) => address)).size).toBe(2);
+});
+
 describe("synod.clock()", () => {
   it.each([
     ["close", (clock: RunningClock) => clock.close()],
