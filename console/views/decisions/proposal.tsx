@@ -120,7 +120,7 @@ function Outcome({ decision, tookMs }: Result): VNode {
         <p>
           {yours
             ? "Propose another value for this id, and you get this one back."
-            : "Everyone who proposes for this id gets that value. For a new decision, use another id."}
+            : "Your proposal has changed nothing: the regions below confirm the winner. For a new decision, use another id."}
         </p>
       </div>
     </div>
