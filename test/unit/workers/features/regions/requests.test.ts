@@ -80,7 +80,7 @@ describe("a plan", () => {
     const { deployment, gateway } = await initialized();
     deployment.fate = ({ port, to }) => (port === "client" && ["enam", "weur"].includes(to.region) ? "lost" : 0);
     const { json } = await gateway.send("POST /regions", { regions: elsewhere, epoch: 0 });
-    expect(json["detail"]).toMatch(/majority of the current replicas.*: enam, weur\. .* synod recover$/);
+    expect(json["detail"]).toMatch(/majority of the current replicas.*: enam, weur$/);
   });
 
   it.each([
