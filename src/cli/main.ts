@@ -47,12 +47,9 @@ function adviceFor(name: string): string {
     if (one.verbs?.includes(name) === true) return [`${one.name} ${name}`];
     return [name.toLowerCase().replace(/s$/, ""), `${name}s`].includes(one.name) ? [one.name] : [];
   });
-  return meant.length === 0
-    ? ""
-    : `: did you mean ${meant
-        .slice(0, 3)
-        .map((one) => `"synod ${one}"`)
-        .join(" or ")}?`;
+  // The shortest come first, because `synod get` most often means `synod kv get`.
+  const shown = meant.toSorted((one, other) => one.length - other.length).slice(0, 3);
+  return shown.length === 0 ? "" : `: did you mean ${shown.map((one) => `"synod ${one}"`).join(" or ")}?`;
 }
 
 process.once("beforeExit", () => {
