@@ -35,7 +35,7 @@ function matches(instance: InstanceView, { health, tags, notTags, meta, regions 
 }
 
 /** Leaves out the instances that are suspect or have the weight 0, unless no other remains (SPEC S4). */
-export function forTraffic(found: readonly InstanceView[]): readonly InstanceView[] {
+function forTraffic(found: readonly InstanceView[]): readonly InstanceView[] {
   // A critical instance has no weight. Only a lookup that asks for such instances finds them.
   const wanted = found.filter((one) => !one.suspect && (one.status === "critical" || weightOf(one) > 0));
   return wanted.length > 0 ? wanted : found;

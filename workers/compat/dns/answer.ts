@@ -3,7 +3,6 @@ import { regionName } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { integerBetween } from "../../../src/support/random.ts";
 import { dnsTargetOf, type DnsTarget } from "../../../src/services/dns-names.ts";
-import { forTraffic } from "../../../src/services/selection.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { dnsClasses, dnsCodes, dnsTypes, emptyReply } from "../../../src/dns/message.ts";
 import type { DnsQuestion, DnsReply } from "../../../src/dns/message.ts";
@@ -101,8 +100,9 @@ async function replyTo(
     }
     case "service": {
       const { result, headers } = await instancesOf(context, target);
-      const found = result.instances.filter(({ protocol }) => target.protocol === null || protocol === target.protocol);
-      const instances = forTraffic(found).slice(0, limits.compat.dnsInstances);
+      const instances = result.instances
+        .filter(({ protocol }) => target.protocol === null || protocol === target.protocol)
+        .slice(0, limits.compat.dnsInstances);
       return withAge(context, serviceReply(question, serial, instances, context.regions), headers);
     }
   }

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { ConsulGateway } from "../../../support/gateway/consul.ts";
 
-it("[S4] DNS leaves out the suspect instances of a region, and those without weight, while another remains", async () => {
+it("[S4] [S11] DNS keeps the suspect instances of a region, and returns them last", async () => {
   const gateway = new ConsulGateway();
   const register = async (id: string, fields: object) =>
     gateway.send(
@@ -13,7 +13,7 @@ it("[S4] DNS leaves out the suspect instances of a region, and those without wei
     );
   const addresses = async (): Promise<readonly string[]> => {
     const { Answer } = await gateway.get<{ Answer: { data: string }[] }>("/dns-query?name=web.service.synod&type=A");
-    return Answer.map(({ data }) => data).toSorted();
+    return Answer.map(({ data }) => data);
   };
   for (let at = 0; at < 10; at += 1) await register(`dead-${at}`, { address: "127.0.0.1", region: "wnam", ttl: 10 });
   gateway.store.skip(12_000);
@@ -21,9 +21,6 @@ it("[S4] DNS leaves out the suspect instances of a region, and those without wei
   for (const { id, renewal } of gateway.store.driver.store.leases("", 100)) {
     expect(gateway.store.do({ type: "expire", lease: id, renewal, guard }).type).toBe("suspected");
   }
-  await register("idle", { address: "127.0.0.2", region: "wnam", weights: { passing: 0, warning: 0 } });
-  expect(await addresses()).toEqual(["127.0.0.1", "127.0.0.2"]);
   await register("far", { address: "127.0.0.3", region: "weur" });
-  gateway.store.skip(12_000);
-  expect(await addresses()).toEqual(["127.0.0.3"]);
+  expect(await addresses()).toEqual(["127.0.0.3", "127.0.0.1"]);
 });
