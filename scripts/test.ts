@@ -1,7 +1,8 @@
 /**
  * `npm test` and, with `--long`, `npm run test:long`. Runs the tests that compute beside those that mostly wait. Each
  * half has a Vitest of its own, because Vitest keeps a worker, with its compiled code, only while the next file belongs
- * to the same project. With other arguments it is `vitest run`.
+ * to the same project. `--long --no-simulation` leaves out the half that computes. With other arguments it is
+ * `vitest run`.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -68,27 +69,26 @@ async function runQuick(): Promise<boolean> {
 }
 
 /** The recipes install their own packages, and their own Vitest. */
-async function runRecipes(): Promise<Pick<Run, "passed">> {
+async function runRecipes(): Promise<Run> {
   const child = spawn("npm run suite -- recipes", { shell: true, stdio: ["ignore", "inherit", "inherit"] });
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => child.kill(signal));
   await once(child, "close");
-  return { passed: child.exitCode === 0 };
+  return { passed: child.exitCode === 0, output: Buffer.of() };
 }
 
 async function runLong(): Promise<boolean> {
   process.env["SYNOD_TESTS"] = "long";
-  const [recipes, waiting, computing] = await Promise.all([
-    runRecipes(),
-    run(flags(["runtime", "unit", "processes"]), "inherit"),
-    // Simulations run in virtual time. They must not delay real processes, whose leases and timeouts do not wait.
-    run([...flags(["simulation"]), "--reporter=minimal"], "pipe", true),
+  const parts = new Map([
+    ["runtime, unit and processes", run(flags(["runtime", "unit", "processes"]), "inherit")],
+    ["recipes", runRecipes()],
   ]);
-  const verdict = ({ passed }: Pick<Run, "passed">): string => (passed ? "passed" : "FAILED");
-  process.stdout.write(computing.output);
-  console.log(
-    `runtime, unit and processes: ${verdict(waiting)}; simulation: ${verdict(computing)}; recipes: ${verdict(recipes)}`,
-  );
-  return waiting.passed && computing.passed && recipes.passed;
+  // Simulations run in virtual time. They must not delay real processes, whose leases and timeouts do not wait.
+  if (!process.argv.includes("--no-simulation"))
+    parts.set("simulation", run([...flags(["simulation"]), "--reporter=minimal"], "pipe", true));
+  const runs = await Promise.all([...parts].map(async ([name, part]) => ({ name, ...(await part) })));
+  for (const { output } of runs) process.stdout.write(output);
+  console.log(runs.map(({ name, passed }) => `${name}: ${passed ? "passed" : "FAILED"}`).join("; "));
+  return runs.every(({ passed }) => passed);
 }
 
 // A reader that ends early, as in `npm test | head -1`, must not change the result.
@@ -102,7 +102,7 @@ if (temporary !== null) {
   process.on("exit", () => rmSync(temporary, { recursive: true, force: true }));
 }
 
-const args = process.argv.slice(2).filter((one) => one !== "--long");
+const args = process.argv.slice(2).filter((one) => one !== "--long" && one !== "--no-simulation");
 const runSuite = process.argv.includes("--long") ? runLong : runQuick;
 const passed = args.length === 0 ? await runSuite() : (await run(args, "inherit")).passed;
 process.exitCode = passed ? 0 : 1;
