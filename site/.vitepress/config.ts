@@ -1,4 +1,10 @@
-/** Makes VitePress show plain Markdown as GitHub does. */
+/**
+ * Makes VitePress show plain Markdown as GitHub does.
+ *
+ * VitePress reads pages that stay readable on GitHub, and its search needs no other host. It is a dependency of `site`
+ * alone, so `npm ci` does not install it. VitePress 1 asks for Vite 5, and `site/package.json` replaces that with Vite
+ * 6.
+ */
 import { resolve } from "node:path";
 import { defineConfig } from "vitepress";
 import { sitePages } from "../../scripts/docs/pages.ts";

@@ -1,4 +1,10 @@
-/** One process of the open-source runtime (workerd): starts it, waits until its sockets listen, and ends it. */
+/**
+ * One process of the open-source runtime (workerd): starts it, waits until its sockets listen, and ends it.
+ *
+ * The launchers run workerd directly, not through Miniflare. A cluster needs a process for each region and links that
+ * can be cut, which takes a configuration of its own. The bare runtime also starts and responds faster. In return there
+ * are no simulated caches, no `request.cf` and no hot reload, and an upgrade of workerd can break the launchers.
+ */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";

@@ -1,6 +1,9 @@
 /**
  * The planned times of a cron pattern in a time zone, or of an interval. Results depend on this machine's time zone
  * data, so the store, which must be deterministic, must not use this file (SPEC L3).
+ *
+ * Synod has its own parser, because croner refuses common patterns, and drops a run that a change of the clocks moves
+ * past midnight. A test compares both, because version 0.2.0 uses croner.
  */
 import { limits } from "../support/limits.ts";
 import { parseFields, PatternError, type CronFields } from "./cron-fields.ts";

@@ -1,6 +1,9 @@
 /**
  * Decides which planned times of a schedule start a job now, and which is the next one. A replica proposes the result
  * as numbers, so regions with different time zone data store the same times (SPEC J8). Pure.
+ *
+ * A gateway does not compute them, because its clock may be wrong. New rules of a time zone do not move the one time
+ * that is already stored.
  */
 import { limits } from "../support/limits.ts";
 import type { SchedulePlan, ScheduleCommand } from "../store/jobs/schedules/commands.ts";

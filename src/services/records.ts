@@ -1,6 +1,10 @@
 /**
  * Validation and stored form of instances and nodes. Equal records have equal bytes, because a renewal is distinguished
  * from a change by comparing bytes.
+ *
+ * One record holds an instance and its checks, because they must change and end together (SPEC S8). Results have their
+ * own keys. Otherwise each result would rewrite the outputs of all checks, and a `ttl` check could not have its own
+ * lease.
  */
 import { regionName } from "../support/brand.ts";
 import { textOf, utf8 } from "../support/bytes.ts";

@@ -3,6 +3,10 @@
  * (single values that are chosen outside the log). Each reply increments a stored counter (D2). A vote's row contains
  * that counter, so a vote writes only one row. The identity, the promised ballot and the floor (the slot up to which
  * votes are no longer needed) change rarely, and share one row. There are no tables before initialization.
+ *
+ * A start finds the counter by searching the few rows of votes. Decisions are never deleted, so a start cannot search
+ * them, and an index would be billed as a row. Their counter therefore goes into the shared row, and each phase of a
+ * decision, or of a group of them, writes that row too.
  */
 import { assert } from "../../src/support/assert.ts";
 import { slot, type Slot } from "../../src/support/brand.ts";

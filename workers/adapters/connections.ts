@@ -3,6 +3,9 @@
  * entrypoint costs one more request there, so objects that send many messages keep a direct connection open. As with
  * any call, a response leaves only when the writes before it are durable (D1). A broken connection is replaced at the
  * next call, and no message is sent again. An idle connection is closed, because it keeps both objects in memory.
+ *
+ * A deployment on Cloudflare does not use this code. Gateways, and a leader's calls of its own acceptor, get no
+ * connection, because that would be no faster.
  */
 import { RpcTarget } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";

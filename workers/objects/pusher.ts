@@ -3,6 +3,10 @@
  * renews their leases and reports results through the replicated log. If it fails, handlers report by themselves (SPEC
  * J71, J72), and other leases expire (J9). After a restart it releases the jobs that never reached their handler (J73).
  * The leader claims first. The other replicas claim a little later if jobs are still due. Upholds J78 to J80, and J82.
+ *
+ * A claim of its own costs a round trip and an entry of the log, so claims share the batches of other commands.
+ * Handlers stay on the replica's thread. An object for each attempt would avoid that, but is billed while its handler
+ * waits.
  */
 import { limits } from "../../src/support/limits.ts";
 import type { Random } from "../../src/support/random.ts";

@@ -1,4 +1,10 @@
-/** The handlers of pushed jobs as a `fetch` handler behind a URL. Runs only signed requests (SPEC G11). */
+/**
+ * The handlers of pushed jobs as a `fetch` handler behind a URL. Runs only signed requests (SPEC G11).
+ *
+ * Responds with the statuses of any push, so that Synod needs no second protocol for URLs. Without `push.strict`, only
+ * 401 costs no attempt, so a missing handler gets that status too. `push.strict` is an option, because receivers
+ * without the library do not mark their responses (J75).
+ */
 import { queueOf, type FailureHook } from "./failures.ts";
 import { checkHandlers, type JobHandlers } from "./handlers.ts";
 import type { QueueSettings } from "./job-queue.ts";

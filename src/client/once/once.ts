@@ -2,6 +2,11 @@
  * `synod.once`: one caller computes a result, and all others get it (SPEC G20 to G24). The caller that holds the lock
  * `KEY:once` runs the work, and stores the result with a fenced write. The others wait for that lock and watch the key, so
  * they all get the result together. Each read brings Synod's time, which decides whether the result is fresh.
+ *
+ * A caller with a signal soon leaves the wait list, and asks for the free lock at intervals (G22). Its timeout covers
+ * both its wait and its work, and the oldest caller in a list has the least time left. After one slow run, every
+ * further run would time out. The work cannot go on after the timeout, because a Worker ends it with the request. Old
+ * callers cannot pass the lock on, because each pass takes a write, and callers can arrive faster.
  */
 import { utf8Length } from "../../support/bytes.ts";
 import { callUser, causeOf } from "../errors/call-site.ts";

@@ -1,6 +1,9 @@
 /**
  * One request that carries several calls. Each call ends as it would alone (SPEC G12). A write moves to another
  * request only if this one has not applied it, and a call that has ended is not applied by a retry (G6).
+ *
+ * If Synod refuses the whole request, each call is sent alone. It then gets Synod's own error, so the library need not
+ * know every rule of the server.
  */
 import { isUnknownTtl, SynodError } from "../error.ts";
 import { emptyOperation, probeHeaders } from "./abandoned-writes.ts";

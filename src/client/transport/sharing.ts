@@ -2,6 +2,11 @@
  * Decides which concurrent calls share a request, and when it is sent (SPEC G12 to G14). A call joins only a request
  * that has not been sent. Requests leave when the running code has returned. While several are open, the next one
  * waits a few ms for further calls, but not for a response.
+ *
+ * Calls share requests because most of a request's cost is fixed. A fixed number of open requests would make calls to a
+ * distant server wait for a round trip. In a Worker no call waits, because a request's timers and fetches end with it,
+ * and the library cannot tell which request a call belongs to. A pipeline is no alternative: it needs a WebSocket, and
+ * has no fences and no jobs.
  */
 import { sharingLimits as limits } from "../../support/limits/sharing.ts";
 import { after } from "../lifetime/limited.ts";

@@ -1,6 +1,9 @@
 /**
  * Measures how fast each acceptor answers, so that a request that needs only a majority goes to the fastest ones first.
  * Measurements expire, so an acceptor that was slow, dead or far away is tried again. Affects liveness only (Q1).
+ *
+ * Barriers use this, because each reply costs a call, a row and an `fsync`. Writes go to all acceptors: further votes
+ * protect against a lost disk, and spare readers a wait for the leader.
  */
 import type { Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";

@@ -1,7 +1,11 @@
 /**
  * Moves the leadership to the region with the most writes. A leader counts where its commands come from, and names the
- * region that sends most of them as its successor (docs/internals/decisions/0014). The successor takes over by phase 1
- * like any other replica, so this affects liveness only.
+ * region that sends most of them as its successor. The successor takes over by phase 1 like any other replica, so this
+ * affects liveness only.
+ *
+ * A move slows the other regions down. With the latencies of `test/support/wan-matrix.json`, a move to a region with 75
+ * % of the commands can raise the mean time of a write. At 90 % every move gains. Under even load the leader stays
+ * where it is.
  */
 import type { Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";

@@ -1,7 +1,10 @@
 /**
- * Lets a leader find out that it is slow, and offer the leadership to another replica (docs/internals/decisions/0059).
+ * Lets a leader find out that it is slow, and offer the leadership to another replica.
  * A slow batch or a late timer starts a series of probes. A probe is a small request, so large batches do not make the
  * leader look slow. Affects liveness only. Upholds L23.
+ *
+ * The measured wait (L25) adapts to a leader that slows down gradually, so no replica would take over. Followers cannot
+ * judge the leader: they cannot tell its delay from their own, and busy gateways bypass them.
  */
 import type { Instant, Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";

@@ -2,6 +2,10 @@
  * Claims (workers' requests for jobs) that wait at this replica until their queue has a job (SPEC J17). A held claim is
  * not stored. It enters the log as an ordinary write right behind a command that adds jobs, so both share a batch. Jobs
  * that become ready in another way are noticed in the store. The log alone decides who gets a job (J1, J4).
+ *
+ * Storing the waiters in the log would bill idle workers. In return, a job loses an attempt if the claim's client or
+ * gateway has gone unnoticed. So a held claim never starts a job's last attempt, and a worker that stops withdraws its
+ * claim through the log (J41).
  */
 import { limits } from "../../support/limits.ts";
 import type { Operation } from "../../store/shared/command.ts";

@@ -2,6 +2,10 @@
  * Compares the rows of the replicas while the log grows (SPEC L13). The leader announces a round: a future slot, and a
  * range of each table. Each replica hashes these ranges when it has applied exactly that slot. The round travels with
  * messages that are sent anyway, and collects the digests. Each replica judges only its own digest.
+ *
+ * Rows can be wrong after a rollback, a disk fault or a bug. A digest that each write updates would not notice that,
+ * and one of all rows takes too long. So a replica serves wrong rows until their page is next, and a wrong majority
+ * wins. Replicas of different versions are not compared.
  */
 import { slot, type Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";

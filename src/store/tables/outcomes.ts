@@ -2,6 +2,9 @@
  * Stores the outcomes of commands by id until their deadlines have passed (SPEC X1). Most are in a map, the "brief
  * memory", which a restart restores from the batch rows, so a plain command needs no extra row. Outcomes with an
  * idempotency key are kept for a day and have their own rows, like those from a snapshot.
+ *
+ * A day of keyed outcomes would not fit in memory. Later batches sweep the expired rows, because an index on the
+ * deadline would double the written rows.
  */
 import { assert } from "../../support/assert.ts";
 import { requestId, type LogTime, type RequestId } from "../../support/brand.ts";

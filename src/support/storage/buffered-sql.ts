@@ -2,6 +2,10 @@
  * Buffers the SQL writes of several events (requests or timers of the leader), to commit them together later. The
  * writes reach the tables in order and in one transaction, at the latest before a statement reads a table that they
  * change. A crash loses the buffered writes, and leaves the tables as they were after an earlier event.
+ *
+ * A chosen batch is durable by its votes. So outcomes and linearizable reads of a key may leave before the commit, and
+ * everything else waits for it (SPEC D1, L5). Until a killed leader has caught up, a `local` read there can miss
+ * acknowledged writes.
  */
 import type { Sql, SqlRow, SqlValue } from "./sql.ts";
 

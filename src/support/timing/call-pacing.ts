@@ -6,6 +6,9 @@
  * requests as the last call carried, because the clients that just got a response are about to send again. A near
  * target gets one call at a time. A distant target gets several, separated by a pause, the "gap". Late timers show that
  * this process is overloaded, and then the gap grows.
+ *
+ * Requests share calls because a call costs several times as much as one more request in it. The duration of calls is
+ * no measure of overload, because it also grows with distance.
  */
 
 /** How long the shortest duration of a call is remembered, in ms: between once and twice this time. */

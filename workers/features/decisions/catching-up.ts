@@ -1,6 +1,9 @@
 /**
  * Gives a region the decisions that it has missed (SPEC P10). An acceptor's alarm calls this as an ordinary proposer
  * without a value of its own. So catching up needs no further safety rule, and no leader.
+ *
+ * Both phases run again. Resending the chosen vote would be cheaper, but fails at an acceptor with a higher promise,
+ * and for inherited votes.
  */
 import { lackingIn, mergeDecisions } from "../../../src/paxos/change/pages.ts";
 import type { Subject } from "../../../src/paxos/messages.ts";

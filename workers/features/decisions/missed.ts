@@ -1,4 +1,9 @@
-/** Reports decisions that a region has missed. Another region's acceptor stores the report, and acts on it (SPEC P10). */
+/**
+ * Reports decisions that a region has missed. Another region's acceptor stores the report, and acts on it (SPEC P10).
+ *
+ * A report lists ids, because with random ids a range would soon cover all decisions. A gateway that dies before its
+ * report leaves a gap, which the next list or backup finds. Closing that gap would cost an alarm for every decision.
+ */
 import { incarnationOf } from "../../../src/paxos/membership.ts";
 import type { Missed } from "../../../src/paxos/messages.ts";
 import type { RequestContext } from "../../context.ts";

@@ -4,6 +4,10 @@
  * told that it holds the lock only if its entry was the first when that write was applied (K1). Later only its fencing
  * token proves that. Nothing is stored in the gateway. If a gateway stops, a waiting entry expires after
  * `waitingEntryMs`, and a confirmed one after its time to live.
+ *
+ * A retry of that single write gets its stored outcome, which may be hours old. So the outcome repeats a nonce, and a
+ * gateway that does not find its own confirms the entry. A request that does not wait first reads the nearest replica,
+ * which keeps the attempts at a held lock out of the log.
  */
 import { assert } from "../../../src/support/assert.ts";
 import { leaseId, type ByteString, type LeaseId, type Revision } from "../../../src/support/brand.ts";

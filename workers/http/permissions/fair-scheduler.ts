@@ -3,6 +3,9 @@
  * one turn of the event loop. So a client with many connections waits behind its own requests, and the others do not.
  * Large bodies and batches are also spread over time. Called for each request. Never refuses a request, and never
  * delays a client that is the only active one (`activity.ts`).
+ *
+ * A limit on open requests would cut the throughput to a distant leader, and quotas would need identities. Each gateway
+ * decides alone. Equal programs behind one address count as one client, and a varying `User-Agent` evades the rule.
  */
 import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";

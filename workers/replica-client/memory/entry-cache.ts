@@ -5,6 +5,9 @@
  *
  * For example, `record` stores the key `a` at revision 7. A `local` read right afterwards gets it from `readStale`.
  * Once any reply of that replica has revision 8, the next read of `a` is sent again.
+ *
+ * A linearizable read never uses the cache: it must wait for a call anyway, and concurrent reads share that call. The
+ * cache can be wrong for a namespace that is deleted and refilled within a minute.
  */
 import { instant, revision as revisionOf, type Instant, type Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";

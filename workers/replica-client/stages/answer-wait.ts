@@ -2,6 +2,11 @@
  * Decides when a replica's answer to one copy of a request is late (SPEC L25, L32). A small request gets the measured
  * wait. Any other request may take long for a good reason, such as a watch, a large write or the first call to a
  * sleeping object. Its answer is late when the replica's signs of life stop. No safety rule depends on this.
+ *
+ * A Durable Object usually fails by hanging. Gateway, follower and relay share one wait, because a caller would
+ * otherwise wait for the sum of their timeouts. The late call stays open, because a copy is safe (X1). Signs of life
+ * travel within the open call. Waiting at two replicas would keep both awake and billed, and short polls would be
+ * billed requests. A watch over a WebSocket gets no signs of life.
  */
 import { isWrite } from "../../../src/replica/batches.ts";
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";

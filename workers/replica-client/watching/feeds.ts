@@ -1,7 +1,7 @@
 /**
  * Lets many watches with different keys share a feed: one request for the changes of all keys, which the gateway then
- * filters (docs/internals/decisions/0018). With a request for each watch, an event would cost as much as its write. It
- * runs once for all watchers with the same filter.
+ * filters. With a request for each watch, an event would cost as much as its write. It runs once for all watchers with
+ * the same filter. Watches of Consul, locks and services have no feed.
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { EventPosition } from "../../../src/store/engine/history/events.ts";

@@ -3,6 +3,9 @@
  * at Synod that serves many watches of clients. Different tokens share nothing, so Synod checks the client's own
  * permission for each event (SPEC I13). A new watch joins a feed that includes its key range. Otherwise a feed with a
  * longer list of ranges replaces the feeds that have room (I15). If Synod refuses lists, each range gets its own feed.
+ *
+ * Watches share feeds because each watch at Synod costs a call every few seconds, and Kubernetes has dozens. Synod
+ * confirms a list in its first response, because version 0.3.0 ignores that field.
  */
 import type { Header } from "../messages.ts";
 import { Feed, type FeedOwner, type Subscriber } from "./feed.ts";

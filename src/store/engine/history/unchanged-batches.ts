@@ -2,6 +2,8 @@
  * Deletes the rows of batches that changed no key, such as lease renewals, long before those of other batches. Only
  * replicas that catch up need them; watches and reads of the past do not. Each row is deleted once in any case, so this
  * costs no further writes. The table therefore has gaps before `firstKept`.
+ *
+ * Clearing only their values would write each row once more, which costs far more than the space that it saves.
  */
 import { slot, type Slot } from "../../../support/brand.ts";
 import { textIn, type Sql } from "../../../support/storage/sql.ts";

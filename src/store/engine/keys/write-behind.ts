@@ -2,6 +2,9 @@
  * Delays the key rows of small puts without a lease. Their data is already in the stored batch of the log, so a key row
  * can wait until it is written together with others on the same SQLite page. After a restart, missing rows are restored
  * from the batches (SPEC L9). Rows are written in key order, a few after each batch, so no write waits for all of them.
+ *
+ * The price is memory, and a slower first read after a crash (`npm run bench -- memory` and `growth`). Random keys in a
+ * large store gain little.
  */
 import { revision, slot, type ByteString, type Revision, type Slot } from "../../../support/brand.ts";
 import { asBytes, textOf, type BytesOrText } from "../../../support/bytes.ts";

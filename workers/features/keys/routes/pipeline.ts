@@ -3,6 +3,9 @@
  * Answers are sent with these ids as soon as they are known, in any order. Requests that arrive while calls are in
  * progress are sent to a replica as one batch. This file stores nothing durable: a client that loses the socket retries
  * its unanswered requests under their idempotency keys (SPEC U1, X1).
+ *
+ * The socket ends at the gateway. One at a replica would save a call for each batch, but would end with that replica.
+ * Open requests have no order, because that would allow only one batch at a time.
  */
 import * as v from "valibot";
 import { revision } from "../../../../src/support/brand.ts";
