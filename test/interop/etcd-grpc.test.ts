@@ -1,6 +1,8 @@
 /**
  * Runs etcd's gRPC client libraries, and the short form of the random comparison, against the real etcd and through
  * `synod etcd`. Each test has two empty stores, so revisions must be equal too.
+ *
+ * The tests are known to pass with etcd and Go's `clientv3` 3.4.23, `python3-etcd3` 0.12.0, and npm's `etcd3` 1.1.2.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,9 @@
-/** Whole applications against Synod. They take minutes, so only the suites `services` and `etcd` run them. */
+/**
+ * Whole applications against Synod. They take minutes, so only the suites `services` and `etcd` run them.
+ *
+ * They are known to pass with the command `consul` 1.7.3, OpenTofu 1.11.5, Traefik 3.7.1, Prometheus 2.34.0, and
+ * Patroni 3.0.2 with PostgreSQL 15. The parts for confd and APISIX only imitate those programs.
+ */
 import { missing, missingFromConda } from "../services/programs.ts";
 import type { Part } from "../services/run.ts";
 import { apisixRequests } from "./apisix.ts";

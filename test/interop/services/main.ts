@@ -2,6 +2,9 @@
  * `npm run suite -- services`: runs real Consul and DNS clients against Synod, and prints counts for each. Fails on any
  * wrong answer. Missing clients are listed and skipped. With `--twins` a proxy makes one mistake at a time, and the run
  * fails unless a client detects it.
+ *
+ * The suite is known to pass with npm's `consul` 2.0.1, `python3-consul` 0.7.1, dig 9.18.49, kdig 3.2.6, curl 7.88.1,
+ * haproxy 2.6.12 and Prometheus 2.34.0.
  */
 import { parseArgs } from "node:util";
 import { endLaunched } from "../../support/processes/launched.ts";
