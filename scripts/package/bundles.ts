@@ -78,8 +78,8 @@ export const bundleKeeper = async (outfile: string): Promise<Metafile> =>
 /**
  * A module of the client, for every platform. A module that only Node or Workers have fails the build. It is not minified,
  * so stack traces are readable. Users' bundlers minify it. The CommonJS copy is for loaders that cannot require an ES module,
- * such as Jest and Node before 20.19. Other loaders get the ES module through the conditions `module-sync` and `module`, so
- * most programs have one copy of the library.
+ * such as Jest and Node before 20.19. Other loaders get the ES module through the conditions `module-sync` and `module`,
+ * so most programs have one copy of the library.
  */
 export async function bundleClient(name: string, outdir: string): Promise<Metafile> {
   const entryPoints = [`src/client/${name}.ts`];

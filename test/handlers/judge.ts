@@ -2,9 +2,8 @@
  * Checks the limits of queues, keys and runs against the times at which handlers really ran, and not against the states
  * of their jobs. The simulation (`--mode handlers`) and the chaos run (`--mode jobs`) both use it.
  *
- * A paused or slow process cannot obey its signal. So a handler counts as running for only a short time after it last
- * saw a live signal. A job does not count from the request that cancels it by force. Only the simulation checks the
- * times of pushed jobs, and neither run uses the command `synod work`.
+ * A job does not count from the request that cancels it by force. Only the simulation checks the times of pushed jobs,
+ * and neither run uses the command `synod work`.
  */
 import { isDeepStrictEqual } from "node:util";
 import { jobName, jobOfId } from "../../src/store/jobs/storage/keys.ts";
