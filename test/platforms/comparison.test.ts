@@ -1,6 +1,6 @@
 /**
- * The table "Compared with other clients" of docs/reference/client.md: each library against its own real server, with
- * the same three faults. A system whose server is not installed is skipped.
+ * The table "Compared with other clients" of docs/internals/measurements.md: each library against its own real server,
+ * with the same three faults. A system whose server is not installed is skipped.
  */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { startEtcd } from "../interop/etcd/servers.ts";

@@ -15,7 +15,8 @@ export interface WriteOptions extends CallOptions {
   /**
    * If true, the library retries the write after a lost response, and Synod still applies the write at most once. If
    * false, Synod writes one database row fewer in each region, which lowers your Cloudflare bill. However, a lost
-   * response then makes the call fail with the outcome `unknown`. Default: true.
+   * response then makes the call fail with the outcome `unknown`, and a delayed request can take effect after your next
+   * write. Avoid false in browsers, because a browser or a proxy may resend the request by itself. Default: true.
    */
   readonly once?: boolean | undefined;
 }

@@ -7,6 +7,10 @@
  * distant server wait for a round trip. In a Worker no call waits, because a request's timers and fetches end with it,
  * and the library cannot tell which request a call belongs to. A pipeline is no alternative: it needs a WebSocket, and
  * has no fences and no jobs.
+ *
+ * Only calls of one route share a request: reads of one consistency level, writes under the same lock or under none,
+ * jobs for one queue, proposals, or calls of rate limits. These calls go alone: one that fills a request, a `get` with
+ * `revision`, an `enqueue` that replaces a job, and a call with invalid arguments.
  */
 import { sharingLimits as limits } from "../../support/limits/sharing.ts";
 import { after } from "../lifetime/limited.ts";
