@@ -14,8 +14,9 @@ def send(method, path, body=None, more={}):
             with urllib.request.urlopen(request, timeout=40) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as refused:
-            if refused.code < 500:
+            if refused.code < 500 and refused.code != 429:
                 return refused.code, refused.read().decode()
+            time.sleep(int(refused.headers.get("Retry-After", 0)))
         except (OSError, http.client.HTTPException) as error:
             print(method, path, error, file=sys.stderr)
         time.sleep(0.5)
