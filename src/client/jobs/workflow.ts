@@ -45,7 +45,8 @@ export interface StepData<Input = unknown, Item = unknown, Results = Readonly<Re
   /**
    * The results of the steps that this step lists in `after`. With `after: ["encode"]`, read `results.encode`. If
    * `encode` has `each`, its result is a list with the result of each of its jobs, in the order of the list that `each`
-   * names.
+   * names. A step with `sleep` or `until` has the result null. A step with `onFailure` gets null for a step that the
+   * run did not complete.
    */
   readonly results: Results;
   /**

@@ -2,6 +2,7 @@
  * Reads the elements over which a workflow step with `each` iterates, in chunks. Each chunk becomes one job, a "part"
  * of the step. The elements come from one list or number, from a list in each result of another step with `each`, or
  * are such a step's results. A cursor always gives the same chunk, so a retry finds its parts at the same indexes.
+ * A chunk never has elements of two lists. A failed job that the other step has tolerated gives no elements.
  */
 import { utf8Length } from "../../../support/bytes.ts";
 import { keepDigits } from "../../../support/json/json-numbers.ts";
