@@ -17,7 +17,7 @@ export const nameRule = `is text of 1 to ${nameBytes} bytes, none of them zero`;
 export const nameSegment = {
   about:
     `The name of the rate limit, such as \`login/ada\`. It is any text of 1 to ${nameBytes} bytes without a zero ` +
-    "byte",
+    "byte. You may write a slash as `%2F`, and must do so if the name has a segment `.` or `..`",
   read(rest: string): string {
     const name = textOf(pathBytes(rest));
     if (isLimitName(name)) return name;
