@@ -168,12 +168,14 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * and has not expired, the call returns that result. Otherwise only one caller runs `work`, and the other callers in
    * all regions wait for the result. If `work` throws or its caller crashes, one of the waiting callers runs its own
    * `work`. To discard a result early, call `synod.delete(key)`. If the result of `work` cannot be stored, the
-   * `SynodError` has it in `details.result`.
+   * `SynodError` has it in `details.result`, which logs do not print. `work` must not call `once` with the same key,
+   * because the inner call would wait for the outer call for ever.
    * @returns The result of `work`, converted to JSON and back, so a `Date` becomes a string. The result may be
-   * `undefined`.
+   * `undefined`, which is stored like any other result.
    * @throws The error that `work` has thrown. Only the caller that ran `work` gets this error.
    * @throws {SynodError} `lock-lost` if this call lost the lock that it holds while `work` runs, for example during an
-   * outage. Another caller may then run the work again.
+   * outage. A pause of half the `lockTtl` can cause that. The result is not stored, and another caller may run the work
+   * again. Call `once` again to get that caller's result.
    * @throws {SynodError} `invalid-value` if the result is too large, or cannot be converted to JSON.
    * @throws {SynodError} `invalid-value` if the key has a value that `once` did not store, such as a value from `put`.
    */
