@@ -65,7 +65,7 @@ export async function runEnded(context: RequestContext, first: FoundRun, wait: W
   return run;
 }
 
-/** Reads as many results of the steps as fit one response (`claimedBytes`), as JSON texts. Later steps are preferred. */
+/** Reads as many results of the steps as fit `claimedBytes`, as JSON texts. Later steps are preferred. */
 export async function resultsOf(
   context: RequestContext,
   { name, revision }: FoundRun,
