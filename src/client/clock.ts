@@ -45,6 +45,9 @@ const observeMs = 1000;
  * A clock that tells you the earliest and the latest that the true time can be. These two times are its bounds. The
  * clock polls several time sources in the background, so reading it sends no request. One poll of all sources is called
  * a round. A round succeeds if more than half of the sources agree on the time.
+ *
+ * Synod never announces a leap second, but your own `TimeSource` can. If most sources announce one, the bounds widen by
+ * one second at the following midnight UTC. `earliest` can then be one second lower than in the previous reading.
  */
 export class SynodClock {
   readonly #synchroniser: Synchroniser;

@@ -47,31 +47,41 @@ export interface Reading {
 /** The reason why a round of a `SynodClock` has failed. A round is one poll of all time sources. */
 export type Refusal =
   | SelectionRefusal
-  /** Most sources agree on a time outside the clock's bounds. The clock accepts it if the next round confirms it. */
+  /**
+   * Most sources agree on a time outside the clock's bounds. The status is `unknown` until the next round confirms that
+   * time.
+   */
   | "contradiction"
   /**
-   * Most sources agree on a time that is more than `panicMs` away from the clock's estimate. The clock accepts that
-   * time when four rounds in a row have reported it.
+   * Most sources agree on a time that is more than `panicMs` away from the clock's estimate. The status is `unknown`
+   * until four rounds in a row have reported that time. The estimate may then jump backwards.
    */
   | "panic";
 
 /**
  * The reason why the status of a `SynodClock` is `free-running` or `unknown`. A round is one poll of all time sources.
+ * The clock recovers from `unknown` within about a minute after its sources work again.
  */
 export type StatusReason =
   | Refusal
-  /** The first round has not finished yet, or `start` was not called. */
+  /** The first round has not finished yet, or `start` was not called. The status is `unknown`. */
   | "not-started"
-  /** The machine has slept for longer than `jumpMs` (by default 5 seconds), or its system clock has jumped that far. */
+  /**
+   * The machine has slept for longer than `jumpMs` (by default 5 seconds), or its system clock has jumped that far. The
+   * status is `unknown` until a round succeeds.
+   */
   | "disrupted"
-  /** No round has run for some time, for example after `stop`, or with the plan `once`. */
+  /** No round has run for some time, as after `stop` or with the plan `once`. The status is `free-running`. */
   | "missed-rounds"
-  /** The last successful round is too old. By default, its result is valid for at most an hour. */
+  /**
+   * The last successful round is too old, or the bounds are too far apart. By default, the limits are an hour and 2
+   * seconds. The status is `unknown` until a round succeeds.
+   */
   | "void";
 
 /**
  * The reasons why a round of a `SynodClock` finds no majority of sources that agree on the time. A round is one poll of
- * all time sources.
+ * all time sources. By default, the status becomes `free-running` after three such rounds.
  */
 export type SelectionRefusal =
   /**

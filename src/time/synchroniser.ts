@@ -2,6 +2,16 @@
  * The synchroniser: decides when to ask which source. A round is a short burst of questions to each source. The pause
  * between rounds adapts to how stable the clock is. Events come in (an answer, a failure, a timer), questions go out.
  * Each event has `now`, the reading of our monotonic clock in ms.
+ *
+ * The way of a measurement through `src/time`, which reads no clock:
+ * 1. An exchange gives an interval (RFC 5905, section 8), which widens with age by the assumptions of
+ *    `estimator/rate.ts`.
+ * 2. `estimator/source.ts` intersects the intervals of a source, and runs NTP's 8-stage filter.
+ * 3. `estimator/select.ts` keeps the times that are in the intervals of more than half of all sources.
+ * 4. `estimator/combine.ts` computes the offset by RFC 5905, and `regression.ts` fits a line through up to 64 rounds.
+ * 5. `virtual-clock.ts` slews the estimate, or steps it forward. `settings.ts` has the thresholds.
+ * 6. `estimator/poll.ts` plans the next round in 16 to 1,024 s, as chrony does. 50 ppm of 1,024 s are 51 ms, so a
+ *    caller that wants a half-width near half the round trip sets `pollMax: 6`.
  */
 import type { Random } from "../support/random.ts";
 import type { Answer, TimeFailure } from "./answer.ts";

@@ -1,6 +1,9 @@
 /**
  * The time as a 48-byte NTP packet. NTP clients do not know the clock's tick of 1 ms, and the stamps in a packet must
  * not run backwards. So both stamps are moved to the middle of their tick, and the dispersion includes the half tick.
+ *
+ * A JSON response has no such correction. If a client with a finer clock applies NTP's usual formula to its stamps, the
+ * offset is up to 0.5 ms too low.
  */
 import {
   answerTo,
