@@ -2,6 +2,22 @@
  * Reads key ranges of any size, alone or in a read-only transaction. Synod returns one page for each request, and all
  * pages of a call are read at one revision. Synod divides a range of many keys into parts. The first page of each part
  * has the part's `count`, and its end as `next_key`. Upholds I4.
+ *
+ * Synod adds three fields to `kv/range` for this, which any JSON client may use:
+ * - `max_bytes`: Synod stops reading once the result has reached this size, so a page can be somewhat larger. A value
+ *   above 8 MiB counts as 8 MiB. The field works only in ascending order of keys.
+ * - `skip_count`: a further page gets no `count`, so Synod need not count the remaining keys again. The field works
+ *   only with `max_bytes`.
+ * - `in_parts`: Synod looks only at the first 200,000 keys, including deleted ones. If there are more, the response has
+ *   `next_key`, where the next part begins. That key need not exist. `kvs`, `more` and `count` describe only this part.
+ *   Synod refuses another order than ascending keys if there are several parts, or if `limit` is so large that it would
+ *   sort more than 200,000 keys. So to sort a larger range, the bridge downloads all of it.
+ *
+ * To read a whole range:
+ * 1. Request it with `max_bytes` and `in_parts`. In all later requests, set `revision` to the first `header.revision`.
+ * 2. While the response has `more`, request the next page with `skip_count`. Its `key` is the last returned key plus a
+ *    zero byte. If step 1 returned a `next_key`, that is its `range_end`.
+ * 3. If step 1 returned a `next_key`, repeat from step 1, with that `key` and the original `range_end`.
  */
 import type { Caller } from "./calls.ts";
 import { encode } from "./codec.ts";

@@ -2,6 +2,10 @@
  * Combines concurrent small calls of the service `KV` into requests to `/v3/kv/batch`, because most of a request's cost
  * is fixed. A call joins only a request that is not sent yet, so a read sees every write that ended before it began.
  * Upholds I3, I21 and I22.
+ *
+ * If the connection breaks, all writes of the request get `UNAVAILABLE`, and reads are repeated once. If the request
+ * exceeds the token's `maxBytes`, that token's calls are sent alone for `aloneMs`. Kubernetes' updates are always sent
+ * alone, because their transactions mix a write and a read.
  */
 import { CallPacing } from "../../support/timing/call-pacing.ts";
 import { Lru } from "../../support/memory/lru.ts";

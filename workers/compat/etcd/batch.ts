@@ -2,6 +2,10 @@
  * `kv/batch`, Synod's own call, in which `synod etcd` sends the calls of several clients. It is not a transaction. Each
  * call runs its usual handler, and gets its own response or error. Only their messages to a replica are combined.
  * Upholds I21.
+ *
+ * `requests` has up to 256 operations in the form of a transaction's, and `responses` has the response or error of
+ * each. An operation whose response could be large is not applied, and gets `{"alone":true}`. The client must then send
+ * it by itself. The call refuses `Idempotency-Key` and the `If-` headers, and ignores `Synod-Session`.
  */
 import { bytesRead } from "../../../src/replica/batches.ts";
 import type { ClientRequest, ReadRequest, WriteRequest } from "../../../src/replica/messages.ts";

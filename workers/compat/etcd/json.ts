@@ -1,6 +1,8 @@
 /**
  * Parses JSON like Go's decoder does for a stream: value after value, ignoring what follows the last one that is
  * needed. Numbers keep their text, because JavaScript numbers cannot represent every int64. Pure.
+ *
+ * Unlike in etcd, a byte-order mark is ignored, and an error names its cause instead of having the text of Go's parser.
  */
 import { chunksOf } from "../../http/bodies/bodies.ts";
 import { whyNotJson } from "../../http/bodies/json-faults.ts";

@@ -1,6 +1,9 @@
 /**
  * One Watch stream of a client. It answers creations and cancellations in the order of their requests, because
  * clients match them by that order. It writes only while the client reads.
+ *
+ * A cancellation is answered without asking Synod. So its `header.revision` is the newest revision that the bridge has
+ * seen, which can be below the store's. A `progress_request` costs one linearizable read.
  */
 import type { Stream } from "../calls.ts";
 import { failing } from "../errors.ts";

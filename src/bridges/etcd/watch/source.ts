@@ -1,6 +1,16 @@
 /**
  * Reads events from Synod's `/v3/watch` with one API token, in pages of whole revisions (SPEC I11). Each request
  * carries only one message, because proxies do not forward a request body that stays open. Nothing is retried here.
+ *
+ * Synod adds three fields to a watch for this:
+ * - `synod_once`, beside the first `create_request` or `progress_request`: Synod sends the past events that fit in one
+ *   message, or else a progress message, and ends the response (I17). A first revision that is too large comes whole,
+ *   in several messages. There is no message with `created`, unless the request has `synod_ranges`.
+ * - `synod_ranges`, in `create_request`: up to 127 further ranges, each with `key` and `range_end`. The token needs
+ *   `keys:read` on all of them. Synod confirms them with `"synod_ranges": true` in the message with `created`.
+ * - `synod_resume`, in `create_request`: the watch continues from a compacted `start_revision` if Synod can tell that
+ *   none of its keys changed meanwhile (N6). Synod can tell only for the last minute, for up to 256 KiB of key names,
+ *   and not after a restart. Otherwise it cancels the watch.
  */
 import { encode } from "../codec.ts";
 import { codes, failing, RpcError } from "../errors.ts";

@@ -1,4 +1,9 @@
-/** The service `Election`: candidates queue in a wait list of keys. The first leads, and proclaims its key's value. */
+/**
+ * The service `Election`: candidates queue in a wait list of keys. The first leads, and proclaims its key's value.
+ *
+ * Unlike in etcd, `proclaim` or `resign` with an empty leader key, and `resign` without a lease, create no unused
+ * lease.
+ */
 import { leaseId, type ByteString } from "../../../../src/support/brand.ts";
 import { base64Of } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";

@@ -2,6 +2,8 @@
  * The service `Watch`: one stream with many watches. Messages in the request's body create and cancel watches, and ask
  * for their progress. They are processed in order. The answer continues after the body has ended, until the client
  * disconnects.
+ *
+ * The response's headers are sent only after the client's first message. etcd also holds them back for an empty body.
  */
 import type { KeyRange } from "../../../../src/store/shared/transaction.ts";
 import { limits } from "../../../../src/support/limits.ts";
