@@ -1,4 +1,8 @@
-/** Redirects paths with repeated slashes, as Consul does. Clients produce them when they join a base and a path. */
+/**
+ * Redirects paths with repeated slashes, as Consul does. Clients produce them when they join a base and a path.
+ *
+ * A read gets 301, and a write gets 308. `//v1` is accepted without a redirect.
+ */
 import { plainText } from "./errors.ts";
 
 /** @returns null if the path has no repeated slash. */

@@ -2,6 +2,9 @@
  * `/v1/session/...`. A session is a record under a lease that lasts twice its TTL. When the lease ends, its keys are
  * deleted or released. A second lease, which outlives the first by the lock-delay, holds the markers that keep other
  * sessions from locking these keys.
+ *
+ * A session can survive an alias check that fails and recovers between two examinations, which happen at most ten times
+ * a second.
  */
 import { limits } from "../../../../src/support/limits.ts";
 import type { Part } from "../../../../src/store/shared/command.ts";

@@ -1,6 +1,9 @@
 /**
  * Reads several ranges at one revision: with one request if the result fits, otherwise page by page. Also returns when
  * ranges last changed.
+ *
+ * Once old deletions have left the history, that revision may belong to the deletion of another key. It is never below
+ * the revision of the range's own last deletion.
  */
 import type { Revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";

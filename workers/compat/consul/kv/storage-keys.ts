@@ -2,6 +2,8 @@
  * Keys of Consul's API in the store. Its values have the same keys as in Synod's `/kv`. What only Consul's API knows
  * about a key is stored under companion keys: flags and lock index ("m"), the session that holds it ("h", under the
  * session's lease), and the marker of its lock-delay ("d", under a lease that outlives the session's). Pure.
+ *
+ * These companion keys count towards the limit of one deletion.
  */
 import { leaseId, type ByteString, type LeaseId } from "../../../../src/support/brand.ts";
 import { byteString, bytesOf } from "../../../../src/support/bytes.ts";

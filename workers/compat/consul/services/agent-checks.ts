@@ -1,4 +1,9 @@
-/** `/v1/agent/check...`: checks of the agent's services and of its node, and their states. */
+/**
+ * `/v1/agent/check...`: checks of the agent's services and of its node, and their states.
+ *
+ * At a machine's own agent, `agent/check/register` takes a check's ID from the service or node that had it. The shared
+ * agent keeps both checks under that ID. So does `agent/service/register`, for the checks in its body.
+ */
 import { agentNode, checkName, instanceName, sameNode } from "../../../../src/services/keys.ts";
 import { checkStatuses } from "../../../../src/services/checks/checks.ts";
 import type { CheckStatus, InstanceName } from "../../../../src/services/model.ts";

@@ -1,6 +1,10 @@
 /**
  * `/v1/agent/service...`, `/v1/agent/health/service/...` and `/v1/agent/maintenance`. An agent's services are the
  * registered instances of its node, so every gateway gives the same response.
+ *
+ * Maintenance outlasts an expired instance. `agent/service/maintenance/ID?enable=false` and
+ * `agent/service/deregister/ID` then respond with 404, but end it. So does `catalog/deregister` of the service or its
+ * node.
  */
 import { agentNode, instanceName, nodeMaintenanceCheck, sameNode, serviceName } from "../../../../src/services/keys.ts";
 import { isInMaintenance, nodeMaintenance } from "../../../../src/services/health.ts";

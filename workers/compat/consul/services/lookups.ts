@@ -205,6 +205,7 @@ export type Near = (reads: LookupReads) => Promise<Distance | null>;
 
 /**
  * `?near=`: `_agent` means the gateway that received the request. For other nodes the region of their instances counts.
+ * If they are in several regions, the instance whose ID sorts first counts. Without instances, the order stays.
  * @throws {ConsulError} when it is no node's name.
  */
 export function nearIn(call: Call): Near {
