@@ -1,6 +1,9 @@
 /** Limits of `synod dns` with their reasons. Sizes are in bytes, and times in milliseconds. */
 export const bridgeLimits = {
-  /** Concurrent requests to the deployment. Each may need its own connection. Equal questions share a request. */
+  /**
+   * Concurrent requests to the deployment. Each may need its own connection. Equal questions share a request. Further
+   * questions get SERVFAIL.
+   */
   questions: 256,
   /** Cached answers, and their total size. */
   answers: 4096,

@@ -1,6 +1,8 @@
 /**
  * Sends DNS queries over HTTPS (RFC 8484) to Synod deployments, which are tried in the given order. A deployment that
  * failed recently is tried last. Rejects an answer whose question differs from the query's.
+ *
+ * A response with SERVFAIL counts as a failure, too. The responses of several deployments are never merged.
  */
 import { SynodError } from "../../client/error.ts";
 import type { Transport } from "../../client/transport/transport.ts";

@@ -25,7 +25,10 @@ const record = (name: DnsName, data: DnsData): DnsRecord => ({ name, ttl, data }
 const asks = ({ type }: DnsQuestion, ...types: readonly (keyof typeof dnsTypes)[]): boolean =>
   type === dnsTypes.ANY || types.some((one) => dnsTypes[one] === type);
 
-/** The zone's SOA record. @param serial its serial number, which has no effect because zone transfers are refused. */
+/**
+ * The zone's SOA record.
+ * @param serial the Unix time in seconds. It has no effect, because zone transfers are refused.
+ */
 function soaOf(question: DnsQuestion, serial: number): DnsRecord {
   const zone = zoneOf(question);
   const times = { refresh: 3600, retry: 600, expire: 86_400, minimum: ttl };
