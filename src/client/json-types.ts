@@ -1821,6 +1821,8 @@ export interface RegisteredJson {
     /** The instance whose status an `alias` check copies. Missing if the check copies the status of a node. */
     readonly instance?: string;
   }[];
+  /** The value of the header `Synod-Registration`, if the request had it. */
+  readonly owner?: string;
   /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
   /** True if the instance was already registered with the same fields, so the request has only renewed it. */

@@ -113,6 +113,8 @@ export interface InstanceRecord {
   readonly enableTagOverride: boolean;
   /** The service's name as its owner wrote it, if it has capital letters. */
   readonly spelling?: string;
+  /** The id that the registering process chose for this registration, if it gave one (SPEC S15). */
+  readonly owner?: string;
 }
 
 export interface NodeRecord {

@@ -24,7 +24,7 @@ const ttlMsMax = limits.services.ttlSecondsMax * 1000;
 
 /** @returns a valid record, or the reason for its rejection. The order of names in the input does not matter. */
 export function instanceRecord(input: Unvalidated<InstanceRecord>): InstanceRecord | Rejected {
-  const { address, port, protocol, tags, weights, ttlMs, region, enableTagOverride, spelling } = input;
+  const { address, port, protocol, tags, weights, ttlMs, region, enableTagOverride, spelling, owner } = input;
   if (!isAddressText(address)) return rejected(`address must be ${addressRule}`);
   if (!isWhole(port, 0, 65_535)) return rejected("port must be a whole number from 0 to 65535");
   if (protocol !== "tcp" && protocol !== "udp") return rejected("protocol must be tcp or udp");
@@ -52,6 +52,7 @@ export function instanceRecord(input: Unvalidated<InstanceRecord>): InstanceReco
   if (spelling !== undefined && (typeof spelling !== "string" || serviceName(spelling) === null)) {
     return rejected("spelling must be a service's name");
   }
+  if (owner !== undefined && !isAddressText(owner)) return rejected(`owner must be ${addressRule}`);
   return {
     address,
     port,
@@ -65,6 +66,7 @@ export function instanceRecord(input: Unvalidated<InstanceRecord>): InstanceReco
     taggedAddresses: Object.fromEntries(tagged),
     enableTagOverride,
     ...(spelling === undefined ? {} : { spelling }),
+    ...(owner === undefined ? {} : { owner }),
   };
 }
 
@@ -193,6 +195,12 @@ const instanceParts = [
 /** Fields that are stored only if they have a value. */
 const optionalParts = ["spelling", "storesExpiry"] as const;
 
+/**
+ * The owner is stored as a tagged address with this name. Replicas of 0.5.0 and earlier cannot decode an instance that
+ * has a new field, and they run beside this version during an upgrade.
+ */
+const ownerTag = "synod:owner";
+
 /** An instance as it is stored. */
 export interface StoredRecord {
   readonly record: InstanceRecord;
@@ -205,7 +213,8 @@ export interface StoredRecord {
 
 export function encodeInstance(record: InstanceRecord, storesExpiry = false): Uint8Array {
   const { address, port, protocol, tags, meta, weights, region, ttlMs, checks, enableTagOverride } = record;
-  const taggedAddresses = sortedByName(Object.entries(record.taggedAddresses)).map(
+  const owner = record.owner === undefined ? {} : { [ownerTag]: { address: record.owner, port: 0 } };
+  const taggedAddresses = sortedByName(Object.entries({ ...record.taggedAddresses, ...owner })).map(
     ([name, one]) => [name, { address: one.address, port: one.port }] as const,
   );
   return json({
@@ -232,7 +241,12 @@ export function decodeStored(bytes: Uint8Array): StoredRecord | null {
   if (!hasExactly(value, [...instanceParts, ...present])) return null;
   const storesExpiry = present.includes("storesExpiry");
   const record = instanceRecord(value);
-  return isRejected(record) ? null : { record, storesExpiry };
+  return isRejected(record) ? null : { record: withOwner(record), storesExpiry };
+}
+
+function withOwner(stored: InstanceRecord): InstanceRecord {
+  const { [ownerTag]: owner, ...taggedAddresses } = stored.taggedAddresses;
+  return owner === undefined ? stored : { ...stored, taggedAddresses, owner: owner.address };
 }
 
 export const decodeInstance = (bytes: Uint8Array): InstanceRecord | null => decodeStored(bytes)?.record ?? null;

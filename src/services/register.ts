@@ -6,6 +6,7 @@
 import type { Fallback, Operation, Parts } from "../store/shared/command.ts";
 import { withFallbacks } from "../store/commands/record-match.ts";
 import { atomic } from "../store/shared/atomic.ts";
+import { limits } from "../support/limits.ts";
 import { setNodeState } from "./checks/states.ts";
 import { isSameCheck } from "./earlier-results.ts";
 import * as keys from "./keys.ts";
@@ -30,10 +31,19 @@ export function recordAfter(before: InstanceRecord | null, registration: Registr
   const { record, keepsRegion, keepsChecks, keepsSettings, dropped = [] } = registration;
   if (before === null) return record;
   const region = keepsRegion === true ? before.region : record.region;
-  if (keepsChecks !== true) return { ...record, region };
+  const settings = { ...record, region, ...keptOwner(before, record) };
+  if (keepsChecks !== true) return settings;
   const byName = new Map([...before.checks, ...record.checks].map((check) => [check.check, check]));
   const checks = [...byName.values()].filter(({ check }) => !dropped.includes(check));
-  return records.instanceRecord({ ...(keepsSettings === true ? before : { ...record, region }), checks });
+  return records.instanceRecord({ ...(keepsSettings === true ? before : settings), checks });
+}
+
+/** S15: a registration without an owner at the same address and port is an edit, such as an operator's new tags. */
+function keptOwner({ owner, address, port }: InstanceRecord, record: InstanceRecord): Pick<InstanceRecord, "owner"> {
+  const isEdit = record.owner === undefined && record.address === address && record.port === port;
+  // The stored form counts the owner as a tagged address.
+  const hasRoom = Object.keys(record.taggedAddresses).length < limits.services.taggedAddresses;
+  return owner !== undefined && isEdit && hasRoom ? { owner } : {};
 }
 
 /** The command that registers a node, its checks and its instances (SPEC V5). Pass records from `recordAfter`. */

@@ -1,8 +1,8 @@
 /**
  * The registration of one instance of a service. An instance that was removed, or has expired in an outage, is
  * registered again. A renewal never creates an instance, so a delayed renewal cannot undo a release. `state` is
- * computed from this machine's clock. Renewals and the release name the instance's address, so they do not act on a
- * later registration of the same id at another address (SPEC S15).
+ * computed from this machine's clock. Renewals and the release name the registration's owner, so they do not act on a
+ * later registration of the same id (SPEC S15).
  */
 import { asyncDispose } from "../lifetime/dispose.ts";
 import { problem, SynodError } from "../error.ts";
@@ -13,6 +13,7 @@ import { releaseMs } from "../locks/hold.ts";
 import { callRules, is, knownOptions, orDigits } from "../arguments/options.ts";
 import type { Options } from "../released.ts";
 import { Renewal } from "../lifetime/renewal.ts";
+import { newIdentity } from "../transport/identity.ts";
 import { exchange } from "../transport/resource.ts";
 import { segment, type Transport } from "../transport/transport.ts";
 import { warnOfFailure } from "../errors/warning.ts";
@@ -80,15 +81,30 @@ const registerRules = {
 export const instancePath = (service: string, instance: string): string =>
   `/services/${segment(service, "the service")}/${segment(instance, "the instance")}`;
 
+/** A registration that Synod has confirmed. */
+interface Confirmed {
+  readonly sent: Moment;
+  /** The headers that restrict a request to this registration. None if the server is too old to store an owner. */
+  readonly ifOwn: Readonly<Record<string, string>>;
+}
+
 export async function register(transport: Transport, service: string, given: RegisterOptions): Promise<Registration> {
   const options = knownOptions("register", given, registerRules, "instance", "address", "port");
   const { instance, ttl = defaultTtl, onState: _onState, signal, ...fields } = options;
   const path = instancePath(service, instance);
-  const put = async (until: AbortSignal | undefined): Promise<Moment> => {
-    const { json, sent } = await exchange(transport, "PUT", path, { ...fields, ttl }, { signal: until });
+  const headers = { "synod-registration": newIdentity() };
+  const put = async (until: AbortSignal | undefined): Promise<Confirmed> => {
+    const { json, sent } = await exchange(
+      transport,
+      "PUT",
+      path,
+      { ...fields, ttl },
+      { signal: until, fence: { headers } },
+    );
+    const { region, owner } = json as RegisteredJson;
     // Keep the region for later registrations, because another gateway could choose a different one.
-    fields.region = (json as RegisteredJson).region;
-    return sent;
+    fields.region = region;
+    return { sent, ifOwn: owner === undefined ? {} : headers };
   };
   return new Registration(transport, service, options, put, await put(signal));
 }
@@ -100,10 +116,10 @@ export class Registration {
   /** The id of the instance. */
   readonly instance: string;
   readonly #transport: Transport;
-  readonly #put: (signal: AbortSignal) => Promise<Moment>;
+  readonly #put: (signal: AbortSignal) => Promise<Confirmed>;
   readonly #onState: RegisterOptions["onState"];
-  readonly #ifOwn: Readonly<Record<string, string>>;
   readonly #renewal: Renewal;
+  #ifOwn: Confirmed["ifOwn"];
   #renewing: Promise<void> | undefined;
   #wasLost = false;
 
@@ -111,16 +127,16 @@ export class Registration {
   constructor(
     transport: Transport,
     service: string,
-    { instance, address, port, ttl = defaultTtl, onState }: RegisterOptions,
-    put: (signal: AbortSignal) => Promise<Moment>,
-    sent: Moment,
+    { instance, ttl = defaultTtl, onState }: RegisterOptions,
+    put: (signal: AbortSignal) => Promise<Confirmed>,
+    { sent, ifOwn }: Confirmed,
   ) {
     this.service = service;
     this.instance = instance;
     this.#transport = transport;
     this.#put = put;
     this.#onState = onState;
-    this.#ifOwn = { "if-address": `${address}:${port}` };
+    this.#ifOwn = ifOwn;
     this.#renewal = new Renewal(transport.lifetime, {
       ttlMs: ttl * 1000,
       trustedMs: ttl * 1000,
@@ -145,8 +161,8 @@ export class Registration {
   }
 
   /**
-   * Removes the instance from the service, and stops the renewals. If another process has since registered the same id
-   * with another address or port, that registration stays. The call never rejects.
+   * Removes the instance from the service, and stops the renewals. If another process has since registered the same id,
+   * that registration stays. The call never rejects.
    * @returns False if Synod has not confirmed the removal. The instance then expires after its `ttl`.
    */
   async release(): Promise<boolean> {
@@ -201,7 +217,9 @@ export class Registration {
         },
       },
     );
-    this.#renewal.confirm(isGone ? await this.#put(signal) : renewed.sent);
+    const { sent, ifOwn } = isGone ? await this.#put(signal) : { sent: renewed.sent, ifOwn: this.#ifOwn };
+    this.#ifOwn = ifOwn;
+    this.#renewal.confirm(sent);
     if (this.state === "lost") return;
     if (isGone || this.#wasLost) notify(this.#onState, "registered");
     this.#wasLost = false;

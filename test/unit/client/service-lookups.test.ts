@@ -15,6 +15,11 @@ const idsOf = (found: unknown): readonly string[] => (found as readonly Instance
 const isLocal = ({ url }: Request): boolean => url.includes("consistency=local");
 const never = async (): Promise<never> => new Promise(() => undefined);
 
+const withoutOwner: Network = async (request, send) => {
+  request.headers.delete("synod-registration");
+  return send();
+};
+
 /** Registers the instance `web-PORT`. */
 const add = async (synod: Synod, port: number, more: Partial<RegisterOptions> = {}) =>
   synod.register("web", { instance: `web-${port}`, address: "127.0.0.1", port, ttl: 3600, region: "wnam", ...more });
@@ -265,7 +270,7 @@ describe("[S15] a process whose id a successor has taken", () => {
     return { old, successor, found: async () => client().service("web").instance("web-1") };
   }
 
-  describe.each([{ port: 2 }, { address: "::1" }])("with %j", (at) => {
+  describe.each([{ port: 1 }, { port: 2 }, { address: "::1" }])("with %j", (at) => {
     it("does not remove the successor", async () => {
       const { old, found } = await replaced(at);
       expect([await old.release(), await found()]).toMatchObject([true, at]);
@@ -280,14 +285,35 @@ describe("[S15] a process whose id a successor has taken", () => {
       expect([old.state, await found()]).toMatchObject(["registered", { address: "127.0.0.1", port: 1 }]);
     });
   });
+});
 
-  it("is not one whose tags an operator has changed", async () => {
-    const { old, successor, found } = await replaced({ tags: ["blue"] });
-    successor.close();
-    await pass(61_000);
-    expect(await found()).toMatchObject({ tags: ["blue"] });
-    expect([await old.release(), await found()]).toEqual([true, null]);
-  });
+it("[S15] a process keeps its registration when an operator changes the tags", async () => {
+  const client = deployment();
+  const own = await add(client(), 1, { ttl: 30 });
+  const operator = client(withoutOwner);
+  await add(operator, 1, { ttl: 30, tags: ["blue"] });
+  operator.close();
+  await pass(61_000);
+  const web = client().service("web");
+  expect([own.state, await web.instance("web-1")]).toMatchObject(["registered", { tags: ["blue"] }]);
+  expect([await own.release(), await web.instance("web-1")]).toEqual([true, null]);
+});
+
+it("[S15] a process that registered with a server of 0.5.0 renews and releases after the upgrade", async () => {
+  const client = deployment();
+  let isUpgraded = false;
+  const own = await add(
+    client(async (request, send) => (isUpgraded ? send() : withoutOwner(request, send))),
+    1,
+    { ttl: 30 },
+  );
+  isUpgraded = true;
+  await pass(61_000);
+  expect([own.state, await own.release(), await client().service("web").instance("web-1")]).toEqual([
+    "registered",
+    true,
+    null,
+  ]);
 });
 
 it("drain() resolves only when a caller's cached list no longer has the instance", async () => {

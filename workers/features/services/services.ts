@@ -22,7 +22,7 @@ import type { Outcome } from "../../../src/store/shared/command.ts";
 import { sizeOf } from "../../../src/store/shared/transaction.ts";
 import { changeByReads, changeOne, lastAttempt, onlyResult, plainly } from "./changes.ts";
 import type { Author, ServiceChange, Done, Result } from "./changes.ts";
-import { replacedAmong, replacedLately, type Addressed } from "./own-address.ts";
+import { replacedAmong, replacedLately, type Owned } from "./owners.ts";
 import { prepare } from "./registering.ts";
 import { readAll } from "./send-many.ts";
 import { asPartialFailure, Problem } from "../../http/responses/problems.ts";
@@ -37,8 +37,8 @@ export const lookUp = async (
 
 export type Task =
   | { readonly type: "register"; readonly registration: Registration }
-  | ({ readonly type: "renew" } & Addressed)
-  | ({ readonly type: "deregister" } & Addressed);
+  | ({ readonly type: "renew" } & Owned)
+  | ({ readonly type: "deregister" } & Owned);
 
 /**
  * Applies all tasks in one message to a replica, if they fit. This is normally one slot of the log.
@@ -93,7 +93,7 @@ async function removalsOf(
   const most = 2 * limits.services.checksPerInstance;
   const queries = tasks.map(({ ref }): Query => ({ type: "lease", lease: keys.instanceLease(ref), keys: most }));
   const answers = await readAll(context, { type: "linearizable" }, queries);
-  // The addresses are read second, so the removal is refused if an address changes after its read.
+  // The owners are read second, so the removal is refused if an owner changes after its read.
   const replaced = await replacedAmong(context, { type: "linearizable" }, tasks);
   return tasks.map((task, at) => {
     const [refusal, answer] = [replaced.get(task), answers[at]];

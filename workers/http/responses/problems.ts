@@ -131,7 +131,7 @@ const kinds = {
     status: 409,
     title: "The instance is registered under another service",
     cause:
-      "An instance with this name is already registered under another service, or with another address than the one in `If-Address`",
+      "An instance with this name is already registered under another service, or by another process than the one in `Synod-Registration`",
   },
   "backup-gone": {
     status: 409,

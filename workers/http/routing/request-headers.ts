@@ -54,14 +54,14 @@ const meanings = {
     permission: needs("header", "jobs:read", "jobs:work"),
     code: "invalid-header",
   },
-  "If-Address": {
-    about:
-      "The address and port of a service instance, such as `10.0.0.5:8080`. Synod does not renew or remove an instance that is registered with another address or port. So a process cannot act on the registration of its successor",
-    code: "invalid-header",
-  },
   "Idempotency-Key": {
     about:
       "A random string that you choose for a write, and repeat in each retry of that write. Synod applies the write at most once. For 24 hours, a retry gets the result of the first try",
+    code: "invalid-header",
+  },
+  "Synod-Registration": {
+    about:
+      "A random id that a process chooses for its registration of a service instance. A registration stores the id. A renewal or a removal is refused unless the instance has that id, so a process cannot act on the registration of its successor",
     code: "invalid-header",
   },
   "Synod-Session": {

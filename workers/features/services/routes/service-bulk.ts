@@ -26,7 +26,7 @@ import type { RequestContext } from "../../../context.ts";
 import { instanceFields, refOf, registrationOf } from "./service-bodies.ts";
 import { instanceAddressFields } from "./service-schemas.ts";
 import { demandReferences, needsOfInstance } from "../permissions.ts";
-import { addressIn } from "../own-address.ts";
+import { ownedBy, ownerIn } from "../owners.ts";
 import { renewing } from "../../../replica-client/renewing.ts";
 import { lookingUp } from "../../../../src/tokens/needs.ts";
 
@@ -75,8 +75,8 @@ const bulkRoute = route(
     path: "/services",
     about: "register, renew or remove up to 1,000 instances",
     permission: also(needs("body", "services:write", "services:check"), forAlias),
-    headers: ["If-Lock", "If-Election", "If-Attempt", "If-Address", "Idempotency-Key", "Synod-Renewal"],
-    precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers), ifAddress: addressIn(headers) }),
+    headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Registration", "Synod-Renewal"],
+    precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers), owner: ownerIn(headers) }),
     body: jsonBody(bodySchema, limits.requests.operationsBodyBytes),
     counts: ({ body: { value } }) => value.register.length + value.renew.length + value.deregister.length,
     responses: { 200: { about: "One result for each instance, in the order of the request", json: resultsSchema } },
@@ -111,7 +111,7 @@ export const bulkServed: Served = served(bulkRoute, applyBulk);
 async function applyBulk(call: Call<typeof bulkRoute>): Responds<typeof bulkRoute> {
   const { checked, body } = call;
   const context = renewing(call.context, call.request.headers);
-  const { guard, key, ifAddress } = checked;
+  const { guard, key, owner } = checked;
   const { value } = body;
   const items = tasksOf(call);
   const identify = async (index: number) => {
@@ -127,7 +127,9 @@ async function applyBulk(call: Call<typeof bulkRoute>): Responds<typeof bulkRout
       ...held,
     });
   };
-  const tasks = items.map(({ task }) => (task.type === "register" ? task : { ...task, ifAddress }));
+  const tasks = items.map(({ task }) =>
+    task.type === "register" ? { ...task, registration: ownedBy(owner, task.registration) } : { ...task, owner },
+  );
   const author = { guard, identify };
   const results = await (context.access === null
     ? applyTasks(context, tasks, author)

@@ -46,7 +46,7 @@ import {
 import { checkSegment, instanceSegment, serviceSegment } from "./service-segments.ts";
 import { onPrefix } from "../../../../src/tokens/needs.ts";
 import { demandReferences, needsOfInstance } from "../permissions.ts";
-import { addressIn } from "../own-address.ts";
+import { ownedBy, ownerIn } from "../owners.ts";
 import { renewing } from "../../../replica-client/renewing.ts";
 
 const reasonSchema = v.strictObject({ reason: v.pipe(v.string(), v.maxLength(limits.services.checkTextCharacters)) });
@@ -164,7 +164,7 @@ const putRoute = route(
     segments,
     about: "register or renew an instance",
     permission: also(needs("path", "services:write", "services:check"), forAlias),
-    headers: [...writeHeaders, "Synod-Renewal"],
+    headers: [...writeHeaders, "Synod-Registration", "Synod-Renewal"],
     body: jsonBody(instanceSchema),
     responses: {
       200: {
@@ -208,7 +208,7 @@ const deleteRoute = route({
   segments,
   about: "remove an instance",
   permission: needs("path", "services:write"),
-  headers: [...writeHeaders, "If-Address"],
+  headers: [...writeHeaders, "Synod-Registration"],
   responses: {
     200: {
       about: "The instance is not registered now. `deleted` says whether it existed before",
@@ -334,7 +334,8 @@ function putIn({ outcome }: Done): Extract<Outcome, { readonly type: "put" }> {
 async function put(call: Call<typeof putRoute>): Responds<typeof putRoute> {
   const ref = refIn(call.params);
   const { bytes, value } = call.body;
-  const registration = registrationOf(call.context, ref, value);
+  const owner = ownerIn(call.request.headers);
+  const registration = ownedBy(owner, registrationOf(call.context, ref, value));
   await demandReferences(call.context, ref, registration.record.checks);
   const author = authorOf(call, pathOf(ref), bytes);
   const marked = renewing(call.context, call.request.headers);
@@ -345,6 +346,7 @@ async function put(call: Call<typeof putRoute>): Responds<typeof putRoute> {
     service,
     instance,
     ...recordToJson(done.record ?? registration.record),
+    ...(owner === undefined ? {} : { owner }),
     revision: at,
     renewed: renewedOnly,
   };
@@ -354,7 +356,7 @@ async function put(call: Call<typeof putRoute>): Responds<typeof putRoute> {
 async function remove(call: Call<typeof deleteRoute>): Responds<typeof deleteRoute> {
   const ref = refIn(call.params);
   const author = authorOf(call, pathOf(ref), new Uint8Array(0));
-  const done = await applyTask(call, { type: "deregister", ref, ifAddress: addressIn(call.request.headers) }, author);
+  const done = await applyTask(call, { type: "deregister", ref, owner: ownerIn(call.request.headers) }, author);
   const { service, instance } = ref;
   const answerBody = { service, instance, deleted: existed(done.outcome), revision: done.revision };
   return jsonResponse(answerBody, 200, resultHeaders(done));

@@ -293,10 +293,10 @@ it.each([
   expect((await client.send(register, { ...sent, ID: "web-1" })).status).toBe(status);
 });
 
-it("[S15] a token that may only write a service renews and removes an instance with If-Address", async () => {
+it("[S15] a token that may only write a service renews and removes an instance with Synod-Registration", async () => {
   const token = new Gateway().token(services("write", "web"));
-  const headers = { "if-address": `${at.address}:${at.port}` };
-  await token.must("PUT /services/web/web-1", at);
+  const headers = { "synod-registration": "a" };
+  await token.must("PUT /services/web/web-1", at, headers);
   const renew = [{ service: "web", instance: "web-1" }];
   expect(await token.must("POST /services", { renew }, headers)).toMatchObject({ renew: [{ status: 200 }] });
   expect(await token.must("DELETE /services/web/web-1", undefined, headers)).toMatchObject({ deleted: true });

@@ -1,0 +1,60 @@
+/** The header `Synod-Registration`, with which a process renews or removes only its own registration (SPEC S15). */
+import { assert } from "../../../src/support/assert.ts";
+import { instanceKey } from "../../../src/services/keys.ts";
+import type { InstanceRef, Registration } from "../../../src/services/model.ts";
+import { decodeInstance } from "../../../src/services/records.ts";
+import type { Consistency, Query } from "../../../src/replica/messages.ts";
+import type { RequestContext } from "../../context.ts";
+import { Problem } from "../../http/responses/problems.ts";
+import { readAll } from "./send-many.ts";
+import { asFailureOfWrite } from "./staleness.ts";
+
+export interface Owned {
+  readonly ref: InstanceRef;
+  /** The owner that the stored instance must have. */
+  readonly owner?: string | undefined;
+}
+
+/** @throws {Problem} if the header is invalid. */
+export function ownerIn(headers: Headers): string | undefined {
+  const given = headers.get("synod-registration") ?? undefined;
+  if (given === undefined || /^[\w-]{1,64}$/.test(given)) return given;
+  throw new Problem("invalid-header", "the header Synod-Registration must have 1 to 64 letters, digits, _ and -");
+}
+
+export const ownedBy = (owner: string | undefined, registration: Registration): Registration =>
+  owner === undefined ? registration : { ...registration, record: { ...registration.record, owner } };
+
+/** @returns a refusal for each stored instance that lacks the named owner. @throws {Problem} if a read fails. */
+export async function replacedAmong(
+  context: RequestContext,
+  consistency: Consistency,
+  all: readonly Owned[],
+): Promise<ReadonlyMap<Owned, Problem>> {
+  const asked = all.filter(({ owner }) => owner !== undefined);
+  const queries = asked.map(({ ref }): Query => ({ type: "get", key: instanceKey(ref) }));
+  const answers = await readAll(context, consistency, queries);
+  const replaced = new Map<Owned, Problem>();
+  for (const [at, one] of asked.entries()) {
+    const answer = answers[at];
+    if (answer instanceof Problem) throw asFailureOfWrite(answer);
+    assert(answer?.result.type === "entry", "a read is answered with its result");
+    const record = answer.result.entry === null ? null : decodeInstance(answer.result.entry.value);
+    if (record === null || record.owner === one.owner) continue;
+    const detail = `another process has registered the instance ${one.ref.instance}`;
+    replaced.set(one, new Problem("instance-elsewhere", detail));
+  }
+  return replaced;
+}
+
+/**
+ * For renewals, which must stay cheap: reads the nearest replica, and asks a majority only to confirm a refusal. So a
+ * renewal can miss a change of owner for as long as that replica lags behind.
+ */
+export async function replacedLately(
+  context: RequestContext,
+  all: readonly Owned[],
+): Promise<ReadonlyMap<Owned, Problem>> {
+  const near = await replacedAmong(context, { type: "local", maxAgeMs: null }, all);
+  return replacedAmong(context, { type: "linearizable" }, [...near.keys()]);
+}
