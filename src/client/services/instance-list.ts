@@ -7,7 +7,7 @@ import { warnOfFailure } from "../errors/warning.ts";
 import type { InstanceJson, LookupJson } from "../json-types.ts";
 import { after, limited, withResolvers } from "../lifetime/limited.ts";
 import { hasNextFetch } from "../transport/next-js.ts";
-import { isInWorker } from "../transport/runtime.ts";
+import { isInWorker, workerWaitUntil } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
 import { lookUp, withParameters, type Lookup, type Reading } from "./lookup.ts";
 
@@ -25,6 +25,9 @@ interface Refresh {
 const lateMs = 1_000;
 
 export const isOutage = (error: unknown): boolean => SynodError.is(error) && error.retryable;
+
+/** Whether a refresh may stop with the request that began it. */
+const endsWithRequest = (): boolean => hasNextFetch() || (isInWorker() && workerWaitUntil() === undefined);
 
 const untilAborted = async <Result>(
   { lifetime }: Transport,
@@ -64,7 +67,7 @@ export class InstanceList {
     if (known !== null && now < this.#dueAt) return known.instances;
     signal?.throwIfAborted();
     const isSlow = known !== null && now < this.#slowUntil;
-    // A Worker or Next.js may stop a refresh with the request that began it. So that request waits, and no other (G14).
+    // In a Worker or Next.js, no request waits for the refresh of another one (G14), or relies on its end.
     const isAlone = isInWorker() || hasNextFetch();
     const joinableMs = isAlone ? 0 : isSlow ? Infinity : this.#maxAgeMs;
     let refresh = this.#refresh;
@@ -72,7 +75,7 @@ export class InstanceList {
       refresh = this.#begin(transport);
       if (isSlow) this.#dueAt = now + this.#maxAgeMs;
     }
-    if (isSlow && !isAlone) return known.instances;
+    if (isSlow && !endsWithRequest()) return known.instances;
     const { result } = refresh;
     return untilAborted(transport, signal, async () => result);
   }
@@ -140,7 +143,10 @@ export class InstanceList {
     result.catch(() => undefined);
     const refresh = (this.#refresh = { transport, sentAt: Infinity, result });
     // The calls that begin before the next microtask get a list that is newer than each of them.
-    queueMicrotask(() => void this.#run(refresh, resolve).catch(reject));
+    const running = Promise.resolve()
+      .then(async () => this.#run(refresh, resolve))
+      .catch(reject);
+    workerWaitUntil()?.(running);
     return refresh;
   }
 
@@ -154,8 +160,8 @@ export class InstanceList {
       this.warn(cause);
       give(this.#known.instances);
     };
-    // A Worker stops a late refresh with its request. So the next one gets more time, or the list would never change.
-    const waitMs = this.#isInDoubt && isInWorker() ? 2 * lateMs : lateMs;
+    // If a Worker stops a late refresh, the next one gets more time. Otherwise the list would never change.
+    const waitMs = this.#isInDoubt && isInWorker() && endsWithRequest() ? 2 * lateMs : lateMs;
     const cancel = after(waitMs, () => {
       this.#slowUntil = performance.now() + transport.timeoutMs;
       giveKnown(transport.late(waitMs));
@@ -166,8 +172,12 @@ export class InstanceList {
       isSlow = performance.now() - refresh.sentAt >= lateMs;
     } catch (error) {
       isSlow = this.#known !== null && isOutage(error);
-      this.#dueAt = isSlow ? performance.now() + this.#maxAgeMs : -Infinity;
-      if (!isSlow) throw error;
+      if (!isSlow) {
+        this.#dueAt = -Infinity;
+        throw error;
+      }
+      // Synod may have recovered since an overtaken refresh began, so its failure does not delay the next one.
+      if (this.#refresh === refresh) this.#dueAt = performance.now() + this.#maxAgeMs;
       giveKnown(error);
     } finally {
       cancel();

@@ -10,8 +10,11 @@ const synod = new Synod("http://synod.test", {
   fetch: async (url, init) => env.SYNOD.fetch(url, init),
 });
 
+const web = synod.service("web", { maxAge: 0 });
+
 const actions: Readonly<Record<string, (name: string) => Promise<unknown>>> = {
   several: async (name) => Promise.all([1, 2, 3].map(async (at) => synod.put(`${name}/${at}`, ""))),
+  instances: async () => (await web.instances()).map(({ instance }) => instance),
   /** Gives up a write that is on its way. */
   async abandon(name) {
     const gone = new AbortController();

@@ -1,5 +1,6 @@
 /** One client at module scope serves several requests of a Worker, in workerd. */
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { build } from "esbuild";
 import { convertV4MiniflareOptions, Miniflare, Response, type Request } from "miniflare";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
@@ -11,8 +12,12 @@ const received: string[][] = [];
 /** A request gets its response when this has resolved. */
 let gateOf: (keys: readonly string[]) => Promise<unknown> | undefined;
 const end = Promise.withResolvers<void>();
+/** Gives the one instance that a lookup finds. */
+let lookUp: () => Promise<string>;
 
 async function synod(request: Request): Promise<Response> {
+  if (request.method === "GET")
+    return Response.json({ index: 2, revision: 2, instances: [{ instance: await lookUp() }] });
   const { operations } = (await request.json()) as { operations: Record<string, { key: string }>[] };
   const keys = operations.map((one) => Object.values(one)[0]?.key ?? "");
   received.push(keys);
@@ -68,4 +73,18 @@ it("[G14] a write does not wait for a request that has ended", async () => {
   received.length = 0;
   expect(await ask("/several/next")).toEqual(written);
   expect(received[0]).toEqual(["-"]);
+});
+
+it("[S16] while Synod is slow, a refresh outlasts its request, which gets the last list", async () => {
+  lookUp = async () => "old";
+  expect(await ask("/instances")).toEqual(["old"]);
+  lookUp = async () => end.promise.then(() => "never");
+  expect(await ask("/instances")).toEqual(["old"]);
+  // A request that waited for this refresh would get the new list.
+  const { promise: arrived, resolve: arrive } = Promise.withResolvers<void>();
+  lookUp = async () => pause(100, "new").finally(arrive);
+  expect(await ask("/instances")).toEqual(["old"]);
+  await arrived;
+  lookUp = async () => end.promise.then(() => "never");
+  await expect.poll(async () => ask("/instances"), { timeout: 60_000 }).toEqual(["new"]);
 });

@@ -116,7 +116,29 @@ describe("[S16] the list of instances", () => {
     expect(await within(0, web.instances())).toHaveLength(1);
   });
 
-  it("in a Worker follows lookups that take 1.2 s, although each ends with its caller's request", async () => {
+  it.each<[string, Network]>([
+    ["take 1.2 s", async (_, send) => pause(1200).then(send)],
+    ["hang", never],
+  ])("in a Worker is returned at once while lookups %s, and is current soon after", async (_name, fault) => {
+    vi.stubGlobal("WebSocketPair", Object);
+    vi.spyOn(process, "getBuiltinModule").mockReturnValue({ waitUntil: () => undefined });
+    const { owner, web, link } = await withCaller();
+    await web.instances();
+    link.network = fault;
+    await pass(2000);
+    expect(await within(1000, web.instances())).toHaveLength(1);
+    for (let second = 0; second < 40; second += 1) {
+      expect(await within(0, web.instances())).toHaveLength(1);
+      await pass(1000);
+    }
+    link.network = async (_, send) => send();
+    await add(owner, 2);
+    await pass(2200);
+    await within(0, web.instances());
+    expect(await within(0, web.instances())).toHaveLength(2);
+  });
+
+  it("in a Worker without waitUntil follows lookups that take 1.2 s, although each ends with its caller's request", async () => {
     vi.stubGlobal("WebSocketPair", Object);
     const { owner, web, link } = await withCaller();
     await web.instances();
