@@ -10,7 +10,11 @@ export const largestTokenNumber = 2 ** 20 - 1;
 
 const ownBits = 40n;
 
-/** The lowest id of a token's lease. Root's own ids, such as counters or times in nanoseconds, stay below it. */
+/**
+ * The lowest id of a token's lease. Root's own ids, such as counters or times in nanoseconds, stay below it. An id that
+ * is derived from root's `Idempotency-Key` can lie above it. The chance that it lies in the range of a particular
+ * token is 1 in 8 million.
+ */
 const firstId = 0b101n << 60n;
 const firstIdOf = (number: number): bigint => firstId + (BigInt(number) << ownBits);
 

@@ -51,6 +51,7 @@ ${columns(Object.entries(verbs).map(([kind, all]) => [kind, all.join(",")]))}
 TOKEN is an id or a name, and for revoke and explain also self. create, rotate and exchange print the secret, only once.
 create gives a token the limits of your own, unless flags set them. Root has no limits.
 change keeps what is not given. Rules that are given replace all rules, and --claims replaces all claims.
+change warns if a trust then accepts more JWTs. Pass --any-owner again whenever you change --claims.
 rotate ends all secrets that were exchanged under a trust. explain exits with 1 if the request is refused.
 ${connectionNotes}`;
 

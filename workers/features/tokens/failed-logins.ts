@@ -1,6 +1,8 @@
 /**
  * Rate-limits the unknown secrets and refused JWTs of one IP address, because each costs a read of the stored tokens
- * (SPEC Z13). Secrets that the gateway has cached are not affected.
+ * (SPEC Z13). Secrets that the gateway has cached are not affected. For IPv6, a /64 network counts as one address.
+ * A repeated unknown secret, and a secret whose trust has changed, count little. So one misconfigured client does not
+ * lock out the other clients at its address.
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";

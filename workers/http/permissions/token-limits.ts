@@ -17,7 +17,11 @@ export function checkAddress({ client }: RequestContext, { addresses }: TokenRec
   throw new Problem("forbidden", `this API token is not allowed from ${address ?? "an unknown address"}`);
 }
 
-/** Counts an HTTP request or a WebSocket message against the token's limits. @returns its refusal, or null. */
+/**
+ * Counts an HTTP request or a message of a stream against the token's limits, even if the token lacks the permission
+ * for it. All secrets of a token share its rate.
+ * @returns its refusal, or null.
+ */
 export function charge(context: RequestContext, bytes: number): Problem | null {
   const tooLarge = refusalOfSize(context, bytes);
   const { id = "", rate = null } = tokenOf(context) ?? {};
@@ -35,7 +39,10 @@ export function refusalOfSize(context: RequestContext, bytes: number): Problem |
   return auditRefusal(context, new Problem("body-too-large", detail, { extra: { maxBytes } }));
 }
 
-/** Counts further operations of an accepted request, such as those of a batch, against the token's rate. */
+/**
+ * Counts further operations of an accepted request against the token's rate: those of a batch, and the instances, rate
+ * limits, proposals or check results in one body. A transaction counts once, and the events of a watch do not count.
+ */
 export function chargeMore(context: RequestContext, operations: number): void {
   const { id = "", rate = null } = tokenOf(context) ?? {};
   if (rate !== null)
