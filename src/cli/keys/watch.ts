@@ -1,7 +1,7 @@
 /**
  * `synod watch`: prints changes, or runs a command for each. With `--state`, a file stores how far the watch has got,
  * so a restart continues with the first unhandled change. The file is written from the start, and is updated even while
- * only unwatched keys change.
+ * only unwatched keys change. Otherwise the watch of a rarely changed key would restart from deleted history.
  */
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import type { WatchOptions } from "../../client/index.ts";
@@ -49,7 +49,9 @@ export const watch = command({
   words: [0, 1],
   programAfter: "--exec",
   flags,
-  notes: `All arguments after --exec belong to the command. The watch ends if the command fails.\n${connectionNotes}`,
+  notes: `All arguments after --exec belong to the command. The watch ends if the command fails.
+With --state, a restart repeats that change, and may repeat others of the same write, or an unfinished --initial.
+${connectionNotes}`,
   async run(invocation) {
     const stopping = new AbortController();
     const { signal } = stopping;

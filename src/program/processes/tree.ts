@@ -1,7 +1,7 @@
 /**
  * A program with all processes that it has started. Parent ids alone would miss orphans. So a process also belongs to
  * the tree if it is in the program's session, or has inherited `TreeRoot.mark` in its environment. Never signals a
- * process outside of the tree.
+ * process outside of the tree. A process escapes if its parent exits, it leaves the session, and it removes the mark.
  *
  * Node can create a process group only with a new session, which takes the terminal from interactive programs.
  * Subreapers and cgroups need native code or privileges. Without `/proc`, orphans in a terminal are missed.
