@@ -17,7 +17,11 @@ export const decisionLimits = {
   waitSeconds: 60,
   /** How long an acceptor holds one inquiry. Other requests share it, and a request outlives its client by 30 s. */
   holdMs: 20_000,
-  /** The inquiries that one acceptor holds. It answers further ones at once, and their gateways poll ever more slowly. */
+  /**
+   * The inquiries that one acceptor holds. The clients that wait for one id at one gateway share an inquiry. The
+   * acceptor answers further ones at once, and their gateways poll ever more slowly. That takes about three times as
+   * many calls, and a client learns the value late by up to half the time that it has waited.
+   */
   heldInquiries: 4096,
   /** A waiting gateway asks again at most this often. It completes a proposal that stays unfinished for this long. */
   pollMs: 1_000,

@@ -133,7 +133,10 @@ export const jobLimits = {
   workflowSteps: 100,
   /** The jobs of one workflow step with `each`. */
   stepParts: 1_000_000,
-  /** The waiting and running jobs that all `each` steps of a run share. One command must be able to cancel them. */
+  /**
+   * The waiting and running jobs that all `each` steps of a run share equally. One command must be able to cancel them.
+   * A step that already has more than its share keeps those jobs, so a run can exceed this for a while.
+   */
   openParts: 1000,
   /** The size of `equals`, the value in the condition of a step, as JSON. */
   conditionBytes: 1 * KiB,

@@ -2,7 +2,12 @@
 import { KiB, MiB } from "./sizes.ts";
 
 export const memoryLimits = {
-  /** The large buffers of all replicas together: half of the isolate's 128 MB. */
+  /**
+   * The large buffers of all replicas together: half of the isolate's 128 MB. When these and a replica's reserve are
+   * full, writes get `overloaded`, events of WebSockets arrive later, an object with too many unanswered calls counts
+   * as unreachable, and the readers of a snapshot start again. Caches and recent outcomes do not count. So dozens of
+   * busy namespaces can still exhaust an isolate, whose objects then restart from their storage.
+   */
   isolateBufferBytes: 64 * MiB,
 
   // --- what a replica may hold even if the isolate is short of memory, so that every namespace makes progress ---

@@ -133,7 +133,10 @@ export const serviceLimits = {
    * because 8,192 such reads may wait.
    */
   smallLookupKeys: 128,
-  /** The stored bytes that one lookup reads. Its decoded records and the cached ones must fit in memory. */
+  /**
+   * The stored bytes that one lookup reads. Its decoded records and the cached ones must fit in memory. The checks of
+   * an instance or a node that alone exceeds this, or `lookupKeys`, are not run.
+   */
   lookupReadBytes: 24 * MiB,
   /** All pages behind one answer of Consul's API, as JSON. The gateway holds them and the answer in memory. */
   consulListingBytes: 32 * MiB,

@@ -143,7 +143,10 @@ export const storeLimits = {
   snapshotPageBytes: 2 * MiB,
   /** The expired or changed rows that one page passes over: limits its time. */
   snapshotSkippedRows: 10_000,
-  /** The memory for leases, sessions and outcomes that change while a snapshot is open. Beyond it, readers restart. */
+  /**
+   * The memory for leases, sessions, rate limits and outcomes that change while a snapshot is open: enough for 250,000
+   * to 420,000 of them. Beyond it, readers restart.
+   */
   snapshotChangeBytes: 32 * MiB,
   /** The largest store whose contents are hashed whole, in rows and bytes. That must fit the 30 s of one event. */
   digestRows: 500_000,
@@ -158,7 +161,10 @@ export const storeLimits = {
   freeObjectBytes: 1_000_000_000,
   /** The largest replica that certainly has room to load a snapshot beside its old rows, in bytes. */
   reloadableBytes: 4_700_000_000,
-  /** An acceptor of this size stores no new write-once values (decisions). The rest of its 10 GB is for the log. */
+  /**
+   * An acceptor of this size stores no new write-once values (decisions). The rest of its 10 GB is for the log, which
+   * takes at most about 1,300 MiB.
+   */
   fullAcceptorBytes: 8_500_000_000,
   /** From this size of its decisions on, an acceptor reports it. Gateways so learn even the smallest quota in time. */
   reportedDecisionBytes: 500_000,
