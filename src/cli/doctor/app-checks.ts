@@ -13,12 +13,14 @@ type App = NonNullable<ReportedStatus["app"]>;
 const delay = 2;
 /** How long the doctor sends no request after such a job, in each try. A request would start the job too. */
 const silencesMs = [4_000, 12_000];
+/** The check fails if a job has not ended after this time. */
 const jobMs = 20_000;
 
 const logAdvice =
   "See the Worker's log with `npx wrangler tail`, and check that it exports the result of jobs() as Jobs.";
 const jobSchema = v.object({ state: v.string(), errors: v.optional(v.array(v.object({ message: v.string() })), []) });
 
+/** The doctor cannot see whether the app's code passes `near`, so it names both regions. */
 export const appRegionFinding = ({ nearest, first }: App): Finding =>
   ok(`${nearest} serves visitors from here; ${first} serves the app's clients that lack the option near`);
 

@@ -26,10 +26,17 @@ export const doctor = command({
       about: "a server of yours for a pushed job and a health check: it gets OPTIONS, POST and GET",
     },
     json: { about: "print one JSON report without secrets" },
-    timeout: { value: "SECONDS", about: `for all checks together (${defaultTimeout})` },
+    timeout: {
+      value: "SECONDS",
+      about: `for all checks together (${defaultTimeout}); more also lets each check wait longer`,
+    },
   },
   notes: `It writes only to namespaces that begin with ${doctorNamespace(1)}. SYNOD_TOKEN in the environment is the API token.
-Exit codes: 0 no check failed, 1 a check failed, 2 wrong usage or token, 3 Synod cannot be reached.`,
+It deletes what it has created, also after Ctrl-C, except the records of pushed jobs.
+A user name and password in --target are sent as Basic authentication, and stay in the namespace's log.
+The JSON has ok, interrupted, url, namespace, doctor (its version), tookMs, requests and findings.
+Each finding has check, result and detail. A warning or a failure also has advice.
+Exit codes: 0 no check failed, 1 a check failed, 2 wrong usage or token, 3 Synod cannot be reached or forbids the checks.`,
   async run({ values, switches }) {
     const url = (values.url ?? process.env["SYNOD_URL"] ?? "").trim();
     if (url === "")

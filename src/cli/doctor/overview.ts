@@ -81,6 +81,7 @@ export function namespacesFinding(
   return warning(found.join("; "), "Correct the cause, and check with `synod status --namespace NAME`.");
 }
 
+/** Fails if a Durable Object is silent or broken, or at a limit of the plan. Any other warning stays a warning. */
 export function regionsFinding(status: ReportedStatus): Finding {
   const { acceptors, warnings } = status;
   const silent = silentParts(status);
@@ -101,7 +102,10 @@ export function regionsFinding(status: ReportedStatus): Finding {
 const traceAdvice =
   'If Synod runs on Cloudflare, set the variable SYNOD_TRACE_URL = "https://cloudflare.com/cdn-cgi/trace", and deploy again.';
 
-/** @param url the address of Synod. A deployment on Cloudflare has HTTPS and a public host name. */
+/**
+ * Fails if a majority of the acceptors shares a data centre. Warns if fewer do, or if a data centre is unknown.
+ * @param url the address of Synod. A deployment on Cloudflare has HTTPS and a public host name.
+ */
 export function dataCentresFinding({ acceptors }: ReportedStatus, url: string): Finding {
   const answered = acceptors.filter(({ reachable }) => reachable);
   if (answered.length === 0) return skipped("no acceptor answers");
@@ -163,6 +167,7 @@ export function roundTripsFinding({ clocks }: ReportedStatus, own: TimeSample | 
   return warning(detail, `Distance does not explain the time to ${regionNames(slow)}. ${platformAdvice}`);
 }
 
+/** Fails if a clock of Synod is more than `maxSkewMs` from the regions' median. This machine's clock only warns. */
 export function clockFinding({ clocks }: ReportedStatus, own: TimeSample | null): Finding {
   const measured = clocks.flatMap(({ region, offsetMs, delayMs = 0 }) =>
     offsetMs === undefined ? [] : [{ name: `the clock in ${region}`, offsetMs, delayMs }],

@@ -10,6 +10,7 @@ const alarmWaitMs = 75_000;
 const lateAlarmMs = 2_000;
 /** A new lease is granted this often, so that a replica that has restarted gets another alarm to measure. */
 const newLeaseMs = 10_000;
+/** The check fails if the replica has not loaded its snapshot after this time. */
 const snapshotMs = 20_000;
 
 /** The replicas that support these checks. Version 0.3.0 added both that support and the field `version`. */

@@ -10,7 +10,9 @@ const lockTtls = [2, 6, 15] as const;
 const waiterTtl = 15;
 /** How long after its ttl a lock may pass on without a warning. A lease usually ends within 3 s after its ttl. */
 const lockSlackMs = 5_000;
+/** The check fails if the lock has not passed on after this time. */
 const lockWaitMs = 30_000;
+/** The check fails if the event of a watched key has not arrived after this time. */
 const streamMs = 15_000;
 
 const bugAdvice = "This breaks a guarantee of Synod. Do not rely on this deployment, and report it with --json.";

@@ -16,6 +16,7 @@ export interface DoctorTarget {
 
 /** How long a check waits for its result. It may depend on a Durable Object's alarm, which can be a minute late. */
 const waitMs = 75_000;
+/** The check fails if the target takes longer to respond, in seconds. A status other than 2xx is only a warning. */
 const targetTimeout = 5;
 
 const sameZone = failed(

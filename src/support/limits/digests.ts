@@ -7,7 +7,10 @@ export const digestLimits = {
   /** The rows of each table in that page, and the bytes of its keys and values. Hashing them takes a few ms. */
   digestPageRows: 256,
   digestPageBytes: 256 * KiB,
-  /** The shortest time between two comparisons, in ms. It limits the processor time that hashing takes. */
+  /**
+   * The shortest time between two comparisons, in ms. It limits the processor time that hashing takes. A pass over
+   * 100,000 small keys therefore takes at least 400 s.
+   */
   digestGapMs: 1_000,
   /** How long the leader waits for the hashes of all replicas, in ms. */
   digestWaitMs: 2_000,
