@@ -23,14 +23,19 @@ export const backup = command({
   words: [1, 2],
   flags: {
     all: { about: "back up every namespace" },
-    replica: { value: "REGION", about: "read this replica alone, when there is no majority" },
+    replica: {
+      value: "REGION",
+      about: "read this replica alone, when there is no majority; lacks decisions and perhaps the last writes",
+    },
     "no-tokens": { about: "leave out the API tokens, which the root token includes" },
     stored: { about: "the scheduled backups in the deployment's bucket, instead of DIR" },
     backup: { value: "NAME", about: "verify only this one" },
     json: { about: "print one line of JSON for each backup" },
     ...connectionFlags,
   },
-  notes: `Each backup gets a new folder, DIR/NAMESPACE/TIME-REVISION. The exit code is 1 if a backup is damaged.\n${connectionNotes}`,
+  notes: `Each backup gets a new folder, DIR/NAMESPACE/TIME-REVISION. The exit code is 1 if a backup is damaged.
+list reads only the manifests. verify checks every checksum and line, and needs no server for DIR.
+${connectionNotes}`,
   run: async (invocation) =>
     inSession(invocation, async (session) => {
       const { values, switches, words } = invocation;

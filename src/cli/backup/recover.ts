@@ -9,7 +9,7 @@ import { printErrors } from "../../program/output.ts";
 import { counted } from "../progress.ts";
 import { describePlan, jsonOfPlan } from "./recovery/plan.ts";
 import { recoverNamespaces } from "./recovery/procedure.ts";
-import { openSources } from "./recovery/sources.ts";
+import { openSources, rescueDirectory } from "./recovery/sources.ts";
 import { inSession } from "./session.ts";
 
 export const recover = command({
@@ -26,6 +26,7 @@ export const recover = command({
   },
   notes: `It saves the surviving replicas in DIR, compares them with the backups there, prints a plan, and asks.
 After an interruption, run it again with the same DIR. It needs the root token.
+Without DIR, or if DIR is read-only or a single backup, it keeps the survivors in ./${rescueDirectory}.
 ${connectionNotes}`,
   run: async (invocation) =>
     inSession(invocation, async (session) => {

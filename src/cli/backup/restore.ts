@@ -35,7 +35,12 @@ export const restore = command({
     json: { about: "print one line of JSON for each backup" },
     ...connectionFlags,
   },
-  notes: `API tokens are restored only if the deployment has never had any. An unfinished restore can be run again.\n${connectionNotes}`,
+  notes: `API tokens are restored only if the deployment has never had any. An unfinished restore can be run again.
+DIR is one backup, or has backups at any depth. A backup returns to its own namespace, unless you name another.
+A repeated --all skips the namespaces that it has restored, unless you add --replace.
+With --lost-majority, --backup or another namespace in --from wins over a newer survivor. A namespace that still works
+gets an ordinary restore, and --replace first saves its data in ./${rescueDirectory}.
+${connectionNotes}`,
   run: async (invocation) =>
     inSession(invocation, async (session) => {
       const { values, switches, words } = invocation;
