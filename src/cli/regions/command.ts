@@ -43,6 +43,7 @@ export const regions = command({
   },
   notes: `After a region has lost its storage: synod regions replace REGION
 Namespaces that need no change are skipped, so you can run the command again.
+It needs the root token. With --namespace, an API token with the permission operator:regions is enough.
 ${connectionNotes}`,
   async run(invocation) {
     const { values, switches, words } = invocation;

@@ -15,7 +15,10 @@ export const regionLimits = {
   /** The first pause before a replica retries a failed step of a change. It doubles up to `changeRetryMaxMs`. */
   changeRetryMs: 100,
   changeRetryMaxMs: 60_000,
-  /** The retries for which a replica sets a timer. Later ones wait for a request, so an idle namespace stays idle. */
+  /**
+   * The retries for which a replica sets a timer, about 13 s in all. Later ones wait for a request, so an idle namespace
+   * stays idle. A replica that has left the namespace can therefore keep its rows until its next request.
+   */
   changeRetries: 7,
   /**
    * What a restart after a lost majority adds to the epoch, which counts the changes of regions. The lost regions may

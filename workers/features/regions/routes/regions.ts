@@ -97,7 +97,11 @@ const changeRoute = route({
   ),
   responses: {
     200: { about: "The change is complete", json: progressSchema },
-    202: { about: "The change is still in progress. Repeat the request with the same `id`", json: progressSchema },
+    202: {
+      about:
+        "The change is still in progress. Repeat the request with the same `id`, also if no response arrives. One request can take 20 s",
+      json: progressSchema,
+    },
   },
   problems: [...lookupCodes, "unknown-region", "regions-refused", "regions-changed"],
   example: {

@@ -6,7 +6,7 @@ export const regionsSchema = v.array(v.string());
 
 export const setFields = {
   epoch: about(
-    "A number that starts at 0, and grows with each change of the regions. Null if nothing was ever written in the namespace",
+    "A number that starts at 0, and grows by 1 with each change of the regions, or by 2 if the change replaces an unfinished one. A recovery from a lost majority adds 1,000,000. Null if nothing was ever written in the namespace",
     v.nullable(integer),
   ),
   regions: about(
