@@ -28,7 +28,7 @@ export const modulePaths = {
   "synod/time": "src/client/time.ts",
 } as const;
 
-/** The tables of methods link to these options instead of repeating them. */
+/** Most methods have these options, so they have entries of their own, to which the methods link. */
 export const commonOptions: readonly string[] = ["CallOptions", "ReadOptions"];
 
 /** The headings to which the page links for declarations that have no entry of their own. */
@@ -41,6 +41,13 @@ export const shownAs: Readonly<Record<string, string>> = {
   Target: "ScheduleSettings",
   WithoutTimes: "ScheduleSettings",
   WaitingJson: "Waiting",
+};
+
+/** The section to which the page links for the objects of `json-types.ts`. */
+export const jsonTypes = {
+  title: "Types of the HTTP API",
+  introduction:
+    "A type whose name ends in `Json` is JSON that the HTTP API sends or accepts. Your editor shows its fields, and so does the [OpenAPI description](api.md#openapi), where the name has no `Json`. For example, `LeaseJson` is the schema `Lease`. You cannot import these types from the package.",
 };
 
 export const head = `# Library reference
@@ -157,7 +164,7 @@ export const sections: readonly Section[] = [
     title: "Running jobs",
     module: "synod",
     introduction:
-      "A worker is a process that fetches jobs and runs them. While a job runs, the worker regularly tells Synod that it is still alive, which is called renewing the job's lease. If the renewals stop, for example after a crash, Synod retries the job. See also the guides to [workers](../guides/job-workers.md) and to [push delivery](../guides/push.md).",
+      "A worker is a process that fetches jobs and runs them. While a job runs, the worker regularly tells Synod that it is still alive, which is called renewing the job's lease. If the renewals stop, for example after a crash, Synod retries the job. See also the guides to [jobs](../guides/jobs.md) and to [push delivery](../guides/push.md).",
     entries: [
       ...[...client("work"), "Work", "RunningJob", { name: "Effects", isInput: true }, "JobFailure"],
       ...["serve", "JobHandler", { name: "QueueHandler", without: "QueueSettings" }],
@@ -171,6 +178,7 @@ export const sections: readonly Section[] = [
       ...client("queue queues"),
       { name: "QueueClient", as: "queue" },
       { name: "QueueSettings", isInput: true },
+      { name: "QueueShown", without: "QueueSettings" },
     ],
   },
   {

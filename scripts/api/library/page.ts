@@ -3,7 +3,7 @@
  * comment, or if a function, a class or a method of the client is missing from `contents.ts`.
  */
 import { join } from "node:path";
-import { commonOptions, head, modulePaths, sections, shownAs, type Entry } from "./contents.ts";
+import { commonOptions, head, jsonTypes, modulePaths, sections, shownAs, type Entry } from "./contents.ts";
 import { distinct, exportsOf, forgetModules, lookUp, membersOf, membersOfType, moduleAt, textOf } from "./source.ts";
 import type { Declaration, Item, Member, Module } from "./source.ts";
 import { anchorOf, block, code, docOf, noteText, parametersOf, signatureText, table, tagText } from "./text.ts";
@@ -21,10 +21,12 @@ interface Part {
 const forCompiler = /\b(Buildable|Unchecked|extends|in keyof)\b/;
 
 const isGenerated = ({ module }: Item): boolean => module.path.endsWith("json-types.ts");
+/** OpenAPI describes the objects of the HTTP API. A short list of values, such as the states of a job, stays on the page. */
+const isJsonObject = (one: Declaration): boolean => isGenerated(one) && textOf(one.module, one.node).includes("{");
 const isMethod = ({ signatures }: Item): boolean => signatures.length > 0;
 const newPart = (title: string): Part => ({ title, blocks: [], mentioned: new Map() });
 
-/** The anchor of the part that describes a declaration, by the declaration's place. */
+/** The anchor of the part that describes a declaration or an option, by its place. */
 type Homes = Map<string, string>;
 
 /** Notes the declarations that a piece of code names. @returns the code. */
@@ -78,10 +80,12 @@ function methodPart(homes: Homes, title: string, item: Item): Part {
   const options = distinct(
     types.flatMap((type) => membersOfType(module, type).filter(({ owner }) => owner !== "Unbounded")),
   );
-  const { true: common = [], false: own = [] } = Object.groupBy(
-    options,
-    ({ owner }) => `${commonOptions.includes(owner)}`,
-  );
+  // The first method that has an option describes it, and later ones link there. A required option is always shown.
+  const homeOf = ({ owner, place, isOptional }: Member): string | undefined =>
+    commonOptions.includes(owner) ? anchorOf(owner) : isOptional ? homes.get(`option ${place}`) : undefined;
+  const own = options.filter((one) => homeOf(one) === undefined);
+  const links = options.filter((one) => !own.includes(one)).map((one) => `[${code(one.name)}](#${homeOf(one)})`);
+  for (const { place } of own) homes.set(`option ${place}`, anchorOf(title));
   // The table describes the types of the options, so they need no link and no entry of their own.
   for (const type of types) {
     for (const [name] of typeText(module, type).matchAll(/\b[A-Z]\w+(?![\w[])/g)) {
@@ -100,7 +104,6 @@ function methodPart(homes: Homes, title: string, item: Item): Part {
         own.map((one) => ({ ...one, isOptional: isOptional(one) })),
       ),
     );
-  const links = common.map(({ name, owner }) => `[${code(name)}](#${anchorOf(owner)})`);
   if (links.length > 0) part.blocks.push(`${own.length > 0 ? "Further options" : "Options"}: ${links.join(", ")}.`);
   return part;
 }
@@ -158,8 +161,9 @@ function partsOf(homes: Homes, declaration: Declaration, entry: Entry, isListed:
   }
   const named = (other: string | undefined): readonly Member[] | undefined =>
     other === undefined ? undefined : membersOf(required(module, other));
-  const left = new Set(named(entry.without)?.map(({ place }) => place));
-  const members = (named(entry.membersFrom) ?? membersOf(declaration)).filter(({ place }) => !left.has(place));
+  const isLeftOut = (member: Member): boolean =>
+    named(entry.without)?.some((one) => one.name === member.name && one.comment === member.comment) === true;
+  const members = (named(entry.membersFrom) ?? membersOf(declaration)).filter((one) => !isLeftOut(one));
   const fields = members.filter((one) => !isMethod(one));
   if (isListed) for (const field of fields.filter((one) => !isGenerated(one))) docOf(field);
   if (fields.length > 0) part.blocks.push(fieldsBlock(part, fields, entry));
@@ -192,7 +196,7 @@ function furtherParts(homes: Homes, wanted: readonly Declaration[], titles: Set<
   for (const declaration of queue) {
     const { name, place, node } = declaration;
     if (homes.has(place) || ["Unchecked", "Options"].includes(name)) continue;
-    const shown = shownAs[name];
+    const shown = shownAs[name] ?? (isJsonObject(declaration) ? jsonTypes.title : undefined);
     // Two modules may declare one name.
     const title = titles.has(anchorOf(name)) ? `${name} (${declaration.module.path.replace(/.*\/|\.ts$/g, "")})` : name;
     homes.set(place, anchorOf(shown ?? title));
@@ -243,9 +247,8 @@ export function libraryPage(root: string, generated: Readonly<Record<string, str
   const exported = Object.values(modulePaths).flatMap((path) => exportsOf(moduleAt(join(root, path))));
   const wanted = [...parts.flatMap(({ mentioned }) => [...mentioned.values()]), ...exported];
   const further = furtherParts(homes, wanted, new Set([...listed, ...parts].map(({ title }) => anchorOf(title))));
-  const introduction =
-    "These are the remaining types of the library's arguments and results, sorted by name. A type whose name ends in `Json` describes JSON that the [HTTP API](api.md) sends or accepts. You cannot import such a type from the package.";
-  const all = [...listed, { title: "Further types", introduction, parts: further }];
+  const introduction = "These are the remaining types of the library's arguments and results, sorted by name.";
+  const all = [...listed, { ...jsonTypes, parts: [] }, { title: "Further types", introduction, parts: further }];
   const contents = all.map((section) => {
     const calls = section.parts.filter(
       ({ title, blocks }) => blocks[0]?.startsWith("```") && !title.includes("[") && /^[a-z]|\./.test(title),

@@ -18,6 +18,19 @@ it("shows an option with its type, default and meaning", () => {
   );
 });
 
+it("describes a shared option once, and links to it from the other methods", () => {
+  const page = libraryPage(root, {});
+  expect(page.match(/^\| `once` \|/gm)).toHaveLength(1);
+  expect(page).toContain("[`once`](#synodput)");
+});
+
+it("leaves the objects of the HTTP API to OpenAPI, but lists the states of a job", () => {
+  const page = libraryPage(root, {});
+  expect(page).toContain("[`LeaseJson`](#types-of-the-http-api)");
+  expect(page).not.toContain("### `LeaseJson`");
+  expect(page).toContain("### `JobStateJson`");
+});
+
 it("names the place of an option without a comment", () => {
   expect(() => pageWith("interface SynodOptions {", "readonly colour?: string;")).toThrow(
     /synod\.ts:\d+: colour is public, and needs a comment/,
