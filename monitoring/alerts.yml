@@ -1,8 +1,10 @@
-# Alert rules for Synod's /metrics, for a scrape interval of up to a minute. The manual's page on monitoring explains them.
+# Alert rules for Synod's /metrics, for a scrape interval of up to a minute.
+# `npm run api` copies each summary and each comment "Remedy" into docs/operating/monitoring.md, to which the links are relative.
 groups:
   - name: synod
     rules:
       - alert: SynodScrapeFailing
+        # Remedy: The status 401 or 403 means that the token is wrong, or lacks `store:read`.
         expr: up{job=~".*synod.*"} == 0
         for: 5m
         labels: { severity: critical }
@@ -10,6 +12,7 @@ groups:
           summary: "Prometheus cannot scrape {{ $labels.instance }}. Check the address and the API token."
 
       - alert: SynodNoMajority
+        # Remedy: Run `synod status`, and see [Recovery](recovery.md).
         expr: synod_up == 0
         for: 2m
         labels: { severity: critical }
@@ -17,6 +20,7 @@ groups:
           summary: "The namespace {{ $labels.namespace }} accepts no writes, because too many regions are lost. If they do not return with their data, run synod recover."
 
       - alert: SynodRegionDown
+        # Remedy: See [Running Synod](operations.md).
         expr: synod_acceptor_up == 0 or synod_replica_up == 0
         for: 15m
         labels: { severity: warning }
@@ -24,6 +28,7 @@ groups:
           summary: "The region {{ $labels.region }} of {{ $labels.namespace }} does not answer."
 
       - alert: SynodAcceptorLost
+        # Remedy: [Replace the region](regions.md).
         expr: synod_acceptor_voting == 0 and ignoring (region) synod_initialized == 1
         for: 5m
         labels: { severity: critical }
@@ -31,6 +36,7 @@ groups:
           summary: "The acceptor of {{ $labels.namespace }} in {{ $labels.region }} has lost its data or is retired. Run synod regions replace, or synod recover if a majority is lost."
 
       - alert: SynodRegionChangeStuck
+        # Remedy: The command shows which region the change waits for.
         expr: synod_regions_changing == 1
         for: 1h
         labels: { severity: warning }
@@ -39,6 +45,7 @@ groups:
 
       # An evicted leader needs a new ballot, which can happen every 10 seconds. No leader at all is normal for an idle namespace.
       - alert: SynodLeadersCompete
+        # Remedy: Run `synod doctor`, and look for a region whose round trip is much longer than usual.
         expr: delta(max without (region) (synod_acceptor_ballot_round)[10m:1m]) > 120
         for: 5m
         labels: { severity: warning }
@@ -47,6 +54,7 @@ groups:
 
       # A lag is normal while nothing is written.
       - alert: SynodReplicaStuck
+        # Remedy: Read the warnings of `synod status`.
         expr: |
           synod_replica_lag_slots > 0
           and increase(synod_replica_applied_slots_total[15m]) == 0
@@ -57,6 +65,7 @@ groups:
           summary: "The replica of {{ $labels.namespace }} in {{ $labels.region }} applies nothing, although others do."
 
       - alert: SynodReplicaHalted
+        # Remedy: Complete the [upgrade](upgrading.md).
         expr: synod_replica_halted == 1
         for: 5m
         labels: { severity: warning }
@@ -64,6 +73,7 @@ groups:
           summary: "The replica of {{ $labels.namespace }} in {{ $labels.region }} has stopped at commands of a newer version. Upgrade that region."
 
       - alert: SynodReplicaReloading
+        # Remedy: See [Running Synod](operations.md).
         expr: synod_replica_reloading == 1
         for: 30m
         labels: { severity: warning }
@@ -71,6 +81,7 @@ groups:
           summary: "The replica of {{ $labels.namespace }} in {{ $labels.region }} has not finished loading a snapshot."
 
       - alert: SynodRowsDisputed
+        # Remedy: See [Running Synod](operations.md).
         expr: max without (region) (synod_replica_disputed) == 1
         for: 5m
         labels: { severity: critical }
@@ -78,6 +89,7 @@ groups:
           summary: "The rows of the replicas of {{ $labels.namespace }} differ, and no majority agrees."
 
       - alert: SynodClockWrong
+        # Remedy: See [Running Synod](operations.md).
         expr: abs(synod_clock_skew_seconds) > 0.5
         for: 5m
         labels: { severity: warning }
@@ -85,6 +97,7 @@ groups:
           summary: "The clock in {{ $labels.region }} is wrong by more than 500 ms, so leases of {{ $labels.namespace }} can end early."
 
       - alert: SynodSharedDataCentre
+        # Remedy: [Move to regions](regions.md) that are farther apart.
         expr: count without (region) (synod_acceptor_info{data_centre!~"local|unknown"}) > 1
         for: 1h
         labels: { severity: warning }
@@ -92,6 +105,7 @@ groups:
           summary: "Several acceptors of {{ $labels.namespace }} run in {{ $labels.data_centre }}, and can fail together."
 
       - alert: SynodDatabaseNearlyFull
+        # Remedy: [Free space](quota.md), or [move keys](moving-keys.md) to another namespace.
         expr: synod_replica_stored_bytes > 8e9 or synod_acceptor_stored_bytes > 8e9
         for: 15m
         labels: { severity: critical }
@@ -99,6 +113,7 @@ groups:
           summary: "A database of {{ $labels.namespace }} in {{ $labels.region }} has more than 8 GB. The platform allows 10 GB."
 
       - alert: SynodQuotaNearlyUsed
+        # Remedy: Free space, or raise the [quota](quota.md).
         expr: synod_storage_used_bytes / synod_storage_quota_bytes > 0.8
         for: 15m
         labels: { severity: warning }
@@ -106,6 +121,7 @@ groups:
           summary: "The namespace {{ $labels.namespace }} uses more than 80% of its quota."
 
       - alert: SynodQuotaExceeded
+        # Remedy: Free space, or raise the [quota](quota.md).
         expr: synod_storage_quota_exceeded == 1
         for: 2m
         labels: { severity: critical }
@@ -114,6 +130,7 @@ groups:
 
       # A failed scrape does not restart the 26 hours. Delete this rule if your namespaces need no backup.
       - alert: SynodBackupMissing
+        # Remedy: Set up [scheduled backups](backup.md).
         expr: max_over_time(synod_initialized[1h]) == 1 unless max_over_time(synod_backup_last_timestamp_seconds[1h])
         for: 26h
         labels: { severity: warning }
@@ -121,6 +138,7 @@ groups:
           summary: "The namespace {{ $labels.namespace }} has no backup."
 
       - alert: SynodBackupOld
+        # Remedy: Check the Worker's cron trigger, or your own cron job that runs `synod backup`.
         expr: time() - synod_backup_last_timestamp_seconds > 26 * 3600
         for: 15m
         labels: { severity: warning }
@@ -128,6 +146,7 @@ groups:
           summary: "The last backup of {{ $labels.namespace }} is older than 26 hours."
 
       - alert: SynodBackupFailing
+        # Remedy: Read the reason in `synod status`.
         expr: synod_backup_failing == 1
         for: 15m
         labels: { severity: warning }
@@ -135,6 +154,7 @@ groups:
           summary: "The last backup of {{ $labels.namespace }} has failed. /status has the reason."
 
       - alert: SynodChecksLate
+        # Remedy: Run `synod status --checkers`.
         expr: synod_checks_late_seconds > 5 or synod_checks_unserved > 0
         for: 15m
         labels: { severity: warning }
@@ -142,6 +162,7 @@ groups:
           summary: "Health checks of {{ $labels.namespace }} in {{ $labels.region }} run late or not at all."
 
       - alert: SynodQueueStalled
+        # Remedy: `synod queue get` says why the jobs wait.
         expr: synod_queue_oldest_ready_age_seconds > 900 unless synod_queue_paused == 1
         for: 5m
         labels: { severity: warning }
@@ -150,6 +171,7 @@ groups:
 
       # A queue that is new counts from 0. One that was only not scraped an hour ago does not.
       - alert: SynodJobsDied
+        # Remedy: Read their errors in the [console](../guides/console.md).
         expr: |
           synod_queue_jobs{state="dead"} > min_over_time(synod_queue_jobs{state="dead"}[1h])
           or (synod_queue_jobs{state="dead"} > 0 unless synod_queue_jobs{state="dead"} offset 1h)
@@ -160,6 +182,7 @@ groups:
 
       # Fires while the jobs still have attempts left. A few failures in a quiet queue are normal.
       - alert: SynodAttemptsFailing
+        # Remedy: Open the queue in the [console](../guides/console.md).
         expr: |
           increase(synod_queue_attempts_failed_total[15m]) > increase(synod_queue_jobs_done_total[15m])
           and increase(synod_queue_attempts_failed_total[15m]) > 10
@@ -170,6 +193,7 @@ groups:
 
       # Delayed jobs are no backlog, so a ready job must also have waited.
       - alert: SynodQueueFallingBehind
+        # Remedy: The limits of a queue are its settings `concurrency` and `rate`.
         expr: |
           increase(synod_queue_jobs_added_total[30m]) > 1.5 * (increase(synod_queue_jobs_done_total[30m]) + increase(synod_queue_jobs_dead_total[30m]))
           and increase(synod_queue_jobs_done_total[30m]) > 0
@@ -181,6 +205,7 @@ groups:
           summary: "The queue {{ $labels.queue }} of {{ $labels.namespace }} gets jobs faster than it finishes them. Add workers, or raise its limits."
 
       - alert: SynodQueuesNotMonitored
+        # Remedy: Check whether the namespace has more than the 500 queues that a scrape reports.
         expr: synod_queues_up == 0 or synod_queues_truncated == 1
         for: 15m
         labels: { severity: warning }

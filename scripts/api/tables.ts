@@ -2,6 +2,7 @@
 import type { JsonSchema } from "./json-schema.ts";
 import { problemCodes, problemKind } from "../../workers/http/responses/problems.ts";
 import { operationsOf, type ApiDocument, type Operation } from "./document.ts";
+import { alertsTable, attentionTable, seriesTable } from "./monitoring-tables.ts";
 import { permissionsTable } from "./permission-tables.ts";
 
 /** The first row has the titles. */
@@ -76,11 +77,15 @@ function presenceOf(kinds: readonly unknown[], isRequired: boolean): string {
   return isRequired ? `${only}, where it is required` : only;
 }
 
-/** The fields of a schema. For a schema with several kinds, the table states the kinds that have each field. */
-function fieldsTable({ components }: ApiDocument, [name = ""]: readonly string[]): Table {
+/**
+ * The fields of a schema, as in `fields Lease` or `fields Lease without id ttl`. For a schema with several kinds, the
+ * table states the kinds that have each field.
+ */
+function fieldsTable({ components }: ApiDocument, [name = "", , ...leftOut]: readonly string[]): Table {
   const schema = components.schemas[name] ?? {};
   const kinds = schema.oneOf ?? [schema];
   const names = new Set(kinds.flatMap(({ properties = {} }) => Object.keys(properties)));
+  for (const field of leftOut) names.delete(field);
   const kindOf = ({ properties }: JsonSchema): unknown => properties?.["kind"]?.const;
   const isRequest = kinds[0]?.additionalProperties === false;
   const rows = [...names].map((field) => {
@@ -130,6 +135,9 @@ const tables: Readonly<Record<string, (document: ApiDocument, names: readonly st
   "response-headers": responseHeadersTable,
   problems: problemsTable,
   permissions: permissionsTable,
+  series: (_, subjects) => seriesTable(subjects),
+  attention: attentionTable,
+  alerts: alertsTable,
 };
 
 /** @throws {Error} if a line names a table, a tag, an operation or a schema that does not exist. */

@@ -1,13 +1,17 @@
 // The JSON of the HTTP API, as far as the client uses it. Do not edit: `npm run api` generates this file.
 
 export interface AcceptorStatusJson {
+  /** The object's region. */
   readonly region: string;
+  /** False if the object did not respond within 1.5 s. */
   readonly reachable: boolean;
+  /** The object's data centre, or `local` or `unknown` if Synod has not looked it up. */
   readonly dataCentre?: string;
-  /** The state of the acceptor. Only an `enrolled` acceptor votes on writes. */
+  /** Only an `enrolled` acceptor votes on writes. An `empty` one was never written, or has lost its data. A `minted` one is being set up. A `moved` one only records which regions the namespace uses. A `retired` one never votes again. */
   readonly identity?: "empty" | "minted" | "enrolled" | "retired" | "moved";
-  /** The number of the acceptor's responses, such as votes. If it goes down, the acceptor's storage was restored to an earlier state. */
+  /** The number of the acceptor's responses, such as votes. If it goes down, the acceptor's storage was restored to an earlier state, which can lose writes. */
   readonly counter?: number;
+  /** The last attempt to become the leader that the acceptor has supported. `proposer` is the region that tried, and `round` grows with each attempt. */
   readonly promised?: {
     readonly round: number;
     readonly proposer: string;
@@ -15,7 +19,7 @@ export interface AcceptorStatusJson {
   } | null;
   /** The slot (entry in the log of writes) up to which the acceptor has deleted its votes. */
   readonly floor?: number;
-  /** The last slot (entry in the log of writes) for which the acceptor has voted. */
+  /** The last slot for which the acceptor has voted. */
   readonly lastVoted?: number;
   /** When the acceptor was created, in ms since 1970. Absent if a version before 0.5.0 created it. */
   readonly createdAt?: number;
@@ -109,7 +113,7 @@ export interface BackupPageJson {
 }
 
 export interface BackupStatusJson {
-  /** The last successful backup. If a scheduled run finds the data unchanged, it writes no new backup, and only updates `time`. */
+  /** The last successful backup. `by` says whether a command or the schedule made it. If a scheduled run finds the data unchanged, it writes no new backup, and only updates `time`. */
   readonly last: {
     /** A time in milliseconds since 1970. */
     readonly time: number;
@@ -451,13 +455,17 @@ export type CheckDefinitionJson =
 export type CheckStatusJson = "passing" | "warning" | "critical";
 
 export interface CheckerStatusJson {
+  /** The object's region. */
   readonly region: string;
+  /** False if the object did not respond within 1.5 s. */
   readonly reachable: boolean;
+  /** When the next health checks run, in ms since 1970. */
   readonly alarmAt?: number | null;
+  /** The number of health checks. */
   readonly checks?: number | null;
   /** The number of health checks that do not run, because the region has more than its limit of 5,000 checks. */
   readonly unserved?: number | null;
-  /** The number of health checks whose address responds slowly or hangs. */
+  /** The number of health checks whose target takes 1 s or more to respond. Many slow checks can delay the others. */
   readonly slow?: number;
   /** The longest delay with which a health check runs, in ms. */
   readonly lateMs?: number;
@@ -488,8 +496,11 @@ export interface ClaimedJobJson {
 }
 
 export interface ClockStatusJson {
+  /** The object's region. */
   readonly region: string;
+  /** False if the object did not respond within 1.5 s. */
   readonly reachable: boolean;
+  /** The object's data centre, or `local` or `unknown` if Synod has not looked it up. */
   readonly dataCentre?: string;
   /** How far the region's clock is ahead of the clock of the Worker that served this request, in ms. Negative if it is behind. */
   readonly offsetMs?: number;
@@ -1854,25 +1865,31 @@ export interface RegistrationJson {
 }
 
 export interface ReplicaStatusJson {
+  /** The object's region. */
   readonly region: string;
+  /** False if the object did not respond within 1.5 s. */
   readonly reachable: boolean;
+  /** The object's data centre, or `local` or `unknown` if Synod has not looked it up. */
   readonly dataCentre?: string;
+  /** The version of Synod that the replica runs. */
   readonly version?: string;
-  /** The last slot (entry in the log of writes) that the replica has applied to its data. */
+  /** The last slot (entry in the log of writes) that the replica has applied to its data. 0 while it reloads. */
   readonly applied?: number;
+  /** The last revision that the replica has applied. */
   readonly revision?: number;
   /** Whether this replica is the leader, which orders the writes. */
   readonly leading?: boolean;
-  /** The number of slots (entries in the log of writes) by which this replica is behind the most up-to-date replica. */
+  /** The number of slots by which this replica is behind the most up-to-date replica. A lag is normal in a region that gets no requests. */
   readonly lag?: number;
   /** The size of the Durable Object's database, in bytes, including the history that it keeps. */
   readonly storedBytes?: number;
-  /** The reason why the replica has stopped. Present only if it has stopped. */
+  /** Present if the replica has stopped at writes of a newer version of Synod. The value is the reason. */
   readonly halted?: string;
-  /** A hash of the replica's data, if the request has `digest=true`. Replicas with the same `applied` must have the same hash. */
+  /** A hash of the replica's data, if the request has `digest=true`. Replicas with the same `applied` must have the same hash. Missing above 500,000 rows or 96 MiB. */
   readonly digest?: string;
   /** Present while the replica replaces its data with another replica's copy, and serves no reads. The value is the reason. */
   readonly reloading?: "differs" | "stale" | "rolled-back" | "requested";
+  /** The last such reload. `keptRows` is true if the replica kept its own data after all. */
   readonly lastReload?: {
     readonly reason: "differs" | "stale" | "rolled-back" | "requested";
     readonly slot: number;
@@ -2231,20 +2248,25 @@ export interface ServicePageJson {
 export interface StatusJson {
   /** The version of Synod in the Worker that served this request. */
   readonly version: string;
+  /** The value of the setting `SYNOD_CLUSTER`. */
   readonly cluster: string;
+  /** The name of the namespace. */
   readonly namespace: string;
   /** The region that orders the writes. Null if there is no leader, which is normal for an idle namespace. */
   readonly leader: string | null;
   /** The namespace's current regions. Missing if the server is older than version 0.3.0. */
   readonly set?: RegionSetJson;
+  /** One entry for each region. */
   readonly acceptors: readonly AcceptorStatusJson[];
+  /** One entry for each region. */
   readonly replicas: readonly ReplicaStatusJson[];
+  /** One entry for each region. */
   readonly clocks: readonly ClockStatusJson[];
   /** How far the clock of the Worker that served this request is ahead of the median of the regions' clocks. Null unless most of the regions' clocks respond. */
   readonly gateway: {
     readonly clockLeadMs: number;
   } | null;
-  /** How much of its quota the namespace uses. Null if no region has reported its size. */
+  /** How much of its quota the namespace uses. `state` is `ok`, `near` from 80% on, or `exceeded`. Null if no region has reported its size. */
   readonly storage: StorageJson | null;
   /** The Durable Objects that run health checks. Present only if the request has `checkers=true`. */
   readonly checkers?: readonly CheckerStatusJson[];
@@ -2257,8 +2279,9 @@ export interface StatusJson {
     /** The region for requests without a location. */
     readonly first: string;
   };
-  /** The state of the namespace's backups. Null if no backup is recorded, or if Synod cannot read that record now. */
+  /** The `last` successful backup, and the `failure` of the last scheduled backup if it has failed. Null if no backup is recorded, or if Synod cannot read that record. */
   readonly backup: BackupStatusJson | null;
+  /** The problems that Synod has found, in words. The list is empty if all is well. */
   readonly warnings: readonly string[];
   /** Counts of events, such as cache hits. They cover only the running copy of the Worker that served this request, since that copy started. */
   readonly counters: Readonly<Record<string, number>>;

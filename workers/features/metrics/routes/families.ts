@@ -67,21 +67,29 @@ function ofNamespace({ acceptors, replicas, set, storage, backup }: StatusJson):
       "1 if a majority of the acceptors can vote, and a replica can serve requests.",
       single(2 * voters.length > acceptors.length && serves),
     ),
-    gauge("initialized", "1 if an object that answers has data of this namespace.", single(initialized)),
-    gauge("regions_epoch", "Grows with each change of the regions.", single(epoch)),
     gauge(
-      "regions_changing",
-      "1 while a new acceptor has not inherited all votes.",
-      single(set && set.change !== null),
+      "initialized",
+      "1 if a region that answers has data of this namespace. 0 can mean that the name is misspelt.",
+      single(initialized),
     ),
-    gauge("storage_used_bytes", "The size of the largest replica.", single(storage?.usedBytes)),
+    gauge("regions_epoch", "Grows with each change of the regions.", single(epoch)),
+    gauge("regions_changing", "1 while a change of the regions is unfinished.", single(set && set.change !== null)),
+    gauge(
+      "storage_used_bytes",
+      "The bytes that count towards the quota, in the largest replica.",
+      single(storage?.usedBytes),
+    ),
     gauge("storage_quota_bytes", "The quota of the namespace.", single(storage?.quotaBytes)),
     gauge(
       "storage_quota_exceeded",
       "1 while writes that add data are refused.",
       single(storage === null ? undefined : storage.state === "exceeded"),
     ),
-    gauge("backup_last_timestamp_seconds", "The time of the last good backup.", single(seconds(backup?.last?.time))),
+    gauge(
+      "backup_last_timestamp_seconds",
+      "The time of the last good backup. Missing before the first backup.",
+      single(seconds(backup?.last?.time)),
+    ),
     gauge(
       "backup_failing",
       "1 if the last scheduled backup has failed.",
@@ -96,7 +104,7 @@ function ofAcceptors({ acceptors }: StatusJson): readonly Family[] {
     gauge("acceptor_up", "1 if the acceptor answers.", whetherUp(acceptors)),
     gauge(
       "acceptor_info",
-      "Where the acceptor runs.",
+      "Always 1. The label data_centre says where the acceptor runs.",
       each(
         () => 1,
         ({ dataCentre = "unknown" }) => ({ data_centre: dataCentre }),
@@ -109,12 +117,12 @@ function ofAcceptors({ acceptors }: StatusJson): readonly Family[] {
     ),
     counter(
       "acceptor_replies",
-      "Durable replies of the acceptor.",
+      "The replies of the acceptor. Each writes to its storage, so the rate shows how busy it is.",
       each((one) => one.counter),
     ),
     gauge(
       "acceptor_ballot_round",
-      "The round of the highest promise. It grows with each change of the leader.",
+      "Grows with each attempt to become the leader. Fast growth means that replicas compete, which delays writes.",
       each(({ promised }) => promised?.round ?? 0),
     ),
     gauge(
@@ -133,7 +141,7 @@ function ofReplicas({ replicas, leader }: StatusJson): readonly Family[] {
     gauge("replica_up", "1 if the replica answers.", whetherUp(replicas)),
     gauge(
       "replica_info",
-      "The replica's version.",
+      "Always 1. The label version says which version of Synod the replica runs.",
       each(
         () => 1,
         ({ version = "unknown" }) => ({ version }),
@@ -161,17 +169,17 @@ function ofReplicas({ replicas, leader }: StatusJson): readonly Family[] {
     ),
     counter(
       "replica_applied_slots",
-      "Slots of the log that the replica has applied.",
+      "The slots of the log that the replica has applied. Missing while it reloads.",
       loaded(({ applied }) => applied),
     ),
     gauge(
       "replica_revision",
-      "The replica's revision.",
+      "The replica's revision. Missing while it reloads.",
       loaded(({ revision }) => revision),
     ),
     gauge(
       "replica_lag_slots",
-      "Slots behind the most advanced replica.",
+      "The slots by which the replica is behind the most advanced one. Missing while it reloads.",
       loaded(({ lag }) => lag),
     ),
     gauge(
@@ -197,7 +205,7 @@ function ofOtherParts({ clocks, checkers = [] }: StatusJson): readonly Family[] 
   return [
     gauge(
       "clock_skew_seconds",
-      "How far the clock is at least ahead of the median of the regions. Negative: behind.",
+      "How far the clock is at least ahead of the median of the regions. Negative if it is behind.",
       eachClock((one) => seconds(skewMs(one, clocks))),
     ),
     gauge(
@@ -223,26 +231,30 @@ function ofQueues(scraped: ScrapedQueues | null, now: number): readonly Family[]
     jobStates.map((which) => [{ queue: name, state: which }, state[which]] as const),
   );
   return [
-    gauge("queues_up", "1 if the queues could be read.", single(scraped !== null)),
+    gauge("queues_up", "1 if the queues could be read within 3 s.", single(scraped !== null)),
     gauge("queues_truncated", "1 if queues are left out, because there are too many.", single(scraped?.truncated)),
-    gauge("queue_jobs", "Jobs by state. Delayed ones are waiting.", jobs),
+    gauge("queue_jobs", "The jobs in each state, with the label state. Delayed jobs count as waiting.", jobs),
     counter("queue_jobs_added", "Jobs that were added.", total("added")),
     counter("queue_jobs_done", "Jobs that have succeeded.", total("done")),
     counter("queue_jobs_dead", "Jobs that have died. One that dies again after a retry counts again.", total("dead")),
-    counter("queue_attempts_failed", "Attempts that have failed, timed out or lost their lease.", total("failed")),
+    counter(
+      "queue_attempts_failed",
+      "Attempts that have failed, timed out or lost their lease. Those of cancelled jobs do not count.",
+      total("failed"),
+    ),
     gauge(
       "queue_oldest_ready_age_seconds",
-      "How long the oldest ready job has waited. 0 if there is none.",
+      "How long the oldest ready job has waited since it became ready. 0 if there is none.",
       each((one) => seconds(ageMs(one))),
     ),
     gauge(
       "queue_bytes",
-      "The data of waiting, running and dead jobs.",
+      "The size of the data of waiting, running and dead jobs.",
       each(({ state }) => state.bytes),
     ),
     gauge(
       "queue_paused",
-      "1 if the queue starts no jobs.",
+      "1 if the queue starts no jobs, because it is paused or its concurrency is 0.",
       each(({ settings }) => settings.paused || settings.concurrency === 0),
     ),
   ];

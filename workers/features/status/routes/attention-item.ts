@@ -5,11 +5,26 @@ import { about, base64Mark, fields, integer, named, type Json } from "../../../h
 /** Worst first. */
 export const severities = ["critical", "warning", "notice"] as const;
 
-/** Items of one severity are listed in this order. */
-export const kinds = [
-  ...(["no-majority", "lost-region", "dead-jobs", "stalled-queue", "failing-jobs", "failed-runs"] as const),
-  ...(["critical-service", "held-lock", "old-backup", "server", "unchecked"] as const),
-] as const;
+/** When an item of each kind is listed, in the words of the manual. Items of one severity are listed in this order. */
+export const kindMeanings = {
+  "no-majority": "Most acceptors cannot vote. This is critical",
+  "lost-region": "The acceptor and the replica of a region do not respond",
+  "dead-jobs": "A queue has dead jobs. This is critical, and the item stays until you retry or delete those jobs",
+  "stalled-queue":
+    "Jobs wait in a queue that is paused, that has had no worker for 10 s, or whose push URL refuses them. A queue is also stalled if a job has been ready for 5 minutes and none has ended, unless the queue waits for its rate limit or for a retry",
+  "failing-jobs":
+    "A queue has unfinished jobs, and its attempts keep failing. At least 3 must have failed in the last hour",
+  "failed-runs": "A workflow has failed runs. This is critical",
+  "critical-service":
+    "Instances of a service are `critical`, apart from those in maintenance. The item is critical if no healthy instance is left",
+  "held-lock": "A client has waited for a lock for 60 s",
+  "old-backup": "The last backup is older than 26 hours, or the last scheduled backup has failed",
+  server: "`/status` has a warning that no other kind covers",
+  unchecked:
+    "The namespace has too much to examine in one request, or a read has failed. Further problems may exist. The item is only a notice, unless no replica could be read",
+} as const;
+
+export const kinds = Object.keys(kindMeanings) as readonly (keyof typeof kindMeanings)[];
 
 export const itemSchema = named(
   "AttentionItem",

@@ -11,13 +11,13 @@ const last = fields({ time: timestamp, ageMs: integer, revision: integer, by: v.
 const failure = fields({ time: timestamp, message: v.string() });
 
 export const backupSchema = about(
-  "The state of the namespace's backups. Null if no backup is recorded, or if Synod cannot read that record now",
+  "The `last` successful backup, and the `failure` of the last scheduled backup if it has failed. Null if no backup is recorded, or if Synod cannot read that record",
   v.nullable(
     named(
       "BackupStatus",
       fields({
         last: about(
-          "The last successful backup. If a scheduled run finds the data unchanged, it writes no new backup, and only updates `time`",
+          "The last successful backup. `by` says whether a command or the schedule made it. If a scheduled run finds the data unchanged, it writes no new backup, and only updates `time`",
           v.nullable(last),
         ),
         failure: about("When and why the last scheduled backup failed. Null if it did not fail", v.nullable(failure)),

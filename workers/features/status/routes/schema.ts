@@ -1,4 +1,4 @@
-/** The response of `GET /status`. docs/reference/metrics.md explains its fields for operators. */
+/** The response of `GET /status`. The tables of docs/reference/metrics.md are generated from it. */
 import * as v from "valibot";
 import { version } from "../../../../src/support/version.ts";
 import { about, fields, integer, named, timestamp, type Json } from "../../../http/bodies/schemas.ts";
@@ -8,9 +8,15 @@ import { backupSchema } from "./backup.ts";
 
 const [text, number] = [v.string(), v.number()];
 
+const partFields = {
+  region: about("The object's region", text),
+  reachable: about("False if the object did not respond within 1.5 s", v.boolean()),
+};
+const dataCentre = about("The object's data centre, or `local` or `unknown` if Synod has not looked it up", text);
+
 /** The schema of one Durable Object's status. If the object did not answer, it has only `region` and `reachable`. */
 const part = <const Entries extends v.ObjectEntries>(name: string, entries: Entries) =>
-  named(name, fields({ region: text, reachable: v.boolean(), ...v.partial(v.object(entries)).entries }));
+  named(name, fields({ ...partFields, ...v.partial(v.object(entries)).entries }));
 
 const storedBytes = about(
   "The size of the Durable Object's database, in bytes, including the history that it keeps",
@@ -18,18 +24,21 @@ const storedBytes = about(
 );
 
 const acceptorSchema = part("AcceptorStatus", {
-  dataCentre: text,
+  dataCentre,
   identity: about(
-    "The state of the acceptor. Only an `enrolled` acceptor votes on writes",
+    "Only an `enrolled` acceptor votes on writes. An `empty` one was never written, or has lost its data. A `minted` one is being set up. A `moved` one only records which regions the namespace uses. A `retired` one never votes again",
     v.picklist(["empty", "minted", "enrolled", "retired", "moved"]),
   ),
   counter: about(
-    "The number of the acceptor's responses, such as votes. If it goes down, the acceptor's storage was restored to an earlier state",
+    "The number of the acceptor's responses, such as votes. If it goes down, the acceptor's storage was restored to an earlier state, which can lose writes",
     integer,
   ),
-  promised: v.nullable(fields({ round: integer, proposer: text, incarnation: text })),
+  promised: about(
+    "The last attempt to become the leader that the acceptor has supported. `proposer` is the region that tried, and `round` grows with each attempt",
+    v.nullable(fields({ round: integer, proposer: text, incarnation: text })),
+  ),
   floor: about("The slot (entry in the log of writes) up to which the acceptor has deleted its votes", integer),
-  lastVoted: about("The last slot (entry in the log of writes) for which the acceptor has voted", integer),
+  lastVoted: about("The last slot for which the acceptor has voted", integer),
   createdAt: about(
     "When the acceptor was created, in ms since 1970. Absent if a version before 0.5.0 created it",
     integer,
@@ -40,26 +49,35 @@ const acceptorSchema = part("AcceptorStatus", {
 const reasonSchema = v.picklist(["differs", "stale", "rolled-back", "requested"]);
 
 const replicaSchema = part("ReplicaStatus", {
-  dataCentre: text,
-  version: text,
-  applied: about("The last slot (entry in the log of writes) that the replica has applied to its data", integer),
-  revision: integer,
+  dataCentre,
+  version: about("The version of Synod that the replica runs", text),
+  applied: about(
+    "The last slot (entry in the log of writes) that the replica has applied to its data. 0 while it reloads",
+    integer,
+  ),
+  revision: about("The last revision that the replica has applied", integer),
   leading: about("Whether this replica is the leader, which orders the writes", v.boolean()),
   lag: about(
-    "The number of slots (entries in the log of writes) by which this replica is behind the most up-to-date replica",
+    "The number of slots by which this replica is behind the most up-to-date replica. A lag is normal in a region that gets no requests",
     integer,
   ),
   storedBytes,
-  halted: about("The reason why the replica has stopped. Present only if it has stopped", text),
+  halted: about(
+    "Present if the replica has stopped at writes of a newer version of Synod. The value is the reason",
+    text,
+  ),
   digest: about(
-    "A hash of the replica's data, if the request has `digest=true`. Replicas with the same `applied` must have the same hash",
+    "A hash of the replica's data, if the request has `digest=true`. Replicas with the same `applied` must have the same hash. Missing above 500,000 rows or 96 MiB",
     text,
   ),
   reloading: about(
     "Present while the replica replaces its data with another replica's copy, and serves no reads. The value is the reason",
     reasonSchema,
   ),
-  lastReload: fields({ reason: reasonSchema, slot: integer, at: timestamp, keptRows: v.optional(v.boolean()) }),
+  lastReload: about(
+    "The last such reload. `keptRows` is true if the replica kept its own data after all",
+    fields({ reason: reasonSchema, slot: integer, at: timestamp, keptRows: v.optional(v.boolean()) }),
+  ),
   restored: about(
     "The last restore from a backup. `revision` is the first revision after that restore",
     fields({ id: text, time: timestamp, revision: integer }),
@@ -80,7 +98,7 @@ const replicaSchema = part("ReplicaStatus", {
 });
 
 const clockSchema = part("ClockStatus", {
-  dataCentre: text,
+  dataCentre,
   offsetMs: about(
     "How far the region's clock is ahead of the clock of the Worker that served this request, in ms. Negative if it is behind",
     number,
@@ -96,13 +114,16 @@ const clockSchema = part("ClockStatus", {
 });
 
 const checkerSchema = part("CheckerStatus", {
-  alarmAt: v.nullable(number),
-  checks: v.nullable(integer),
+  alarmAt: about("When the next health checks run, in ms since 1970", v.nullable(number)),
+  checks: about("The number of health checks", v.nullable(integer)),
   unserved: about(
     "The number of health checks that do not run, because the region has more than its limit of 5,000 checks",
     v.nullable(integer),
   ),
-  slow: about("The number of health checks whose address responds slowly or hangs", integer),
+  slow: about(
+    "The number of health checks whose target takes 1 s or more to respond. Many slow checks can delay the others",
+    integer,
+  ),
   lateMs: about("The longest delay with which a health check runs, in ms", number),
 });
 
@@ -110,8 +131,8 @@ export const namespaceStatusSchema = named(
   "Status",
   fields({
     version: about("The version of Synod in the Worker that served this request", text),
-    cluster: text,
-    namespace: text,
+    cluster: about("The value of the setting `SYNOD_CLUSTER`", text),
+    namespace: about("The name of the namespace", text),
     leader: about(
       "The region that orders the writes. Null if there is no leader, which is normal for an idle namespace",
       v.nullable(text),
@@ -120,15 +141,15 @@ export const namespaceStatusSchema = named(
       "The namespace's current regions. Missing if the server is older than version 0.3.0",
       v.optional(setSchema),
     ),
-    acceptors: v.array(acceptorSchema),
-    replicas: v.array(replicaSchema),
-    clocks: v.array(clockSchema),
+    acceptors: about("One entry for each region", v.array(acceptorSchema)),
+    replicas: about("One entry for each region", v.array(replicaSchema)),
+    clocks: about("One entry for each region", v.array(clockSchema)),
     gateway: about(
       "How far the clock of the Worker that served this request is ahead of the median of the regions' clocks. Null unless most of the regions' clocks respond",
       v.nullable(fields({ clockLeadMs: number })),
     ),
     storage: about(
-      "How much of its quota the namespace uses. Null if no region has reported its size",
+      "How much of its quota the namespace uses. `state` is `ok`, `near` from 80% on, or `exceeded`. Null if no region has reported its size",
       v.nullable(storageSchema),
     ),
     checkers: about(
@@ -146,7 +167,7 @@ export const namespaceStatusSchema = named(
       ),
     ),
     backup: backupSchema,
-    warnings: v.array(text),
+    warnings: about("The problems that Synod has found, in words. The list is empty if all is well", v.array(text)),
     counters: about(
       "Counts of events, such as cache hits. They cover only the running copy of the Worker that served this request, since that copy started",
       v.record(text, integer),
