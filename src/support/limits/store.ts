@@ -104,7 +104,7 @@ export const storeLimits = {
   clockSlewShare: 0.1,
 
   // --- history ---
-  /** An old revision stays readable for at least this time, in ms of log time. */
+  /** An old revision stays readable for at least this time, in ms of log time, which advances only with a write. */
   historyMs: 3_600_000,
   /** An old revision also stays readable until there are at least this many newer revisions. */
   historyRevisions: 10_000,

@@ -10,10 +10,13 @@ const counterSchema = wholeSchema(Number.MIN_SAFE_INTEGER);
 export const addSchema = named(
   "CounterAdd",
   v.strictObject({
-    key: v.string(),
+    key: about(
+      "The key of the counter. Its value may have a sign, leading zeros, a byte-order mark or surrounding white space, or a form such as `42.0` or `4.2e1`. The sum is written as a plain integer",
+      v.string(),
+    ),
     keyEncoding: encodingSchema,
     by: about(
-      "The integer to add to the key's value. It can be negative. A key that does not exist counts as 0",
+      "The integer to add to the key's value. It can be negative, and 0 still writes the key. A key that does not exist counts as 0",
       counterSchema,
     ),
     min: about(
@@ -21,7 +24,7 @@ export const addSchema = named(
       v.optional(counterSchema),
     ),
     max: about(
-      "The highest result that is allowed. If the result would be higher, the `add` fails with `out-of-bounds`",
+      "The highest result that is allowed. If the result would be higher, the `add` fails with `out-of-bounds`, even if `by` is negative",
       v.optional(counterSchema),
     ),
     lease: about(

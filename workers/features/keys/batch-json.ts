@@ -56,7 +56,7 @@ export const operationSchema = named(
 export type ParsedOperation =
   | { readonly type: "get"; readonly key: NamedKey }
   | { readonly type: "put" | "delete" | "add"; readonly key: NamedKey; readonly operation: Write };
-/** An add is sent as a transaction with that one step. */
+/** An add is sent as a transaction with that one step, so the audit log lists it as `txn`. */
 type Write = Extract<Operation, { readonly type: "put" | "delete" | "txn" }>;
 
 /** @param at the operation's path in the body, for errors. @throws {Problem} if a field is invalid. */

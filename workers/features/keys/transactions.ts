@@ -33,7 +33,7 @@ import { Problem } from "../../http/responses/problems.ts";
 
 /** The keys of an operation: one key, a prefix, or a range from `from` (included) to `to` (not included). */
 const rangeFields = {
-  key: v.optional(v.string()),
+  key: about("Selects one key", v.optional(v.string())),
   prefix: about("Selects all keys that begin with this prefix", v.optional(v.string())),
   from: about("Selects a range of keys, which begins with this key", v.optional(v.string())),
   to: about("The end of the selected range of keys. This key itself is not in the range", v.optional(v.string())),
@@ -69,16 +69,26 @@ const compareSchema = named(
   v.pipe(
     v.strictObject({
       ...rangeFields,
-      version: against(wholeSchema(0)),
-      created: against(wholeSchema(0)),
-      modified: against(wholeSchema(0)),
-      /** Null: no lease. */
-      lease: against(v.nullable(v.string())),
-      value: against(v.string()),
+      version: about("Compares the key's `version`, which is 0 for a missing key", against(wholeSchema(0))),
+      created: about("Compares the key's `createRevision`, which is 0 for a missing key", against(wholeSchema(0))),
+      modified: about("Compares the key's `modRevision`, which is 0 for a missing key", against(wholeSchema(0))),
+      lease: about(
+        "Compares the id of the key's lease, which is null if the key has no lease or is missing",
+        against(v.nullable(v.string())),
+      ),
+      value: about(
+        "Compares the key's value. For a missing key, this comparison is false, even with `notEqual`",
+        against(v.string()),
+      ),
       encoding: encodingSchema,
     }),
     one(aspects),
   ),
+);
+
+const previousField = about(
+  "If true, the result has each changed key's entry from before the write",
+  v.optional(v.boolean(), false),
 );
 
 const putSchema = v.strictObject({
@@ -86,19 +96,28 @@ const putSchema = v.strictObject({
   keyEncoding: encodingSchema,
   value: v.optional(v.string()),
   encoding: encodingSchema,
-  keepValue: v.optional(v.boolean(), false),
+  keepValue: about(
+    "If true, the key keeps its value, for example to get another lease. A missing key fails the transaction with `key-not-found`",
+    v.optional(v.boolean(), false),
+  ),
   lease: v.optional(v.string()),
-  keepLease: v.optional(v.boolean(), false),
-  previous: v.optional(v.boolean(), false),
+  keepLease: about(
+    "If true, the key keeps its lease. A missing key fails the transaction with `key-not-found`. This field excludes `lease` and `ttl`",
+    v.optional(v.boolean(), false),
+  ),
+  previous: previousField,
   ttl: ttlField(),
 });
-const deleteSchema = v.strictObject({ ...rangeFields, previous: v.optional(v.boolean(), false) });
+const deleteSchema = v.strictObject({ ...rangeFields, previous: previousField });
 
 const sortNames = { key: "key", version: "version", created: "create", modified: "mod", value: "value" } as const;
 const getSchema = v.strictObject({
   ...rangeFields,
   limit: v.optional(wholeSchema(1)),
-  revision: v.optional(wholeSchema(1)),
+  revision: about(
+    "Reads the keys as they were at this past revision. A transaction with a write cannot have this field",
+    v.optional(wholeSchema(1)),
+  ),
   sort: v.optional(v.picklist(["key", "version", "created", "modified", "value"]), "key"),
   order: v.optional(v.picklist(["ascending", "descending"]), "ascending"),
   keysOnly: v.optional(v.boolean(), false),

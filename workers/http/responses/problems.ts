@@ -293,7 +293,7 @@ const kinds = {
     status: 413,
     title: "The range has too many keys for one request",
     cause:
-      "The request would have to examine or delete more keys than the [limits](limits.md#work) allow. Use a longer prefix or a smaller range",
+      "The request would have to examine or delete more keys than the [limits](limits.md) allow. Use a longer prefix or a smaller range",
   },
   "unsupported-media-type": {
     status: 415,
@@ -414,7 +414,7 @@ const kinds = {
     status: 503,
     title: "The namespace cannot be initialized",
     cause:
-      "An acceptor lost its storage during the first write to the namespace, or a majority of the acceptors lost their storage later. See [what to do](../operating/operations.md#requests-get-503-founding-conflict)",
+      "An acceptor lost its storage during the first write to the namespace, or a majority of the acceptors lost their storage later. See [what to do](../operating/operations.md)",
   },
   "wrong-regions": {
     status: 503,

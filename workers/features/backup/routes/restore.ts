@@ -36,7 +36,8 @@ const id: Segment<string> = {
 };
 
 const page: Segment<number> = {
-  about: "The number of the page. Send the pages in order, beginning with 0",
+  about:
+    "The number of the page. Send the pages in order, beginning with 0. A page has at most 4,000 lines and 640 KiB, unless it is a single larger line",
   integer: true,
   read(text) {
     if (/^(0|[1-9]\d{0,8})$/.test(text)) return Number(text);
@@ -99,7 +100,8 @@ const decisionsRoute = route({
   body: linesBody,
   responses: {
     200: {
-      about: "The decisions are stored permanently, even if the rest of the restore never finishes",
+      about:
+        "The decisions are stored permanently, even if the rest of the restore never finishes. One request carries at most 500",
       json: fields({
         kept: about(
           "The ids of the decisions that already had a different value than in the backup. These decisions keep their value",

@@ -49,7 +49,8 @@ const proposeRoute = route(
     counts: ({ body }) => body.value.proposals.length,
     responses: {
       200: {
-        about: "The result of each proposal, in the order of the request",
+        about:
+          "The result of each proposal, in the order of the request. The response has at most 2 MiB of values that other clients proposed, and further lost proposals get `too-large`. During an upgrade or a change of regions, some proposals can get `overloaded`. Send both kinds again",
         json: fields({ results: v.array(resultSchema) }),
       },
     },

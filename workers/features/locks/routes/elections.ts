@@ -214,7 +214,7 @@ const observeRoute = route({
   responses: {
     200: {
       about:
-        "A stream that begins with an event for the current state. A further event follows when the leader or its value has changed",
+        "A stream that begins with an event for the current state. A further event follows when the leader or its value has changed. The stream may leave out changes that follow each other quickly",
       events,
     },
   },

@@ -110,7 +110,14 @@ const listRoute = route(
     about: "list the leases, page by page. An API token other than the root token sees only its own leases",
     permission: needs("own"),
     parameters: [limitParameter, cursorParameter, ...consistencyParameters],
-    responses: { 200: { about: "A page of leases", json: pageSchema, headers: readResponseHeaders } },
+    responses: {
+      200: {
+        about:
+          "A page of leases, sorted by their ids as strings. Each page shows the leases as they are when that page is read, so a list of several pages can miss a new one",
+        json: pageSchema,
+        headers: readResponseHeaders,
+      },
+    },
     problems: [...readCodes, "invalid-cursor"],
     example: {
       after: ["grantLease"],

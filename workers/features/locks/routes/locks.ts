@@ -173,7 +173,8 @@ const extendRoute = route({
   body: noBody,
   responses: {
     200: {
-      about: "The lock was renewed for its full time to live",
+      about:
+        "The lock was renewed for its full time to live. Only the holder can renew: an entry that still waits gets `lock-lost`",
       json: named("LockRenewed", fields(waitLists.heldFields)),
       headers: writeResponseHeaders,
     },

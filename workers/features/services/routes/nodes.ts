@@ -149,7 +149,13 @@ const reportRoute = route(
     permission: needs("body", "services:write"),
     body: jsonBody(resultsSchema, limits.requests.operationsBodyBytes),
     counts: ({ body }) => body.value.results.length,
-    responses: { 200: { about: "Whether each result was stored, in the order of the request", json: storedSchema } },
+    responses: {
+      200: {
+        about:
+          "Whether each result was stored, in the order of the request. The `status` 404 means that the check was changed, removed or moved to another host. Then read the list of checks again",
+        json: storedSchema,
+      },
+    },
     problems: [...readCodes, ...writeCodes],
     example: {
       after: ["changeInstances"],

@@ -79,7 +79,13 @@ const bulkRoute = route(
     precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers), owner: ownerIn(headers) }),
     body: jsonBody(bodySchema, limits.requests.operationsBodyBytes),
     counts: ({ body: { value } }) => value.register.length + value.renew.length + value.deregister.length,
-    responses: { 200: { about: "One result for each instance, in the order of the request", json: resultsSchema } },
+    responses: {
+      200: {
+        about:
+          "One result for each instance, in the order of the request. The instances must differ, and each succeeds or fails by itself",
+        json: resultsSchema,
+      },
+    },
     problems: [...readCodes, ...writeCodes, "invalid-name", "checker-unavailable"],
     example: {
       url: "/services",

@@ -149,7 +149,8 @@ const lookupRoute = route({
   headers: ["If-None-Match"],
   responses: {
     200: {
-      about: "The instances that match the query",
+      about:
+        "The instances that match the query. An unknown service has none. Clients may cache a response with `consistency=local` for 5 s. A response in the order `weighted` or `round-robin` has no `ETag`, and must not be cached",
       json: lookupSchema,
       headers: ["ETag", "Synod-Index", "Synod-Stale", ...readResponseHeaders],
     },

@@ -107,7 +107,14 @@ const listRoute = route(
     about: "list the services that have at least one instance",
     permission: needs("query", "services:read"),
     parameters: [servicePrefixParameter, countsParameter, limitParameter, cursorParameter, ...consistencyParameters],
-    responses: { 200: { about: "A page of services", json: pageSchema, headers: readResponseHeaders } },
+    responses: {
+      200: {
+        about:
+          "A page of services. Each page shows the services as they are when that page is read, so a list of several pages can miss a new one",
+        json: pageSchema,
+        headers: readResponseHeaders,
+      },
+    },
     problems: [...readCodes, "invalid-cursor"],
     example: {
       after: ["registerInstance"],
