@@ -1737,7 +1737,7 @@ export interface RegionChangeJson {
 }
 
 export interface RegionSetJson {
-  /** A number that starts at 0, and grows with each change of the regions. Null if nothing was ever written in the namespace. */
+  /** A number that starts at 0, and grows by 1 with each change of the regions, or by 2 if the change replaces an unfinished one. A recovery from a lost majority adds 1,000,000. Null if nothing was ever written in the namespace. */
   readonly epoch: number | null;
   /** The regions that store the namespace. Each has an acceptor, which votes on writes, and a replica, which holds a copy of the data. */
   readonly regions: readonly string[];
@@ -1753,7 +1753,7 @@ export interface RegionSetJson {
 }
 
 export interface RegionsJson {
-  /** A number that starts at 0, and grows with each change of the regions. Null if nothing was ever written in the namespace. */
+  /** A number that starts at 0, and grows by 1 with each change of the regions, or by 2 if the change replaces an unfinished one. A recovery from a lost majority adds 1,000,000. Null if nothing was ever written in the namespace. */
   readonly epoch: number | null;
   /** The regions that store the namespace. Each has an acceptor, which votes on writes, and a replica, which holds a copy of the data. */
   readonly regions: readonly string[];
