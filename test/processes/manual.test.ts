@@ -22,8 +22,6 @@ const nameOf = (page: string): string =>
 /** A page that calls the control API of `npm run cluster` gets a cluster of its own. */
 const controlUrl = "http://127.0.0.1:8810";
 let synod: Launched | null = null;
-/** A server that calls no private address. The guide to health checks runs `synod check` for that reason. */
-let publicOnly: Launched | null = null;
 
 /** Each page gets a directory with its programs. The directory above has the library and the command. */
 beforeAll(async () => {
@@ -49,19 +47,17 @@ beforeAll(async () => {
     }
   }
   synod = await launch(root, join(directory, "data"), ["--checks", "private"]);
-  publicOnly = await launch(root, join(directory, "public-only"));
 });
 
 afterAll(async () => {
-  await Promise.all([synod?.stop(), publicOnly?.stop()]);
+  await synod?.stop();
   rmSync(directory, { recursive: true, force: true });
 });
 
 describe.concurrent("the examples print what the page shows", () => {
   it.for(manualPages.filter((page) => examplesOf(page).length > 0))("%s", async (page, context) => {
-    const server = page === "docs/guides/checks.md" ? publicOnly : synod;
     // A second try after a timeout needs an empty namespace, too.
-    const url = `${server?.url ?? ""}/ns/${nameOf(page)}-${context.task.result?.retryCount ?? 0}`;
+    const url = `${synod?.url ?? ""}/ns/${nameOf(page)}-${context.task.result?.retryCount ?? 0}`;
     const examples = examplesOf(page);
     const addresses = new Map([["http://127.0.0.1:8787", url]]);
     if (examples.some(({ command }) => command.includes(controlUrl))) {

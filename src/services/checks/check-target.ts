@@ -3,7 +3,7 @@
  * the deployment's network, so only public hosts are called, in any notation. A malformed check is not registered. The
  * Checker, the object that runs checks, judges the target before each run, because the configuration may have changed.
  * Pure: host names are judged by their spelling, and the runtime must limit the addresses that they resolve to
- * (docs/reference/checks.md).
+ * (docs/reference/services.md).
  */
 import ipaddr from "ipaddr.js";
 import { limits } from "../../support/limits.ts";

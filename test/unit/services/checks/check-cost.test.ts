@@ -1,6 +1,6 @@
 /**
  * Counts the cost of one hour of active checks with constant results, by stepping the Checker's plan. The table in
- * docs/reference/checks.md shows these numbers. test/runtime/objects/checker.test.ts verifies that the object does no more than its plan.
+ * docs/operating/cost.md is based on these numbers. test/runtime/objects/checker.test.ts verifies that the object does no more than its plan.
  */
 import { expect, it } from "vitest";
 import { CheckPlan, type PlanEvent, type PlanOutcome } from "../../../../src/services/checks/check-plan.ts";
