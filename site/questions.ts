@@ -10,7 +10,7 @@ export const questions: Readonly<Record<string, RegExp>> = {
   "How do I take a lock?": /guides\/locks/,
   "distributed mutex": /guides\/locks/,
   "What is a fencing token?": /locks|glossary/,
-  "leader election": /guides\/leader/,
+  "leader election": /guides\/locks/,
   "How do I retry a failed job?": /guides\/retries/,
   "How do I delay a job?": /guides\/jobs/,
   "cron job": /schedules/,

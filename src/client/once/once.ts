@@ -7,6 +7,10 @@
  * both its wait and its work, and the oldest caller in a list has the least time left. After one slow run, every
  * further run would time out. The work cannot go on after the timeout, because a Worker ends it with the request. Old
  * callers cannot pass the lock on, because each pass takes a write, and callers can arrive faster.
+ * Without newer callers, a takeover can therefore be up to 7.5 s late.
+ *
+ * A caller that finds the wait list full keeps trying to join it, and gets the result with the others. During an outage,
+ * a waiting caller keeps waiting. A new call, and one that cannot store its result, throw after the client's timeout.
  */
 import { utf8Length } from "../../support/bytes.ts";
 import { callUser, causeOf } from "../errors/call-site.ts";
