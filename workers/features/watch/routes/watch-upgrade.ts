@@ -2,6 +2,7 @@
  * A watch over a WebSocket. The gateway checks the request, and connects the client to the nearest replica that accepts
  * it. After that, the gateway stays in between only for an API token with limited permissions.
  */
+import type { ClientRequest } from "../../../../src/replica/messages.ts";
 import type { EventPosition } from "../../../../src/store/engine/history/events.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { encodeClientRequest } from "../../../../src/wire/client-codec.ts";
@@ -10,7 +11,9 @@ import type { Bindings } from "../../../bindings.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { acceptedProtocol } from "../../../http/streams/sockets.ts";
 import type { RequestContext } from "../../../context.ts";
-import { recordRegions, replicasOf } from "../../../replica-client/current-regions.ts";
+import { recordRegions } from "../../../replica-client/current-regions.ts";
+import { answerTimesOf, AnswerWait, firstOf } from "../../../replica-client/stages/answer-wait.ts";
+import { avoid, inOrder } from "../../../replica-client/stages/replica-order.ts";
 import { fromNow } from "../../../replica-client/watching/watching.ts";
 import type { WatchFilter } from "../../../replica-client/watching/event-page.ts";
 import { relayWatch } from "./watch-relay.ts";
@@ -30,58 +33,109 @@ export async function openWatch(
     maxBytes: limits.watches.watchSocketBytes,
     waitMs: 0,
   } as const;
-  const message = encodeClientRequest(watch);
-  let full = false;
-  const asked = new Set<string>();
-  for (;;) {
-    const region = replicasOf(context).find((one) => !asked.has(one));
-    if (region === undefined) break;
-    asked.add(region);
-    const opened = await within(context, request.signal, upgradeHere(env, context.address(region), message));
-    if (opened?.webSocket !== null && opened?.webSocket !== undefined) {
-      if (context.access !== null) return relayWatch(context, request.headers, opened.webSocket);
-      return new Response(null, {
-        status: 101,
-        webSocket: opened.webSocket,
-        headers: acceptedProtocol(request.headers),
-      });
-    }
-    recordRegions(context, opened?.headers.get(regionsHeader) ?? undefined);
-    full ||= opened?.status === 503;
-    await opened?.body?.cancel();
-  }
-  if (full)
-    throw new Problem("too-many-watches", `a replica accepts at most ${limits.watches.watchSockets} WebSockets`);
-  throw new Problem(
-    "no-quorum",
-    "no replica near this gateway accepted the WebSocket. An event stream may reach another replica",
-  );
+  const socket = await new Openings(context, env, watch, request.signal).first();
+  if (context.access !== null) return relayWatch(context, request.headers, socket);
+  return new Response(null, { status: 101, webSocket: socket, headers: acceptedProtocol(request.headers) });
+}
+
+interface Opened {
+  readonly region: string;
+  /** Null if the replica could not be reached, or if its socket is no longer wanted. */
+  readonly response: Response | null;
 }
 
 /**
- * Waits for the replica's socket, and returns null if the connection fails or takes too long. A socket that opens too
- * late, or after the client has disconnected, is closed here, because the replica cannot tell that nobody uses it.
+ * Asks the replicas for a socket in the order of other requests. The next one is asked when a replica refuses or is
+ * late (SPEC L32). A late replica is not abandoned: the first socket wins.
  */
-async function within(
-  context: RequestContext,
-  client: AbortSignal,
-  opening: Promise<Response | null>,
-): Promise<Response | null> {
-  const { promise: late, resolve } = Promise.withResolvers<null>();
-  let isLate = false;
-  const cancel = context.after(limits.gateway.hedgeMs, () => {
-    isLate = true;
-    resolve(null);
-  });
-  const settled = opening
-    .catch(() => null)
-    .then((response) => {
-      cancel();
-      if (!isLate && !client.aborted) return response;
-      response?.webSocket?.accept();
-      response?.webSocket?.close(1001, "the client has disconnected");
-      return null;
-    });
-  context.afterwards(settled);
-  return Promise.race([settled, late]);
+class Openings {
+  readonly #context: RequestContext;
+  readonly #env: Bindings;
+  readonly #watch: ClientRequest;
+  readonly #client: AbortSignal;
+  readonly #asked = new Set<string>();
+  /** The unanswered requests by region, the oldest first. */
+  readonly #open = new Map<string, { readonly answer: Promise<Opened>; readonly until: number }>();
+  /** The wait for the replica that was asked last. Null if no further replica is left to ask. */
+  #wait: AnswerWait | null = null;
+
+  constructor(context: RequestContext, env: Bindings, watch: ClientRequest, client: AbortSignal) {
+    this.#context = context;
+    this.#env = env;
+    this.#watch = watch;
+    this.#client = client;
+  }
+
+  /** @throws {Problem} if no replica accepts the WebSocket. */
+  async first(): Promise<WebSocket> {
+    const context = this.#context;
+    let isFull = false;
+    this.#askNext();
+    while (context.now() < this.#until) {
+      const answers = [...this.#open.values()].map(({ answer }) => answer);
+      const opened = await firstOf(context, answers, () => this.#wait?.dueAt ?? Infinity, this.#until);
+      if (opened !== null) {
+        const { region, response } = opened;
+        if (response?.webSocket) return this.#take(region, response.webSocket);
+        this.#open.delete(region);
+        recordRegions(context, response?.headers.get(regionsHeader) ?? undefined);
+        isFull ||= response?.status === 503;
+        await response?.body?.cancel();
+      }
+      this.#askNext();
+    }
+    this.#discardOpen();
+    if (isFull)
+      throw new Problem("too-many-watches", `a replica accepts at most ${limits.watches.watchSockets} WebSockets`);
+    throw new Problem(
+      "no-quorum",
+      "no replica near this gateway accepted the WebSocket. An event stream may reach another replica",
+    );
+  }
+
+  /** When the last unanswered request is given up. In the past if there is none. */
+  get #until(): number {
+    return Math.max(...[...this.#open.values()].map(({ until }) => until));
+  }
+
+  #askNext(): void {
+    const context = this.#context;
+    const region = inOrder(context, null).find((one) => !this.#asked.has(one));
+    this.#wait = null;
+    if (region === undefined || this.#client.aborted) return;
+    this.#asked.add(region);
+    this.#wait = new AnswerWait(context, this.#watch, region);
+    this.#open.set(region, { answer: this.#ask(region), until: context.now() + limits.gateway.hedgeMs });
+  }
+
+  async #ask(region: string): Promise<Opened> {
+    const context = this.#context;
+    const message = encodeClientRequest(this.#watch);
+    const response = await upgradeHere(this.#env, context.address(region), message).catch(() => null);
+    if (response === null) return { region, response };
+    // In a burst of new sockets, this shows the others that the replica is only busy.
+    answerTimesOf(context, region).heard(context.now());
+    if (!this.#client.aborted) return { region, response };
+    discard(response);
+    return { region, response: null };
+  }
+
+  #take(region: string, socket: WebSocket): WebSocket {
+    const regions = [...this.#open.keys()];
+    for (const overtaken of regions.slice(0, regions.indexOf(region))) avoid(this.#context, overtaken);
+    this.#open.delete(region);
+    this.#discardOpen();
+    return socket;
+  }
+
+  #discardOpen(): void {
+    for (const { answer } of this.#open.values())
+      this.#context.afterwards(answer.then(({ response }) => discard(response)));
+  }
+}
+
+/** Closes a socket that nobody will use, because its replica cannot tell that. */
+function discard(response: Response | null): void {
+  response?.webSocket?.accept();
+  response?.webSocket?.close(1001, "the client has disconnected");
 }

@@ -1,0 +1,63 @@
+/** Tests `/watch` over WebSockets while the nearest replica hangs. */
+import { runInDurableObject } from "cloudflare:test";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { limits } from "../../../../src/support/limits.ts";
+import { freshNamespace, put } from "../../api.ts";
+import { replicaOf, Socket } from "../../watching.ts";
+
+/** Holds back all events of the nearest replica. @returns a function that lets it continue. */
+async function hang(ns: string): Promise<() => Promise<void>> {
+  let state: "asked" | "hanging" | "over" = "asked";
+  const ended = runInDurableObject(replicaOf(ns), async (_, ctx) =>
+    ctx.blockConcurrencyWhile(async () => {
+      state = "hanging";
+      while (state === "hanging") await scheduler.wait(10);
+    }),
+  );
+  await expect.poll(() => state).toBe("hanging");
+  const resume = async (): Promise<void> => {
+    state = "over";
+    await ended;
+  };
+  onTestFinished(resume);
+  return resume;
+}
+
+const socketsAtNearest = async (ns: string): Promise<number> =>
+  runInDurableObject(replicaOf(ns), (_, ctx) => ctx.getWebSockets().length);
+
+it.each([
+  ["now", ""],
+  ["a position", "?place=3"],
+])("[L32] a socket from %s opens at the next replica, and none stays at the late one", async (_, query) => {
+  const ns = freshNamespace();
+  await put(`${ns}/kv/a`, "1");
+  // A gateway that waited this long would fail the test by its timeout, however fast the machine is.
+  const longest = vi.spyOn(limits.gateway, "hedgeMs", "get").mockReturnValue(600_000 as never);
+  onTestFinished(() => longest.mockRestore());
+  const resume = await hang(ns);
+  const socket = await Socket.open(ns, query);
+  await put(`${ns}/kv/a`, "2");
+  expect(await socket.events()).toMatchObject({ events: [{ value: "2" }] });
+  await resume();
+  await expect.poll(async () => socketsAtNearest(ns)).toBe(0);
+  socket.socket.close();
+});
+
+it("[N3] a client whose `progress` gets no answer continues on a new socket, and misses nothing", async () => {
+  const ns = freshNamespace();
+  const first = await Socket.open(ns);
+  await put(`${ns}/kv/a`, "1");
+  const { next } = await first.events();
+  const resume = await hang(ns);
+  // The runtime answers a ping, so a ping cannot reveal the hang.
+  first.socket.send("ping");
+  expect(await first.nextText()).toBe("pong");
+  first.send({ type: "progress" });
+  await put(`${ns}/kv/a`, "2");
+  const second = await Socket.open(ns, `?place=${next}`);
+  expect(await second.events()).toMatchObject({ events: [{ value: "2" }] });
+  expect(first.pending).toBe(0);
+  await resume();
+  for (const { socket } of [first, second]) socket.close();
+});
