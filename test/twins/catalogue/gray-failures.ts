@@ -3,6 +3,7 @@ import type { Twin } from "../twin.ts";
 
 const area = "gray-failures";
 const check = "test/sim/gray-failures.test.ts";
+const holders = "test/sim/gray/holders.test.ts";
 const [forwarding, leadership] = ["src/replica/consensus/forwarding.ts", "src/replica/consensus/leadership.ts"];
 
 export const grayFailures: readonly Twin[] = [
@@ -60,5 +61,27 @@ export const grayFailures: readonly Twin[] = [
     replace: "call.roundsLeft = Infinity;",
     check,
     expected: /\[L32\] slots of an idle worker/,
+  },
+  {
+    name: "gives-up-a-short-lock-at-half-its-ttl",
+    area,
+    rule: "G15",
+    wrong: "A healthy holder gives up its lock while the next leader takes over.",
+    file: "src/client/locks/hold.ts",
+    find: "ttlMs === 2_000 ? 0 : ",
+    replace: "",
+    check: holders,
+    expected: /\[G15\] what the holder has lost/,
+  },
+  {
+    name: "repeats-the-wait-of-a-read-for-the-write",
+    area,
+    rule: "G15",
+    wrong: "The renewal of a lock waits for a hung leader twice: for its read, and for its write.",
+    file: "workers/replica-client/stages/answer-wait.ts",
+    find: "justLateAt(context, region) : late.#region",
+    replace: "undefined : late.#region",
+    check: holders,
+    expected: /\[G15\] what the holder has lost/,
   },
 ];

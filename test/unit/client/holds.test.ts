@@ -66,6 +66,7 @@ describe.each<[string, (client: Synod, ttl: number) => Promise<Lock | Lease>, st
 
   it.each([
     [1, 500],
+    [2, 1600],
     [3, 2000],
     [10, 8000],
   ])("with a ttl of %i s is trusted for %i ms", async (ttl, ms) => {

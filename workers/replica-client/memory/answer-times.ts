@@ -10,12 +10,14 @@ export class AnswerTimes {
   heardAt = -Infinity;
   /** True if the replica has failed to answer in time, and has sent nothing since. It probably still hangs. */
   isMissing = false;
+  /** When an answer of the replica became late, if it has sent nothing since. */
+  missedAt = -Infinity;
   /** When the replica last completed a write of this gateway. */
   wroteAt = -Infinity;
   readonly #largeCalls = new Set<{ readonly bytes: number; readonly until: number }>();
 
   heard(now: number): void {
-    [this.heardAt, this.isMissing] = [now, false];
+    [this.heardAt, this.isMissing, this.missedAt] = [now, false, -Infinity];
   }
 
   /** Counts a large call as unanswered. @returns a function to call when it has ended. */

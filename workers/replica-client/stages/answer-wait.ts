@@ -29,12 +29,22 @@ export function answerTimesOf(context: RequestContext, region: string): AnswerTi
   return times;
 }
 
+/**
+ * Another region whose replica has just been late for any request. A lock's renewal, for example, is a read and then a
+ * write. If the write did not name that replica, its receiver would wait for the same leader again.
+ */
+function justLateAt(context: RequestContext, receiver: string): string | undefined {
+  if (context.memory.unreachable.size === 0) return undefined;
+  const since = context.now() - limits.log.slowMs;
+  return replicasOf(context).find((region) => region !== receiver && answerTimesOf(context, region).missedAt > since);
+}
+
 /** How long the replica may hold a request on purpose. */
 export const heldMsOf = (request: ClientRequest): number =>
   request.type === "watch" || request.type === "claim" ? request.waitMs : 0;
 
 export class AnswerWait {
-  /** The region whose replica has not answered an earlier copy of this request in time. */
+  /** The region whose replica has not answered an earlier copy of this request in time, or a request just before it. */
   readonly lateAt: string | undefined;
   readonly #region: string;
   readonly #context: RequestContext;
@@ -52,7 +62,7 @@ export class AnswerWait {
 
   /** @param late the wait for an earlier copy, if that is late. */
   constructor(context: RequestContext, request: ClientRequest, region: string, late?: AnswerWait) {
-    this.lateAt = late === undefined ? undefined : late.#region;
+    this.lateAt = late === undefined ? justLateAt(context, region) : late.#region;
     this.#region = region;
     this.#context = context;
     this.#times = answerTimesOf(context, region);
@@ -91,7 +101,8 @@ export class AnswerWait {
   }
 
   markLate(): void {
-    this.#missedMs = this.#context.now() - this.#sentAt;
+    this.#times.missedAt = this.#context.now();
+    this.#missedMs = this.#times.missedAt - this.#sentAt;
   }
 
   answered(reply: ClientReply | null): void {
