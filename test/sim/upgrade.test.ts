@@ -85,7 +85,7 @@ it.for([1, 2, 3])("[L4] [L10] new forms are written only after the last upgrade 
   await world.run(20_000);
 
   expect(beforeLastUpgrade).toBeGreaterThan(0);
-  for (const semantics of [1, 2, 8]) expect(world.counts[`semantics-${semantics}`]).toBeGreaterThan(0);
+  for (const semantics of [1, 2, 9]) expect(world.counts[`semantics-${semantics}`]).toBeGreaterThan(0);
   const lookups: string[] = [];
   for (const gateway of cluster.gateways.values()) {
     gateway.fetch(new Request("http://synod/services/web"), (received) =>

@@ -9,9 +9,6 @@ const migrationStatements = ["^ALTER TABLE", "INTO formats"];
 /** The current version migrates this release's data when it opens it. Later data keeps its format until all regions are upgraded. */
 const migratesAtOnce = (from: Release): boolean => !includes(from, "0.3.0");
 
-/** The current version has no newer stored format and no newer semantics than this release, so every rollback works. */
-const hasCurrentFormat = (from: Release): boolean => includes(from, "0.5.0");
-
 /** Starting a cluster takes long, so each scenario has several parts. */
 const upgrades: Readonly<Record<string, (operator: Operator, from: Release) => Promise<void>>> = {
   async "leader-first-and-rollback"(operator, from) {
@@ -27,13 +24,10 @@ const upgrades: Readonly<Record<string, (operator: Operator, from: Release) => P
     }
     await operator.deploy("current", ...(await operator.leaderFirst()));
     await operator.expectNewSemantics();
-    if (hasCurrentFormat(from)) await operator.deploy(from, ...regions);
-    else {
-      const [leader] = await operator.leaderFirst();
-      await operator.rollBack(from, leader);
-      await operator.deploy("current", leader);
-      await operator.rollBack(from, ...regions);
-    }
+    const [leader] = await operator.leaderFirst();
+    await operator.rollBack(from, leader);
+    await operator.deploy("current", leader);
+    await operator.rollBack(from, ...regions);
     await upgradeAtOnce(operator);
   },
   async "snapshot-for-release"(operator, from) {

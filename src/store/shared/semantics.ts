@@ -32,10 +32,12 @@ export const logSemantics = {
    * Runs and schedules are rows without history (J89). A store may keep changed rows in the row of their batch (L28).
    */
   rulesOf050: 8,
+  /** 0.6.0: released attempts and snoozes enter a job's history. */
+  rulesOf060: 9,
 } as const;
 
 /** The newest semantics that this code can apply. A batch with higher ones stops a replica (SPEC L4). */
-export const SEMANTICS = logSemantics.rulesOf050;
+export const SEMANTICS = logSemantics.rulesOf060;
 
 /** The semantics that every version can apply. */
 export const oldestSemantics = logSemantics.original;

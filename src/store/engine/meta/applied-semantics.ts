@@ -13,10 +13,12 @@ const formats = [
   { name: "store", format: 8, from: logSemantics.jobRulesOf040 },
   // Version 0.4.0 would miss the rows that are not in their tables yet.
   { name: "store", format: 9, from: logSemantics.rulesOf050 },
+  // Version 0.5.0 would apply the same commands by its own rules.
+  { name: "store", format: 10, from: logSemantics.rulesOf060 },
 ] as const;
 
 /** @throws {NewerFormat} when a newer version wrote the store. */
-export const storeFormatOf = (sql: Sql): number => readableFormat(sql, formats[1]);
+export const storeFormatOf = (sql: Sql): number => readableFormat(sql, formats[2]);
 
 export class AppliedSemantics {
   readonly #sql: Sql;

@@ -56,6 +56,16 @@ it("[L15] [L28] version 0.4.0 finds all rows in their tables, or refuses the sto
   expect(() => openAs040(jobs)).toThrow(NewerFormat);
 });
 
+it("[L15] version 0.5.0 opens a store until its log has newer semantics", () => {
+  const jobs = new Jobs().upgrade(logSemantics.rulesOf050);
+  const openAs050 = (): number => readableFormat(jobs.sql, { name: "store", format: 9 });
+  runJob(jobs);
+  expect(openAs050()).toBe(9);
+  runJob(jobs.upgrade());
+  jobs.reopen();
+  expect(openAs050).toThrow(NewerFormat);
+});
+
 it("[L28] adds the column to a store of 0.4.0 with half a snapshot", () => {
   const jobs = new Jobs().upgrade(logSemantics.jobRulesOf040);
   runJob(jobs);
