@@ -1832,7 +1832,7 @@ export interface RegisteredJson {
     /** The instance whose status an `alias` check copies. Missing if the check copies the status of a node. */
     readonly instance?: string;
   }[];
-  /** The value of the header `Synod-Registration`, if the request had it. */
+  /** The id in the header `Synod-Registration`, if the request had one. */
   readonly owner?: string;
   /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;

@@ -2,7 +2,7 @@
  * The registration of one instance of a service. An instance that was removed, or has expired in an outage, is
  * registered again. A renewal never creates an instance, so a delayed renewal cannot undo a release. `state` is
  * computed from this machine's clock. Renewals and the release name the registration's owner, so they do not act on a
- * later registration of the same id (SPEC S15).
+ * later registration of the same id. Processes that share an address and a port all renew their instance (SPEC S15).
  */
 import { asyncDispose } from "../lifetime/dispose.ts";
 import { problem, SynodError } from "../error.ts";
@@ -101,10 +101,10 @@ export async function register(transport: Transport, service: string, given: Reg
       { ...fields, ttl },
       { signal: until, fence: { headers } },
     );
-    const { region, owner } = json as RegisteredJson;
+    const { region, owner, address, port } = json as RegisteredJson;
     // Keep the region for later registrations, because another gateway could choose a different one.
     fields.region = region;
-    return { sent, ifOwn: owner === undefined ? {} : headers };
+    return { sent, ifOwn: owner === undefined ? {} : { "synod-registration": `${owner}@${address}:${port}` } };
   };
   return new Registration(transport, service, options, put, await put(signal));
 }

@@ -292,7 +292,7 @@ describe("[S15] a process whose id a successor has taken", () => {
     return { old, successor, found: async () => client().service("web").instance("web-1") };
   }
 
-  describe.each([{ port: 1 }, { port: 2 }, { address: "::1" }])("with %j", (at) => {
+  describe.each([{ port: 2 }, { address: "::1" }])("with %j", (at) => {
     it("does not remove the successor", async () => {
       const { old, found } = await replaced(at);
       expect([await old.release(), await found()]).toMatchObject([true, at]);
@@ -306,6 +306,32 @@ describe("[S15] a process whose id a successor has taken", () => {
       await pass(35_000);
       expect([old.state, await found()]).toMatchObject(["registered", { address: "127.0.0.1", port: 1 }]);
     });
+  });
+});
+
+describe.each(["127.0.0.1", "::1", "Localhost"])("[S15] processes that share an id, a port and %s", (address) => {
+  async function workers() {
+    const client = deployment();
+    const [onState, last] = [vi.fn<(state: string) => void>(), client()];
+    const options = { address, ttl: 30, onState };
+    const first = await add(client(), 1, options);
+    await add(last, 1, options);
+    return { first, last, onState, found: async () => client().service("web").instance("web-1") };
+  }
+
+  it("all stay registered, also after the last one has crashed", async () => {
+    const { first, last, onState, found } = await workers();
+    await pass(61_000);
+    expect([first.state, onState.mock.calls]).toEqual(["registered", []]);
+    last.close();
+    await pass(61_000);
+    expect([first.state, onState.mock.calls, await found()]).toMatchObject(["registered", [], { address }]);
+  });
+
+  it("leave the removal to the last one", async () => {
+    const { first, found } = await workers();
+    await pass(11_000);
+    expect([await first.release(), await found()]).toMatchObject([true, { address }]);
   });
 });
 

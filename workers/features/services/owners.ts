@@ -1,7 +1,7 @@
 /** The header `Synod-Registration`, with which a process renews or removes only its own registration (SPEC S15). */
 import { assert } from "../../../src/support/assert.ts";
 import { instanceKey } from "../../../src/services/keys.ts";
-import type { InstanceRef, Registration } from "../../../src/services/model.ts";
+import type { InstanceRecord, InstanceRef, Registration } from "../../../src/services/model.ts";
 import { decodeInstance } from "../../../src/services/records.ts";
 import type { Consistency, Query } from "../../../src/replica/messages.ts";
 import type { RequestContext } from "../../context.ts";
@@ -9,23 +9,42 @@ import { Problem } from "../../http/responses/problems.ts";
 import { readAll } from "./send-many.ts";
 import { asFailureOfWrite } from "./staleness.ts";
 
+export interface Owner {
+  readonly id: string;
+  /** The address and port at which the process listens, such as `10.0.0.5:8080`. */
+  readonly listensAt: string | undefined;
+}
+
 export interface Owned {
+  readonly type: "renew" | "deregister";
   readonly ref: InstanceRef;
-  /** The owner that the stored instance must have. */
-  readonly owner?: string | undefined;
+  /** The process that sends the request, if it has named itself. */
+  readonly owner?: Owner | undefined;
 }
 
 /** @throws {Problem} if the header is invalid. */
-export function ownerIn(headers: Headers): string | undefined {
-  const given = headers.get("synod-registration") ?? undefined;
-  if (given === undefined || /^[\w-]{1,64}$/.test(given)) return given;
-  throw new Problem("invalid-header", "the header Synod-Registration must have 1 to 64 letters, digits, _ and -");
+export function ownerIn(headers: Headers): Owner | undefined {
+  const given = headers.get("synod-registration");
+  if (given === null) return undefined;
+  const [, id, listensAt] = /^([\w-]{1,64})(?:@(\S*:\d+))?$/.exec(given) ?? [];
+  if (id !== undefined) return { id, listensAt };
+  throw new Problem(
+    "invalid-header",
+    "the header Synod-Registration must be ID or ID@ADDRESS:PORT. The id has 1 to 64 letters, digits, _ and -",
+  );
 }
 
-export const ownedBy = (owner: string | undefined, registration: Registration): Registration =>
-  owner === undefined ? registration : { ...registration, record: { ...registration.record, owner } };
+export const ownedBy = (owner: Owner | undefined, registration: Registration): Registration =>
+  owner === undefined ? registration : { ...registration, record: { ...registration.record, owner: owner.id } };
 
-/** @returns a refusal for each stored instance that lacks the named owner. @throws {Problem} if a read fails. */
+/**
+ * Processes that share an address and a port, such as the workers of Node's `cluster`, all renew the instance. Only its
+ * owner removes it, because the others may be its predecessors.
+ */
+const isAllowed = ({ type, owner }: Owned, record: InstanceRecord): boolean =>
+  record.owner === owner?.id || (type === "renew" && owner?.listensAt === `${record.address}:${record.port}`);
+
+/** @returns a refusal for each stored instance that another process owns. @throws {Problem} if a read fails. */
 export async function replacedAmong(
   context: RequestContext,
   consistency: Consistency,
@@ -40,7 +59,7 @@ export async function replacedAmong(
     if (answer instanceof Problem) throw asFailureOfWrite(answer);
     assert(answer?.result.type === "entry", "a read is answered with its result");
     const record = answer.result.entry === null ? null : decodeInstance(answer.result.entry.value);
-    if (record === null || record.owner === one.owner) continue;
+    if (record === null || isAllowed(one, record)) continue;
     const detail = `another process has registered the instance ${one.ref.instance}`;
     replaced.set(one, new Problem("instance-elsewhere", detail));
   }

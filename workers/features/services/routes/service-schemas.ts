@@ -74,7 +74,7 @@ export const registeredSchema = named(
     ...instanceAddressFields,
     ...recordFields,
     checks: v.array(fields(definitionFields)),
-    owner: v.exactOptional(about("The value of the header `Synod-Registration`, if the request had it", v.string())),
+    owner: v.exactOptional(about("The id in the header `Synod-Registration`, if the request had one", v.string())),
     revision: revisionField,
     renewed: about(
       "True if the instance was already registered with the same fields, so the request has only renewed it",

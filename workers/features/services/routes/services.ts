@@ -353,7 +353,7 @@ async function put(call: Call<typeof putRoute>): Responds<typeof putRoute> {
     service,
     instance,
     ...recordToJson(done.record ?? registration.record),
-    ...(owner === undefined ? {} : { owner }),
+    ...(owner === undefined ? {} : { owner: owner.id }),
     revision: at,
     renewed: renewedOnly,
   };

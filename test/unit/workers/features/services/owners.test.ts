@@ -32,6 +32,20 @@ it.each([
 });
 
 it.each([
+  ["b@127.0.0.1:1", 200, 409],
+  ["b@127.0.0.1:2", 409, 409],
+  ["b@127.0.0.2:1", 409, 409],
+  ["a@127.0.0.2:2", 200, 200],
+  ["a@127.0.0.1", 400, 400],
+])("[S15] with Synod-Registration %s, a renewal gets %d and a removal gets %d", async (owner, renewal, removal) => {
+  const gateway = await registered();
+  const headers = { ...json, "synod-registration": owner };
+  const renewed = await gateway.send("POST", "/services", { renew: [{ service: "web", instance: "w" }] }, headers);
+  expect(renewed.text).toContain(`"status":${renewal}`);
+  expect((await gateway.send("DELETE", path, undefined, headers)).status).toBe(removal);
+});
+
+it.each([
   [{ tags: ["blue"] }, 200],
   [{ port: 2 }, 409],
   [{ address: "::1" }, 409],
