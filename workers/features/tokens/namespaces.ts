@@ -75,15 +75,16 @@ async function list(context: RequestContext, namespace: string): Promise<void> {
     unlisted.delete(namespace);
     // The platform may cancel this work. Another request continues it after this time.
     unlisted.set(namespace, context.now() + 2 * limits.gateway.gatewayMs + limits.tokens.listingAgainMs);
-    if (
-      await addNamespace(context, namespace).then(
-        () => true,
-        () => false,
-      )
-    )
+    const isAdded = await addNamespace(context, namespace).then(
+      () => true,
+      () => false,
+    );
+    if (isAdded) {
       listed.set(namespace, context.now());
-    else if (attempt === limits.tokens.listingAttempts) return;
-    else await pause(context, limits.tokens.listingAgainMs);
+      break;
+    }
+    if (attempt === limits.tokens.listingAttempts) return;
+    await pause(context, limits.tokens.listingAgainMs);
   }
   unlisted.delete(namespace);
 }

@@ -66,6 +66,20 @@ describe("[Z18] a namespace", () => {
     expect([await listAfter(599_999), await listAfter(1)]).toEqual([[], ["pshop"]]);
   });
 
+  it("is added once, also if the test kit resets the gateway's memory meanwhile", async () => {
+    const synod = new Deployment();
+    const [gateway, { memory: emptied }] = [synod.gateway(), synod.gateway()];
+    const call: RequestContext["transport"]["call"] = async (...args) => {
+      Object.assign(gateway.memory, { namespaces: emptied.namespaces });
+      // An endless loop would hang this test instead of failing it.
+      if (synod.calls > 5) emptied.namespaces.listed.set("shop", Infinity);
+      return gateway.transport.call(...args);
+    };
+    noteNamespace(inNamespace({ ...gateway, transport: { call } }, "shop"));
+    await synod.store.quiet();
+    expect([synod.calls, synod.keys]).toEqual([2, ["pshop"]]);
+  });
+
   it("that was never written, or belongs to synod doctor, is not listed", async () => {
     const synod = new Deployment();
     await reader(synod, new OneStore())("shop");
