@@ -1,13 +1,14 @@
 /**
- * Makes a namespace's stored workflows and schedules follow the deployed code (SPEC J62). Only the replica of one fixed
- * region does so. An object runs one version at a time, so two versions cannot overwrite each other in turns (J63).
- * Each check compares the store with the code, and so also finishes an interrupted one.
+ * Makes a namespace's stored workflows and schedules follow the deployed code (SPEC J62). Each check compares the store
+ * with the code, and so also finishes an interrupted one. Only the first replica that answers, in a fixed order of the
+ * regions, writes. An object runs one version at a time, so two versions cannot overwrite each other in turns (J63).
  *
- * A deployment wakes no object, and a write of the new code can reach a replica that still runs the old code. So this
- * replica wakes once more after the last write (J62). It then has the new code, and also pushes the jobs of new queues.
+ * A deployment wakes no object, and an awake object can keep the old code. So each replica wakes once more after it was
+ * last used, and each replica checks when it starts. It then has the new code, and also pushes the jobs of new queues.
  */
 import type { Operation } from "../../src/store/shared/command.ts";
 import type { Store } from "../../src/store/store.ts";
+import { sameValue } from "../../src/support/json/json-equal.ts";
 import { limits } from "../../src/support/limits.ts";
 import { changeRounds, markedSchedules, markKey, planChanges } from "../features/jobs/routes/plans/changes.ts";
 import { faultsOf, type Plans } from "../features/jobs/routes/plans/declared.ts";
@@ -19,8 +20,10 @@ export interface KeeperPlatform extends Pick<PushPlatform, "namespace" | "random
   /** True if the plans come only from the replica's own Worker, so that they change only with `codeVersion`. */
   readonly isOwnCode: boolean;
   readonly codeVersion: () => number;
-  /** True while this replica is the one that stores the plans. */
-  isKeeper(): boolean;
+  /** The regions that come before this one in the order of J63. Null if this replica does not serve the namespace. */
+  earlierRegions(): readonly string[] | null;
+  /** Asks that region's replica for a check. @returns true if it has answered. */
+  askToCheck(region: string): Promise<boolean>;
   plans(): Promise<Plans>;
   /** Sets the durable alarm, unless an earlier one is set. */
   alarmAt(at: number): void;
@@ -37,7 +40,7 @@ export class PlanKeeper {
   /** True from the finding of a difference until all of its writes are applied. */
   #isBehind = false;
   #seenRevision: number;
-  /** When this object has the code that sent the last write or request. After a restart it has that code already. */
+  /** When this object has the code that sent the last write or request. */
   #updatedAt = -Infinity;
 
   constructor(platform: KeeperPlatform) {
@@ -48,20 +51,31 @@ export class PlanKeeper {
   /** Called after each step of the replica. It leaves an empty namespace empty, so that a backup can be restored there. */
   look(): void {
     const platform = this.#platform;
-    if (platform.store.revision <= 1 || !platform.isKeeper()) return;
-    if (platform.store.revision !== this.#seenRevision) this.#updatedAt = platform.now() + limits.jobs.codeUpdateMs;
+    if (platform.store.revision <= 1 || platform.earlierRegions() === null) return;
+    if (platform.store.revision !== this.#seenRevision) this.noteUse();
     this.#seenRevision = platform.store.revision;
     this.#setAlarm();
-    const isDue = Math.abs(platform.now() - this.#checkedAt) >= limits.jobs.declarationsMs;
+    // A later region begins a check only at its start, because only then is its code known to be the deployed one.
+    const mayCheck = this.#isFirst || this.#checkedAt === -Infinity || this.#isBehind;
+    const isDue = mayCheck && Math.abs(platform.now() - this.#checkedAt) >= limits.jobs.declarationsMs;
     if (isDue && this.#checking === null) platform.afterwards(this.#check());
   }
 
-  /** For a request. Settles when the plans are stored, or that has failed. */
-  async check(): Promise<void> {
-    if (!this.#platform.isKeeper()) return;
+  /** Called for a write or a request, which may come from newer code. The next `look` sets the alarm. */
+  noteUse(): void {
     this.#updatedAt = this.#platform.now() + limits.jobs.codeUpdateMs;
+  }
+
+  /** For a request. In the first region, it settles when the plans are stored, or that has failed. */
+  async check(): Promise<void> {
+    this.noteUse();
+    if (!this.#isFirst) return this.look();
     this.#setAlarm();
     await this.#check();
+  }
+
+  get #isFirst(): boolean {
+    return this.#platform.earlierRegions()?.length === 0;
   }
 
   async #check(): Promise<void> {
@@ -74,6 +88,7 @@ export class PlanKeeper {
     const platform = this.#platform;
     if (this.#updatedAt > platform.now()) platform.alarmAt(this.#updatedAt);
     if (this.#isBehind) platform.alarmAt(platform.now() + limits.jobs.plansRetryMs);
+    if (!this.#isFirst) return;
     // Without this alarm, a schedule that has left the code would fire once more.
     const earlyAt = platform.store.firstTimer("scheduleTimers") - limits.jobs.plansAheadMs;
     if (earlyAt <= platform.now() || earlyAt === Infinity) return;
@@ -85,14 +100,16 @@ export class PlanKeeper {
     const platform = this.#platform;
     const plans = await this.#readPlans();
     if (plans.schedules.size > 0) this.#hasSchedules = true;
-    this.#isBehind = platform.isKeeper() && planChanges(platform.store, plans, platform.now()).groups.flat().length > 0;
+    const earlier = platform.earlierRegions();
+    const differs = earlier !== null && planChanges(platform.store, plans, platform.now()).groups.flat().length > 0;
+    this.#isBehind = differs && !(await this.#anyAnswers(earlier));
     if (!this.#isBehind) return;
     this.#setAlarm();
     for (let round = 0; round < changeRounds && this.#isBehind; round += 1) {
       // This replica may not have applied a pause, a write of the API or its own last write yet.
       const query = { type: "get", key: markKey("") } as const;
       const reply = await platform.ask({ type: "read", consistency: { type: "linearizable" }, query });
-      if (reply.type !== "result" || !platform.isKeeper()) return;
+      if (reply.type !== "result" || !sameValue(platform.earlierRegions(), earlier)) return;
       const { groups, isLast } = planChanges(platform.store, plans, platform.now());
       for (const group of groups) {
         if ((await Promise.all(group.map(async (operation) => this.#write(operation)))).includes(false)) return;
@@ -101,13 +118,18 @@ export class PlanKeeper {
     }
   }
 
+  async #anyAnswers(regions: readonly string[]): Promise<boolean> {
+    for (const region of regions) if (await this.#platform.askToCheck(region)) return true;
+    return false;
+  }
+
   async #readPlans(): Promise<Plans> {
     const [known, version] = [this.#plans, this.#platform.codeVersion()];
     if (known?.isComplete === true && this.#platform.isOwnCode && version === this.#readVersion) return known;
     this.#readVersion = version;
     const logged = known === null ? [] : faultsOf(known);
     this.#plans = await this.#platform.plans();
-    for (const fault of faultsOf(this.#plans)) if (!logged.includes(fault)) this.#log(fault);
+    for (const fault of faultsOf(this.#plans)) if (this.#isFirst && !logged.includes(fault)) this.#log(fault);
     return this.#plans;
   }
 

@@ -17,7 +17,7 @@ import { platformRandom } from "../adapters/random.ts";
 import { endsWithInvocation } from "../adapters/refused-calls.ts";
 import { sqlOf } from "../adapters/sql.ts";
 import { ObjectTimers } from "../adapters/timers.ts";
-import { afterOthers, transportOfObject } from "../adapters/transport.ts";
+import { afterOthers, transportOf, transportOfObject } from "../adapters/transport.ts";
 import { regionsHeader } from "../adapters/upgrade.ts";
 import type { HandlerSource, ObjectAddress } from "../adapters/port.ts";
 import { configOf, fetchesPerEvent, isLocationHint, replicaIdentityOf } from "../config.ts";
@@ -26,7 +26,7 @@ import { allowedIn } from "../features/services/checkers.ts";
 import { codeVersion, handlerSourcesIn, ownJobs } from "../adapters/handler-sources.ts";
 import { declarationsOf } from "../features/jobs/declarations.ts";
 import { deliver, deliverToHandler } from "../features/jobs/push.ts";
-import { keeperAmong } from "../features/jobs/routes/plans/changes.ts";
+import { regionsBefore } from "../features/jobs/routes/plans/changes.ts";
 import { plansOf } from "../features/jobs/routes/plans/declared.ts";
 import { PlanKeeper } from "./plan-keeper.ts";
 import { Pusher, type Handlers } from "./pusher.ts";
@@ -134,6 +134,8 @@ export class Replica extends DurableObject<Bindings> {
   /** Handles a client's request from the gateway. @throws {Error} when it cannot be decoded. */
   async fromClient(address: ObjectAddress, message: string, remote?: (nextMs: number) => unknown): Promise<string> {
     this.#chain.called();
+    // J62: the request that starts the replica finds no keeper, and needs none, because a start loads the deployed code.
+    this.#planKeeper?.noteUse();
     // The callback is a remote call, which fails if the gateway's request has ended.
     const onAlive = remote && ((nextMs: number) => void (async () => remote(nextMs))().catch(() => undefined));
     const [text, from] = await new Promise<readonly [() => string, string]>((resolve) => {
@@ -336,8 +338,15 @@ export class Replica extends DurableObject<Bindings> {
       random: platformRandom,
       codeVersion,
       isOwnCode: sources.every(({ name }) => name === ownJobs),
-      isKeeper: () =>
-        core === this.#executor.running?.core && lists().some((regions) => keeperAmong(regions) === region),
+      earlierRegions: () => {
+        const own = core === this.#executor.running?.core ? lists().filter((regions) => regions.includes(region)) : [];
+        return own.map((regions) => regionsBefore(region, regions)).toSorted((a, b) => a.length - b.length)[0] ?? null;
+      },
+      askToCheck: async (other) => {
+        const [transport, hops] = [transportOf(this.env, this.#after), await this.#executor.invocation.handlerTurn()];
+        const address = { namespace, region: other };
+        return (await transport.call("replica-plans", address, String(hops), limits.jobs.plansWaitMs)) !== null;
+      },
       plans: async () => {
         await Promise.all(sources.map(async () => this.#executor.invocation.handlerTurn()));
         return plansOf(sources, { namespace, after: this.#after, clock: () => Date.now() });

@@ -204,8 +204,8 @@ export const jobLimits = {
   /** How long before a schedule fires the code is checked for changes, in ms. That alarm can be a minute late. */
   plansAheadMs: 120_000,
   /**
-   * How long after the last write the code is checked once more, in ms. After a deployment, an awake object can keep the
-   * old code for 300 s.
+   * How long after its last use a replica wakes once more, in ms. After a deployment, an awake object can keep the old
+   * code for 300 s.
    */
   codeUpdateMs: 330_000,
   /** When an idle namespace retries to store its declarations, in ms. Long, because refused writes cost rows too. */

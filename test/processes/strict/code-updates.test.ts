@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { limits } from "../../../src/support/limits.ts";
 import { startStrict, type Strict } from "../../strict/launcher.ts";
 import { documented } from "../../strict/switches.ts";
 import { useDoctor } from "../doctor/run.ts";
@@ -69,6 +70,39 @@ it.each([
   await strict.set({ versions: { "*": "no handlers" } });
   await expect.poll(async () => sleepFor(30 * 24 * hourMs)).toBe(0);
   expect(await client.ask("GET", "/schedules")).toMatchObject({ schedules: [] });
+});
+
+it("[J62] a new schedule runs if only local reads in another region have kept the old code awake", async () => {
+  const [client, digests] = [new Client(strict, "shop-read", "weur"), runsOf("digest")];
+  await strict.set({ versions: { "*": "no handlers" } });
+  await client.write("PUT", "/kv/a", "1");
+  await expect.poll(async () => sleepFor(hourMs)).toBe(0);
+  await client.ask("GET", "/kv/a?consistency=local");
+
+  await strict.set({ versions: { "*": "no handlers", gateway: "new" } });
+  await client.ask("GET", "/kv/a?consistency=local");
+  await strict.set({ versions: { "*": "no handlers", gateway: "new", "shop-read": "new" } });
+  await expect.poll(async () => sleepFor(hourMs).then(() => runsOf("digest"))).toBeGreaterThan(digests);
+  await strict.set({ versions: { "*": "no handlers" } });
+  await expect.poll(async () => sleepFor(30 * 24 * hourMs)).toBe(0);
+});
+
+it("[J62] a new queue and a new schedule run although the first region fails after the last write", async () => {
+  const [client, invoices] = [new Client(strict, "shop-outage", "enam"), runsOf("invoice")];
+  await strict.set({ versions: { "*": "no handlers", gateway: "new" } });
+  await client.write("POST", "/queues/invoice/jobs", {});
+  await untilQuiet();
+
+  await strict.set({ versions: { "*": "new" }, hung: ["enam"] });
+  await sleepFor(6 * minuteMs);
+  await expect.poll(() => runsOf("invoice")).toBeGreaterThan(invoices);
+  const digests = runsOf("digest");
+  // A replica gives the first region some seconds to answer.
+  await sleep(limits.jobs.plansWaitMs);
+  await expect
+    .poll(async () => strict.skip(hourMs).then(() => runsOf("digest")), { interval: 1000 })
+    .toBeGreaterThan(digests);
+  await strict.set({ hung: [] });
 });
 
 it("[J65] synod doctor names a wrong schedule of the new code", async () => {

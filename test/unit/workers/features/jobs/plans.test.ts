@@ -2,7 +2,11 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { limits } from "../../../../../src/support/limits.ts";
 import type { HandlerSource, Transport } from "../../../../../workers/adapters/port.ts";
-import { keeperAmong, markedSchedules } from "../../../../../workers/features/jobs/routes/plans/changes.ts";
+import {
+  keeperAmong,
+  markedSchedules,
+  regionsBefore,
+} from "../../../../../workers/features/jobs/routes/plans/changes.ts";
 import { plansOf } from "../../../../../workers/features/jobs/routes/plans/declared.ts";
 import { planWarnings } from "../../../../../workers/features/jobs/routes/plans/requests.ts";
 import { PlanKeeper } from "../../../../../workers/objects/plan-keeper.ts";
@@ -61,7 +65,11 @@ class App extends Gateway {
       store: driver.store,
       isOwnCode: this.isOwnCode,
       codeVersion: () => this.codeVersion,
-      isKeeper: () => region === keeperAmong(regions),
+      earlierRegions: () => regionsBefore(region, regions),
+      askToCheck: async (other) => {
+        await this.keepers.get(other)?.check();
+        return this.keepers.has(other);
+      },
       plans: async () => plansOf(sourcesOf(this.codeIn.get(region) ?? null), context),
       alarmAt: (at) => void (this.alarmAt = Math.min(this.alarmAt, at)),
       ask: async (request) => {
@@ -397,6 +405,31 @@ it.each(regions)("[J63] two versions side by side do not write in turns, with th
   const [version, schedule] = region === "enam" ? [2, "new"] : [1, "old"];
   expect(await app.root.must("GET /workflows/order")).toMatchObject({ version });
   expect(await app.schedules()).toEqual([schedule]);
+});
+
+it.each([
+  ["weur", "new"],
+  ["wnam", "old"],
+])("[J63] while enam is down, only weur decides, with the new version in %s", async (region, schedule) => {
+  const app = await deployed(older);
+  const writes: number[] = [];
+  for (let starts = 0; starts < 3; starts += 1) {
+    app.deploy(older).restart(region, newer);
+    app.keepers.delete("enam");
+    await app.step();
+    writes.push(app.writes);
+  }
+  expect([new Set(writes).size, await app.schedules()]).toEqual([1, [schedule]]);
+});
+
+it("[J63] a replica that has kept the old code does not undo the new plans when enam fails", async () => {
+  const app = await deployed(older);
+  await app.step();
+  app.restart("enam", newer);
+  await app.step();
+  app.keepers.delete("enam");
+  await app.step();
+  expect(await app.schedules()).toEqual(["new"]);
 });
 
 it.each(["new", "old", "down"])("[J64] the first request starts a workflow if the replica is %s", async (state) => {

@@ -22,6 +22,10 @@ import type { Plans } from "./declared.ts";
 
 type SetCommand = Extract<ScheduleCommand, { readonly type: "set" }>;
 
+/** J63: the regions whose replicas store the plans before this one does. */
+export const regionsBefore = (region: string, regions: readonly string[]): readonly string[] =>
+  regions.filter((other) => other < region).toSorted();
+
 /** J63: the region whose replica stores the plans. The leader would not do, because leadership moves between versions. */
 export const keeperAmong = (regions: readonly string[]): string => regions.toSorted()[0] ?? "";
 
