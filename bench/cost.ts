@@ -3,6 +3,7 @@
  * prices them. The production code runs in workerd, and the objects do the counting.
  * `npm run cost -- app [minute|seconds|load] [OPERATION...]` counts only an app with the library and handlers.
  * `npm run cost -- app minute ttl snooze` counts a key that expires, and a job that snoozes.
+ * `npm run cost -- app seconds waiting` counts a job whose handler waits for 0.3 s.
  * `npm run cost -- fleet [CASE]` counts only the bill of 50 instances, for each kind of client.
  * `npm run cost -- limits` counts only the calls of rate limits, and `npm run cost -- decisions` only decisions.
  */

@@ -10,12 +10,15 @@ import { Counted } from "./counted.ts";
 import { difference, wrote, type Counts } from "./counts.ts";
 
 export const appOperations = ["decision", "get", "put", "lock", "limit", "job", "step", "firing"] as const;
-/** A put whose key expires after 30 s, and a job that snoozes for 60 s. Their counts hold for one call a minute. */
-export const timedOperations = ["ttl", "snooze"] as const;
+/**
+ * A put whose key expires after 30 s, a job that snoozes for 60 s, and a job whose handler waits for 0.3 s. The counts of
+ * the first two hold for one call a minute.
+ */
+export const timedOperations = ["ttl", "snooze", "waiting"] as const;
 export type AppOperation = (typeof appOperations | typeof timedOperations)[number];
 
 /** How often the handler runs for each call. The workflow has three steps. */
-const handlerRuns: Partial<Record<AppOperation, number>> = { job: 1, step: 3, firing: 1, snooze: 1 };
+const handlerRuns: Partial<Record<AppOperation, number>> = { job: 1, step: 3, firing: 1, snooze: 1, waiting: 1 };
 
 export interface Traffic {
   readonly callers: number;

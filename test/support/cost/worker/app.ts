@@ -49,8 +49,14 @@ function poll(job: RunningJob): unknown {
   return job.snooze(60);
 }
 
+/** Plays a handler that calls another service. */
+async function waiting(): Promise<void> {
+  await scheduler.wait(300);
+  add("handled");
+}
+
 export const Jobs = jobs(
-  { work: { concurrency: 64, handler: () => add("handled") }, poll },
+  { work: { concurrency: 64, handler: () => add("handled") }, poll, waiting },
   { workflows: { order: { steps } } },
 );
 
@@ -65,6 +71,7 @@ const operations: Readonly<Record<string, (synod: Synod, name: string) => Promis
   lock: async (synod, name) => (await synod.lock(name, { ttl: 30 })).release(),
   limit: async (synod, name) => synod.limit(name, { limit: 1_000_000, per: 3600 }),
   job: async (synod) => synod.enqueue("work", data),
+  waiting: async (synod) => synod.enqueue("waiting", data),
   step: async (synod) => synod.workflow("order").start(data),
 };
 
