@@ -153,7 +153,7 @@ async function planFor(
     throw new CommandError(
       type === "closed"
         ? "an earlier recovery was interrupted, and its survivors are not here. Give the directory of that run"
-        : "no replica has its data, and there is no backup of it",
+        : "no replica has its data, and there is no backup of it. Give the directory that has one, or add --stored",
     );
   }
   found.plans.push({ ...choice, namespace, condition, isNamed: named !== null });
