@@ -20,7 +20,7 @@ groups:
           summary: "The namespace {{ $labels.namespace }} accepts no writes, because too many regions are lost. If they do not return with their data, run synod recover."
 
       - alert: SynodRegionDown
-        # Remedy: See [Running Synod](operations.md).
+        # Remedy: See [An outage: a region is down](operations.md#an-outage-a-region-is-down).
         expr: synod_acceptor_up == 0 or synod_replica_up == 0
         for: 15m
         labels: { severity: warning }
@@ -73,7 +73,7 @@ groups:
           summary: "The replica of {{ $labels.namespace }} in {{ $labels.region }} has stopped at commands of a newer version. Upgrade that region."
 
       - alert: SynodReplicaReloading
-        # Remedy: See [Running Synod](operations.md).
+        # Remedy: See [A replica's rows are wrong](operations.md#a-replicas-rows-are-wrong).
         expr: synod_replica_reloading == 1
         for: 30m
         labels: { severity: warning }
@@ -81,7 +81,7 @@ groups:
           summary: "The replica of {{ $labels.namespace }} in {{ $labels.region }} has not finished loading a snapshot."
 
       - alert: SynodRowsDisputed
-        # Remedy: See [Running Synod](operations.md).
+        # Remedy: See [A replica's rows are wrong](operations.md#a-replicas-rows-are-wrong).
         expr: max without (region) (synod_replica_disputed) == 1
         for: 5m
         labels: { severity: critical }
@@ -89,7 +89,7 @@ groups:
           summary: "The rows of the replicas of {{ $labels.namespace }} differ, and no majority agrees."
 
       - alert: SynodClockWrong
-        # Remedy: See [Running Synod](operations.md).
+        # Remedy: See [A clock is wrong](operations.md#a-clock-is-wrong).
         expr: abs(synod_clock_skew_seconds) > 0.5
         for: 5m
         labels: { severity: warning }
@@ -97,7 +97,7 @@ groups:
           summary: "The clock in {{ $labels.region }} is wrong by more than 500 ms, so leases of {{ $labels.namespace }} can end early."
 
       - alert: SynodSharedDataCentre
-        # Remedy: [Move to regions](regions.md) that are farther apart.
+        # Remedy: [Move to regions](regions.md#move-to-other-regions) that are farther apart.
         expr: count without (region) (synod_acceptor_info{data_centre!~"local|unknown"}) > 1
         for: 1h
         labels: { severity: warning }
@@ -130,7 +130,7 @@ groups:
 
       # A failed scrape does not restart the 26 hours. Delete this rule if your namespaces need no backup.
       - alert: SynodBackupMissing
-        # Remedy: Set up [scheduled backups](backup.md).
+        # Remedy: Set up [scheduled backups](backup.md#scheduled-backups).
         expr: max_over_time(synod_initialized[1h]) == 1 unless max_over_time(synod_backup_last_timestamp_seconds[1h])
         for: 26h
         labels: { severity: warning }
