@@ -20,7 +20,10 @@ function isConfirmed(context: RequestContext, { members, confirmedAt }: KnownSet
   return isMajority(members, recent);
 }
 
-/** False if the set's decisions may have been replaced. True also if no object that answers knows of a replacement. */
+/**
+ * False if the set's decisions may have been replaced. True also if no object that answers knows of a replacement.
+ * A gateway that is cut off waits twice `statusMs` here, so it returns a cached decision after at most 3 s.
+ */
 export async function mayUseCache(context: RequestContext, set: KnownSet): Promise<boolean> {
   if (isConfirmed(context, set) || (await confirm(context, set))) return true;
   // A later set is known, so the caller reads the decision from there.
