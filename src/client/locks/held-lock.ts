@@ -38,7 +38,10 @@ class HeldLock<Jobs> extends JobsClient<Jobs> {
     setOrigin(this, `${kind === "lock" ? "lock" : "stand"}(${JSON.stringify(name)})`);
   }
 
-  /** Aborts when the lock is lost or released. Pass the signal to all work that needs the lock. */
+  /**
+   * Aborts when the lock is lost or released. Pass the signal to all work that needs the lock. The code of its `reason`
+   * is `lock-lost` after a loss, and `closed` after you have released the lock or closed the client.
+   */
   get signal(): AbortSignal {
     return this.#hold.signal;
   }
