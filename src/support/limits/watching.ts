@@ -16,7 +16,10 @@ export const watchLimits = {
   /** The events in one answer, and the bytes of their keys and values. */
   watchEvents: 1000,
   watchBytes: 1 * MiB,
-  /** The longest silence of an event stream, in ms. Proxies close connections that are silent for longer. */
+  /**
+   * The longest silence of an event stream, in ms. Proxies close connections that are silent for longer. A stream whose
+   * client has disconnected stops calling its replica within this time.
+   */
   watchBeatMs: 10_000,
   /** How often an event stream reports its position, in ms: before it would be silent for too long. */
   watchProgressMs: 9_000,
@@ -80,7 +83,7 @@ export const watchLimits = {
   watchUnackedBytes: 256 * KiB,
   /** The unacknowledged bytes of all WebSockets of a replica. Unread messages occupy the isolate's 128 MB. */
   watchAllUnackedBytes: 32 * MiB,
-  /** A WebSocket that is blocked for this long, in ms, is closed. */
+  /** A WebSocket that is blocked for this long, in ms, is closed when the next change occurs. */
   watchBehindMs: 30_000,
   /** A client that sends messages but leaves more than this unread is disconnected. One page of events always fits. */
   watchUnreadBytes: 8 * MiB,
