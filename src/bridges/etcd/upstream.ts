@@ -1,6 +1,7 @@
 /**
  * Sends requests to `/v3` of Synod, and turns each failure into an `RpcError`. Uses `node:http`, which costs less for each
- * request than `fetch`. Never repeats a request that may write (SPEC I2).
+ * request than `fetch`. Never repeats a request that may write (SPEC I2). If Synod's host name has several addresses,
+ * Node tries them until one accepts the connection.
  */
 import * as http from "node:http";
 import * as https from "node:https";
