@@ -3,7 +3,7 @@
  * J71 and J74.
  *
  * The lease counts from the moment when the claim or the last renewal was sent. The job's signal aborts before the
- * lease can expire. A handler that never reads `job.signal` cannot have stopped early, so its attempt continues until
+ * lease can expire. A handler that never uses `job.signal` cannot have stopped early, so its attempt continues until
  * Synod refuses a renewal or report (SPEC J1). The end is reported only after the handler has returned, because the
  * report lets another job take the attempt's place in the queue's concurrency limit (J36).
  */
@@ -12,13 +12,14 @@ import { invalid, SynodError } from "../error.ts";
 import { jsonOf } from "./json.ts";
 import type { ClaimedJobJson } from "../json-types.ts";
 import { Store } from "../keys/store.ts";
-import { after, checkOnRead, moment, msSince, pause, type Moment } from "../lifetime/limited.ts";
+import { after, moment, msSince, pause, type Moment } from "../lifetime/limited.ts";
 import { checkArgument, is } from "../arguments/options.ts";
 import { withEffects, type Effects, type EffectsJson } from "./effects.ts";
 import { announce, nextAfter, queueOf, type FailureHook } from "./failures.ts";
 import { failedReport, failure, interrupted, outcomeOf, released, reportText, snoozeOf } from "./outcome.ts";
 import { isRefusal } from "./reports.ts";
 import type { RunningJob } from "./running-job.ts";
+import { hidesUse, onUse } from "./signal-use.ts";
 import type { WorkerRequests } from "./worker-requests.ts";
 import { jobLimits } from "../../support/limits/jobs.ts";
 import type { Outcome } from "../../wire/job-outcome.ts";
@@ -86,8 +87,9 @@ export class Attempt {
   readonly #timeoutMs: number;
   readonly #isPushed: boolean;
   readonly #owner: Owner;
-  /** Created when the handler first reads `job.signal`. */
-  #controller: AbortController | undefined;
+  readonly #controller = new AbortController();
+  /** True once the handler was seen to check its signal, or to listen to it. */
+  #isSignalUsed = false;
   /** Set once the attempt is aborted. `outcome` is reported in place of what the handler returns. */
   #aborted: { readonly reason: unknown; readonly outcome: Outcome } | undefined;
   #phase: Phase = "claimed";
@@ -128,6 +130,8 @@ export class Attempt {
     const cancelTimeout = after(this.#timeoutInMs(), () => this.#timeOut());
     let outcome: Outcome;
     this.#phase = "in-handler";
+    onUse(this.signal, () => this.#noteUse());
+    this.#watchTime();
     try {
       outcome = this.#outcomeOf(await handler(runningJob(this.#job, this.#leaseMs, this, this.#owner.transport)));
     } catch (error) {
@@ -177,17 +181,17 @@ export class Attempt {
   }
 
   /**
-   * True for a result that is reported even after a cancel. A workflow step that could not notice the cancel has
+   * True for a result that is reported even after a cancel. A workflow step that was not seen to notice the cancel has
    * finished its work, and the run's clean-up needs its result.
    */
   #keeps({ type }: Outcome): boolean {
-    const isStepFinished = this.#stops.has("cancel") && !this.#mayHaveNoticed && isStepData(this.#job.data);
+    const isStepFinished = this.#stops.has("cancel") && !this.#hasNoticed && isStepData(this.#job.data);
     return type === "done" && (this.#keepsResult || isStepFinished);
   }
 
   /** J71: true if a handler without its replica has run to its end, and Synod has not told the attempt to stop. */
   async #hasFinished({ type }: Outcome): Promise<boolean> {
-    if (this.isAborted && this.#mayHaveNoticed) return false;
+    if (this.isAborted && (this.#hasNoticed || hidesUse())) return false;
     if (this.#announced !== undefined || (this.#stops.has("cancel") && type !== "done")) return false;
     // Only the answer to a new renewal tells a restart from a cancel.
     await this.#renewal;
@@ -196,23 +200,24 @@ export class Attempt {
   }
 
   get signal(): AbortSignal {
-    if (this.#controller === undefined) {
-      this.#controller = new AbortController();
-      // Check the deadline at each read of the signal, because timers do not count the time that the machine slept.
-      checkOnRead(this.#controller.signal, () => this.#abortIfLate());
-      if (this.#aborted !== undefined) this.#controller.abort(this.#aborted.reason);
-      this.#watchTime();
-    }
     return this.#controller.signal;
+  }
+
+  #noteUse(): void {
+    const isFirst = !this.#isSignalUsed;
+    this.#isSignalUsed = true;
+    // Check the deadline at each use, because timers do not count the time that the machine slept.
+    this.#abortIfLate();
+    if (isFirst) this.#watchTime();
   }
 
   get deadline(): number {
     return Date.now() + Math.min(this.#leftMs(), this.#timeoutInMs());
   }
 
-  /** False if the handler cannot know of an abort. It has then run to its end when it returns or throws. */
-  get #mayHaveNoticed(): boolean {
-    return this.#controller !== undefined || this.#stops.has("fence");
+  /** True if the handler has shown that it can know of an abort. It may then return or throw before its end. */
+  get #hasNoticed(): boolean {
+    return this.#isSignalUsed || this.#stops.has("fence");
   }
 
   get #isInHandler(): boolean {
@@ -271,7 +276,7 @@ export class Attempt {
   abort(reason: unknown, outcome = released): void {
     if (!this.#stops.has("replica")) this.#error ??= reason;
     this.#aborted ??= { reason, outcome };
-    this.#controller?.abort(reason);
+    this.#controller.abort(reason);
   }
 
   /** Aborts a pushed job for its replica. That alone is no failure, because the job may have been cancelled. */
@@ -468,7 +473,8 @@ export class Attempt {
 
   /** Whether timers must abort the signal at the deadline. After a `cancel` the signal has already aborted. */
   get #isWatched(): boolean {
-    return this.#controller !== undefined && this.#phase !== "ending" && !this.#isOver && !this.#stops.has("cancel");
+    const isHeeded = this.#isSignalUsed || (hidesUse() && this.#phase !== "claimed");
+    return isHeeded && this.#phase !== "ending" && !this.#isOver && !this.#stops.has("cancel");
   }
 
   #abortIfLate(): void {
@@ -513,17 +519,12 @@ function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, tran
     headers: { "if-attempt": `${job.id};${job.token}` },
     onError: ({ code }) => void (code === "attempt-lost" && attempt.fence()),
   });
-  const { progress, withResult, keepResult, snooze } = attempt;
+  const { signal, progress, withResult, keepResult, snooze } = attempt;
   const lease = leaseMs / 1000;
-  const running = {
-    ...{ ...job, store, progress, withResult, keepResult, snooze, lease },
-    get signal() {
-      return attempt.signal;
-    },
+  return {
+    ...{ ...job, store, signal, progress, withResult, keepResult, snooze, lease },
     get deadline() {
       return attempt.deadline;
     },
   };
-  // Loggers write the job as JSON. Without this function they would read `signal`, as a handler that obeys it does.
-  return Object.defineProperty(running, "toJSON", { value: () => ({ ...job, lease, deadline: attempt.deadline }) });
 }

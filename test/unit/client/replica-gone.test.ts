@@ -1,5 +1,6 @@
 /** A pushed job whose replica restarts, against a scripted Synod. `test/processes/deployed` restarts real objects. */
 import { once } from "node:events";
+import { inspect } from "node:util";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import type { JobHandler, RunningJob } from "../../../src/client/index.ts";
 import { runPushed, type CallingReplica } from "../../../src/client/jobs/pushed.ts";
@@ -66,6 +67,13 @@ const lasting =
     return sleep(ms).then(() => "sent");
   };
 
+const harmless: readonly ((job: RunningJob) => unknown)[] = [
+  () => undefined,
+  JSON.stringify,
+  (job) => inspect({ ...job }, { depth: 5 }),
+  ({ signal }) => signal,
+];
+
 /** @returns how many ms after the restart the signal has aborted. */
 async function abortedAfter(scene: Scene): Promise<number> {
   const restartAt = Date.now() + 1000;
@@ -87,7 +95,7 @@ describe.each([
     expect(await run(handler, { replica })).toMatchObject({ ends: [{ done: "sent" }], failures: 0 });
   });
 
-  it.each([() => undefined, JSON.stringify])("that cannot have stopped early may take longer: %#", async (use) => {
+  it.each(harmless)("that cannot have stopped early may take longer: %#", async (use) => {
     expect(await run(lasting(100_000, use), { replica })).toMatchObject({ ends: [{ done: "sent" }], failures: 0 });
   });
 
@@ -147,6 +155,10 @@ it("[J71] a finished handler leaves no timer for renewals", async () => {
 it.each<JobHandler>([
   async ({ signal }) => sleep(22_000).then(() => signal.throwIfAborted()),
   async ({ signal }) => sleep(22_000).then(() => signal.aborted),
+  async (job) => sleep(22_000).then(() => ({ ...job }).signal.aborted),
+  async ({ signal }) => once(AbortSignal.any([signal]), "abort").then(() => "half"),
+  async ({ signal }) => once(new Request("http://127.0.0.1", { signal }).signal, "abort").then(() => "half"),
+  async ({ signal }) => new Promise((resolve) => void Reflect.set(signal, "onabort", () => resolve("half"))),
 ])("[J71] [J93] a longer handler that obeys its signal releases its job: %#", async (handler) => {
   expect(await run(handler)).toMatchObject({ ends: [{ released: true }], isInterrupted: true, failures: 0 });
 });

@@ -1,4 +1,5 @@
 /** How the library's worker and its attempts stop, against scripted responses, on virtual time. */
+import { inspect } from "node:util";
 import { describe, expect, it, vi } from "vitest";
 import { bodyOf, Queue, sleep } from "./scripted-queue.ts";
 import { broken, refuse, silent, slow, useVirtualTime, within, type Script } from "./scripted-server.ts";
@@ -130,6 +131,21 @@ describe("[G9] an attempt that must stop", () => {
     });
     await vi.advanceTimersByTimeAsync(5000);
     expect(queue.reported).toMatchObject([{ done: "charged" }]);
+  });
+
+  it.each([
+    ["a cancel of its step", cancel, { data: step }],
+    ["a silent Synod", silent, {}],
+  ])("reports its result after %s if the handler only copies and logs its job", async (_, renewals, more) => {
+    const queue = new Queue();
+    [queue.renewals, queue.more] = [renewals, more];
+    queue.work(async (job) => {
+      const copy = { ...job };
+      await sleep(4500);
+      return [inspect(job), JSON.stringify(copy)].length;
+    });
+    await vi.advanceTimersByTimeAsync(5000);
+    expect(queue.reported).toMatchObject([{ done: 2 }]);
   });
 
   it("does not fail for the error that its abort has caused, also after keepResult", async () => {
