@@ -838,8 +838,10 @@ export interface JobJson {
   readonly readyAt?: number;
   /** When the job became `done`, `dead` or `cancelled`, in milliseconds since 1970. */
   readonly endedAt?: number;
-  /** The job's last 10 failed or interrupted attempts, oldest first. If an attempt is running, or if an attempt has ended the job, that attempt comes last in the list. */
+  /** The job's last 10 failed attempts, oldest first. If an attempt is running, or if an attempt has ended the job, that attempt comes last in the list. */
   readonly history?: readonly JobAttemptJson[];
+  /** The job's last 10 attempts that were snoozed or given back, oldest first. They do not count in `attempts`, and are not in `history`. */
+  readonly uncounted?: readonly UncountedAttemptJson[];
   /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
@@ -858,7 +860,7 @@ export interface JobAddedJson {
 export interface JobAttemptJson {
   /** The number of the attempt, counted from 1. The numbers start at 1 again when you retry a dead or cancelled job. */
   readonly attempt: number;
-  /** The state of the attempt. It is `cancelled` if the job was cancelled with `force` during this attempt, or if the handler gave the job back after a restart of Synod. */
+  /** The state of the attempt. It is `cancelled` if the job was cancelled with `force` during this attempt. */
   readonly state: "running" | "done" | "failed" | "cancelled";
   /** The name of the worker that ran the attempt. Absent if the worker gave no name. */
   readonly worker?: string;
@@ -866,7 +868,7 @@ export interface JobAttemptJson {
   readonly startedAt?: number;
   /** When the attempt ended, in milliseconds since 1970. Absent while the attempt is running. */
   readonly endedAt?: number;
-  /** The error message of a failed attempt, or why the attempt was interrupted. */
+  /** The error message of a failed attempt. */
   readonly message?: string;
   /** The stack trace of a failed attempt, if the worker sent one. */
   readonly stack?: string;
@@ -2546,6 +2548,19 @@ export type TxnResultJson =
         readonly value: number;
       };
     };
+
+export interface UncountedAttemptJson {
+  /** The number that the attempt had. The job's next attempt gets the same number. */
+  readonly attempt: number;
+  /** `snoozed` if the handler asked for a pause. `released` if the worker gave the job back, as after a restart of Synod, at its own shutdown or after a cancel. */
+  readonly reason: "released" | "snoozed";
+  /** The name of the worker that ran the attempt. Absent if the worker gave no name. */
+  readonly worker?: string;
+  /** When the attempt started, in milliseconds since 1970. */
+  readonly startedAt?: number;
+  /** When the attempt ended, in milliseconds since 1970. */
+  readonly endedAt: number;
+}
 
 export interface WaitingJson {
   /** The reason for the wait, as a code for programs. Later versions of Synod may add further codes. */

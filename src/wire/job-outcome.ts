@@ -17,8 +17,6 @@ export interface Snooze {
 /** The attempt has stopped unfinished, and does not count. */
 interface Release {
   readonly type: "released";
-  /** True if a restart has stopped a running handler. The job's history then shows the attempt (SPEC J93). */
-  readonly isInterrupted?: true;
 }
 
 /** `result` is JSON. */

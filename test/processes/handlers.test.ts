@@ -73,7 +73,12 @@ describe.each(Object.entries(arrangements))("handlers behind %s", (handler, work
   it("[J85] a job snoozes more often than it has attempts, and logs nothing", async () => {
     const synod = clientOf("shop-polls");
     const { id } = await synod.enqueue("polling", null);
-    expect(await ended(synod, id)).toMatchObject({ result: "ready", attempts: 1, history: [{ state: "done" }] });
+    expect(await ended(synod, id)).toMatchObject({
+      result: "ready",
+      attempts: 1,
+      history: [{ state: "done" }],
+      uncounted: [{ reason: "snoozed" }],
+    });
     expect(logged.filter((line) => line.includes(id))).toEqual([]);
   });
 

@@ -66,7 +66,12 @@ describe("a pushed job", { timeout: 120_000 }, () => {
       return job.checkpoint === 2 ? "ready" : job.snooze(1);
     };
     const { ended } = await app({ poll: { attempts: 1, handler } });
-    expect(await ended("poll", null)).toMatchObject({ result: "ready", attempts: 1, history: [{ state: "done" }] });
+    expect(await ended("poll", null)).toMatchObject({
+      result: "ready",
+      attempts: 1,
+      history: [{ state: "done" }],
+      uncounted: [{ reason: "snoozed" }],
+    });
   });
 
   it("[V7] applies an add with its result, and fails the attempt at the add's bound", async () => {

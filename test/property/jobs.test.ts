@@ -46,6 +46,7 @@ const saids: readonly AttemptUpdate[] = [
   { type: "failed", message: "no", retry: true, afterMs: 0, stack: "at send" },
   { type: "failed", message: "no", retry: false, afterMs: null },
   { type: "released" },
+  { type: "released", isUnstarted: true },
   { type: "snoozed", afterMs: 2000 },
 ];
 
@@ -278,7 +279,16 @@ class Judge {
       return;
     }
     const state = this.jobs.find(found.name)?.state;
-    found.isReleased = (update.type === "released" || update.type === "snoozed") && found.stoppedBy !== "timeout";
+    const isUnstarted = update.type === "released" && update.isUnstarted === true;
+    const isGivenBack = update.type === "released" || update.type === "snoozed";
+    found.isReleased = isUnstarted || (isGivenBack && found.stoppedBy !== "timeout");
+    if (!found.isDeleted) {
+      const { startedAt } = found;
+      const entry = { attempt: before.attempts, at: this.jobs.now, reason: update.type, worker: "w", startedAt };
+      const uncounted = [...before.uncounted, ...(found.isReleased && !isUnstarted ? [entry] : [])].slice(-10);
+      const attempts = before.attempts - Number(found.isReleased);
+      expect(this.jobs.find(found.name) ?? { uncounted, attempts }).toMatchObject({ uncounted, attempts });
+    }
     if (update.type === "snoozed" && found.stoppedBy === null && found.key === found.firstKey) {
       const [readyAt, attempts] = [this.jobs.now + update.afterMs, before.attempts - 1];
       expect(this.jobs.job(found.name)).toMatchObject({ state: "waiting", readyAt, attempts, errors: before.errors });
@@ -342,7 +352,7 @@ class Judge {
 const first = (jobs: readonly PlainJob[]): PlainJob | undefined =>
   jobs.toSorted((a, b) => b.priority - a.priority || (a.name < b.name ? -1 : 1))[0];
 
-test("[J1] [J2] [J3] [J4] [J36] [J38] whatever happens, each job has one valid attempt at most, and none is lost", () => {
+test("[J1] [J2] [J3] [J4] [J36] [J38] [J93] [J94] whatever happens, each job has one valid attempt at most, and none is lost", () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 60, size: "max" }), (steps) => {
       const judge = new Judge();

@@ -149,11 +149,15 @@ export class Pusher {
     return claim;
   }
 
+  /** J94: the release of an attempt that no handler has begun. Replicas of older versions do not know the mark (L10). */
+  get #unstarted(): AttemptUpdate {
+    const isKnown = this.#platform.store.provenSemantics >= logSemantics.rulesOf060;
+    return isKnown ? { type: "released", isUnstarted: true } : { type: "released" };
+  }
+
   #releaseUnsent(): void {
     for (const attempt of this.#sent?.takeUnsent(this.#worker, this.#attempts.keys(), this.#claims.values()) ?? [])
-      this.#platform.afterwards(
-        this.#write({ type: "report", reports: [{ ...attempt, update: { type: "released" } }] }),
-      );
+      this.#platform.afterwards(this.#write({ type: "report", reports: [{ ...attempt, update: this.#unstarted }] }));
   }
 
   async #claimDue(claim: Claim): Promise<void> {
@@ -266,8 +270,7 @@ export class Pusher {
     const [claimed] = store.claimedJobs(queue, [job], token);
     const { push } = view.settings;
     const record = entry === undefined ? null : readJob(entry);
-    if (claimed === undefined || record === null || isStopping(record)) return { type: "released" };
-    if (signal.aborted) return { type: "released" };
+    if (claimed === undefined || record === null || isStopping(record) || signal.aborted) return this.#unstarted;
     const pushed = {
       namespace,
       region,
@@ -278,7 +281,6 @@ export class Pusher {
       leaseMs,
       timeoutMs,
       attemptLimit: mostAttempts(view, record),
-      begin: async () => this.#begin({ queue, job, token }),
       reported,
     };
     if (push === null) return this.#deliverToHandler(pushed, signal);
@@ -290,7 +292,7 @@ export class Pusher {
 
   async #deliverToHandler(job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate> {
     const [{ handlers }, source] = [this.#platform, this.#handled?.sourceOf(job.queue) ?? null];
-    if (handlers === undefined || source === null) return { type: "released" };
+    if (handlers === undefined || source === null) return this.#unstarted;
     const key = recordKey(job.queue, job.job);
     const wasLost = this.#lost.delete(key);
     const noteLost = (): boolean => {
@@ -298,9 +300,14 @@ export class Pusher {
       this.#handled?.refused(job.queue);
       return !wasLost;
     };
-    const update = await handlers.deliver(source, { ...job, noteLost }, stop);
+    let mayHaveBegun = false;
+    const begin = async (): Promise<boolean> => {
+      mayHaveBegun = true;
+      return (mayHaveBegun = await this.#begin({ queue: job.queue, job: job.job, token: job.record.token }));
+    };
+    const update = await handlers.deliver(source, { ...job, begin, noteLost }, stop);
     if (update.type === "refused") this.#handled?.refused(job.queue);
-    return update;
+    return update.type === "released" && !mayHaveBegun ? this.#unstarted : update;
   }
 
   /** Schedules the renewals. One command renews the leases of all attempts, as often as the shortest lease needs. */

@@ -8,9 +8,21 @@ import { Table } from "../../parts/table.tsx";
 import { Block } from "../../parts/value.tsx";
 import { durationText, plural } from "../../state/format.ts";
 
+interface Row extends Omit<JobAttemptJson, "state"> {
+  readonly state: string;
+  readonly isUncounted?: true;
+}
+
+/** All attempts in the order of their ends. An attempt that does not count precedes the next one with its number. */
+function rowsOf({ history = [], uncounted = [] }: Partial<JobJson>): readonly Row[] {
+  const others = uncounted.map(({ reason, ...one }): Row => ({ ...one, state: reason, isUncounted: true }));
+  const endOf = ({ endedAt = Number.MAX_SAFE_INTEGER }: Row): number => endedAt;
+  return [...others, ...history].toSorted((a, b) => endOf(a) - endOf(b) || a.attempt - b.attempt);
+}
+
 const lengthText = (ms: number): string => (ms < 1000 ? `${ms} ms` : durationText(ms / 1000));
 
-function stateOf({ state, startedAt, endedAt }: JobAttemptJson): VNode {
+function stateOf({ state, startedAt, endedAt }: Row): VNode {
   const lengthMs = Math.max(0, (endedAt ?? Date.now()) - (startedAt ?? 0));
   return (
     <div class="stack">
@@ -23,7 +35,7 @@ function stateOf({ state, startedAt, endedAt }: JobAttemptJson): VNode {
 }
 
 /** An attempt from before version 0.4.0 has no start, so its end is shown. */
-const startOf = ({ worker, endedAt, startedAt = endedAt }: JobAttemptJson): VNode => (
+const startOf = ({ worker, endedAt, startedAt = endedAt }: Row): VNode => (
   <div class="stack">
     {startedAt !== undefined && <Time at={startedAt} relative={false} />}
     {worker !== undefined && (
@@ -40,10 +52,11 @@ export function Attempts({ job }: { readonly job: JobJson | undefined }): VNode 
   const others = errors.filter(
     ({ at, message }) => !history.some((one) => one.endedAt === at && one.message === message),
   );
-  if (history.length + others.length === 0) return null;
+  const rows = rowsOf(job ?? {});
+  if (rows.length + others.length === 0) return null;
   const newestWithStack = history.findLast(({ stack }) => stack !== undefined);
   const dropped = (history[0]?.attempt ?? 1) - 1;
-  const errorOf = (one: JobAttemptJson): VNode => (
+  const errorOf = (one: Row): VNode => (
     <>
       {one.message !== undefined && <Clipped text={one.message} class="error" />}
       {one.stack !== undefined && (
@@ -56,13 +69,16 @@ export function Attempts({ job }: { readonly job: JobJson | undefined }): VNode 
   );
   return (
     <Panel title="Attempts" tools={dropped > 0 && <Muted>Not kept: {plural(dropped, "earlier attempt")}</Muted>}>
-      {history.length > 0 && (
+      {rows.length > 0 && (
         <Table
           caption="Attempts"
-          rows={history}
-          idOf={(one) => history.indexOf(one)}
+          rows={rows}
+          idOf={(one) => rows.indexOf(one)}
           columns={[
-            ["Attempt", ({ attempt }) => `Attempt ${attempt}`],
+            [
+              "Attempt",
+              ({ attempt, isUncounted }) => (isUncounted ? <Muted>Not counted</Muted> : `Attempt ${attempt}`),
+            ],
             ["Error", errorOf, "wide"],
             ["State", stateOf],
             ["Started", startOf],

@@ -16,7 +16,7 @@ import { after, moment, msSince, pause, type Moment } from "../lifetime/limited.
 import { checkArgument, is } from "../arguments/options.ts";
 import { withEffects, type Effects, type EffectsJson } from "./effects.ts";
 import { announce, nextAfter, queueOf, type FailureHook } from "./failures.ts";
-import { failedReport, failure, interrupted, outcomeOf, released, reportText, snoozeOf } from "./outcome.ts";
+import { failedReport, failure, outcomeOf, released, reportText, snoozeOf } from "./outcome.ts";
 import { isRefusal } from "./reports.ts";
 import type { RunningJob } from "./running-job.ts";
 import { hidesUse, onUse } from "./signal-use.ts";
@@ -311,7 +311,7 @@ export class Attempt {
       const trustedMs = this.#renewed === renewedBefore ? firstAnswerMs - msSince(began) : this.#trustedMs();
       const leftMs = Math.min(trustedMs, jobLimits.restartGraceMs - msSince(began));
       if (leftMs > 0) this.#endGrace = after(leftMs, check);
-      else this.abort(this.#mustStop("Synod has restarted, or does not respond"), interrupted);
+      else this.abort(this.#mustStop("Synod has restarted, or does not respond"));
     };
     check();
     return true;
@@ -410,9 +410,8 @@ export class Attempt {
     if (hasStack && !requests.takesStacks) return this.send({ ...outcome, stack: undefined });
     const hasEffects = outcome.type === "done" && this.hasEffects;
     const text = reportText({ ...this.#name, ...(hasEffects && this.#effects) }, outcome);
-    const isInterrupted = outcome.type === "released" && outcome.isInterrupted === true;
     try {
-      const { status, error, attemptLimit, jobs = [] } = await requests.end({ id, text, isInterrupted }, hasEffects);
+      const { status, error, attemptLimit, jobs = [] } = await requests.end({ id, text }, hasEffects);
       this.#phase = "over";
       this.#attemptLimit ??= attemptLimit;
       for (const other of jobs.filter((one) => one.status === 422)) {

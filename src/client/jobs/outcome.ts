@@ -8,7 +8,6 @@ import { jobLimits } from "../../support/limits/jobs.ts";
 import type { Failure, Outcome, Snooze } from "../../wire/job-outcome.ts";
 
 export const released: Outcome = { type: "released" };
-export const interrupted: Outcome = { type: "released", isInterrupted: true };
 
 /** @throws if the value is not JSON. */
 export function outcomeOf(returned: unknown, queue: string): Outcome {

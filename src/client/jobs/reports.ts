@@ -13,8 +13,6 @@ export interface WorkerReport {
   readonly text: string;
   /** True if the report has progress or a checkpoint. A delayed duplicate must not overwrite newer values. */
   readonly isOrdered?: boolean;
-  /** True for the release of a pushed job that a restart has interrupted. A pushed job shares no request. */
-  readonly isInterrupted?: boolean;
   /** How long the request with this report may take, including retries, in ms. */
   readonly timeoutMs?: number;
 }

@@ -144,10 +144,8 @@ export class WorkerRequests {
   }
 
   async #post(reports: readonly WorkerReport[], more: string, how: Pick<Request, "repeatable" | "timeoutMs" | "size">) {
-    // This is a header, because servers before 0.6.0 refuse an unknown field of a report.
-    const mark = reports.some(({ isInterrupted }) => isInterrupted) && { "synod-interrupted": "true" };
     const { json, sent } = await this.#transport.send({
-      ...{ method: "POST", path: "/attempts", headers: { ...reportHeaders, ...mark }, ...how },
+      ...{ method: "POST", path: "/attempts", headers: reportHeaders, ...how },
       body: `{"attempts":[${reports.map(({ text }) => text).join()}]${more}}`,
       accept: ({ json: received, status }) => {
         if ((received as ReportResultsJson).results.length === reports.length) return;

@@ -32,7 +32,7 @@ export const logSemantics = {
    * Runs and schedules are rows without history (J89). A store may keep changed rows in the row of their batch (L28).
    */
   rulesOf050: 8,
-  /** 0.6.0: released attempts and snoozes enter a job's history. */
+  /** 0.6.0: a job records its released and snoozed attempts (J93). A timeout uses no attempt that has not begun (J94). */
   rulesOf060: 9,
 } as const;
 

@@ -117,6 +117,8 @@ export const jobLimits = {
   jobErrorCharacters: 1000,
   /** The failed attempts that a job keeps from version 0.4.0 on: all of them with the default `jobAttempts`. */
   jobFailures: 10,
+  /** The released and snoozed attempts that a job keeps. Few, because they are part of the job's row. */
+  jobUncounted: 10,
   /** The stack of a failed attempt, in characters. Enough for an error with two causes, each with Node's ten frames. */
   jobStackCharacters: 4096,
   /** The periods in which a queue counts its recent jobs. Few, because each command rewrites them with the queue's state. */

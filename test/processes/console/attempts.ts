@@ -1,5 +1,6 @@
 /** The attempts of a job with their stacks, and the charts of queues. */
 import { expect } from "vitest";
+import type { RunningJob } from "../../../src/client/index.ts";
 import { createFixture, it, sidewaysPixels, violationsOf } from "./fixture.ts";
 
 function openMailbox(attempt: number): never {
@@ -11,7 +12,10 @@ it("shows the stack of a handler that throws, the attempts in order, and the que
   await synod.queue("mail").update({ backoff: { delay: 1, factor: 1 } });
   const { id } = await synod.enqueue("mail", { to: "ada" });
   const options = { worker: "mailer-1", sigterm: false, onFailure: () => undefined };
-  const work = synod.work("mail", options, ({ attempt }) => attempt > 2 || openMailbox(attempt));
+  let runs = 0;
+  const work = synod.work("mail", options, (job: RunningJob): unknown =>
+    (runs += 1) === 2 ? (job.snooze as (seconds: number) => unknown)(1) : job.attempt > 2 || openMailbox(job.attempt),
+  );
   await expect.poll(async () => (await synod.job(id)).state).toBe("done");
   await work.stop();
 
@@ -24,10 +28,12 @@ it("shows the stack of a handler that throws, the attempts in order, and the que
   expect(await violationsOf(page)).toEqual([]);
 
   await rows.getByRole("link", { name: id }).click();
-  await sees(/Attempt 1.*failed.*after.*mailer-1.*Attempt 2.*failed.*mailer-1.*Attempt 3.*done.*mailer-1/s);
+  await sees(
+    /Attempt 1.*failed.*after.*mailer-1.*Not counted.*snoozed.*Attempt 2.*failed.*mailer-1.*Attempt 3.*done.*mailer-1/s,
+  );
   const stacks = page.locator("tbody pre:visible");
   expect(await stacks.allInnerTexts()).toEqual([
-    expect.stringMatching(/^Error: the mailbox is <b>full<\/b> \(2\)\n +at openMailbox .*attempts\.ts:6/),
+    expect.stringMatching(/^Error: the mailbox is <b>full<\/b> \(2\)\n +at openMailbox .*attempts\.ts:7/),
   ]);
   await rows.first().getByText("Stack", { exact: true }).click();
   expect(await stacks.count()).toBe(2);

@@ -49,10 +49,8 @@ async function run(handler: JobHandler, scene: Scene = {}) {
   expect(vi.getTimerCount()).toBe(0);
   const reports = server.requests.flatMap((one) => (one.body as { attempts?: object[] }).attempts ?? []);
   const ends = reports.filter((one) => ["done", "failed", "released"].some((end) => end in one));
-  const isInterrupted = server.requests.some(({ headers }) => headers.has("synod-interrupted"));
   return {
     ends,
-    isInterrupted,
     timersAtEnd,
     renewals: reports.length - ends.length,
     failures: onFailure.mock.calls.length,
@@ -159,8 +157,8 @@ it.each<JobHandler>([
   async ({ signal }) => once(AbortSignal.any([signal]), "abort").then(() => "half"),
   async ({ signal }) => once(new Request("http://127.0.0.1", { signal }).signal, "abort").then(() => "half"),
   async ({ signal }) => new Promise((resolve) => void Reflect.set(signal, "onabort", () => resolve("half"))),
-])("[J71] [J93] a longer handler that obeys its signal releases its job: %#", async (handler) => {
-  expect(await run(handler)).toMatchObject({ ends: [{ released: true }], isInterrupted: true, failures: 0 });
+])("[J71] a longer handler that obeys its signal releases its job: %#", async (handler) => {
+  expect(await run(handler)).toMatchObject({ ends: [{ released: true }], failures: 0 });
 });
 
 it("[J71] a handler that has seen its signal can keep its result", async () => {
@@ -177,7 +175,7 @@ it.each<[Scene, object[]]>([
   [{ data: { run: "w:1-0", step: "charge", input: null, results: {} } }, [{ done: "sent" }]],
 ])("[J71] a restart does not change what a cancel does: %j", async (scene, ends) => {
   const ran = await run(lasting(2000, JSON.stringify), { ...scene, script: cancelled });
-  expect(ran).toMatchObject({ ends, isInterrupted: false, failures: 0 });
+  expect(ran).toMatchObject({ ends, failures: 0 });
 });
 
 it("[J71] a handler renews its lease in the replica's place, until its timeout", async () => {

@@ -165,6 +165,8 @@ export async function deliverToHandler(
   let begun: Promise<boolean> | undefined;
   const interrupt = (cause: AttemptUpdate, waitMs: number): void => {
     const update = begun === undefined && cause.type === "failed" ? refusal(`${name} has not started the job`) : cause;
+    // No handler has to return, and the store would soon fail the attempt.
+    if (begun === undefined) givenUp.resolve(update);
     begun ??= Promise.resolve(false);
     interruption ??= update;
     stopped.resolve(update);

@@ -104,11 +104,6 @@ const meanings = {
       "A worker can send `true` when it reports a failed attempt at a job. The response then has `attemptLimit`, the maximum number of attempts for that job. Synod needs two extra reads to find that number. The number is absent if those reads fail, or if the job is not retried because it was cancelled or replaced",
     code: null,
   },
-  "Synod-Interrupted": {
-    about:
-      "The library sends `true` when a handler in a Worker gives its job back after a restart of Synod. The job's history then shows the released attempt",
-    code: null,
-  },
 } as const satisfies Readonly<Record<string, Meaning>>;
 
 export type RequestHeader = keyof typeof meanings;

@@ -8,7 +8,7 @@ import { Hash } from "../../../support/hash.ts";
 import { limits } from "../../../support/limits.ts";
 import type { BatchContext } from "../../engine/key-changes.ts";
 import type { Leases } from "../../engine/leases/leases.ts";
-import { withError, withFailure } from "./errors.ts";
+import { withError, withFailure, withUncounted } from "./errors.ts";
 import { forgetQueueIfEmpty } from "./forget-queue.ts";
 import { endHold, holdGroup, isOrdered } from "./groups.ts";
 import { jobId, jobOfId, leaseOfClaim, settingsKey, type JobName } from "../storage/keys.ts";
@@ -83,7 +83,8 @@ function reportOne(
   // The deadline is checked here, too, because the queue's timer may be late.
   const isOverdue = record.deadline > 0 && record.deadline <= work.now;
   const missedTimeout = work.hasRulesOf040 && isOverdue && !isStopping(record) && update.type !== "done";
-  if (update.type !== "beat" && (record.voidedBy !== null || missedTimeout)) {
+  const isSpared = work.hasRulesOf060 && isUnstarted(update);
+  if (update.type !== "beat" && !isSpared && (record.voidedBy !== null || missedTimeout)) {
     // J36: the attempt has timed out or its job was deleted, so the report only confirms that the worker has stopped.
     const stack = update.type === "failed" ? update.stack : undefined;
     failed(work, queue, job, record, { ...overdueFailure(record), stack });
@@ -122,15 +123,19 @@ function reportOne(
         work,
         queue,
         job,
-        { ...record, attempts: record.attempts - 1, refusedAt: 0, snoozed: true },
+        { ...withUncounted(work, record, "snoozed"), attempts: record.attempts - 1, refusedAt: 0, snoozed: true },
         update.afterMs,
       );
       return "ok";
     case "released":
-      release(work, queue, job, record);
+      release(work, queue, job, isSpared ? record : withUncounted(work, record, "released"));
       return "ok";
   }
 }
+
+/** J94: true if the report says that no handler has begun. */
+const isUnstarted = (update: AttemptUpdate): boolean =>
+  update.type === "refused" ? !update.counts : update.type === "released" && update.isUnstarted === true;
 
 /** J28, J29: the queue's push URL has refused the job. The queue backs off, unless the job itself is the cause. */
 function refused(

@@ -1,12 +1,24 @@
-/** The errors in a job's record, with the evidence of failed attempts (SPEC J60). Must be deterministic (SPEC L3). */
+/** What a job's record keeps of its earlier attempts (SPEC J60, J93). Must be deterministic (SPEC L3). */
 import { Hash } from "../../../support/hash.ts";
 import { limits } from "../../../support/limits.ts";
 import type { JobName } from "../storage/keys.ts";
 import { stackKey } from "../storage/large-fields.ts";
-import type { JobError, JobRecord } from "../storage/record.ts";
+import type { JobError, JobRecord, UncountedAttempt } from "../storage/record.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 
 type Evidence = Pick<JobError, "worker" | "startedAt" | "stack">;
+
+const evidenceOf = ({ worker, startedAt }: JobRecord): Omit<Evidence, "stack"> => ({
+  ...(worker === null ? {} : { worker }),
+  ...(startedAt === 0 ? {} : { startedAt }),
+});
+
+/** J93: the record with its running attempt as one that does not count. The oldest ones are dropped. */
+export function withUncounted(work: JobWork, record: JobRecord, reason: UncountedAttempt["reason"]): JobRecord {
+  if (!work.hasRulesOf060) return record;
+  const attempt = { attempt: record.attempts, at: work.now, reason, ...evidenceOf(record) };
+  return { ...record, uncounted: [...record.uncounted, attempt].slice(-limits.jobs.jobUncounted) };
+}
 
 /** The job's errors with one more. The oldest ones are dropped. */
 export function withError(work: JobWork, record: JobRecord, message: string, evidence?: Evidence): readonly JobError[] {
@@ -23,12 +35,12 @@ export function withFailure(
   { message, stack }: { readonly message: string; readonly stack?: string | undefined },
 ): readonly JobError[] {
   if (!work.hasRulesOf040) return withError(work, record, message);
-  const { worker, startedAt, errors } = record;
-  const evidence = { ...(worker === null ? {} : { worker }), ...(startedAt === 0 ? {} : { startedAt }) };
+  const evidence = evidenceOf(record);
   if (stack === undefined) return withError(work, record, message, evidence);
   const hash = new Hash();
   hash.add(stack);
   const id = hash.hex();
-  if (!errors.some((error) => error.stack === id)) work.put(stackKey(queue.name, job, id), JSON.stringify(stack));
+  if (!record.errors.some((error) => error.stack === id))
+    work.put(stackKey(queue.name, job, id), JSON.stringify(stack));
   return withError(work, record, message, { ...evidence, stack: id });
 }

@@ -56,8 +56,8 @@ export type AttemptUpdate =
   | { readonly type: "refused"; readonly message: string; readonly counts: boolean; readonly afterMs: number | null }
   /** J85: the job waits for this time, and then runs again. The attempt does not count. Needs version 0.5.0. */
   | { readonly type: "snoozed"; readonly afterMs: number }
-  /** The worker gives the job back without having run it. The attempt does not count. */
-  | { readonly type: "released" };
+  /** The worker gives the job back, and the attempt does not count. `isUnstarted` (J94) needs version 0.6.0. */
+  | { readonly type: "released"; readonly isUnstarted?: true };
 
 export interface AttemptReport {
   readonly queue: string;
@@ -177,6 +177,7 @@ export function olderReport(command: ReportCommand): ReportCommand | null {
 }
 
 function semanticsOfReports(all: readonly AttemptReport[]): number {
+  if (all.some(({ update }) => update.type === "released" && update.isUnstarted)) return logSemantics.rulesOf060;
   if (all.some(isSnooze)) return logSemantics.rulesOf050;
   if (all.some(hasStack)) return logSemantics.jobRulesOf040;
   return all.some(({ update }) => update.type === "refused") ? logSemantics.jobRows : fromStart;
@@ -332,7 +333,7 @@ function packUpdate(update: AttemptUpdate): readonly unknown[] {
     case "snoozed":
       return ["s", update.afterMs];
     case "released":
-      return ["r"];
+      return update.isUnstarted ? ["r", 1] : ["r"];
     default:
       return assertNever(update, "report");
   }
@@ -408,6 +409,7 @@ function readUpdate(parts: readonly unknown[]): AttemptUpdate | null {
       if (!isTuple(parts, 2) || !isWhole(first, 1, limits.jobs.jobDelaySecondsMax * 1000)) return null;
       return { type: "snoozed", afterMs: first };
     case "r":
+      if (isTuple(parts, 2) && first === 1) return { type: "released", isUnstarted: true };
       return isTuple(parts, 1) ? { type: "released" } : null;
     default:
       return null;

@@ -35,6 +35,11 @@ export interface JobError {
   readonly stack?: string;
 }
 
+/** J93: an attempt that has ended without a result or an error, and does not count. Times are log times, in ms. */
+export interface UncountedAttempt extends Pick<JobError, "attempt" | "at" | "worker" | "startedAt"> {
+  readonly reason: "released" | "snoozed";
+}
+
 /** The position of a job in a run of a workflow. */
 export interface PartOfRun {
   readonly run: string;
@@ -81,6 +86,8 @@ export interface JobRecord {
   readonly resultBytes: number;
   readonly progress: number | null;
   readonly errors: readonly JobError[];
+  /** Oldest first. From semantics 9 on. */
+  readonly uncounted: readonly UncountedAttempt[];
   /** J85: the last attempt has ended with a snooze, so `errors` are those of earlier attempts. */
   readonly snoozed: boolean;
   /** A client cancelled the job while it was running. */
@@ -125,6 +132,7 @@ const newJob: JobRecord = {
   resultBytes: 0,
   progress: null,
   errors: [],
+  uncounted: [],
   snoozed: false,
   cancelling: false,
   voidedBy: null,

@@ -11,7 +11,6 @@ import { also, needs } from "../../../http/routing/permissions.ts";
 import { oncePerBody, route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { attemptLimitsOf } from "../attempt-limits.ts";
 import { reportAndClaim } from "../claims.ts";
-import { asInterruption } from "../interruptions.ts";
 import * as jobs from "../jobs.ts";
 import { moveCodes, writeResponseHeaders, writeCodes, writeHeaders } from "../../../replica-client/route-parts.ts";
 import { addCodes } from "../../keys/adds.ts";
@@ -174,7 +173,7 @@ const reportRoute = route(
       jobs: needs("body", "jobs:add"),
       onConflict: needs("body", "jobs:manage"),
     }),
-    headers: [...writeHeaders, "Synod-Attempt-Limit", "Synod-Interrupted"],
+    headers: [...writeHeaders, "Synod-Attempt-Limit"],
     body: withoutRounding(reportsBody(bodySchema, attemptSchema)),
     responses: {
       200: {
@@ -231,9 +230,7 @@ function reportIn(context: RequestContext, sent: readonly (Attempt | BadReport)[
 async function report({ request, body, context }: Call<typeof reportRoute>): Responds<typeof reportRoute> {
   const { bytes, value } = body;
   const requested = { method: "POST", path: "/attempts", condition: "always", body: bytes };
-  const { checked, attempts, command: sent } = reportOf({ body: value.attempts, context });
-  const isInterrupted = request.headers.get("synod-interrupted") === "true";
-  const command = isInterrupted ? { ...sent, reports: sent.reports.map(asInterruption) } : sent;
+  const { checked, attempts, command } = reportOf({ body: value.attempts, context });
   const asked = request.headers.get("synod-attempt-limit") === "true" ? command.reports : [];
   if (value.claim === undefined) {
     const [{ answer, headers }, attemptLimits] = await Promise.all([

@@ -6,7 +6,6 @@ import { limits } from "../../../../src/support/limits.ts";
 import { publicState } from "../../../../src/store/jobs/queues/attempts.ts";
 import { jobId, jobOfId, type JobName } from "../../../../src/store/jobs/storage/keys.ts";
 import { shownMessage } from "../error-message.ts";
-import { isInterruption } from "../interruptions.ts";
 import type { FoundJob } from "../jobs.ts";
 import type { ParsedJson, RequestBody } from "../../../http/bodies/bodies.ts";
 import { about, anyJson, fields, integer, named, timestamp, type FieldsJson } from "../../../http/bodies/schemas.ts";
@@ -120,7 +119,6 @@ export const jobFields = {
 export function jobToJson({ queue, job, record, data }: FoundJob): FieldsJson<typeof jobFields> {
   const { key, group, priority, attempts, token, worker, progress, checkpoint, result } = record;
   const errors = record.errors
-    .filter((error) => !isInterruption(error))
     .slice(-limits.jobs.jobErrors)
     .map((error) => ({ attempt: error.attempt, at: error.at, message: shownMessage(error) }));
   const { createdAt, readyAt, endedAt } = record;

@@ -18,12 +18,12 @@ import {
   writeCodes,
   writeHeaders,
 } from "../../../replica-client/route-parts.ts";
-import { historyField, historyOf } from "./job-history.ts";
+import { historyFields, historyOf } from "./job-history.ts";
 import { jobFields, jobIn, jobStateSchema, jobToJson } from "./job-json.ts";
 import { idIn, requestPartsOf } from "./requests.ts";
 import { whyJobsWait } from "../waiting.ts";
 
-const jobSchema = named("Job", fields({ ...jobFields, history: historyField, revision: revisionField }));
+const jobSchema = named("Job", fields({ ...jobFields, ...historyFields, revision: revisionField }));
 const changedSchema = named(
   "JobChanged",
   fields({

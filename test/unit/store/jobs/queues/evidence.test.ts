@@ -44,6 +44,42 @@ describe("the attempts at a job", () => {
     expect(stacksOf(jobs, job)).toEqual(["Error: no\n    at send"]);
   });
 
+  it("[J93] keep the last releases and snoozes beside the errors", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({});
+    attempt(jobs, thrown("at send"));
+    const [{ errors }, keys] = [jobs.job(job), keysIn(jobs, "job-data")];
+    for (let count = 0; count < 30; count += 1) {
+      attempt(jobs, { type: "snoozed", afterMs: 1 });
+      jobs.now += 1;
+    }
+    attempt(jobs, released);
+    const { uncounted, ...record } = jobs.job(job);
+    expect(uncounted.map(({ reason }) => reason)).toEqual([...Array<string>(9).fill("snoozed"), "released"]);
+    const last = { attempt: 2, reason: "released", worker: "w", startedAt: jobs.now - 70, at: jobs.now };
+    expect([uncounted.at(-1), record.errors, keysIn(jobs, "job-data")]).toEqual([last, errors, keys]);
+  });
+
+  it("[J93] [J94] are stored as before until the log has semantics 9", () => {
+    const jobs = new Jobs().upgrade(logSemantics.rulesOf050);
+    const [job = ""] = jobs.add({});
+    attempt(jobs, released);
+    jobs.update({ timeoutMs: 50 });
+    attempt(jobs, { type: "refused", message: "no", counts: false, afterMs: null });
+    expect(jobs.job(job).attempts).toBe(1);
+    expect(jobText(jobs.job(job))).not.toContain("uncounted");
+  });
+
+  it("[J94] [L10] need semantics 9 for a release that is marked as unstarted", () => {
+    const update = { type: "released", isUnstarted: true } as const;
+    const command = {
+      type: "report",
+      reports: [{ queue: "q", job: new Jobs().add({})[0] ?? "", token: 1, update }],
+    } as const;
+    expect(jobCommandCodec.read(jobCommandCodec.pack(command))).toEqual(command);
+    expect(semanticsOfJobCommand(command)).toBe(logSemantics.rulesOf060);
+  });
+
   it("[J60] keep them after a lost lease and a timeout", () => {
     const jobs = new Jobs();
     const [job = ""] = jobs.add({});

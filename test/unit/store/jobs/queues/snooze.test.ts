@@ -25,14 +25,16 @@ test("[J85] a job waits for exactly its time, also if the report is repeated", (
   expect([jobs.claim().jobs, snooze()]).toEqual([[job], "lost"]);
 });
 
-test("[J85] a thousand snoozes use no attempt, count no failure, and do not enlarge the job", () => {
+test("[J85] a thousand snoozes use no attempt, count no failure, and make the job no larger than ten do", () => {
   const { jobs, job, snooze } = running({ startWithinMs: 1000 });
   const shape = (): string => jobText(jobs.job(job)).replaceAll(/\d+/g, "0");
   snooze();
-  const first = shape();
+  let first = "";
   for (let count = 0; count < 1000; count += 1) {
     jobs.now += 10_000;
     jobs.report(job, jobs.claim().token, snoozed);
+    // J93: the job keeps its last 10 snoozes.
+    if (count === 8) first = shape();
   }
   expect(jobs.job(job)).toMatchObject({ state: "waiting", attempts: 0, errors: [] });
   expect([shape(), jobs.store.leases("", 10)]).toEqual([first, []]);

@@ -14,7 +14,6 @@ import type {
 } from "../../../../../workers/adapters/port.ts";
 import { requestTimer } from "../../../../../workers/adapters/timers.ts";
 import { declarationsOf } from "../../../../../workers/features/jobs/declarations.ts";
-import { asInterruption } from "../../../../../workers/features/jobs/interruptions.ts";
 import { deliverToHandler } from "../../../../../workers/features/jobs/push.ts";
 import { jobToJson } from "../../../../../workers/features/jobs/routes/job-json.ts";
 import { Pusher } from "../../../../../workers/objects/pusher.ts";
@@ -292,6 +291,28 @@ it("[J94] a call that never arrives uses no attempt", async () => {
   expect(jobs.job(job)).toMatchObject({ state: "done", attempts: 1 });
 });
 
+it.each([
+  ["stays silent", async () => new Promise<Response>(() => undefined), "done"],
+  ["has begun", async (stopped: () => Promise<unknown>) => stopped().then(() => Response.error()), "dead"],
+])("[J94] the queue's timeout of a call that %s leaves a job with one attempt as it must", async (_, call, state) => {
+  const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 1, timeoutMs: 2000 } })];
+  worker.respond = async (stopped) => (worker.runs > 1 ? Response.json(1) : call(stopped));
+  const [job = ""] = jobs.add({});
+  await replicasOf(jobs, worker).pass(10_000);
+  expect(jobs.job(job)).toMatchObject({ state, attempts: 1, uncounted: [] });
+});
+
+it("[J94] a restarted replica releases an unsent job after its timeout, and no attempt is used", async () => {
+  const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 1, timeoutMs: 2000 } })];
+  const { pass } = replicasOf(jobs, worker);
+  jobs.add({});
+  await pass(1000);
+  const { job } = claimedBy(jobs, "push/region-0");
+  vi.setSystemTime(Date.now() + 3000);
+  await pass(1000);
+  expect(jobs.job(job)).toMatchObject({ state: "done", attempts: 1, errors: [], uncounted: [] });
+});
+
 it("[J9] a handler is told to stop after the longest time of a push", async () => {
   const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 1 } })];
   const stops: number[] = [];
@@ -434,7 +455,10 @@ it.each([
 ])("[J36] a cancelled job keeps its place for up to a lease if its handler %s", async (_, respond, state) => {
   const [jobs, worker] = [newJobs(), new Worker({ q: { concurrency: 1 } })];
   const usual = worker.respond;
-  worker.respond = respond;
+  worker.respond = async (stopped) => {
+    void stopped();
+    return respond(stopped);
+  };
   const [job = ""] = jobs.add({}, {});
   const { pass } = replicasOf(jobs, worker);
   await pass(1000);
@@ -557,23 +581,6 @@ it("[J73] a job from before the restart is released while claims are always on t
   claimedBy(jobs, "push/region-0");
   expect(note.takeUnsent("push/region-0", [], [before])).toEqual([]);
   expect(note.takeUnsent("push/region-0", [], [late.token])).toEqual([late]);
-});
-
-it("[J93] an interrupted attempt is recorded, and neither uses an attempt nor holds the queue back", async () => {
-  const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 1 } })];
-  worker.respond = async (stopped) => stopped().then(() => Response.json(null));
-  jobs.update({ attempts: 1, concurrency: 6, declared: { attempts: 1 } });
-  const [first, second] = [claimedBy(jobs, "push/region-1"), claimedBy(jobs, "push/region-1")];
-  claimedBy(jobs, "push/region-1");
-  const { pass } = replicasOf(jobs, worker);
-  await pass(1000);
-  for (const one of [first, second])
-    jobs.report(one.job, one.token, asInterruption({ ...one, update: { type: "released" } }).update);
-  await pass(100);
-  expect([worker.runs, jobs.state.pushBackoff]).toEqual([2, null]);
-  const record = jobs.job(first.job);
-  expect(record).toMatchObject({ state: "running", attempts: 1, errors: [{ worker: "push/region-1" }] });
-  expect(jobToJson({ ...first, record, data: "null" }).errors).toBeUndefined();
 });
 
 it("[J79] a handler with a concurrency of null runs up to the cap", async () => {
