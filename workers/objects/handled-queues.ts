@@ -11,7 +11,6 @@ import { withoutNewerDefaults } from "../../src/store/jobs/queues/settings-codec
 import { partsOf } from "../../src/store/jobs/storage/keys.ts";
 import type { QueueSettings } from "../../src/store/jobs/storage/record.ts";
 import { jobPrefixes } from "../../src/store/shared/key-space.ts";
-import { isInterruption } from "../features/jobs/interruptions.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
 import type { Store } from "../../src/store/store.ts";
 import type { HandlerSource } from "../adapters/port.ts";
@@ -40,8 +39,6 @@ interface WaitingQueue {
   readonly settings: QueueSettings;
   /** The log time from which a job can start. */
   readonly startAt: number;
-  /** J93: the queue backs off only because an attempt was interrupted. A write of its settings ends that. */
-  readonly isInterrupted: boolean;
 }
 
 export class HandledQueues {
@@ -134,7 +131,7 @@ export class HandledQueues {
     const declaration = this.#declared.get(queue);
     if (declaration === undefined || stored?.push !== null) return null;
     const changes = changesFor(stored, declaration.settings);
-    if (changes === null) return this.#waiting.get(queue)?.isInterrupted === true ? {} : null;
+    if (changes === null) return null;
     if (this.#platform.store.provenSemantics >= logSemantics.jobRulesOf040) return changes;
     // A replica of 0.3.0 cannot store the declaration, so the values themselves are compared (L10).
     const older = withoutNewerDefaults({ ...changes, declared: null, ordered: true });
@@ -177,7 +174,7 @@ export class HandledQueues {
       if (state.waiting === 0 || settings.push !== null) this.#waiting.delete(queue);
       else {
         const startAt = now + (store.claimable(queue, now).inMs ?? Infinity);
-        this.#waiting.set(queue, { settings, startAt, isInterrupted: isInterruption(state.pushBackoff) });
+        this.#waiting.set(queue, { settings, startAt });
       }
     }
     const isChanged = this.#hasLooked;

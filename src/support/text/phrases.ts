@@ -14,7 +14,6 @@ export const jobErrorPhrases = {
   status: "HTTP ",
   largeResult: "the result has more than",
   noHandler: "has no handler for the queue",
-  interrupted: "interrupted: Synod restarted, and the handler was told to stop. This attempt does not count",
 } as const;
 
 /** The output of a health check is stored as text. A push can also fail with `sameZone`. */

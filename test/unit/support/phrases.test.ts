@@ -13,7 +13,6 @@ it("the phrases keep the words that stored data and other versions of Synod have
     "expired: ",
     "has no handler for the queue",
     "has stopped",
-    "interrupted: Synod restarted, and the handler was told to stop. This attempt does not count",
     "is full",
     "is retired",
     "lease-expired: ",
