@@ -349,7 +349,7 @@ test("[L10] a refusal is an ordinary failure while a replica may be older", asyn
   expect([jobs.job(job), jobs.store.provenSemantics]).toMatchObject([{ attempts: 1, readyAt: jobs.now + 7000 }, 2]);
 });
 
-test("[J9] a job whose timeout passes between its claim and its request is not sent", async () => {
+test("[J9] [J94] an attempt whose timeout passes before its request is not sent, and does not count", async () => {
   const jobs = pushed({ attempts: 1 });
   jobs.update({ timeoutMs: 1000 });
   const [job = ""] = jobs.add({});
@@ -359,9 +359,13 @@ test("[J9] a job whose timeout passes between its claim and its request is not s
   faults.isCutOff = true;
   await pass(1000);
   jobs.tend();
+  const overdue = jobs.job(job);
   faults.isCutOff = false;
   await pass(5000);
-  expect([open, jobs.job(job).state]).toEqual([[], "dead"]);
+  const { state, errors } = jobs.job(job);
+  // Only the next attempt is sent, and fails at its own timeout.
+  expect([overdue.voidedBy, open.length, state, errors.length]).toEqual(["timeout", 1, "dead", 1]);
+  expect(errors[0]?.startedAt).toBeGreaterThan(overdue.startedAt);
 });
 
 test("[J9] a renewal counts from its sending, although its answer is late", async () => {
