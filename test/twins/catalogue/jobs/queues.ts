@@ -45,7 +45,7 @@ export const queues: readonly Twin[] = [
     file: "src/store/jobs/queues/attempts.ts",
     find: " && !isSpared && ",
     replace: " && ",
-    check: "test/unit/workers/features/jobs/handlers.test.ts",
-    expected: /\[J94\] the queue's timeout/,
+    check: "test/property/jobs.test.ts",
+    expected: /\[J94\]/,
   },
 ];
