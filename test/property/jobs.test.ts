@@ -365,3 +365,21 @@ test("[J1] [J2] [J3] [J4] [J36] [J38] [J93] [J94] whatever happens, each job has
     { numRuns: 100, seed: 1 },
   );
 });
+
+// Random histories rarely have a report between a timeout and the end of its attempt.
+test.each(saids)("[J94] a report after the timeout counts as the model says: %j", (update) => {
+  const judge = new Judge();
+  const limitless = { concurrency: null, perGroup: null, rate: null, ratePerGroup: null };
+  const steps: readonly Step[] = [
+    { type: "settings", changes: { ...limitless, ordered: true, paused: false, timeoutMs: 3000 } },
+    { type: "add", jobs: [{ group: "", priority: 5, delayMs: 0, key: null }] },
+    { type: "claim", max: 1 },
+    { type: "wait", ms: 4000 },
+    { type: "report", which: 0, update, isOld: false },
+  ];
+  for (const one of steps) {
+    judge.do(one);
+    judge.look();
+  }
+  expect(judge.jobs.state.running).toBe(Number(update.type === "beat"));
+});

@@ -46,6 +46,6 @@ export const queues: readonly Twin[] = [
     find: " && !isSpared && ",
     replace: " && ",
     check: "test/property/jobs.test.ts",
-    expected: /\[J94\]/,
+    expected: /\[J94\] a report after the timeout/,
   },
 ];
