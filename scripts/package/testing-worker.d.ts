@@ -1,9 +1,12 @@
 /**
  * Skips time for Synod and for `Date` in this Worker. Resolves when everything that became due has been applied, and
- * the handlers of the due jobs have returned. Locks and leases end if their ttl is skipped.
+ * the handlers of the due jobs have returned. Locks and leases end if their ttl is skipped. Live registrations stay.
  * @param options `wait` is how many real seconds a running attempt gets before time moves on without it. Default: 10.
  */
 export declare function advance(seconds: number, options?: { readonly wait?: number | undefined }): Promise<void>;
 
-/** Deletes Synod's data in all namespaces, and returns to the real time. The Worker's other storage stays. */
-export declare function reset(): Promise<void>;
+/**
+ * Deletes Synod's data in all namespaces. The Worker's other storage stays.
+ * @param options `now` is the time at which the clock starts, such as `"2030-01-31T09:00:00Z"`. Default: the real time.
+ */
+export declare function reset(options?: { readonly now?: Date | string | number | undefined }): Promise<void>;

@@ -1,11 +1,13 @@
 /** Waits until a local Synod answers a request, whatever the status. */
 import { LauncherError } from "./errors.ts";
 import type { RuntimeProcess } from "./process.ts";
+import { socketRequest } from "./socket-request.ts";
 
 const timeoutMs = 10_000;
 
 export async function untilAnswering(url: string, runtime: RuntimeProcess): Promise<void> {
-  const answer = ask(url);
+  // `/version` needs no API token and calls no Durable Object, so the audit log gets no refused request.
+  const answer = socketRequest(`${url}/version`, { timeoutMs });
   const ended = runtime.ended.then((end) => {
     throw new LauncherError(`the runtime ${end}\n${runtime.lastOutput}`);
   });
@@ -18,10 +20,4 @@ export async function untilAnswering(url: string, runtime: RuntimeProcess): Prom
     ended.catch(() => undefined);
     answer.catch(() => undefined);
   }
-}
-
-async function ask(url: string): Promise<void> {
-  // `/version` needs no API token and calls no Durable Object, so the audit log gets no refused request.
-  const response = await fetch(`${url}/version`, { signal: AbortSignal.timeout(timeoutMs), redirect: "manual" });
-  await response.body?.cancel();
 }

@@ -12,6 +12,17 @@ export interface TestObserver<Created> {
 
 export const observerKey = /* @__PURE__ */ Symbol.for("synod.test-observer");
 const epochKey = /* @__PURE__ */ Symbol.for("synod.test-epoch");
+const adviceKey = (url: string): symbol => Symbol.for(`synod.test-advice ${url}`);
+
+/** The server of `startSynod` adds this header to its responses, so that clients in other processes know of the test. */
+export const testHeader = "synod-test";
+
+/** What an error should add if its request went to a Synod that a test in this process has started. Otherwise "". */
+export const testAdvice = (url: string): string =>
+  (Reflect.get(globalThis, adviceKey(url)) as string | undefined) ?? "";
+
+export const setTestAdvice = (url: string, text: string): void =>
+  void Reflect.set(globalThis, adviceKey(url), `. ${text}`);
 
 export const testObserver = <Created>(): TestObserver<Created> | undefined =>
   Reflect.get(globalThis, observerKey) as TestObserver<Created> | undefined;

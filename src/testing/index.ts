@@ -6,13 +6,30 @@ import type { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { Synod } from "../client/index.ts";
 import { startSingle, type Single } from "../launcher/single.ts";
-import { beginTestEpoch } from "../support/test-hooks.ts";
+import { socketRequest } from "../launcher/socket-request.ts";
+import { beginTestEpoch, setTestAdvice } from "../support/test-hooks.ts";
 import type { TestSynod } from "./types.d.ts";
 
 const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
 /** Jest's sandbox in Node 20 lacks the symbol. Compilers then use this one. */
 const asyncDispose: typeof Symbol.asyncDispose = Symbol.asyncDispose ?? Symbol.for("Symbol.asyncDispose");
+
+/** Tests install their mocks after their imports. */
+const { fetch: unmockedFetch, setTimeout: unmockedTimeout } = globalThis;
+
+const ifMocked = "If the test mocks fetch, the mock must pass on the requests to this address";
+const ifStopped = "The test has stopped this Synod. Call close() on your app's client, or the process cannot end";
+const ifFakeTimers =
+  'Synod\'s client needs real ones, so fake only the date, as in vi.useFakeTimers({ toFake: ["Date"] })';
+
+const timersStand = async (): Promise<boolean> =>
+  new Promise((resolve) => {
+    // The fake timers of Vitest and Jest have the member `clock`. They may have been installed before the imports.
+    if ("clock" in unmockedTimeout) resolve(true);
+    setTimeout(resolve, 0, false);
+    unmockedTimeout(resolve, 100, true);
+  });
 
 export async function startSynod(): Promise<TestSynod> {
   const server = await startSingle({
@@ -25,20 +42,27 @@ export async function startSynod(): Promise<TestSynod> {
   });
   // A test that forgets `stop` must still end. The keeper then ends the runtime.
   for (const handle of handlesOf(server)) handle?.unref();
-  const synod = new Synod(server.url);
+  setTestAdvice(server.url, ifMocked);
+  const synod = new Synod(server.url, { fetch: unmockedFetch, share: true });
   let stopped: Promise<void> | null = null;
 
   async function control(action: "advance" | "reset", body: object): Promise<void> {
     if (stopped !== null) throw new Error(`${action}: this Synod was stopped`);
     beginTestEpoch();
-    const response = await fetch(`${server.url}/_test/${action}`, { method: "POST", body: JSON.stringify(body) });
+    const { status, text } = await socketRequest(`${server.url}/_test/${action}`, { body: JSON.stringify(body) });
     beginTestEpoch();
-    if (!response.ok) throw new (response.status === 400 ? RangeError : Error)(await response.text());
+    if (status !== 200) throw new (status === 400 ? RangeError : Error)(text);
+    if (!text.startsWith('{"warnings":')) throw new Error(`${action}: a mock has answered in place of ${server.url}`);
+    const { warnings, hasLeftWork } = JSON.parse(text) as { warnings: readonly string[]; hasLeftWork: boolean };
+    if (hasLeftWork && (await timersStand()))
+      throw new Error(`advance: jobs or renewals were left undone, and fake timers are on. ${ifFakeTimers}`);
+    for (const warning of warnings) console.warn(`synod: ${warning}`);
   }
 
   async function end(): Promise<void> {
     for (const handle of handlesOf(server)) handle?.ref();
     synod.close();
+    setTestAdvice(server.url, ifStopped);
     // The data is deleted anyway, so the runtime need not wait for its open requests.
     server.children[0]?.kill("SIGKILL");
     await server.stop();
@@ -49,7 +73,7 @@ export async function startSynod(): Promise<TestSynod> {
     url: server.url,
     synod,
     advance: async (seconds, options) => control("advance", { seconds, wait: options?.wait }),
-    reset: async () => control("reset", {}),
+    reset: async ({ now } = {}) => control("reset", { now: now instanceof Date ? String(now.toJSON()) : now }),
     stop,
     [asyncDispose]: stop,
   };

@@ -4,16 +4,19 @@ import type { Synod } from "../client/index.ts";
 export interface TestSynod extends AsyncDisposable {
   /** The address on 127.0.0.1, for the clients of your app. */
   readonly url: string;
-  /** A client. `stop` closes it. */
+  /** A client that does not use a mock of `fetch`. `stop` closes it. */
   readonly synod: Synod;
   /**
    * Skips time for Synod, but not for this process. Resolves when everything that became due has been applied, and the
-   * running workers have finished the due jobs. Locks and leases end if their ttl is skipped.
+   * running workers have finished the due jobs. Locks and leases end if their ttl is skipped. Live registrations stay.
    * @param options `wait` is how many real seconds a running attempt gets before time moves on without it. Default: 10.
    */
   readonly advance: (seconds: number, options?: { readonly wait?: number | undefined }) => Promise<void>;
-  /** Deletes the data of all namespaces, and returns to the real time. The address stays, and workers keep running. */
-  readonly reset: () => Promise<void>;
+  /**
+   * Deletes the data of all namespaces. The address stays, and workers keep running.
+   * @param options `now` is the time at which the clock starts, such as `"2030-01-31T09:00:00Z"`. Default: the real time.
+   */
+  readonly reset: (options?: { readonly now?: Date | string | number | undefined }) => Promise<void>;
   /** Ends Synod and deletes its files. That also happens when this process ends in any way. */
   readonly stop: () => Promise<void>;
 }

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { buildPackage } from "../../scripts/package/build.ts";
 import { Synod, type RunningJob } from "../../src/client/index.ts";
 import { gatewayEntry } from "../../src/launcher/bundle.ts";
@@ -25,6 +25,12 @@ async function node(...args: readonly string[]): Promise<string> {
   const env = { ...process.env, NO_COLOR: "1" };
   const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { cwd: project, env });
   return stdout + stderr;
+}
+
+function spyOnWarnings(): () => string {
+  const warn = vi.spyOn(console, "warn").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  return () => warn.mock.calls.join("\n");
 }
 
 beforeAll(async () => {
@@ -48,6 +54,7 @@ describe("startSynod", () => {
   afterAll(async () => {
     synod.close();
     await test.stop();
+    await expect(new Synod(test.url).get("key")).rejects.toThrow("Call close()");
   });
 
   function work(queue: string, handler: (job: RunningJob) => unknown): void {
@@ -98,10 +105,50 @@ describe("startSynod", () => {
     });
     const { id } = await synod.enqueue("slow", {});
     await began.promise;
-    await test.advance(3600, { wait: 0 });
+    const warnings = spyOnWarnings();
+    await test.advance(3600, { wait: 0.1 });
     const { state } = await synod.job(id);
     end.resolve();
     expect(state).toBe("dead");
+    expect(warnings()).toMatch(/queue slow still runs.*wait: /);
+  });
+
+  it("keeps a registration only while its client runs", async () => {
+    const owner = new Synod(test.url, { timeout: 120 });
+    const onState = vi.fn<() => void>();
+    await owner.register("bank", { instance: "bank-1", address: "127.0.0.1", port: 9, onState });
+    await test.advance(day);
+    expect([await synod.service("bank").instances(), onState.mock.calls]).toMatchObject([[{ port: 9 }], []]);
+    owner.close();
+    // A renewal that is on its way would count as a sign of life.
+    await synod.put("key", "value");
+    await test.advance(120);
+    expect(await synod.service("bank").instances()).toEqual([]);
+  });
+
+  it("works beside a stub of fetch, starts at a given time, and warns of milliseconds", async () => {
+    const warnings = spyOnWarnings();
+    vi.stubGlobal("fetch", async () => Response.json({}));
+    onTestFinished(() => void vi.unstubAllGlobals());
+    await test.reset({ now: "2020-01-01T00:00:00Z" });
+    await test.advance(3 * day * 1000);
+    expect(new Date((await test.synod.now()).latest).getUTCFullYear()).toBe(2028);
+    expect(warnings()).toContain("3000 days: did you mean 259200?");
+    await expect(new Synod(test.url).get("key")).rejects.toThrow("the mock must pass on");
+    await expect(test.reset({ now: "soon" })).rejects.toThrow("now must be a time");
+  });
+
+  it("throws if jobs are left undone under fake timers", async () => {
+    await synod.enqueue("unserved", {});
+    vi.useFakeTimers({ toFake: ["setTimeout"] });
+    await expect(test.advance(0).finally(() => vi.useRealTimers())).rejects.toThrow("fake timers are on");
+  });
+
+  it("ends a refusal for a client that does not see the call of advance", async () => {
+    const isAllowed = async (): Promise<boolean> => (await synod.limit("login", { limit: 1, per: 1800 })).allowed;
+    expect([await isAllowed(), await isAllowed()]).toEqual([true, false]);
+    await fetch(`${test.url}/_test/advance`, { method: "POST", body: '{"seconds":3600}' });
+    expect(await isAllowed()).toBe(true);
   });
 
   it("signs a pushed job with the time of its receiver", async () => {
@@ -179,14 +226,18 @@ it("stops at the end of `await using`, in a loader that cannot require an ES mod
 });
 
 it("passes the guide's test in Node", async () => {
-  writeFileSync(join(project, "trial.mjs"), inNode);
-  expect(await node("trial.mjs")).toMatch(/pass 1\b/);
+  writeFileSync(join(project, "auction.mjs"), inNode);
+  expect(await node("auction.mjs")).toMatch(/pass 1\b/);
 });
 
 it("passes the tests of the starter and of the guide in a Worker", { timeout: 600_000 }, async () => {
   for (const name of ["src", "test", "vitest.config.ts", "wrangler.jsonc"])
     cpSync(join(root, "examples/worker", name), join(project, name), { recursive: true });
-  const ofDate = `it("moves new Date()", async () => {
+  const ofDate = `it("refuses a fake Date, and then moves new Date()", async () => {
+    const { vi } = await import("vitest");
+    vi.setSystemTime(0);
+    await expect(advance(1)).rejects.toThrow("vi.useRealTimers()");
+    vi.useRealTimers();
     const before = Date.now();
     await advance(${day});
     expect(new Date() - new Date(before)).toBeGreaterThan(${day * 500});

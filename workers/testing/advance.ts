@@ -1,30 +1,71 @@
 /** Skips time from one due moment to the next, and lets Synod and its workers finish at each. */
+import { millisecondsWarning } from "../../src/client/arguments/mistakes.ts";
+import { requestId, type LeaseId } from "../../src/support/brand.ts";
 import { beginTestEpoch } from "../../src/support/test-hooks.ts";
 import { agendaOf, type Agenda } from "./agenda.ts";
-import { realNow, skip } from "./clock.ts";
-import { liveInstances } from "./objects.ts";
-import { expectsWorker } from "./workers.ts";
+import { realNow, requireOwnClock, skip } from "./clock.ts";
+import { liveInstances, type Instance } from "./objects.ts";
+import { expectsRenewal, expectsWorker, hadWorker } from "./workers.ts";
 
 const pollMs = 3;
 /** How long Synod's own work may take at least, however short the wait for handlers is. */
 const ownWorkMs = 10_000;
 const mostSeconds = 10 * 366 * 86_400;
 
-export async function advance(seconds: number, { wait = 10 }: { wait?: number | undefined } = {}): Promise<void> {
+type Warn = (warning: string) => void;
+
+type ReplicaAgenda = Agenda & { readonly replica: Instance };
+
+/** @returns true if time has moved on without a job or a renewal that some process might have owed. */
+export async function advance(seconds: number, given: number | undefined, warn: Warn): Promise<boolean> {
+  const wait = given ?? 10;
   for (const [name, value] of Object.entries({ seconds, wait })) {
     if (typeof value !== "number" || !(value >= 0 && value <= mostSeconds))
       throw new RangeError(`advance: ${name} must be a number of seconds from 0 to ${mostSeconds}`);
+    const warning = millisecondsWarning(`advance: ${name === "wait" ? name : "the duration"}`, value);
+    if (warning !== null) warn(warning);
   }
-  const settling = new Settling(wait * 1000);
-  for (let leftMs = Math.ceil(seconds * 1000); ;) {
-    const nextAt = await settling.settle(leftMs === 0);
-    if (leftMs === 0) return;
+  const settling = new Settling(wait * 1000, warn);
+  let hasLeftWork = false;
+  for (let [leftMs, stoppedAt] = [Math.ceil(seconds * 1000), Date.now()]; ;) {
+    const agendas = await settling.settle(stoppedAt, leftMs === 0);
+    hasLeftWork ||= agendas.some(hasWork);
+    if (leftMs === 0) return hasLeftWork;
+    const nextAt = Math.min(...agendas.map((agenda) => agenda.nextAt));
+    requireOwnClock("advance");
     const ms = Math.min(leftMs, Math.max(1, Math.ceil(nextAt - Date.now())));
     skip(ms);
     leftMs -= ms;
+    stoppedAt = Date.now();
     beginTestEpoch();
     const sleepers = liveInstances().filter(({ alarmAt }) => alarmAt !== null);
     await Promise.all(sleepers.map(async (one) => one.visit((current) => current.setAlarm(current.alarmAt))));
+    for (const { replica, live } of agendas)
+      if (live.length > 0) await replica.visit((current) => renew(current, live));
+  }
+}
+
+const hasWork = ({ queues, unrenewed }: Agenda): boolean =>
+  unrenewed.length > 0 || queues.some(({ isReady, isRunning }) => isReady || isRunning);
+
+/** Sends the renewals that the owners would have sent in the skipped time. Must be called inside the object. */
+function renew({ observed }: Instance, leases: readonly LeaseId[]): void {
+  const executor = observed.executor?.();
+  if (!executor?.running) return;
+  const { core, row } = executor.running;
+  // After a skip the leader seems silent, so a follower with a write would take over.
+  if (core.leaderFor(row.region) !== row.region) return;
+  for (const lease of leases) {
+    const request = {
+      type: "write",
+      id: requestId(`test/${crypto.randomUUID()}`),
+      operation: { type: "renew", lease },
+    } as const;
+    executor.request(
+      row,
+      (handle) => ({ type: "client", handle, request }),
+      () => undefined,
+    );
   }
 }
 
@@ -34,36 +75,54 @@ class Settling {
   /** When the latest attempt of a queue was first seen, in real time. By queue and its number of claims. */
   readonly #runningSince = new Map<string, number>();
 
-  constructor(waitMs: number) {
+  readonly #warn: Warn;
+  readonly #warned = new Set<string>();
+
+  constructor(waitMs: number, warn: Warn) {
     this.#waitMs = waitMs;
+    this.#warn = warn;
   }
 
-  /** Waits until nothing more happens without time passing. @returns when the next thing is due. */
-  async settle(isLast: boolean): Promise<number> {
+  /** Waits until nothing more happens without time passing. */
+  async settle(stoppedAt: number, isLast: boolean): Promise<readonly ReplicaAgenda[]> {
     let [idleSlots, workedAt] = [null as string | null, realNow()];
     for (;;) {
-      const agendas = await readAgendas();
+      const agendas = await readAgendas(stoppedAt);
       await scheduler.wait(pollMs);
       if (this.#began.some(({ isDeleted }) => isDeleted)) throw new Error("advance: Synod was reset in the meantime");
       const queues = agendas.flatMap((agenda) => agenda.queues);
       const running = queues.filter(({ isRunning }) => isRunning);
-      const isWorking =
-        running.filter((queue) => this.#awaits(queue)).length > 0 ||
-        queues.some(({ name, isReady }) => isReady && expectsWorker(name));
+      const late = running.filter((queue) => !this.#awaits(queue));
+      // Each wait begins with its first check, so none of these may be left out.
+      const isWorking = [
+        late.length < running.length,
+        ...queues.map(({ name, isReady }) => isReady && expectsWorker(name)),
+        ...agendas.flatMap(({ unrenewed }) => unrenewed.map(expectsRenewal)),
+      ].includes(true);
       if (isWorking) workedAt = realNow();
       const isDue = agendas.some(({ hasDueTimer, hasDueLease }) => hasDueTimer || (isLast && hasDueLease));
+      // The delivery to a late handler may never finish.
+      const isUnfinished = late.length === 0 && liveInstances().some(({ unfinished }) => unfinished.size > 0);
       const isBusy =
-        isDue || liveInstances().some((one) => one.unfinished.size > 0 || (one.alarmAt ?? Infinity) <= Date.now());
-      const nextAt = Math.min(...agendas.map((agenda) => agenda.nextAt));
-      // The delivery to a handler that hangs never finishes, and neither does the traffic of a busy client.
-      if (realNow() - workedAt > ownWorkMs) {
-        for (const { unfinished } of liveInstances()) unfinished.clear();
-        return nextAt;
-      }
+        isDue || isUnfinished || liveInstances().some(({ alarmAt }) => (alarmAt ?? Infinity) <= Date.now());
       const slots = isWorking || isBusy ? null : agendas.map(({ slot }) => slot).join();
-      if (slots !== null && slots === idleSlots) return nextAt;
+      // The traffic of a busy client never ends.
+      if ((slots !== null && slots === idleSlots) || realNow() - workedAt > ownWorkMs) {
+        for (const { unfinished } of liveInstances()) unfinished.clear();
+        if (isDue) this.#warnOnce(`Synod has not finished its due work within ${ownWorkMs / 1000} real seconds`);
+        for (const { name, isReady, isRunning } of queues)
+          if (isReady && !isRunning && hadWorker(name))
+            this.#warnOnce(`the worker of the queue ${shortName(name)} has stopped, so time moves on without its jobs`);
+        if (this.#waitMs > 0) for (const { name } of late) this.#warnOnce(lateText(name, this.#waitMs / 1000));
+        return agendas;
+      }
       idleSlots = slots;
     }
+  }
+
+  #warnOnce(warning: string): void {
+    if (!this.#warned.has(warning)) this.#warn(`advance: ${warning}`);
+    this.#warned.add(warning);
   }
 
   #awaits({ name, claims }: Agenda["queues"][number]): boolean {
@@ -73,9 +132,21 @@ class Settling {
   }
 }
 
+const shortName = (queue: string): string => queue.replace(/^default\//, "");
+
+const lateText = (queue: string, wait: number): string =>
+  `a job of the queue ${shortName(queue)} still runs after ${wait} real seconds. Time moves on, so the ` +
+  `job may run twice. To give it longer, call advance(seconds, { wait: ${Math.ceil(wait * 6)} })`;
+
 /** Leaves out the replicas that are behind. */
-async function readAgendas(): Promise<readonly Agenda[]> {
+async function readAgendas(stoppedAt: number): Promise<readonly ReplicaAgenda[]> {
   const replicas = liveInstances().filter(({ observed }) => observed.executor !== undefined);
-  const all = (await Promise.all(replicas.map(async (one) => one.visit(agendaOf)))).filter((one) => one !== null);
+  const read = await Promise.all(
+    replicas.map(async (replica) => {
+      const agenda = await replica.visit((current) => agendaOf(current, stoppedAt));
+      return agenda && { ...agenda, replica };
+    }),
+  );
+  const all = read.filter((one) => one !== null);
   return all.filter((one) => !all.some(({ namespace, slot }) => namespace === one.namespace && slot > one.slot));
 }

@@ -4,7 +4,7 @@
  */
 import { beginTestEpoch, observerKey, type TestObserver } from "../../src/support/test-hooks.ts";
 import type { Observed } from "../objects/observed.ts";
-import { realNow, replaceDate, rewind } from "./clock.ts";
+import { realNow, replaceDate, requireOwnClock, setClock } from "./clock.ts";
 import { forgetWorkers, noteWorkers } from "./workers.ts";
 
 /** An object's timers notice skipped time only when a timer of the runtime fires, so those are kept this short. */
@@ -114,12 +114,20 @@ async function untilIdle(): Promise<void> {
 const endEach = async (deleted: readonly Instance[]): Promise<unknown> =>
   Promise.allSettled(deleted.map(async (one) => one.visit((current) => current.endIfDeleted())));
 
-/** Marks all objects at once, so that none passes old data to a new one. Each drops its tables at its next start. */
-export async function reset(end: (deleted: readonly Instance[]) => Promise<unknown> = endEach): Promise<void> {
+/**
+ * Marks all objects at once, so that none passes old data to a new one. Each drops its tables at its next start.
+ * @param now the time at which the clock starts.
+ */
+export async function reset(now: Date | string | number | undefined, end = endEach): Promise<void> {
+  const at = now === undefined ? undefined : new Date(now).getTime();
+  if (at !== undefined) {
+    if (!(at > 0)) throw new RangeError('reset: now must be a time after 1970, such as "2030-01-31T09:00:00Z"');
+    requireOwnClock("reset");
+  }
   await untilIdle();
   const deleted = liveInstances();
   for (const instance of deleted) instance.isDeleted = true;
-  rewind();
+  setClock(at);
   forgetWorkers();
   await end(deleted);
   const memory = deleted[0]?.observed.memory;

@@ -1,4 +1,5 @@
 /** The Worker that `startSynod` of `synod/testing` runs: `synod/worker`, and two requests that control it. */
+import { testHeader } from "../../src/support/test-hooks.ts";
 import type { Given } from "../defaults.ts";
 import synod from "../package.ts";
 import { advance } from "./advance.ts";
@@ -12,12 +13,18 @@ export default {
   async fetch(request: Request, env: Given, ctx: ExecutionContext): Promise<Response> {
     const [, action] = /^\/_test\/(advance|reset)$/.exec(new URL(request.url).pathname) ?? [];
     // Web pages send an origin.
-    if (action === undefined || request.method !== "POST" || request.headers.has("origin"))
-      return synod.fetch(request, env, ctx);
+    if (action === undefined || request.method !== "POST" || request.headers.has("origin")) {
+      const response = await synod.fetch(request, env, ctx);
+      const marked = new Response(response.body, response);
+      marked.headers.set(testHeader, "true");
+      return marked;
+    }
     try {
-      const { seconds, wait } = await request.json<{ seconds: number; wait?: number }>();
-      await (action === "reset" ? reset() : advance(seconds, { wait }));
-      return new Response(null, { status: 204 });
+      const { seconds, wait, now } = await request.json<{ seconds: number; wait?: number; now?: string }>();
+      const warnings: string[] = [];
+      if (action === "reset") await reset(now);
+      const hasLeftWork = action === "advance" && (await advance(seconds, wait, (warning) => warnings.push(warning)));
+      return Response.json({ warnings, hasLeftWork });
     } catch (error) {
       return new Response((error as Error).message, { status: error instanceof RangeError ? 400 : 500 });
     }

@@ -1,11 +1,21 @@
 /** The module `synod/testing/worker`. Its types for users are in `scripts/package/testing-worker.d.ts`. */
 // Only Cloudflare's plugin for Vitest has this module, so no other Worker can start with this file.
 import { abortAllDurableObjects } from "cloudflare:test";
+import { env, exports, waitUntil } from "cloudflare:workers";
+import { local } from "../package.ts";
+import { advance as advanceObjects } from "./advance.ts";
+import { requireOwnClock } from "./clock.ts";
 import { reset as resetObjects, takeOver } from "./objects.ts";
 
 takeOver();
 
-export { advance } from "./advance.ts";
+export async function advance(seconds: number, { wait }: { wait?: number | undefined } = {}): Promise<void> {
+  requireOwnClock("advance");
+  // This request makes Synod store the declared schedules, which it otherwise does at the first write.
+  await (await local({ ...env }, { exports, waitUntil }).fetch("http://synod/schedules")).arrayBuffer();
+  await advanceObjects(seconds, wait, (warning) => console.warn(`synod: ${warning}`));
+}
 
 /** The plugin would print an exception for each object that ends itself. */
-export const reset = async (): Promise<void> => resetObjects(abortAllDurableObjects);
+export const reset = async ({ now }: { now?: Date | string | number | undefined } = {}): Promise<void> =>
+  resetObjects(now, abortAllDurableObjects);

@@ -1,22 +1,33 @@
-/** Knows which queues have a worker that asks for jobs, so that `advance` waits only for jobs that will be taken. */
+/** Knows which workers and registered processes still run, so that `advance` waits only for those. */
 import type { ClientRequest } from "../../src/replica/messages.ts";
 import type { ReplicaExecutor } from "../objects/replica-executor.ts";
 import { realNow } from "./clock.ts";
 
-/** A worker that leaves a ready job alone for this long, and sends no claim, has stopped. */
+/** A process that is awaited for this long, and sends no claim or renewal, has stopped. */
 const absentMs = 3000;
+/** The first claim of a worker may be on its way when `advance` begins. */
+const firstClaimMs = 300;
 
-/** By namespace and queue: since when a job is ready for the worker, in real time. Each claim sets it to null. */
-const awaitedSince = new Map<string, number | null>();
+/** By queue or lease: until when its process is awaited, in real time. Each claim ends the wait. */
+const awaitedUntil = new Map<string, number>();
 
-export const forgetWorkers = (): void => awaitedSince.clear();
+const claimed = new Set<string>();
+
+export const hadWorker = (name: string): boolean => claimed.has(name);
+
+export function forgetWorkers(): void {
+  awaitedUntil.clear();
+  claimed.clear();
+}
 
 export function noteWorkers(executor: ReplicaExecutor): void {
   const request = executor.request.bind(executor);
   executor.request = (address, eventOf, answer) => {
     const event = eventOf(0);
-    if (event.type === "client")
-      for (const queue of claimedIn(event.request)) awaitedSince.set(`${address.namespace}/${queue}`, null);
+    for (const queue of event.type === "client" ? claimedIn(event.request) : []) {
+      claimed.add(`${address.namespace}/${queue}`);
+      awaitedUntil.delete(`${address.namespace}/${queue}`);
+    }
     request(address, eventOf, answer);
   };
 }
@@ -30,10 +41,14 @@ function claimedIn(request: ClientRequest): readonly string[] {
   return command.type === "exchange" ? [command.claim.queue] : [];
 }
 
-/** Called while the queue has a ready job. @param name the namespace and the queue. */
-export function expectsWorker(name: string): boolean {
-  if (!awaitedSince.has(name)) return false;
-  const since = awaitedSince.get(name) ?? realNow();
-  awaitedSince.set(name, since);
-  return realNow() - since < absentMs;
+function isAwaited(name: string, ms: number): boolean {
+  const until = awaitedUntil.get(name) ?? realNow() + ms;
+  awaitedUntil.set(name, until);
+  return realNow() < until;
 }
+
+/** Called while the queue has a ready job. @param name the namespace and the queue. */
+export const expectsWorker = (name: string): boolean => isAwaited(name, hadWorker(name) ? absentMs : firstClaimMs);
+
+/** Called while a registration is not renewed. @param name changes with each renewal. */
+export const expectsRenewal = (name: string): boolean => isAwaited(name, absentMs);

@@ -18,7 +18,7 @@ const post = async <Body>(path: string): Promise<Body> =>
 
 const day = 86_400;
 
-beforeEach(reset);
+beforeEach(async () => reset());
 
 it("gives a ride to one of the drivers who accept it", async () => {
   const accept = async (driver: string) => app.fetch(`https://app.test/rides/7/accept/${driver}`, { method: "POST" });
@@ -72,9 +72,10 @@ it("reminds a user after 11 days, and ends the trial after 14", async () => {
   expect((await synod.get("plans/ada"))?.text()).toBe("free");
 });
 
-it("writes a report", async () => {
-  await synod.schedule("report").start();
-  await expect.poll(async () => synod.get("last-report"), { timeout: 60_000 }).not.toBeNull();
+it("writes a report at 9:00 in Berlin", async () => {
+  await reset({ now: "2030-07-01T00:00:00Z" });
+  await advance(day / 2);
+  expect((await synod.get("last-report"))?.text()).toContain("2030-07-01T07:0");
 });
 
 it("refuses Synod's API without the token", async () => {

@@ -68,15 +68,19 @@ export function remedyText(value: unknown, remedy: Remedy | undefined): string {
   return text ? `: ${text}` : "";
 }
 
-/** Warns of a duration such as 30000. Few people mean 8 h 20 min by that, but they may, so it is not refused. */
+/** The warning for a duration such as 30000, or null. Few people mean 8 h 20 min by that, but they may. */
+export function millisecondsWarning(subject: string, value: number): string | null {
+  const isShort = value <= 600_000;
+  // A long duration in seconds is a number of days. So is a day in milliseconds, but it is also a number of hours.
+  const isOdd = isShort ? value % 3600 !== 0 : value % 86_400 !== 0 || value % 3_600_000 === 0;
+  if (!(value > 0 && value % 1000 === 0 && isOdd)) return null;
+  const duration = isShort ? `${Math.round(value / 60)} min` : `${Math.round(value / 86_400)} days`;
+  return `${subject} is in seconds, so ${value} is ${duration}: did you mean ${value / 1000}?`;
+}
+
 export function warnOfMilliseconds(method: string, name: string, value: number): void {
-  // A period may last months, but is then a number of days.
-  const isOdd = value <= 600_000 ? value % 3600 !== 0 : name === "per" && value % 86_400 !== 0;
-  const isRound = value > 0 && value % 1000 === 0 && isOdd;
-  if (isRound && durations.includes(name))
-    warnOnce(
-      `${method}: ${name} is in seconds, so ${value} is ${Math.round(value / 60)} min: did you mean ${value / 1000}?`,
-    );
+  const warning = durations.includes(name) ? millisecondsWarning(`${method}: ${name}`, value) : null;
+  if (warning !== null) warnOnce(warning);
 }
 
 /** Warns of a value that JSON silently turns into `{}`. */

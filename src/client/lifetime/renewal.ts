@@ -17,7 +17,12 @@ export interface Renewed {
   readonly renew: () => Promise<unknown>;
   /** Called once each time that `trustedMs` pass without a renewal. Gets the last error, if there was one. */
   readonly onExpiry: (lastError: unknown) => void;
+  /** True if it must stay alive while a test skips time. The test first waits for a renewal, as a sign of life. */
+  readonly survivesSkips?: boolean;
 }
+
+/** The longest time between renewals with `survivesSkips`, in ms. */
+const testPauseMs = 800;
 
 export class Renewal {
   readonly #renewed: Renewed;
@@ -48,7 +53,8 @@ export class Renewal {
 
   /** What is left of `trustedMs` since the last renewal. */
   get leftMs(): number {
-    return this.#renewed.trustedMs - msSince(this.#sent);
+    const { trustedMs, survivesSkips } = this.#renewed;
+    return trustedMs - (survivesSkips ? performance.now() - this.#sent.steady : msSince(this.#sent));
   }
 
   /**
@@ -56,7 +62,7 @@ export class Renewal {
    * would be left afterwards to replace a failed leader.
    */
   get headers(): Readonly<Record<string, string>> {
-    return { "synod-renewal": this.leftMs > 4_000 ? "wait" : "now" };
+    return { "synod-renewal": this.leftMs > 4_000 && !this.#renewed.survivesSkips ? "wait" : "now" };
   }
 
   /** Records a successful renewal. @param sent when its request was sent. */
@@ -78,7 +84,8 @@ export class Renewal {
   }
 
   get #dueMs(): number {
-    return this.#renewed.ttlMs / 3 - msSince(this.#sent);
+    const { ttlMs, survivesSkips } = this.#renewed;
+    return survivesSkips ? Math.min(testPauseMs, ttlMs / 3) : ttlMs / 3 - msSince(this.#sent);
   }
 
   #check(): void {

@@ -11,7 +11,6 @@ import { isInWorker } from "../transport/runtime.ts";
 import { Sharing } from "../transport/sharing.ts";
 import type { Transport } from "../transport/transport.ts";
 import { warnOfFailure } from "../errors/warning.ts";
-import { testEpoch } from "../../support/test-hooks.ts";
 import { memoryFor, type LimitMemory, type Refill, type Reserve } from "./memory.ts";
 import { hashedName, isPlainName, pathOf } from "./names.ts";
 import { demandOf, limitRules, peekRules, refundRules, resultOf } from "./options.ts";
@@ -30,7 +29,7 @@ const refillMs = 2_000;
 export class Limiter {
   readonly #transport: Transport;
   readonly #sharing: Sharing;
-  #memory: LimitMemory;
+  readonly #memory: LimitMemory;
   /** False with a program's own `fetch`, which may send each caller to another tenant. */
   readonly #repeatsRefusals: boolean;
   /** With the number of a call it forms that call's idempotency key. */
@@ -54,9 +53,9 @@ export class Limiter {
     lifetime.add(() => undefined)();
     signal?.throwIfAborted();
     if (demand.limit === 0) return resultOf(standingAtZero(demand));
-    if (this.#memory.epoch !== testEpoch()) this.#memory = memoryFor(this.#transport);
     this.#memory.notePeriod(name, options.per);
-    const permits = reserve > 0 && demand.cost > 0 ? this.#memory.reserveOf(name, demand) : null;
+    const mayReserve = reserve > 0 && demand.cost > 0 && !this.#transport.isTested;
+    const permits = mayReserve ? this.#memory.reserveOf(name, demand) : null;
     const known = this.#fromMemory(name, demand, permits);
     if (known?.allowed !== false) permits?.noteUse(demand.cost);
     if (known !== null) return known;
@@ -164,8 +163,8 @@ export class Limiter {
     const body = JSON.stringify(call);
     const alone = async (waitedMs: number): Promise<LimitTakenJson> => this.#sendAlone(body, signal, waitedMs);
     const taken = await this.#sharing.send(route, { body, signal, resultOf: takenIn, alone });
-    this.#memory.refusals.note(name, demand, taken, performance.now());
     const { reserved = 0, reservedMs = 0, remaining } = taken;
+    if (!this.#transport.isTested) this.#memory.refusals.note(name, demand, taken, performance.now());
     reserve?.permits.add({ count: reserved, asked, lifeMs: reservedMs }, taken);
     return resultOf({ ...taken, remaining: remaining + reserved });
   }

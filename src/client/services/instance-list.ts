@@ -97,7 +97,7 @@ export class InstanceList {
       ? this.#readExactOrLocal(transport, reading, patienceMs)
       : this.#readExact(transport, reading));
     this.#known = found;
-    this.#dueAt = performance.now() + this.#maxAgeMs;
+    this.#dueAt = transport.isTested ? -Infinity : performance.now() + this.#maxAgeMs;
     return found;
   }
 

@@ -141,6 +141,7 @@ export class Registration {
       ttlMs: ttl * 1000,
       trustedMs: ttl * 1000,
       sent,
+      survivesSkips: transport.isTested,
       renew: async () => (this.#renewing = this.#renew()),
       onExpiry: (error = "it could not be renewed in time") => {
         if (this.#wasLost) return;

@@ -16,6 +16,7 @@ import { SendWindows, type Turn } from "./send-window.ts";
 import type { Remedy } from "../arguments/mistakes.ts";
 import { overloadAdvice } from "../errors/advice.ts";
 import { withAdvice } from "../errors/own-advice.ts";
+import { testAdvice, testHeader, testObserver } from "../../support/test-hooks.ts";
 
 export { backOff } from "./attempts.ts";
 export type { Fence, ReceivedResponse, Request } from "./request.ts";
@@ -44,6 +45,8 @@ export class Transport {
   readonly abandoned = new AbandonedWrites(async (request) => this.send({ ...request, size: 0 }));
   /** The highest revision that a response has shown. */
   revision = 0;
+  /** True if this Synod belongs to `synod/testing`. Its time can then jump at any moment (decision 0075). */
+  isTested = testObserver() !== undefined;
   readonly #tracked = new Set<Promise<unknown>>();
   readonly #windows = new SendWindows();
   readonly #base: string;
@@ -115,7 +118,11 @@ export class Transport {
     this.#wasReached ||= advice === undefined;
     const text = `${this.#base} cannot be reached: ${reason || code}${this.#wasReached ? "" : `: ${advice}`}`;
     const outcome = this.#wasReached ? "unknown" : "not-applied";
-    const failure = new SynodError("network", text, { retryable: true, outcome, cause: error });
+    const failure = new SynodError("network", text + testAdvice(this.#base), {
+      retryable: true,
+      outcome,
+      cause: error,
+    });
     return this.#wasReached ? failure : withAdvice(failure, null);
   }
 
@@ -214,6 +221,7 @@ export class Transport {
       const json = await this.jsonIn(response);
       if (!isResponseTo(method, path, json)) throw this.foreign(response);
       this.recognise(response.headers.get("synod-revision"));
+      this.isTested ||= response.headers.has(testHeader);
       return { status: response.status, json, headers: response.headers };
     });
   }
@@ -227,7 +235,10 @@ export class Transport {
     const isOverloaded = earlier?.code === "overloaded";
     const finding = isOverloaded ? "Synod overloaded" : "no majority";
     const cause = earlier === undefined ? "" : `. An earlier attempt found ${finding}: ${earlier.message}`;
-    const error = new SynodError("deadline", text + cause, { retryable: true, outcome: "unknown" });
+    const error = new SynodError("deadline", text + cause + testAdvice(this.#base), {
+      retryable: true,
+      outcome: "unknown",
+    });
     if (wasQueued) return withAdvice(error, null);
     return isOverloaded ? withAdvice(error, overloadAdvice) : error;
   }
@@ -258,7 +269,8 @@ export class Transport {
     const text = `${this.#base} answered ${status}, but not as Synod does`;
     const details = { retryAfter: retryAfterOf(response) };
     const parts = { status, retryable: isAway, outcome: "unknown", details } as const;
-    return new SynodError(isAway ? "network" : "not-synod", isAway ? text : `${text}: check the address`, parts);
+    const advice = testAdvice(this.#base) || (isAway ? "" : ": check the address");
+    return new SynodError(isAway ? "network" : "not-synod", text + advice, parts);
   }
 }
 

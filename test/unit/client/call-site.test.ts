@@ -246,6 +246,8 @@ describe("a common mistake", () => {
 
   it.each<[string, () => unknown]>([
     ["did you mean 30?", async () => call("lock", ["a", { ttl: 30_000 }])],
+    ["10 days: did you mean 900?", async () => call("put", ["a", "1", { ttl: 15 * 60 * 1000 }])],
+    ["did you mean 86400?", async () => call("enqueue", ["q", {}, { delay: 86_400_000 }])],
     ["did you mean ttl?", async () => call("put", ["a", "1", { expirationTtl: 60 }])],
     ["missing await", async () => call("enqueue", ["q", { user: Promise.resolve() }])],
     ["Object.fromEntries", () => json(new Map([[1, 2]]))],
