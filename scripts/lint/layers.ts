@@ -102,7 +102,14 @@ const layers: readonly Layer[] = [
   { folder: "src/planning/", mayImport: ["src/store/", "src/support/"], packages: [] },
   {
     folder: "src/wire/",
-    mayImport: ["src/paxos/", "src/store/", "src/services/", "src/replica/messages.ts", "src/support/"],
+    mayImport: [
+      "src/paxos/",
+      "src/store/",
+      "src/services/",
+      "src/replica/messages.ts",
+      "src/replica/entries.ts",
+      "src/support/",
+    ],
     packages: ["valibot"],
   },
   {

@@ -149,6 +149,8 @@ export type BatchResultJson =
       readonly version: number;
       /** The id of the lease to which the key is attached, if it has one. */
       readonly lease?: string;
+      /** When the key's `ttl` ends, in milliseconds since 1970. It is absent if the key has no `ttl`, and in an old version of a key whose `ttl` was since replaced or has ended. */
+      readonly expires?: number;
       /** The revision at which Synod read the data or applied the write. */
       readonly revision: number;
     }
@@ -222,6 +224,8 @@ export type ChangeJson =
       readonly version: number;
       /** The id of the lease to which the key is attached, if it has one. */
       readonly lease?: string;
+      /** When the key's `ttl` ends, in milliseconds since 1970. It is absent if the key has no `ttl`, and in an old version of a key whose `ttl` was since replaced or has ended. */
+      readonly expires?: number;
       /** The id of the API token that made the change. It is absent if the root token made the change, if the server requires no token, or if Synod itself made the change, as when a lease expires. */
       readonly author?: string;
       /** The key's entry before the change, if the request has `previous=true`. It is null if the key did not exist, or if that entry is no longer in the history. */
@@ -706,6 +710,8 @@ export interface EntryJson {
   readonly version: number;
   /** The id of the lease to which the key is attached, if it has one. */
   readonly lease?: string;
+  /** When the key's `ttl` ends, in milliseconds since 1970. It is absent if the key has no `ttl`, and in an old version of a key whose `ttl` was since replaced or has ended. */
+  readonly expires?: number;
 }
 
 export interface FlagsPageJson {

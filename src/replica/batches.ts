@@ -1,8 +1,7 @@
 /** Splits a `batch` message into its requests, and returns their replies together. A handle is a request's number. */
 import { limits } from "../support/limits.ts";
-import type { Entry } from "../store/shared/entry.ts";
-import type { TxnResponse } from "../store/shared/transaction.ts";
-import type { BatchRequest, ClientReply, ClientRequest, QueryResult, ReadRequest, WriteRequest } from "./messages.ts";
+import { bytesRead } from "./entries.ts";
+import type { BatchRequest, ClientReply, ClientRequest, ReadRequest, WriteRequest } from "./messages.ts";
 import type { Step } from "./step.ts";
 
 /** The number of handles reserved for one batch. It exceeds the number of requests that a batch can have. */
@@ -71,30 +70,4 @@ function bounded(batch: Open, reply: ClientReply): ClientReply {
   }
   batch.bytes += bytes;
   return reply;
-}
-
-/** The entries in a response of a read-only transaction, which contains only ranges and nested transactions. */
-function entriesIn(response: TxnResponse): readonly Entry[] {
-  if (response.type === "txn") return response.responses.flatMap(entriesIn);
-  return response.type === "range" ? response.entries : [];
-}
-
-/** The bytes of the keys and values in a result. */
-export function bytesRead(result: QueryResult): number {
-  const sum = (entries: readonly Entry[]): number =>
-    entries.reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
-  switch (result.type) {
-    case "entry":
-      return result.entry === null ? 0 : sum([result.entry]);
-    case "page":
-      return sum(result.entries);
-    case "range":
-      return sum(result.range.entries);
-    case "transaction":
-      return sum(result.responses.flatMap(entriesIn));
-    case "events":
-      return sum(result.events.flatMap(({ entry, previous }) => (previous === null ? [entry] : [entry, previous])));
-    default:
-      return 0;
-  }
 }

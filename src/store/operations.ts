@@ -173,7 +173,7 @@ export class Operations {
 
   /** @param granted leases that the same command grants. @returns null if the put can be applied. */
   #putRefused(
-    { condition, lease: own, tie, needs }: Of<"put">,
+    { condition, lease: own, tie, keepsLease, needs }: Of<"put">,
     current: KeyRow | null,
     context: BatchContext,
     granted: ReadonlySet<LeaseId>,
@@ -181,6 +181,7 @@ export class Operations {
     const { leases } = this.#tables;
     const failed = conditionFailed({ condition }, current);
     if (failed !== null) return failed;
+    if (keepsLease === true && current === null) return this.#refused("key-not-found", context);
     const isMissing = (id: LeaseId | undefined): boolean =>
       id !== undefined && !granted.has(id) && leases.get(id) === null;
     if (isMissing(needs?.lease) || isMissing(tie)) return this.#refused("lease-not-found", context);
@@ -203,7 +204,8 @@ export class Operations {
     const { key, lease: own, tie, needs } = operation;
     const { leases } = this.#tables;
     const { at, cleared } = write;
-    const lease = own?.id ?? tie ?? this.#leaseForTtl(operation, at, context);
+    const kept = operation.keepsLease === true ? current?.lease : null;
+    const lease = own?.id ?? tie ?? kept ?? this.#leaseForTtl(operation, at, context);
     if (needs?.renew === true && leases.renew(needs.lease, {}, context)) cleared.add(needs.lease);
     if (own !== undefined && leases.renew(own.id, renewalOf(own), context)) cleared.add(own.id);
     const isKept = current !== null && this.#isKept(operation, current, lease);
@@ -475,6 +477,7 @@ export class Operations {
     }
     if (leases.keysOf(lease.id, 1, last).length === 0) leases.end(lease.id);
     else leases.endUpTo(lease, last, context.now);
+    if (lease.ofKey === true) leases.ofKeys.lastEnded = context.revision;
     return ended;
   }
 

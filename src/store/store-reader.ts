@@ -27,6 +27,7 @@ import type { Outline, OutlineWanted, PageWanted, WaitLists } from "./engine/key
 import type { PageBounds } from "./engine/keys/keys.ts";
 import { expiredAmong, fewExpiredKeys, type Named } from "./engine/leases/expired-keys.ts";
 import type { Lease } from "./engine/leases/lease.ts";
+import { endOf } from "./engine/leases/rules.ts";
 import { EventReader, type EventBounds, type EventQuery, type Events } from "./engine/history/events.ts";
 import { currentWaitListPage } from "./locks/current-page.ts";
 import { entryTimes, type EntryTimes } from "./locks/times.ts";
@@ -299,9 +300,20 @@ export abstract class StoreReader {
     return this.hasTables ? this.tables.leases.ofKeys.firstEnd : Infinity;
   }
 
+  /** The log time at which a key lease expires. Null for other leases, and after its end. */
+  keyExpiry(id: LeaseId): number | null {
+    const lease = this.tables.leases.ofKeys.get(id);
+    return lease === null ? null : endOf(lease);
+  }
+
+  /** The last revision at which a key lease has ended since the tables were opened, or 0. */
+  get lastKeyExpiry(): Revision {
+    return this.tables.leases.ofKeys.lastEnded;
+  }
+
   /** E17: some of the key leases that must end before these keys or leases are read. */
   expiredAmong(named: readonly Named[], now: number): readonly Lease[] {
-    return this.hasTables ? expiredAmong(this.tables, named, this.revision, now) : [];
+    return this.hasTables ? expiredAmong(this.tables, named, this.revision, now, "read") : [];
   }
 
   /** True if one batch can delete all keys whose ttl has passed. */

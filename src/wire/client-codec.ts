@@ -3,7 +3,15 @@ import * as v from "valibot";
 import { logTime } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import type { AcceptorSet } from "../paxos/membership.ts";
-import type { ClaimRequest, ClientReply, ClientRequest, ReadRequest, WriteRequest } from "../replica/messages.ts";
+import { entriesIn } from "../replica/entries.ts";
+import type {
+  ClaimRequest,
+  ClientReply,
+  ClientRequest,
+  Expiries,
+  ReadRequest,
+  WriteRequest,
+} from "../replica/messages.ts";
 import { decodeCommand, encodeCommand } from "../store/commands/command-codec.ts";
 import type { EventQuery } from "../store/engine/history/events.ts";
 import { packOutcome } from "../store/commands/outcome-codec.ts";
@@ -224,12 +232,14 @@ export function encodeClientReply(
   givesSigns = false,
 ): string {
   const regions = set === null ? null : regionsHint(set);
-  const encoded = (body: ClientReply): string =>
-    withSigns(withRegions(envelope(JSON.stringify(packReply(body)), leader, SEMANTICS, clock), regions), givesSigns);
+  const encoded = (body: ClientReply): string => {
+    const message = envelope(JSON.stringify(packReply(body)), leader, SEMANTICS, clock);
+    return withMore(withSigns(withRegions(message, regions), givesSigns), expiriesOf(body));
+  };
   const whole = encoded(reply);
   if (reply.type === "status") return withMore(whole, reply.status.details ?? {});
   if (whole.length <= limits.log.messageBytes) return whole;
-  return encoded(fitToMessage(reply, (one) => JSON.stringify(packReply(one)).length));
+  return encoded(fitToMessage(reply, (one) => JSON.stringify([packReply(one), expiriesOf(one)]).length));
 }
 
 /** The number (epoch) and the regions of a set of acceptors, which is all that gateways need: `2:enam,weur,wnam`. */
@@ -239,9 +249,9 @@ export const regionsHint = ({ epoch, members }: AcceptorSet): string =>
 function packReply(reply: ClientReply): object {
   switch (reply.type) {
     case "outcome":
-      return { ...reply, outcome: packOutcome(reply.outcome) };
+      return { ...reply, expiries: undefined, outcome: packOutcome(reply.outcome) };
     case "result":
-      return { ...reply, result: resultCodec.pack(reply.result) };
+      return { ...reply, expiries: undefined, result: resultCodec.pack(reply.result) };
     case "batch":
       return { ...reply, replies: reply.replies.map(packReply) };
     case "status":
@@ -250,5 +260,25 @@ function packReply(reply: ClientReply): object {
       return reply;
   }
 }
-export const decodeClientReply = (message: unknown): Decoded<ClientReply> =>
-  withDetails(decode<ClientReply>(replySchema, message));
+
+const partsOf = (reply: ClientReply): readonly ClientReply[] => (reply.type === "batch" ? reply.replies : [reply]);
+
+/** E15: expiries travel in the envelope, because older gateways refuse an entry with a further field. */
+function expiriesOf(reply: ClientReply): { readonly expiries?: Expiries } {
+  const expiries = partsOf(reply).flatMap((one) => ("expiries" in one ? one.expiries : []));
+  return expiries.length === 0 ? {} : { expiries };
+}
+
+const expiriesSchema = v.object({ expiries: v.array(v.tuple([v.string(), whole])) });
+
+export function decodeClientReply(message: unknown): Decoded<ClientReply> {
+  const decoded = withDetails(decode<ClientReply>(replySchema, message));
+  const more = moreIn(decoded, expiriesSchema);
+  if (!decoded.ok || more === null) return decoded;
+  const expiries = new Map(more.expiries);
+  for (const entry of partsOf(decoded.body).flatMap(entriesIn)) {
+    const expires = expiries.get(entry.lease ?? "");
+    if (expires !== undefined) Object.assign(entry, { expires });
+  }
+  return decoded;
+}

@@ -8,7 +8,7 @@ export const keyJson = ({ key }: Pick<Entry, "key">) =>
 
 /** @param keysOnly leaves out the value, which was not read. */
 export function entryJson(entry: Entry, keysOnly = false) {
-  const { value, createRevision, modRevision, version, lease } = entry;
+  const { value, createRevision, modRevision, version, lease, expires } = entry;
   return {
     ...keyJson(entry),
     ...(keysOnly ? {} : bytesField("value", "encoding", value)),
@@ -16,5 +16,6 @@ export function entryJson(entry: Entry, keysOnly = false) {
     modRevision,
     version,
     ...(lease === null ? {} : { lease }),
+    ...(expires === undefined ? {} : { expires }),
   };
 }

@@ -1,5 +1,6 @@
 /** Keys with a ttl in small simulated clusters: at their time, after an outage, with a wrong clock, and in an upgrade. */
 import { expect, it, onTestFinished } from "vitest";
+import { readOnly } from "../../src/client/keys/txn.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
 import { digestAtOnce } from "../support/gateway/http.ts";
 import { ApiDriver } from "./actors/api/driver.ts";
@@ -95,6 +96,47 @@ it("[E17] after many keys have expired at once, reads see none of them, and all 
   expect(JSON.parse((await send("GET", "/kv?prefix=c")).text)).toMatchObject({ keys: [] });
   await world.run(10_000);
   expect(leases()).toEqual([0, 0, 0]);
+});
+
+it("[E15] a put can keep a ttl, and every read shows its end", async () => {
+  const { world, send } = start();
+  await send("PUT", "/kv/code?ttl=20", {});
+  const expiresIn = ({ text }: { text: string }): number => Number(/"expires":(\d+)/.exec(text)?.[1]);
+  const expires = expiresIn(await send("GET", "/kv?prefix=c"));
+  const put = { key: "code", value: "", keepTtl: true };
+  await world.run(10_000);
+  expect((await send("PUT", "/kv/code?keepTtl=true", {})).status).toBe(200);
+  const shown = [
+    await send("POST", "/batch", { operations: [{ put }, { get: { key: "code" } }] }),
+    // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
+    await send("POST", "/txn", { then: [{ put: { ...put, previous: true } }] }),
+    await send("POST", "/txn", getting({ key: "code" })),
+    await send("GET", "/kv?prefix=c&keysOnly=true"),
+  ];
+  expect([expires > 0, ...shown.map(expiresIn)]).toEqual([true, expires, expires, expires, expires]);
+  expect(shown[0]?.text).toContain('"version":3');
+  await world.run(10_000);
+  expect((await send("PUT", "/kv/code?keepTtl=true", {})).text).toContain("key-not-found");
+  expect((await send("PUT", "/kv/code?keepTtl=true&ttl=5", {})).status).toBe(400);
+});
+
+it("[E15] [L10] while a region runs 0.5.0, only a transaction can keep a ttl", async () => {
+  const { cluster, send } = start();
+  Object.assign(cluster.replica("weur").wireVersion, { previous: true, previousSemantics: logSemantics.rulesOf050 });
+  await send("PUT", "/kv/code?ttl=20", {});
+  expect((await send("PUT", "/kv/code?keepTtl=true", {})).text).toContain("unknown-semantics");
+  // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
+  expect((await send("POST", "/txn", { then: [{ put: { key: "code", value: "", keepTtl: true } }] })).status).toBe(200);
+});
+
+it("[E17] the library's read does not wait for the expiry of other keys", async () => {
+  const { world, send } = start();
+  const { revision } = JSON.parse((await send("PUT", "/kv/code?ttl=20", {})).text) as { revision: number };
+  await world.run(20_000);
+  expect(JSON.parse((await send("POST", "/txn", readOnly({ key: "other" }))).text)).toMatchObject({ revision });
+  expect(JSON.parse((await send("POST", "/txn", readOnly({ key: "code" }))).text)).toMatchObject({
+    revision: revision + 1,
+  });
 });
 
 it("[E20] while a region runs 0.4.0, a put gets an ordinary lease, and an add with a ttl is refused", async () => {

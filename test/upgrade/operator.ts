@@ -142,7 +142,7 @@ export class Operator {
   /** Waits until each replica has applied the current semantics, which raises the format of its store. */
   async expectNewSemantics(): Promise<void> {
     await this.#caller.until("a command of the current version is accepted", async () => {
-      return (await this.#caller.once(regions[0], "PATCH /limits/probe", { refund: 1 })).status === 200;
+      return (await this.#caller.once(regions[0], "PUT /kv/missing?keepTtl=true")).status === 404;
     });
     await this.expectAnswers(...regions);
   }

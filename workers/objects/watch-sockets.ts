@@ -9,6 +9,7 @@ import type { MemoryShare } from "../../src/support/memory/memory-budget.ts";
 import { isTouched, startOf, type EventPosition, type EventQuery } from "../../src/store/engine/history/events.ts";
 import type { TouchedKeys } from "../../src/store/engine/history/change-log.ts";
 import type { Store } from "../../src/store/store.ts";
+import type { Entry } from "../../src/store/shared/entry.ts";
 import { encodePosition, isBefore, eventJson, wholeRevisions } from "../../src/wire/watch-codec.ts";
 import { decodeWatchMessage } from "../../src/wire/watch-message.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
@@ -404,14 +405,20 @@ function read({ kind, window }: Watcher, round: Pass): Page | "compacted" {
   // An estimate of the changes that were read: most revisions have one or few.
   const end = answer.type === "events" ? answer.next.revision : 0;
   round.changesLeft -= Math.min(Math.max(1, end - window.next.revision), bounds.changes);
-  const page = answer.type === "compacted" ? answer.type : pageOf(wholeRevisions(answer), window);
+  const page = answer.type === "compacted" ? answer.type : pageOf(wholeRevisions(answer), window, round.store);
   round.pages.set(name, page);
   return page;
 }
 
-function pageOf({ events, next }: ReturnType<typeof wholeRevisions>, { query }: Window): Page {
+function pageOf({ events, next }: ReturnType<typeof wholeRevisions>, { query }: Window, store: Store): Page {
   if (events.length === 0) return { text: null, next };
-  const json = events.map((one) => eventJson(one, query.previous));
+  const timed = (entry: Entry): Entry => {
+    const expires = entry.lease === null ? null : store.keyExpiry(entry.lease);
+    return expires === null ? entry : { ...entry, expires };
+  };
+  const json = events.map((one) =>
+    eventJson({ ...one, entry: timed(one.entry), previous: one.previous && timed(one.previous) }, query.previous),
+  );
   return { text: JSON.stringify({ type: "events", events: json, next: encodePosition(next) }), next };
 }
 

@@ -111,7 +111,7 @@ export function refusedProblem(
 ): Problem {
   switch (why) {
     case "key-not-found":
-      return new Problem("key-not-found", "the key does not exist, so its value or lease cannot be kept", {
+      return new Problem("key-not-found", "the key does not exist, so its value, ttl or lease cannot be kept", {
         headers,
       });
     case "lease-not-found":

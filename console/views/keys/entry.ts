@@ -11,7 +11,7 @@ export interface Stored extends EntryJson {
 /** Reads with a transaction, because `GET /kv/{key}` returns neither the version nor the create revision. */
 async function read(key: Name, keysOnly: boolean, signal: AbortSignal): Promise<EntryJson | undefined> {
   // oxlint-disable-next-line unicorn/no-thenable -- the name of a transaction's branch
-  const body = jsonBody({ then: [{ get: { ...keyFields(key.bytes), keysOnly } }] });
+  const body = jsonBody({ then: [{ get: { ...keyFields(key.bytes), keysOnly, limit: 1 } }] });
   const [result] = (await send<TxnResponseJson>({ method: "POST", path: "/txn", ...body, isRead: true }, signal))
     .results;
   return result !== undefined && "get" in result ? result.get.keys?.[0] : undefined;
@@ -25,12 +25,12 @@ export async function readKey(key: Name, signal: AbortSignal, known?: Stored | n
 }
 
 /**
- * A put that succeeds only if the key is unchanged. It repeats the key's lease, which a put would otherwise remove.
+ * A put that succeeds only if the key is unchanged. It keeps the key's ttl or lease, which a put would otherwise remove.
  * @param over the version that the user has seen, or null for a missing key.
  */
 export const putRequest = (key: Name, bytes: Uint8Array, over: Stored | null): Request => ({
   method: "PUT",
-  path: path`/kv/${key}` + queryOf({ lease: over?.lease }),
+  path: path`/kv/${key}` + queryOf(over?.expires === undefined ? { lease: over?.lease } : { keepTtl: true }),
   headers: over === null ? { "if-none-match": "*" } : { "if-match": `"${over.modRevision}"` },
   body: bytes.slice(),
 });

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../../parts/access.tsx";
 import { Action } from "../../parts/action.tsx";
 import { Copy } from "../../parts/controls.tsx";
-import { Code } from "../../parts/inline.tsx";
+import { Code, Time } from "../../parts/inline.tsx";
 import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
 import { Value } from "../../parts/value.tsx";
 import { focusTitle, View } from "../../parts/view.tsx";
@@ -74,6 +74,7 @@ export function Key({ name }: { readonly name: Name }): VNode {
                       ) : (
                         <Code of={entry.lease} href={linkTo("leases", entry.lease)} />
                       ),
+                    ...(entry.expires !== undefined && { Expires: <Time at={entry.expires} /> }),
                   }}
                 />
                 {editing === null && <Value bytes={entry.bytes} name={name.text} />}

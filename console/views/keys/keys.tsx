@@ -4,7 +4,7 @@ import type { KeyPageJson } from "../../../src/client/json-types.ts";
 import { NewLink, Readable } from "../../parts/access.tsx";
 import { PrefixLookup, Tabs } from "../../parts/controls.tsx";
 import { Icon } from "../../parts/icon.tsx";
-import { Code } from "../../parts/inline.tsx";
+import { Code, Time } from "../../parts/inline.tsx";
 import { Empty } from "../../parts/panel.tsx";
 import { ListPanel } from "../../parts/table.tsx";
 import { View } from "../../parts/view.tsx";
@@ -89,6 +89,7 @@ export function Keys(): VNode {
         columns={[
           ["Key", nameCell, "wide"],
           ["Lease", ({ entry }) => entry?.lease && <Code of={entry.lease} href={linkTo("leases", entry.lease)} />],
+          ["Expires", ({ entry }) => entry?.expires !== undefined && <Time at={entry.expires} />],
           ["Size", ({ entry }) => entry && bytesText(entry.size), "number"],
           ["Version", ({ entry }) => entry?.version, "number"],
           ["Mod revision", ({ entry }) => entry?.modRevision, "number"],

@@ -26,7 +26,7 @@ import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts"
 
 const forms = [
   `get KEY [--revision N] ${consistencyForm}`,
-  "put KEY [VALUE] [--if CONDITION] [--ttl SECONDS] [--lease ID]",
+  "put KEY [VALUE] [--if CONDITION] [--ttl SECONDS] [--keep-ttl] [--lease ID]",
   "delete [KEY] [--if CONDITION] [--prefix PREFIX]",
   `list [PREFIX] [--separator TEXT] [--keys-only] [--limit N] [--revision N] ${consistencyForm}`,
   "history [KEY] [--prefix PREFIX] [--after REVISION] [--previous] [--times]",
@@ -40,6 +40,7 @@ const flags = {
     offers: ["absent", "present"],
   },
   ttl: { value: "SECONDS", about: "delete the key after this time; a later add does not extend it" },
+  "keep-ttl": { about: "keep the key's expiry or lease, which a put otherwise removes" },
   lease: { value: "ID", about: "delete the key when this lease ends" },
   by: { value: "N", about: "the integer to add, which may be negative (1)" },
   min: { value: "N", about: "change nothing if the sum would be lower" },
@@ -53,7 +54,7 @@ const flags = {
   previous: { about: "add the previous entry to each change" },
   times: { about: "add the time of each change, in UTC" },
   ...consistencyFlags,
-  json: { about: "print JSON, with revisions" },
+  json: { about: "print JSON, with revisions and times of expiry" },
   ...connectionFlags,
 };
 
@@ -111,7 +112,9 @@ function expiryOf({ ttl, lease }: Given["values"]): Pick<AddOptions, "ttl" | "le
 }
 
 async function put(synod: Synod, { values, switches, words: [, key = "", value] }: Given): Promise<number> {
-  const options = { if: conditionIn(values.if), ...expiryOf(values) };
+  const options = { if: conditionIn(values.if), ...expiryOf(values), keepTtl: switches.has("keep-ttl") };
+  if (options.keepTtl && (options.ttl ?? options.lease) !== undefined)
+    throw new UsageError("--keep-ttl excludes --ttl and --lease");
   const written = await synod.put(key, value ?? (await readInput("-", limits.requests.valueBytes)), options);
   return switches.has("json") ? printResponse(written) : 0;
 }
@@ -176,8 +179,8 @@ const inOrder = ({ keys, folders = [] }: KeyPageJson): readonly Listed[] =>
   ].toSorted((a, b) => (byteString(a.name) < byteString(b.name) ? -1 : 1));
 
 /** The fields of `entryToJson`, and `size`. */
-function listedToJson({ key, keyEncoding, value, encoding, size, modRevision, version }: EntryJson): object {
-  return { key, keyEncoding, value, encoding, size, revision: modRevision, version };
+function listedToJson({ key, keyEncoding, value, encoding, size, modRevision, version, expires }: EntryJson): object {
+  return { key, keyEncoding, value, encoding, size, revision: modRevision, version, expires };
 }
 
 async function* firstOf<Page, Item>(

@@ -8,7 +8,7 @@ import { counted, showProgress } from "../progress.ts";
 import { inBatches } from "./batches.ts";
 import { readFlags, writeFlags } from "./consul-flags.ts";
 import { listMoves } from "./move-record.ts";
-import { changesUntil, readEntries, readKeys, readRecords, type SourceChange } from "./source.ts";
+import { changesUntil, readEntries, readKeys, readRecords, timeLeftAt, type SourceChange } from "./source.ts";
 
 export interface Ends {
   readonly prefix: string;
@@ -53,8 +53,8 @@ export class Copy {
   #revision = 0;
   /** The source's lease id of each leased key. Leases are granted last, as nobody renews them during the copy. */
   readonly #leases = new Map<string, string>();
-  /** For the leases of keys with a ttl: when they expire, by `performance.now()`. */
-  readonly #expiries = new Map<string, number>();
+  /** For the leases of keys with a ttl: the seconds that they have left. */
+  readonly #expiries = new Map<string, () => number>();
 
   constructor(ends: Ends, lock: Lock, signal: AbortSignal) {
     this.#ends = ends;
@@ -75,7 +75,8 @@ export class Copy {
     const leases = new Map<string, string>(
       keys.flatMap(({ name, lease }) => (lease === undefined ? [] : [[name, lease]])),
     );
-    await forEachLease(leases.values(), async (id) => this.#checkUnused(id));
+    const granted = keys.flatMap(({ lease, expires }) => (lease === undefined || expires !== undefined ? [] : lease));
+    await forEachLease(granted, async (id) => this.#checkUnused(id));
     if (overwrites) await this.#clear();
     // A value may be newer than the listing. `follow` then applies its change again.
     const names = keys.map(({ name }) => name);
@@ -114,9 +115,10 @@ export class Copy {
         records.map((one) => ({ ...one, consulFlags: flags.get(byteString(one.key)) })),
       );
     }
+    await this.#readExpiries();
     const granted = new Set<string>();
     await forEachLease(this.#leases.values(), async (id) => {
-      if (await this.#grant(id)) granted.add(id);
+      if (this.#expiries.has(id) || (await this.#grant(id))) granted.add(id);
     });
     await this.#checkEnded(granted);
     this.leftOut = [...this.#leases.values()].filter((id) => !granted.has(id)).length;
@@ -128,6 +130,15 @@ export class Copy {
         }),
       );
     }
+  }
+
+  /** E19: a key gets the rest of its ttl. A granted lease would begin the whole time again. */
+  async #readExpiries(): Promise<void> {
+    const { source, prefix } = this.#ends;
+    if (this.#leases.size === 0) return;
+    const [{ keys }, timeLeft] = await Promise.all([readKeys(source, prefix), timeLeftAt(source)]);
+    for (const { lease = "", expires } of keys)
+      if (expires !== undefined) this.#expiries.set(lease, () => timeLeft(expires));
   }
 
   /** @throws if a lease that was not found still has keys. Another API token then owns the lease, which hides it. */
@@ -150,8 +161,9 @@ export class Copy {
     // The id is compared because, for a token other than root, Synod may return another lease that the token owns.
     if (lease?.id !== id) return false;
     if (lease.ofKey === true) {
-      // E19: the key gets the rest of its ttl. A granted lease would begin the whole time again.
-      this.#expiries.set(id, performance.now() + lease.remaining * 1000);
+      // Version 0.5.0 lists no times of expiry.
+      const expires = performance.now() + lease.remaining * 1000;
+      this.#expiries.set(id, () => Math.ceil((expires - performance.now()) / 1000));
       return true;
     }
     await client.grantLease({ id, ttl: lease.ttl }).catch(async (error: unknown) => {
@@ -204,9 +216,8 @@ export class Copy {
   }
 
   #put(key: Uint8Array, value: Uint8Array, lease: string | undefined): Operation<unknown> {
-    const expiry = this.#expiries.get(lease ?? "");
-    if (expiry === undefined) return op.put(key, value, { lease });
-    const ttl = Math.ceil((expiry - performance.now()) / 1000);
+    const ttl = this.#expiries.get(lease ?? "")?.();
+    if (ttl === undefined) return op.put(key, value, { lease });
     return ttl > 0 ? op.put(key, value, { ttl }) : op.delete(key);
   }
 

@@ -17,14 +17,15 @@ import { writeFlags, type StoredRecord } from "./consul-flags.ts";
 import { formats } from "./format.ts";
 import { ImportFile, type Numbered } from "./import-file.ts";
 import { quoted } from "./records.ts";
-import { readEntries } from "./source.ts";
+import { readEntries, timeLeftAt, type TimeLeft } from "./source.ts";
 
 const choices = ["refuse", "skip", "overwrite"] as const;
 type Existing = (typeof choices)[number];
 
-/** What the import does with a record. `leased`: the record is left out, because its key had a lease. */
-type Action = "created" | "overwritten" | "unchanged" | "skipped" | "leased";
-type Counts = Record<Action, number>;
+/** What the import does with a record. */
+type Action = "created" | "overwritten" | "unchanged" | "skipped";
+/** `leased` and `expired` count the records that are left out, because their key had a lease or has expired. */
+type Counts = Record<Action | "leased", number> & { expired?: number };
 
 /** How often a batch is read and written, if responses are lost or other clients change its keys. */
 const attempts = 8;
@@ -42,12 +43,13 @@ export const importKeys = command({
       offers: choices,
     },
     format: { value: "FORMAT", about: "synod, etcd or consul (as the records show)", offers: formats },
-    leased: { about: "also import keys that had a lease; they then never expire" },
+    leased: { about: "also import keys that had a lease other than a ttl; they then never expire" },
     json: { about: "print the counts as JSON" },
     ...connectionFlags,
   },
   notes: `FILE, or standard input, is the output of synod export, etcdctl get --prefix -w json, or consul kv export.
 Nothing is written if a record is wrong, or by default if a key has another value. An import can be repeated.
+A key with a ttl keeps its time of expiry, and is left out if that time has passed.
 ${connectionNotes}`,
   run: async ({ values, switches, words: [path = "-"] }) => {
     const existing = readChoice("--existing", values.existing, choices) ?? "refuse";
@@ -69,6 +71,8 @@ interface Target {
   readonly transport: Transport;
   readonly existing: Existing;
   readonly withLeased: boolean;
+  /** Set once a record has a time of expiry. */
+  timeLeft?: TimeLeft;
 }
 
 async function importFile(file: ImportFile, target: Target, isDry: boolean): Promise<Counts> {
@@ -106,14 +110,23 @@ async function eachBatch(
   handle: (target: Target, records: readonly Numbered[]) => Promise<readonly Step[]>,
 ): Promise<Counts> {
   for await (const batch of inBatches(file.records())) {
-    const records = batch.filter(({ lease }) => target.withLeased || lease === undefined);
+    if (batch.some(({ expires }) => expires !== undefined))
+      target.timeLeft ??= await explained(async () => timeLeftAt(target.transport));
+    const live = batch.filter((record) => (ttlOf(target, record) ?? 1) > 0);
+    if (live.length < batch.length) counts.expired = (counts.expired ?? 0) + batch.length - live.length;
+    const records = live.filter(
+      ({ lease, expires }) => target.withLeased || lease === undefined || expires !== undefined,
+    );
     const steps = records.length === 0 ? [] : await explained(async () => handle(target, records));
     for (const { action } of steps) counts[action] += 1;
-    counts.leased += batch.length - records.length;
+    counts.leased += live.length - records.length;
     showProgress(`${sumOf(counts)} ${progress}`);
   }
   return counts;
 }
+
+const ttlOf = ({ timeLeft }: Target, { expires }: Numbered): number | undefined =>
+  expires === undefined ? undefined : timeLeft?.(expires);
 
 interface Step {
   readonly record: Numbered;
@@ -133,9 +146,10 @@ async function planBatch({ synod, existing }: Target, records: readonly Numbered
 }
 
 /** @throws {CommandError} if the key has another value, and `existing` is `refuse`. */
-function actionFor({ key, value, place }: Numbered, entry: Entry | null, existing: Existing): Action {
+function actionFor({ key, value, expires, place }: Numbered, entry: Entry | null, existing: Existing): Action {
   if (entry === null) return "created";
-  if (equalBytes(entry.bytes, value)) return "unchanged";
+  const lacksTtl = existing === "overwrite" && expires !== undefined && entry.expires === undefined;
+  if (equalBytes(entry.bytes, value) && !lacksTtl) return "unchanged";
   if (existing !== "refuse") return existing === "skip" ? "skipped" : "overwritten";
   throw new CommandError(
     `${place}: the key ${quoted(key)} has another value: pass --existing skip or --existing overwrite`,
@@ -145,9 +159,9 @@ function actionFor({ key, value, place }: Numbered, entry: Entry | null, existin
 /** @returns the plan of the first attempt, because a retry would count a write with a lost response as `unchanged`. */
 async function writeBatch(target: Target, records: readonly Numbered[]): Promise<readonly Step[]> {
   const first = await planBatch(target, records);
-  const stored: StoredRecord[] = [];
+  const stored: (Numbered & StoredRecord)[] = [];
   for (let [steps, attempt] = [first, 1]; ; attempt += 1) {
-    const failures = await writeSteps(target.synod, steps, stored);
+    const failures = await writeSteps(target, steps, stored);
     const [failure] = [...failures.values()].toSorted((a, b) => Number(mayRepeat(a)) - Number(mayRepeat(b)));
     if (failure === undefined) break;
     if (attempt === attempts || !mayRepeat(failure)) throw failure;
@@ -155,7 +169,21 @@ async function writeBatch(target: Target, records: readonly Numbered[]): Promise
     steps = await planBatch(target, [...failures.keys()]);
   }
   await writeFlags(target.transport, stored);
+  await repeatTtls(
+    target,
+    stored.filter(({ consulFlags, expires }) => consulFlags !== undefined && expires !== undefined),
+  );
   return first;
+}
+
+/** Gives keys their ttl again, which the write of Consul's flags has removed. */
+async function repeatTtls(target: Target, records: readonly Numbered[]): Promise<void> {
+  const found = await planBatch({ ...target, existing: "skip" }, records);
+  const steps = found.flatMap((step): Step[] =>
+    step.action === "unchanged" ? [{ ...step, action: "overwritten" }] : [],
+  );
+  const [failure] = (await writeSteps(target, steps, [])).values();
+  if (failure !== undefined) throw failure;
 }
 
 const mayRepeat = ({ retryable, outcome, code }: SynodError): boolean =>
@@ -163,9 +191,9 @@ const mayRepeat = ({ retryable, outcome, code }: SynodError): boolean =>
 
 /** Writes the steps, and adds each record whose value is now stored to `stored`. @returns the failed writes. */
 async function writeSteps(
-  synod: Synod,
+  target: Target,
   steps: readonly Step[],
-  stored: StoredRecord[],
+  stored: (Numbered & StoredRecord)[],
 ): Promise<ReadonlyMap<Numbered, SynodError>> {
   for (const { record, revision, action } of steps) {
     if (action === "unchanged" && revision !== null) stored.push({ ...record, revision });
@@ -173,10 +201,13 @@ async function writeSteps(
   const writes = steps.filter(({ action }) => action === "created" || action === "overwritten");
   const failures = new Map<Numbered, SynodError>();
   if (writes.length === 0) return failures;
-  const puts = writes.map(({ record, revision }) =>
-    op.put(record.key, record.value, { if: revision === null ? "absent" : { revision } }),
-  );
-  const results = await synod.batch(puts, { once: false }).catch((error: unknown) => {
+  const puts = writes.map(({ record, revision }) => {
+    const left = ttlOf(target, record);
+    // The key may have expired since its batch was planned.
+    const ttl = left === undefined ? undefined : Math.max(left, 1);
+    return op.put(record.key, record.value, { if: revision === null ? "absent" : { revision }, ttl });
+  });
+  const results = await target.synod.batch(puts, { once: false }).catch((error: unknown) => {
     if (!SynodError.is(error)) throw error;
     return puts.map(() => error);
   });
@@ -189,8 +220,9 @@ async function writeSteps(
 }
 
 function summaryOf(counts: Counts, isDry: boolean): string {
-  const { created, overwritten, unchanged, skipped, leased } = counts;
+  const { created, overwritten, unchanged, skipped, leased, expired } = counts;
   const parts = Object.entries({ created, overwritten, unchanged, skipped }).map(([name, count]) => `${count} ${name}`);
   const left = leased === 0 ? "" : `; left out ${counted(leased, "key")} with a lease (see --leased)`;
-  return `${isDry ? "dry run: " : ""}${parts.join(", ")}${left}\n`;
+  const gone = expired === undefined ? "" : `; left out ${counted(expired, "expired key")}`;
+  return `${isDry ? "dry run: " : ""}${parts.join(", ")}${left}${gone}\n`;
 }

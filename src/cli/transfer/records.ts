@@ -13,11 +13,13 @@ export interface KeyRecord {
   readonly consulFlags?: string | undefined;
   /** The lease to which the key was tied. */
   readonly lease?: string | undefined;
+  /** When the key's ttl ends, in ms since 1970. */
+  readonly expires?: number | undefined;
 }
 
 /** A record as a line of JSON. Only ASCII is written, because Windows PowerShell re-encodes a program's output. */
-export function lineOf({ key, value, consulFlags, lease }: KeyRecord): string {
-  const json = JSON.stringify({ ...keyToJson(key), ...valueToJson({ bytes: value }), consulFlags, lease });
+export function lineOf({ key, value, consulFlags, lease, expires }: KeyRecord): string {
+  const json = JSON.stringify({ ...keyToJson(key), ...valueToJson({ bytes: value }), consulFlags, lease, expires });
   return `${json.replaceAll(/[\u007f-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`)}\n`;
 }
 
@@ -25,6 +27,7 @@ export const quoted = (key: Uint8Array): string => JSON.stringify(new TextDecode
 
 const text = v.string("must be a string");
 const encoding = v.optional(v.literal("base64", 'must be "base64"'));
+const milliseconds = "must be a time in milliseconds since 1970";
 const ignored = v.optional(v.unknown());
 const bytes = v.pipe(text, v.transform(bytesOfBase64), v.instance(Uint8Array, "must be base64"));
 
@@ -36,6 +39,7 @@ const synodSchema = v.strictObject({
   encoding,
   consulFlags: v.optional(text),
   lease: v.nullish(text),
+  expires: v.nullish(v.pipe(v.number(milliseconds), v.minValue(1e12, milliseconds))),
   type: v.optional(v.literal("key", 'must be "key"')),
   revision: ignored,
   version: ignored,
@@ -88,12 +92,13 @@ function parsed<Output>(schema: v.GenericSchema<unknown, Output>, json: unknown)
 }
 
 function fromSynod(json: unknown): KeyRecord {
-  const { key, keyEncoding, value, encoding: valueEncoding, consulFlags, lease } = parsed(synodSchema, json);
+  const { key, keyEncoding, value, encoding: valueEncoding, consulFlags, lease, expires } = parsed(synodSchema, json);
   return {
     key: bytesIn("key", key, keyEncoding),
     value: bytesIn("value", value, valueEncoding),
     consulFlags: flagsIn(consulFlags ?? "0"),
     lease: lease ?? undefined,
+    expires: expires ?? undefined,
   };
 }
 

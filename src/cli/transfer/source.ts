@@ -12,11 +12,24 @@ import { limits } from "../../support/limits.ts";
 import { CommandError } from "../../program/errors.ts";
 import type { KeyRecord } from "./records.ts";
 
-const recordOf = (json: Pick<EntryJson, "key" | "keyEncoding" | "value" | "encoding" | "lease">): KeyRecord => ({
+const recordOf = (
+  json: Pick<EntryJson, "key" | "keyEncoding" | "value" | "encoding" | "lease" | "expires">,
+): KeyRecord => ({
   key: decodeValue(json.key, json.keyEncoding),
   value: decodeValue(json.value ?? "", json.encoding),
   lease: json.lease,
+  expires: json.expires,
 });
+
+/** Returns the seconds that a key has left, rounded up. It is 0 or less if the key has expired. */
+export type TimeLeft = (expires: number) => number;
+
+/** Reads Synod's clock once, because this machine's may be wrong. */
+export async function timeLeftAt(transport: Transport): Promise<TimeLeft> {
+  const { json } = await transport.send({ method: "GET", path: "/time", repeatable: "reads" });
+  const offset = (json as { readonly t3: number }).t3 - performance.now();
+  return (expires) => Math.min(Math.ceil((expires - offset - performance.now()) / 1000), limits.store.leaseSecondsMax);
+}
 
 /** The store's revision, and whether no key has the prefix. Needs only the permission to read the prefix. */
 export async function probe(transport: Transport, prefix: string): Promise<{ revision: number; isEmpty: boolean }> {
@@ -45,6 +58,7 @@ export interface ListedKey {
   readonly name: ByteString;
   readonly createRevision: number;
   readonly lease: string | undefined;
+  readonly expires: number | undefined;
 }
 
 /** The keys of the prefix at the newest revision, in the order of their creation, without values. */
@@ -56,8 +70,8 @@ export async function readKeys(
   const query = { prefix: percent(prefix, "the prefix"), limit: limits.requests.pageKeys, revision, keysOnly: true };
   const keys: ListedKey[] = [];
   for await (const page of readPages<KeyPageJson>(transport, "/kv", {}, query)) {
-    for (const { key, keyEncoding, createRevision, lease } of page.keys)
-      keys.push({ name: byteString(decodeValue(key, keyEncoding)), createRevision, lease });
+    for (const { key, keyEncoding, createRevision, lease, expires } of page.keys)
+      keys.push({ name: byteString(decodeValue(key, keyEncoding)), createRevision, lease, expires });
   }
   return { revision, keys: keys.toSorted((a, b) => a.createRevision - b.createRevision) };
 }

@@ -106,6 +106,7 @@ export const entryToJson = (entry: Entry): object => ({
   ...valueToJson(entry),
   revision: entry.revision,
   version: entry.version,
+  expires: entry.expires,
 });
 
 export function changeToJson(change: Change): object {

@@ -174,6 +174,7 @@ const otherNames: ReadonlyMap<string, string> = new Map([
   ["expirationTtl", "ttl"],
   ["expireIn", "ttl"],
   ["EX", "ttl"],
+  ["keepLease", "keepTtl"],
   ["jobId", "key"],
   ["retries", "attempts"],
   ["maxAttempts", "attempts"],

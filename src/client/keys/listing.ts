@@ -11,7 +11,7 @@ import {
   type ReadOptions,
 } from "../transport/reads.ts";
 import type { Transport } from "../transport/transport.ts";
-import { sendTxn } from "./txn.ts";
+import { readOnly, sendTxn } from "./txn.ts";
 import { bytesFrom, Entry, percent, type Bytes } from "./value.ts";
 import { remedies } from "../arguments/mistakes.ts";
 
@@ -82,7 +82,7 @@ export async function readRange(
     const keys = encodedRange(range, (bytes, what) => base64Of(bytesFrom(bytes, what)));
     const get = { ...keys, keyEncoding: "base64", revision: options.revision };
     const query = queryOf(transport, options);
-    const { revision, results } = await sendTxn(transport, { then: [{ get }] }, { signal, timeoutMs }, query);
+    const { revision, results } = await sendTxn(transport, readOnly(get), { signal, timeoutMs }, query);
     return { entries: entriesIn(results?.[0]).map((json) => new Entry(json)), revision };
   }
   const entries: Entry[] = [];

@@ -39,10 +39,15 @@ export interface Deleted {
 export interface Expiring {
   /**
    * Synod deletes the key after this many whole seconds. A later `put` of the key replaces this expiry with its own
-   * `ttl`, or removes the expiry if it has no `ttl`. The option is ignored if `lease` is given. Default: the key does
-   * not expire.
+   * `ttl`, or removes the expiry if it has neither `ttl` nor `keepTtl`. The option is ignored if `lease` is given.
+   * Default: the key does not expire.
    */
   readonly ttl?: number | undefined;
+  /**
+   * The key keeps its time of expiry or its lease. If the key does not exist, as after its expiry, the write fails with
+   * `key-not-found`. The option excludes `ttl` and `lease`.
+   */
+  readonly keepTtl?: boolean | undefined;
 }
 
 export interface PutOptions {
@@ -95,10 +100,18 @@ export interface Operation<Result> {
 const revisionRule: Rule = ["{ revision }", (value) => is.integer(0)[1]((Object(value) as Partial<Entry>).revision)];
 /** Includes `signal`, which an operation ignores, because callers pass the same options to `op` and to `batch`. */
 export const deleteRules = { ...callRules, if: is.either(is.oneOf("absent", "present"), revisionRule) } as const;
-export const putRules = { ...deleteRules, lease: is.string, ttl: ttlRule } as const;
+export const expiryRules = { lease: is.string, ttl: ttlRule, keepTtl: is.boolean } as const;
+export const putRules = { ...deleteRules, ...expiryRules } as const;
 
 /** The field of a put or an add that says when its key is deleted. */
-export function expiryFields(call: "put" | "add", { lease, ttl }: Pick<AddOptions, "lease" | "ttl">): object {
+export function expiryFields(
+  call: "put" | "add",
+  { lease, ttl, keepTtl }: Pick<PutOptions, "lease"> & Expiring,
+): object {
+  if (keepTtl === true) {
+    if ((lease ?? ttl) !== undefined) throw invalid(`${call}: keepTtl excludes ttl and lease`);
+    return { keepTtl };
+  }
   if (lease === undefined) return ttl === undefined ? {} : { ttl };
   if (ttl !== undefined) warnOnce(`${call}: ttl is ignored, because lease is given`);
   return { lease };

@@ -3,15 +3,16 @@
  * read has changed since. After a conflict the function runs again, until the client's deadline.
  */
 import { callUser, traceMethods } from "../errors/call-site.ts";
-import { invalid, SynodError } from "../error.ts";
+import { invalid, nullIf, SynodError } from "../error.ts";
 import { limited, pause } from "../lifetime/limited.ts";
-import { callRules, is, knownOptions, ttlRule, type CallbackIndex } from "../arguments/options.ts";
+import { callRules, knownOptions, type CallbackIndex } from "../arguments/options.ts";
 import { backOff, type Fence, type Transport } from "../transport/transport.ts";
+import type { EntryJson } from "../json-types.ts";
 import { entriesIn } from "./listing.ts";
-import { addOperation, addRules, expiryFields, type AddOptions, type Expiring } from "./operation.ts";
-import { Entry, bytesFrom, keyFields, prefixFields, valueFields, type Bytes, type StoredEntryJson } from "./value.ts";
+import { addOperation, addRules, expiryFields, expiryRules, type AddOptions, type Expiring } from "./operation.ts";
+import { Entry, bytesFrom, keyFields, prefixFields, valueFields, type Bytes } from "./value.ts";
 import { byteString } from "../../support/bytes.ts";
-import { sendTxn } from "./txn.ts";
+import { readOnly, sendTxn, type TxnResult } from "./txn.ts";
 
 /** The API's limit for comparisons and for operations. */
 const mostParts = 128;
@@ -20,7 +21,7 @@ const mostParts = 128;
 const listMark = "\u0100";
 
 interface Read {
-  readonly keys: readonly StoredEntryJson[];
+  readonly keys: readonly EntryJson[];
   readonly revision: number;
 }
 
@@ -39,9 +40,13 @@ export class Transaction {
   #revision: Promise<number> | null = null;
   readonly #comparisons = new Map<string, object>();
   readonly #writes = new Map<string, object>();
+  /** True if the first read waits until all expired keys are deleted, so that later reads need no check. */
+  readonly #waitsForExpiry: boolean;
+  #mayHaveReadExpired = false;
 
   /** @internal */
-  constructor(transport: Transport, signal: AbortSignal) {
+  constructor(transport: Transport, signal: AbortSignal, waitsForExpiry = false) {
+    this.#waitsForExpiry = waitsForExpiry;
     this.#transport = transport;
     this.#signal = signal;
   }
@@ -98,7 +103,7 @@ export class Transaction {
       readonly lease?: string | undefined;
     } = {},
   ): void {
-    const options = knownOptions("transaction.put", given, { ...callRules, lease: is.string, ttl: ttlRule });
+    const options = knownOptions("transaction.put", given, { ...callRules, ...expiryRules });
     this.#write(key, { put: { ...keyFields(key), ...valueFields(value), ...expiryFields("put", options) } });
   }
 
@@ -127,8 +132,14 @@ export class Transaction {
     this.#writes.set(name, operation);
   }
 
+  /** @internal True if a read has failed because its result may have had an expired key. */
+  get mayHaveReadExpired(): boolean {
+    return this.#mayHaveReadExpired;
+  }
+
   /** @internal @returns false after a conflict. */
   async commit(fence: Fence | undefined): Promise<boolean> {
+    if (this.#mayHaveReadExpired) return false;
     if (this.#writes.size === 0) return true;
     const parts = { if: [...this.#comparisons.values()], then: [...this.#writes.values()] };
     if (parts.if.length > mostParts || parts.then.length > mostParts) {
@@ -149,12 +160,26 @@ export class Transaction {
   }
 
   async #readAt(selected: object, revision: number | undefined): Promise<Read> {
-    const get = { ...selected, ...(revision === undefined ? {} : { revision }) };
-    const read = await sendTxn(this.#transport, { then: [{ get }] }, { signal: this.#signal });
-    return { keys: entriesIn(read.results?.[0]), revision: revision ?? read.revision };
+    const send = async (body: object): Promise<TxnResult> => sendTxn(this.#transport, body, { signal: this.#signal });
+    const get = { ...selected, revision };
+    if (revision === undefined || this.#waitsForExpiry) {
+      const read = await send(this.#waitsForExpiry ? { then: [{ get }] } : readOnly(get));
+      return { keys: entriesIn(read.results?.[0]), revision: revision ?? read.revision };
+    }
+    // E17: the first read's revision may have keys that had expired, but were not deleted yet. The present has none.
+    const read = await send({ then: [{ get }, { get: { ...selected, keysOnly: true } }] })
+      .catch(nullIf("result-too-large"))
+      .catch(nullIf("too-many-keys"));
+    const keys = entriesIn(read?.results?.[0]);
+    const present = new Set(entriesIn(read?.results?.[1]).map(identityOf));
+    if (read !== null && keys.every((one) => one.lease === undefined || present.has(identityOf(one))))
+      return { keys, revision };
+    this.#mayHaveReadExpired = true;
+    throw new SynodError("conflict", "a key may have expired, so the transaction runs again");
   }
 }
 
+const identityOf = ({ createRevision, key }: EntryJson): string => `${createRevision} ${key}`;
 const nameOf = (key: Bytes): string => byteString(bytesFrom(key, "the key"));
 
 export async function transact<Result>(
@@ -173,16 +198,17 @@ export async function transact<Result>(
       : new SynodError("conflict", `the transaction met ${conflicts} conflicts in ${ms / 1000} s`, parts);
   };
   return limited({ lifetime, signal, ms, late }, async (own) => {
-    for (; ; conflicts += 1) {
-      const transaction = new Transaction(transport, own);
+    for (let waitsForExpiry = false; ; conflicts += 1) {
+      const transaction: Transaction = new Transaction(transport, own, waitsForExpiry);
       try {
         const result = await callUser(async () => work(transaction));
         isCommitting = true;
         if (await transaction.commit(fence)) return result;
       } catch (error) {
         // The revision of the first read was compacted in the meantime. That is retried like a conflict.
-        if (!SynodError.is(error, "revision-compacted")) throw error;
+        if (!SynodError.is(error, "revision-compacted") && !transaction.mayHaveReadExpired) throw error;
       }
+      waitsForExpiry ||= transaction.mayHaveReadExpired;
       isCommitting = false;
       await pause(backOff(conflicts), lifetime, own);
     }

@@ -22,6 +22,13 @@ const writes = (branches: Branches): boolean =>
     return txn === undefined ? get === undefined : writes(Object(txn) as Branches);
   });
 
+/**
+ * A transaction that reads once. Without `else`, the server would take it for the first read of an older library's
+ * `transact`, and would first delete all expired keys of the namespace (SPEC E17).
+ */
+// oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
+export const readOnly = (get: object): object => ({ then: [{ get }], else: [{ txn: {} }] });
+
 export async function sendTxn(
   transport: Transport,
   body: object,

@@ -89,6 +89,11 @@ export class Entry extends Value {
    * deleted.
    */
   readonly version: number;
+  /**
+   * When the key's `ttl` ends, in milliseconds since 1970 by Synod's clock. It is absent if the key has no `ttl`, and
+   * in an old version of a key whose `ttl` was since replaced or has ended.
+   */
+  declare readonly expires?: number;
 
   constructor(json: StoredEntryJson) {
     super(decodeValue(json.value ?? "", json.encoding));
@@ -96,11 +101,15 @@ export class Entry extends Value {
     this.key = json.keyEncoding === undefined ? json.key : decoder.decode(this.keyBytes);
     this.revision = json.modRevision;
     this.version = json.version;
+    if (json.expires !== undefined) this.expires = json.expires;
   }
 }
 
 /** The fields of an entry that `Entry` reads. */
-export type StoredEntryJson = Pick<EntryJson, "key" | "keyEncoding" | "value" | "encoding" | "modRevision" | "version">;
+export type StoredEntryJson = Pick<
+  EntryJson,
+  "key" | "keyEncoding" | "value" | "encoding" | "modRevision" | "version" | "expires"
+>;
 
 export const decodeValue = (text: string, encoding: string | undefined): Uint8Array =>
   encoding === undefined ? utf8(text) : bytesOf(atob(text));

@@ -7,7 +7,7 @@ import { limits } from "../../support/limits.ts";
 import { namedByTransaction, type Named } from "../../store/engine/leases/expired-keys.ts";
 import type { Command } from "../../store/shared/command.ts";
 import { userRange } from "../../store/shared/key-space.ts";
-import { prefixRange, readsThePast } from "../../store/shared/transaction.ts";
+import { prefixRange, type Transaction } from "../../store/shared/transaction.ts";
 import type { Store } from "../../store/store.ts";
 import type { LogClock } from "../consensus/log-clock.ts";
 import type { Query } from "../messages.ts";
@@ -83,10 +83,10 @@ export class ExpiredReads<Reader extends TimedReader> {
     if (type === "list" || type === "outline") return query.revision === null ? [prefixRange(query.prefix)] : [];
     if (type === "range") return query.range.revision === null ? [query.range.range] : [];
     if (type !== "transaction") return [];
-    const named = namedByTransaction(query.transaction);
-    const isOfClient = named.every((one) => typeof one === "string" || one.key.startsWith(userRange.key));
-    // The library's `transact` goes on to read any other key at the revision of its first read.
-    return isOfClient && !readsThePast(query.transaction) && this.#store.hasFewExpiredKeys(now) ? [userRange] : named;
+    const { transaction } = query;
+    return mayBeginSnapshot(transaction) && this.#store.hasFewExpiredKeys(now)
+      ? [userRange]
+      : namedByTransaction(transaction);
   }
 
   /** Removes and returns the readers whose commands or whose time have ended. They need another barrier. */
@@ -105,4 +105,15 @@ export class ExpiredReads<Reader extends TimedReader> {
   takeAll(): readonly Reader[] {
     return this.#held.splice(0).map(({ reader }) => reader);
   }
+}
+
+/**
+ * True for a transaction that consists of one plain `get`. Libraries up to 0.5.0 begin `transact` with it, and then
+ * read any other key at its revision, without a check of their own. So it waits for all expired keys.
+ */
+function mayBeginSnapshot({ compares, success, failure }: Transaction): boolean {
+  const [step] = success;
+  if (compares.length + failure.length > 0 || success.length > 1 || step?.type !== "range") return false;
+  const { range, revision, limit, keysOnly, countOnly } = step.query;
+  return range.key.startsWith(userRange.key) && revision === null && limit === 0 && !keysOnly && !countOnly;
 }

@@ -5,7 +5,8 @@
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import type { Store } from "../../store/store.ts";
-import { bytesRead, isInBatch, type Batches } from "../batches.ts";
+import { isInBatch, type Batches } from "../batches.ts";
+import { bytesRead } from "../entries.ts";
 import type { Applier } from "../writes/applier.ts";
 import { replyOverQuota, type OverQuota } from "../writes/quota.ts";
 import type { Barriers, Completed } from "./barriers.ts";
@@ -43,6 +44,7 @@ export type Reader =
   | { readonly type: "watches" };
 
 const farBehind = "this replica was away and is fetching what it missed. Another one can answer";
+const stillExpiring = "the expired keys that this read covers are not deleted yet";
 const halfLoaded = "this replica is loading a snapshot from a peer. Another one can answer";
 
 export class Readers {
@@ -147,7 +149,7 @@ export class Readers {
   start(step: Step): void {
     for (const reader of this.#expiredReads.takeReady(step)) {
       if (step.now < reader.until) this.#barriers.join(reader);
-      else this.#fail(step, reader.handle, "overloaded", "the expired keys that this read covers are not deleted yet");
+      else this.#fail(step, reader.handle, "overloaded", stillExpiring);
     }
     this.#barriers.askOthers(step, this.#store.appliedSlot);
     this.#barriers.askAboutOpenSlots(step, this.#store.appliedSlot);
@@ -252,7 +254,11 @@ export class Readers {
   /** Ends reads that have waited too long, and sets the next time to check. */
   expire(step: Step): void {
     const over = this.#barriers.drop((reader) => reader.type === "client" && reader.until <= step.now);
-    this.#endAll(step, over, "no-quorum", "no majority of acceptors answered in time");
+    for (const reader of over) {
+      // A majority has answered a read that was held, so its time has gone into the deletion of expired keys.
+      if ("heldAt" in reader) this.#fail(step, reader.handle, "overloaded", stillExpiring);
+      else this.#endAll(step, [reader], "no-quorum", "no majority of acceptors answered in time");
+    }
     if (this.#barriers.readers > 0) step.wakeBy(step.now + limits.log.readMs);
   }
 

@@ -7,7 +7,7 @@ import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { isTouched, startOf, type EventPosition } from "../../store/engine/history/events.ts";
 import type { Store } from "../../store/store.ts";
-import { bytesRead } from "../batches.ts";
+import { bytesRead } from "../entries.ts";
 import type { Failure, WatchRequest } from "../messages.ts";
 import type { Step } from "../step.ts";
 

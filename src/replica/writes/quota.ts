@@ -3,7 +3,7 @@
  * database. A write that seems to exceed the quota first waits for a barrier, which brings the store up to date: the
  * replica may not have applied an earlier attempt, a deletion or a higher quota yet. Upholds O3 and O4.
  */
-import { leaseId, logTime, requestId } from "../../support/brand.ts";
+import { leaseId, logTime, requestId, revision, type Revision } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { withoutStacks } from "../../store/jobs/queues/job-commands.ts";
 import type { Command } from "../../store/shared/command.ts";
@@ -12,6 +12,7 @@ import { usageText } from "../../store/settings/usage.ts";
 import type { Store } from "../../store/store.ts";
 import type { ClientReply } from "../messages.ts";
 import { failed, outcomeReply } from "../replies.ts";
+import type { Step } from "../step.ts";
 import { growthOf, type Growth } from "./growth.ts";
 import { isLaterAttempt } from "../../store/tables/outcomes.ts";
 
@@ -74,7 +75,7 @@ function adviceFor(growth: Growth): string {
   if (growth === "staged") return "the backup does not fit beside the present data: restore it into an empty namespace";
   return growth === "outcome"
     ? "send this request without Idempotency-Key and Synod-Session, or ask for a higher quota"
-    : "delete keys or jobs and then compact the history, or ask for a higher quota";
+    : "delete keys or jobs and then compact the history with `synod compact`, or ask for a higher quota";
 }
 
 /**
@@ -89,4 +90,33 @@ export function clockCommand({ logTime: applied }: Store, now: number): Command 
     deadline: logTime(Math.ceil(now) + limits.store.commandLifeMs),
     operation,
   };
+}
+
+/**
+ * O5: compacts the history through the last expiry of a key while the quota refuses writes. Nobody deletes such keys,
+ * so nobody would compact them, and their values would fill the quota for the history's whole hour.
+ */
+export class ExpiredHistory {
+  #through: Revision = revision(0);
+  #dueAt: number | null = null;
+
+  /** Called after each event. @returns the command to propose, which has the same id at all replicas. */
+  compaction(step: Step, store: Store): Command | null {
+    if (this.#dueAt === null) {
+      const isNew = store.lastKeyExpiry > Math.max(this.#through, store.compactedRevision);
+      if (!isNew || !hasQuota(store) || !exceeds(store, "data")) return null;
+      this.#through = store.lastKeyExpiry;
+      this.#dueAt = step.now + limits.store.expiredHistoryMs;
+    }
+    if (step.now < this.#dueAt) {
+      step.wakeBy(this.#dueAt);
+      return null;
+    }
+    this.#dueAt = null;
+    return {
+      id: requestId(`compact/${this.#through}`),
+      deadline: logTime(Math.ceil(step.logNow) + limits.store.commandLifeMs),
+      operation: { type: "compact", revision: this.#through },
+    };
+  }
 }

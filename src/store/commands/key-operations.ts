@@ -27,6 +27,7 @@ export const put: OperationKind<"put"> = {
     lease: fromStart,
     tie: fromStart,
     ttl: logSemantics.rulesOf050,
+    keepsLease: logSemantics.rulesOf060,
     needs: fromStart,
     keepIfEqual: fromStart,
   },
@@ -65,6 +66,9 @@ export const compact: OperationKind<"compact"> = {
   coalesces: false,
 };
 
+/** Stands in the place of a put's lease if the key keeps its own. No lease has an empty id. */
+const keptLease = "";
+
 function packPut({
   key,
   value,
@@ -72,10 +76,11 @@ function packPut({
   lease,
   tie,
   ttl,
+  keepsLease,
   needs,
   keepIfEqual,
 }: OperationOf<"put">): readonly unknown[] {
-  const tied = lease === undefined ? (tie ?? 0) : packOwnLease(lease);
+  const tied = lease === undefined ? (tie ?? (keepsLease === true ? keptLease : 0)) : packOwnLease(lease);
   const parts = [key, packValue(value), packCondition(condition), tied, keepIfEqual === true ? 1 : 0];
   if (needs !== undefined) parts.push(packNeeds(needs));
   return ttl === undefined ? parts : [...parts, ...packTtl(ttl)];
@@ -122,7 +127,7 @@ function readPut(parts: readonly unknown[]): OperationOf<"put"> | Malformed {
   if (value === null || value.length > limits.requests.valueBytes) return malformed("put value");
   const read = readCondition(condition);
   if (read === null) return malformed("put condition");
-  const lease = tie === 0 || isLeaseName(tie) ? null : readOwnLease(tie);
+  const lease = tie === 0 || tie === keptLease || isLeaseName(tie) ? null : readOwnLease(tie);
   if (lease !== null && "type" in lease) return lease;
   if (keep !== 0 && keep !== 1) return malformed("put keep");
   const needs = parts.length === 6 ? null : readNeeds(packedNeeds);
@@ -134,6 +139,7 @@ function readPut(parts: readonly unknown[]): OperationOf<"put"> | Malformed {
     condition: read,
     ...(lease === null ? {} : { lease }),
     ...(isLeaseName(tie) ? { tie: leaseId(tie) } : {}),
+    ...(tie === keptLease ? { keepsLease: true } : {}),
     ...(needs === null ? {} : { needs }),
     ...(keep === 1 ? { keepIfEqual: true } : {}),
   };

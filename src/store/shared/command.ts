@@ -75,6 +75,8 @@ type OperationVariant =
       readonly tie?: LeaseId;
       /** Excludes `lease` and `tie`. */
       readonly ttl?: KeyTtl;
+      /** E15: the key must exist, and keeps its lease. Excludes `lease`, `tie` and `ttl`. */
+      readonly keepsLease?: true;
       /** The put is refused unless this lease exists. `renew`: the put also renews it. */
       readonly needs?: NeededLease;
       /** If the value and the lease are the same as before, only the lease is renewed, without a new revision. */

@@ -9,4 +9,6 @@ export interface Entry {
   /** The number of writes since the key was created, from 1. */
   readonly version: number;
   readonly lease: LeaseId | null;
+  /** E15: the log time at which the key's ttl ends. The store leaves it out, and replies add it. */
+  readonly expires?: number;
 }

@@ -32,7 +32,10 @@ export const logSemantics = {
    * Runs and schedules are rows without history (J89). A store may keep changed rows in the row of their batch (L28).
    */
   rulesOf050: 8,
-  /** 0.6.0: a job records its released and snoozed attempts (J93). A timeout uses no attempt that has not begun (J94). */
+  /**
+   * 0.6.0: a job records its released and snoozed attempts (J93). A timeout uses no attempt that has not begun (J94).
+   * A put outside a transaction can keep its key's ttl (E15).
+   */
   rulesOf060: 9,
 } as const;
 

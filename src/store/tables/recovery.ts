@@ -25,6 +25,7 @@ export const mayWait = (put: Put): boolean =>
   put.lease === undefined &&
   put.tie === undefined &&
   put.ttl === undefined &&
+  put.keepsLease === undefined &&
   put.needs === undefined &&
   // A restart could not restore a setting's row, because the batch contains a `move` or `quota`, not a put.
   !put.key.startsWith(settingSpace);

@@ -133,3 +133,16 @@ it("an import that stops says how far it came, and a failed export keeps the ear
   expect(readFileSync(join(directory, "kept"), "utf8")).toBe("earlier");
   expect(readdirSync(directory).filter((name) => name.endsWith(".partial"))).toEqual([]);
 }, 60_000);
+
+it("[E19] a key keeps its time of expiry, and an expired key is left out", async () => {
+  await consul("timed", "session?flags=5", "0");
+  await clientIn("timed").put("session", "1", { ttl: 2_592_000 });
+  await run(["kv", "put", "session", "2", "--keep-ttl", "--namespace", "timed"]);
+  const { expires = NaN } = (await clientIn("timed").get("session")) ?? {};
+  const input = `${await exported("timed")}{"key":"old","value":"","lease":"7","expires":1000000000000}\n`;
+  const { stdout } = await run(["import", "--namespace", "timed-copy"], { input });
+  expect(stdout).toBe("1 created, 0 overwritten, 0 unchanged, 0 skipped; left out 1 expired key\n");
+  const copy = await run(["kv", "list", "--json", "--namespace", "timed-copy"]);
+  expect(JSON.parse(copy.stdout)).toMatchObject({ value: "2", expires: expect.closeTo(expires, -5) as number });
+  expect(await consul("timed-copy", "session")).toContain('"Flags":5');
+});

@@ -23,6 +23,16 @@ const twins: readonly Omit<Twin, "area">[] = [
     expected: /\[E16\]/,
   },
   {
+    name: "a-put-loses-the-kept-ttl",
+    rule: "E15",
+    wrong: "A put that keeps a ttl makes its key permanent.",
+    file: "src/store/operations.ts",
+    find: "tie ?? kept ??",
+    replace: "tie ??",
+    check: "test/sim/key-ttl.test.ts",
+    expected: /\[E15\]/,
+  },
+  {
     name: "reads-an-expired-key",
     rule: "E17",
     wrong: "A read sees an expired key until a replica's timer deletes it.",

@@ -7,7 +7,7 @@
  * each. An operation whose response could be large is not applied, and gets `{"alone":true}`. The client must then send
  * it by itself. The call refuses `Idempotency-Key` and the `If-` headers, and ignores `Synod-Session`.
  */
-import { bytesRead } from "../../../src/replica/batches.ts";
+import { bytesRead } from "../../../src/replica/entries.ts";
 import type { ClientRequest, ReadRequest, WriteRequest } from "../../../src/replica/messages.ts";
 import { isCoalesced } from "../../../src/store/commands/operation-table.ts";
 import { limits } from "../../../src/support/limits.ts";

@@ -9,7 +9,7 @@ import { packTransaction } from "../../../src/store/engine/transactions/transact
 import type { Part } from "../../replica-client/batches.ts";
 import { describeCondition } from "../../http/conditions.ts";
 import { addFrom, addSchema, sumField } from "./adds.ts";
-import { describeExpiry, ttlField, ttlFrom } from "./ttl.ts";
+import { describeExpiry, keepTtlField, ttlField, ttlFrom } from "./ttl.ts";
 import { deletionFields, entryFields, entryJson, putFields, deletionToJson, putToJson } from "./entries.ts";
 import { keyFields as keyResultFields, nameToJson } from "./entries.ts";
 import { encodingSchema, keyFrom, leaseFrom, valueFrom, wholeSchema } from "../../http/bodies/fields.ts";
@@ -44,6 +44,7 @@ export const operationSchema = named(
           lease: v.optional(v.string()),
           if: conditionSchema,
           ttl: ttlField(),
+          keepTtl: keepTtlField,
         }),
       ),
       get: v.optional(v.strictObject(keyFields)),
@@ -71,6 +72,7 @@ export function parseOperation(body: v.InferOutput<typeof operationSchema>, at: 
       condition: conditionFrom(put.if),
       ...(put.lease === undefined ? {} : { tie: leaseFrom(put.lease, `${at}.put.lease`) }),
       ...ttlFrom(put, `${at}.put`),
+      ...(put.keepTtl === true && ({ keepsLease: true } as const)),
     } as const;
     return { type: "put", key, operation };
   }

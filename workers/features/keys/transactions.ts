@@ -16,7 +16,7 @@ import type {
   TxnResponse,
 } from "../../../src/store/shared/transaction.ts";
 import { addFrom, addSchema, sumField } from "./adds.ts";
-import { ttlField, ttlFrom } from "./ttl.ts";
+import { keepTtlField, ttlField, ttlFrom } from "./ttl.ts";
 import { entryJson, entrySchema } from "./entries.ts";
 import {
   bytesFrom,
@@ -101,12 +101,10 @@ const putSchema = v.strictObject({
     v.optional(v.boolean(), false),
   ),
   lease: v.optional(v.string()),
-  keepLease: about(
-    "If true, the key keeps its lease. A missing key fails the transaction with `key-not-found`. This field excludes `lease` and `ttl`",
-    v.optional(v.boolean(), false),
-  ),
+  keepLease: about("Another name for `keepTtl`", v.optional(v.boolean(), false)),
   previous: previousField,
   ttl: ttlField(),
+  keepTtl: keepTtlField,
 });
 const deleteSchema = v.strictObject({ ...rangeFields, previous: previousField });
 
@@ -254,7 +252,8 @@ function putFrom(body: v.InferOutput<typeof putSchema>, at: string): TxnOperatio
   const { stored: key } = keyFrom(body.key, body.keyEncoding, `${at}.key`);
   const value = body.value === undefined ? null : valueFrom(body.value, body.encoding, `${at}.value`);
   const lease = body.lease === undefined ? null : leaseFrom(body.lease, `${at}.lease`);
-  return { type: "put", key, value, lease: keepLease ? "keep" : lease, previous, ...ttlFrom(body, at) };
+  const keeps = keepLease || body.keepTtl === true;
+  return { type: "put", key, value, lease: keeps ? "keep" : lease, previous, ...ttlFrom(body, at) };
 }
 
 function getFrom(body: v.InferOutput<typeof getSchema>, at: string): TxnOperation {

@@ -11,6 +11,11 @@ export const aboutTtl = "The time to live in seconds, after which Synod deletes 
 export const ttlField = (text: string = aboutTtl) =>
   about(text, v.optional(secondsSchema(limits.store.leaseSecondsMin, limits.store.leaseSecondsMax)));
 
+export const aboutKeepTtl =
+  "If true, the key keeps its time of expiry or its lease. If the key does not exist, as after its expiry, the write fails with `key-not-found`. It excludes `ttl` and `lease`";
+
+export const keepTtlField = about(aboutKeepTtl, v.optional(v.boolean()));
+
 /** An id of the root token. `own-leases.ts` maps it for other tokens. */
 const ownedLike = leaseId(String(1n << 62n));
 
@@ -20,10 +25,12 @@ interface Expiring {
   readonly ttl?: number | undefined;
   readonly lease?: string | undefined;
   readonly keepLease?: boolean;
+  readonly keepTtl?: boolean | undefined;
 }
 
 /** @param at the operation's path in the body. @throws {Problem} if the operation also names a lease. */
-export function ttlFrom({ ttl, lease, keepLease }: Expiring, at: string): { readonly ttl?: KeyTtl } {
+export function ttlFrom({ ttl, lease, keepLease, keepTtl }: Expiring, at: string): { readonly ttl?: KeyTtl } {
+  if (keepTtl === true && (ttl ?? lease) !== undefined) throw invalid(at, "keepTtl excludes ttl and lease");
   if (ttl === undefined) return {};
   if (lease !== undefined) throw invalid(at, "takes either a ttl or a lease");
   if (keepLease === true) throw invalid(at, "takes either a ttl or keepLease");
@@ -33,10 +40,12 @@ export function ttlFrom({ ttl, lease, keepLease }: Expiring, at: string): { read
 export interface KeyExpiry {
   readonly tie?: LeaseId;
   readonly ttl?: KeyTtl;
+  readonly keepsLease?: true;
 }
 
 /** The lease or the ttl of a put, as a part of the text that is hashed to recognize a retry. */
-export function describeExpiry({ tie, ttl }: KeyExpiry): string {
+export function describeExpiry({ tie, ttl, keepsLease }: KeyExpiry): string {
+  if (keepsLease === true) return " keepTtl";
   if (tie !== undefined) return ` lease=${tie}`;
   return ttl === undefined ? "" : ` ttl=${ttl.ms}`;
 }

@@ -9,6 +9,8 @@ export const responseHeaders = {
     "How far out of date the data of a read can be, in milliseconds. For example, `200` means that the read has seen every write that Synod acknowledged more than 200 ms earlier. The value is `unknown` if the replica has not checked its data with the other regions since it started",
   "Synod-Time": "The clock of Synod's Worker when it responded, in milliseconds since 1970",
   "Synod-Lease": "The id of the lease to which the key is attached. The header is absent if the key has no lease",
+  "Synod-Expires":
+    "When the key's `ttl` ends, in milliseconds since 1970. The header is absent if the key has no `ttl`",
   "Synod-Stack-Limit":
     "The maximum number of characters that Synod stores of a stack trace. A worker sends the stack trace in `failed.stack` when it reports a failed attempt at a job",
   "Synod-Index":

@@ -25,9 +25,17 @@ interface Tables {
 export const fewExpiredKeys = 1_000;
 /** The most keys of the ranges that are searched. */
 const searchedKeys = 10_000;
+/** If the ranges of a read have more keys, up to this many expired keys are compared with them. No outcome depends on it. */
+const comparedForRead = 200_000;
 
 /** @returns some leases that must end first, or none if nothing that is named has expired. Call it again after they end. */
-export function expiredAmong(tables: Tables, named: readonly Named[], at: Revision, now: number): readonly Lease[] {
+export function expiredAmong(
+  tables: Tables,
+  named: readonly Named[],
+  at: Revision,
+  now: number,
+  by: "command" | "read" = "command",
+): readonly Lease[] {
   const { ofKeys } = tables.leases;
   const found = new Map<LeaseId, Lease>();
   const check = (id: LeaseId | null): void => {
@@ -45,17 +53,26 @@ export function expiredAmong(tables: Tables, named: readonly Named[], at: Revisi
     for (const { key, lease } of oldest) if (ranges.some((range) => covers(range, key))) found.set(lease.id, lease);
     return [...found.values()];
   }
+  if (by === "read" && found.size > 0) return [...found.values()];
   let searched = 0;
   for (const range of ranges) {
     for (const { lease } of tables.ranges.each(range, at, true)) {
       searched += 1;
-      // Any expired key may be in the rest of the ranges.
-      if (searched > searchedKeys) return ofKeys.expired(now, fewExpiredKeys);
+      // Unless a read has compared them, any expired key may be in the rest of the ranges.
+      if (searched > searchedKeys)
+        return (by === "read" ? comparedWith(tables, ranges, now) : null) ?? ofKeys.expired(now, fewExpiredKeys);
       check(lease);
       if (found.size >= fewExpiredKeys) return [...found.values()];
     }
   }
   return [...found.values()];
+}
+
+/** The expired leases in the span from the first range to the last. Null if too many leases have expired. */
+function comparedWith({ leases }: Tables, ranges: readonly KeyRange[], now: number): readonly Lease[] | null {
+  const bounds = ranges.flatMap(({ key, end }) => [key, end ?? key]).toSorted();
+  const [from = userRange.key, end = userRange.end] = [bounds[0], bounds.at(-1)];
+  return leases.ofKeys.expiredWithin(from, end, now, fewExpiredKeys, comparedForRead);
 }
 
 /** Covers both branches. */

@@ -2,8 +2,8 @@
  * The table of key leases. A write with a ttl creates such a lease for its key. There may be millions, so they are
  * stored apart from the other leases, whose searches read every row. Each statement here uses an index. Upholds E15.
  */
-import { leaseId, type ByteString, type LeaseId } from "../../../support/brand.ts";
-import { byteString } from "../../../support/bytes.ts";
+import { leaseId, revision, type ByteString, type LeaseId, type Revision } from "../../../support/brand.ts";
+import { byteString, bytesOf } from "../../../support/bytes.ts";
 import { bytesIn, numberIn, textIn, type SqlRow } from "../../../support/storage/sql.ts";
 import type { PendingRows } from "../pending/pending-rows.ts";
 import type { Lease } from "./lease.ts";
@@ -12,6 +12,8 @@ import { endOf } from "./rules.ts";
 const selected = "SELECT id, expires, ttl_ms, renewal FROM key_leases";
 
 export class KeyLeases {
+  /** The last revision at which one of these leases has ended. It is not stored, so no outcome may depend on it. */
+  lastEnded: Revision = revision(0);
   readonly #sql: PendingRows;
   #firstEnd: number | undefined;
 
@@ -59,6 +61,13 @@ export class KeyLeases {
     if (expired.length === limit || expired.some(({ id }) => changed.has(id))) this.#sql.flush();
     const rows = this.#sql.unmerged.all(statement, now, limit);
     return rows.map((row) => ({ key: byteString(bytesIn(row, "key")), lease: leaseIn(row) }));
+  }
+
+  /** Up to `limit` expired leases with a key from `from` to `end`. @returns null if more than `among` have expired. */
+  expiredWithin(from: ByteString, end: ByteString, now: number, limit: number, among: number): readonly Lease[] | null {
+    if (this.#sql.all(`${selected} WHERE expires <= ? LIMIT 1 OFFSET ? + 0`, now, among).length > 0) return null;
+    const statement = `${selected} CROSS JOIN lease_keys ON lease = id WHERE expires <= ? AND key >= ? AND key < ? LIMIT ? + 0`;
+    return this.#sql.all(statement, now, bytesOf(from), bytesOf(end), limit).map(leaseIn);
   }
 
   /** Adds the key leases to a page of the other leases. Both are ordered by id, and begin after this id. */

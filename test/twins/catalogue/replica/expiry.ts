@@ -71,8 +71,8 @@ export const expiry: readonly Twin[] = [
     rule: "E1",
     wrong: "Attaching a key renews the lease, although its holder has stopped.",
     file: operations,
-    find: "const lease = own?.id ?? tie ?? this.#leaseForTtl(operation, at, context);",
-    replace: `const lease = own?.id ?? tie ?? this.#leaseForTtl(operation, at, context);
+    find: "const lease = own?.id ?? tie ?? kept ?? this.#leaseForTtl(operation, at, context);",
+    replace: `const lease = own?.id ?? tie ?? kept ?? this.#leaseForTtl(operation, at, context);
     const tied = tie === undefined ? null : leases.get(tie);
     if (tied !== null) leases.renew(tied.id, {}, context);`,
     check: "simulation",

@@ -23,8 +23,8 @@ class Follower extends ReplicaHarness {
     return { type: "write", id: requestId(id), fingerprint, deadline: logTime(this.now + 10_000), operation };
   }
 
-  applies(command: Command): void {
-    this.learn(encodeBatch(logTime(this.now), [encodeCommand(command)], 5));
+  applies(command: Command, semantics = 5): void {
+    this.learn(encodeBatch(logTime(this.now), [encodeCommand(command)], semantics));
   }
 
   /** The number of commands that are on their way to the log. */
@@ -140,4 +140,18 @@ describe("a write beyond the quota", () => {
     for (const handle of [1, 2]) replica.ask(handle, replica.command(put("a", "1"), `w${handle}`));
     expect(replica.admitted).toBe(1);
   });
+});
+
+it.each([
+  [quota - 1, 0],
+  [quota, 1],
+])("[O5] with %i bytes, the expiry of a key leads to %i compactions", (usedBytes, compactions) => {
+  const replica = new Follower(usedBytes, 8);
+  replica.applies(replica.command(put("a", "1", { ttl: 100 }), "put"), 8);
+  replica.now += 100;
+  replica.applies(replica.command(remove("a"), "meets-the-expired-key"), 8);
+  expect(replica.admitted).toBe(0);
+  replica.now += limits.store.expiredHistoryMs;
+  replica.step({ type: "wake" });
+  expect(replica.admitted).toBe(compactions);
 });

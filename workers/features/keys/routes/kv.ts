@@ -9,10 +9,16 @@ import { fields, named } from "../../../http/bodies/schemas.ts";
 import { answerWith, jsonResponse } from "../../../http/responses/responses.ts";
 import { describeCondition, isKnown, knownTags, tagOf, writeCondition } from "../../../http/conditions.ts";
 import { deletionFields, putFields, deletionToJson, putToJson } from "../entries.ts";
-import { aboutTtl, describeExpiry, ttlOf, type KeyExpiry } from "../ttl.ts";
+import { aboutKeepTtl, aboutTtl, describeExpiry, ttlOf, type KeyExpiry } from "../ttl.ts";
 import type { Query } from "../../../http/routing/query.ts";
 import { keyIn, leaseIdOf, type NamedKey } from "../../../http/routing/names.ts";
-import { invalidQuery, parsedParameter, secondsParameter, textParameter } from "../../../http/routing/parameters.ts";
+import {
+  flagParameter,
+  invalidQuery,
+  parsedParameter,
+  secondsParameter,
+  textParameter,
+} from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
@@ -46,6 +52,7 @@ const leaseParameter = parsedParameter(
   leaseNamed,
 );
 const ttlParameter = secondsParameter("ttl", aboutTtl, limits.store.leaseSecondsMin, limits.store.leaseSecondsMax);
+const keepTtlParameter = flagParameter("keepTtl", aboutKeepTtl);
 const pastOrPresent = [revisionParameter, ...consistencyParameters];
 
 const getRoute = route(
@@ -63,7 +70,7 @@ const getRoute = route(
       200: {
         about: "The value",
         type: "application/octet-stream",
-        headers: ["ETag", "Synod-Lease", ...readResponseHeaders],
+        headers: ["ETag", "Synod-Lease", "Synod-Expires", ...readResponseHeaders],
       },
       304: {
         about: "The key has not changed since the response whose `ETag` you sent in `If-None-Match`",
@@ -85,7 +92,7 @@ const putRoute = route(
     pathFirst: true,
     about: "write a value, optionally with a condition such as `If-Match`",
     permission: also(needs("path", "keys:write"), { "?lease": needs("own") }),
-    parameters: [leaseParameter, ttlParameter],
+    parameters: [leaseParameter, ttlParameter, keepTtlParameter],
     headers: ["If-Match", "If-None-Match", ...writeHeaders],
     precheck: writeCondition,
     body: { ...bytesBody(limits.requests.valueBytes), optional: true },
@@ -97,7 +104,7 @@ const putRoute = route(
       },
       201: { about: "The write has created the key", json: writtenSchema, headers: ["ETag", ...writeResponseHeaders] },
     },
-    problems: [...writeCodes, ...moveCodes, "invalid-key", "lease-not-found"],
+    problems: [...writeCodes, ...moveCodes, "invalid-key", "key-not-found", "lease-not-found"],
     example: {
       url: "/kv/greeting",
       body: "hello",
@@ -165,6 +172,10 @@ function putOf({ stored }: NamedKey, value: Uint8Array, condition: Condition, ex
 
 function expiryIn(query: Query): KeyExpiry {
   const [tie, seconds] = [query.get(leaseParameter), query.get(ttlParameter)];
+  if (query.get(keepTtlParameter) === true) {
+    if ((tie ?? seconds) !== null) throw invalidQuery("keepTtl excludes ttl and lease");
+    return { keepsLease: true };
+  }
   if (seconds === null) return tie === null ? {} : { tie };
   if (tie !== null) throw invalidQuery("ttl and lease exclude each other");
   return { ttl: ttlOf(seconds) };
@@ -200,7 +211,11 @@ async function get({ request, params, query, context }: Call<typeof getRoute>): 
   if (entry === null) throw new Problem("key-not-found", "the key does not exist", { headers });
   const etag = tagOf(entry.modRevision);
   if (isKnown(known, etag)) return new Response(null, { status: 304, headers: { ...headers, etag } });
-  const own = entry.lease === null ? { etag } : { etag, "synod-lease": entry.lease };
+  const own = {
+    etag,
+    ...(entry.lease !== null && { "synod-lease": entry.lease }),
+    ...(entry.expires !== undefined && { "synod-expires": String(entry.expires) }),
+  };
   return answerWith(entry.value as Uint8Array<ArrayBuffer>, 200, headers, own, rawBytes);
 }
 

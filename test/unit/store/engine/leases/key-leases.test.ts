@@ -3,6 +3,7 @@ import { expect, test, vi } from "vitest";
 import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { instant, leaseId } from "../../../../../src/support/brand.ts";
+import { utf8 } from "../../../../../src/support/bytes.ts";
 import {
   Driver,
   grant,
@@ -44,6 +45,36 @@ test("[E16] many expired keys delay only the commands that cover them, and no st
     const plan = driver.sql.all(`EXPLAIN QUERY PLAN ${text}`, ...bindings).map((row) => String(row["detail"]));
     for (const line of plan) expect(line, text).toMatch(text.endsWith("LIMIT 1") ? /USING COVERING INDEX/ : /^SEARCH/);
   }
+});
+
+test("[E17] a read of a large range waits only for its own expired keys", () => {
+  const driver = new Driver();
+  const fill = (prefix: string, options = {}): unknown =>
+    driver.apply(...Array.from({ length: 1000 }, (_, at) => driver.command(put(`${prefix}${at}`, "", options))));
+  for (let part = 0; part < 11; part += 1) fill(`a${part}/`);
+  for (const part of ["b", "c"]) fill(part, { ttl: 100 });
+  driver.one(put("az", "", { ttl: 200 }));
+  const awaited = (ms: number) => driver.store.expiredAmong([rangeFrom("a", "b")], driver.now + ms).map(({ id }) => id);
+  expect([awaited(100), awaited(200)]).toEqual([[], [leaseOf(driver, "az")]]);
+});
+
+test("[E15] [L9] a key that has kept its ttl still has it after a restart", () => {
+  const driver = new Driver();
+  driver.one(put("a", "1", { ttl: 100 }));
+  const lease = leaseOf(driver, "a");
+  const keeping = {
+    type: "put",
+    key: key("a"),
+    value: utf8("2"),
+    condition: { type: "always" },
+    keepsLease: true,
+  } as const;
+  expect(semanticsOf({ operation: keeping })).toBe(logSemantics.rulesOf060);
+  expect(driver.one(keeping)).toMatchObject({ version: 2 });
+  driver.reopen();
+  expect([leaseOf(driver, "a"), driver.store.keyExpiry(lease)]).toEqual([lease, driver.now + 100]);
+  driver.now += 100;
+  expect(driver.one(keeping)).toMatchObject({ why: "key-not-found" });
 });
 
 test("[E16] neither a comparison nor the branch of its failure sees an expired key", () => {

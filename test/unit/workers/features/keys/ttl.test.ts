@@ -96,3 +96,16 @@ it("[X1] tells a retry from a write with another ttl, and takes the longest ttl"
     { code: "idempotency-key-reused" },
   ]);
 });
+
+it.each<[string, (synod: Synod) => Promise<unknown>]>([
+  ["put", async (synod) => synod.put("a", "2", { keepTtl: true })],
+  ["transaction.put", async (synod) => synod.transact((one) => one.put("a", "2", { keepTtl: true }))],
+])("[E15] %s keeps the ttl that another API token has given, without reading the key", async (_, write) => {
+  const gateway = new Gateway();
+  const [root, writer] = [libraryOf(gateway.root), libraryOf(gateway.token(rule("keys", "write", "a")))];
+  await expect(write(writer)).rejects.toMatchObject({ code: "key-not-found" });
+  await root.put("a", "1", { ttl });
+  const lease = await leaseOfKey(root, "a");
+  await write(writer);
+  expect([(await root.get("a"))?.text(), await leaseOfKey(root, "a")]).toEqual(["2", lease]);
+});
