@@ -89,10 +89,10 @@ export function Keys(): VNode {
         columns={[
           ["Key", nameCell, "wide"],
           ["Lease", ({ entry }) => entry?.lease && <Code of={entry.lease} href={linkTo("leases", entry.lease)} />],
-          ["Expires", ({ entry }) => entry?.expires !== undefined && <Time at={entry.expires} />],
           ["Size", ({ entry }) => entry && bytesText(entry.size), "number"],
           ["Version", ({ entry }) => entry?.version, "number"],
           ["Mod revision", ({ entry }) => entry?.modRevision, "number"],
+          ["Expires", ({ entry }) => entry?.expires !== undefined && <Time at={entry.expires} />],
         ]}
       />
       {list.error?.status === 403 && <Readable on="keys" />}
