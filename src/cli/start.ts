@@ -28,9 +28,10 @@ export const start = command({
 The installed package takes the runtime (workerd) from SYNOD_WORKERD, from your project, or from ~/.cache/synod
 (or XDG_CACHE_HOME). It skips a project's runtime that is too old. If there is none, npm downloads it once.
 
-SYNOD_TOKEN, SYNOD_TOKEN_NEXT, SYNOD_AUDIT, SYNOD_ORIGINS, SYNOD_HOSTS and SYNOD_MASS_EXPIRY_PERCENT,
+SYNOD_TOKEN, SYNOD_TOKEN_NEXT, SYNOD_AUDIT, SYNOD_ORIGINS and SYNOD_MASS_EXPIRY_PERCENT,
 _LEAST and _HOLD_TTLS in the environment have the same meaning as in a deployment. So have SYNOD_PUBLIC_TIME,
 SYNOD_SUBREQUESTS and SYNOD_RENEWALS_WAIT, whose default here is never. Without SYNOD_TOKEN, requests need no token.
+SYNOD_HOSTS lists further host names that the server then accepts, separated by commas.
 The log goes to standard error. Exit codes: 2 a wrong flag, 1 any other error.`,
   async run({ values, switches }) {
     const { launch } = await import("../launcher/launch.ts");
