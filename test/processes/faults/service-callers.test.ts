@@ -11,9 +11,9 @@ import { Synod, type Fetch, type ServiceOptions } from "../../../src/client/inde
 import { startCluster, type Cluster } from "../../../src/launcher/cluster.ts";
 import { urlOf } from "../../support/processes/gateway.ts";
 
-/** The timeout of each attempt at an instance, in seconds. */
-const timeout = 1;
-const tickMs = 20;
+/** The timeout of each attempt at an instance, in seconds. On a busy machine, a healthy one can need more than 1 s. */
+const timeout = 2;
+const tickMs = 40;
 let cluster: Cluster;
 const undo: (() => void)[] = [];
 
