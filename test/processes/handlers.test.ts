@@ -77,7 +77,7 @@ describe.each(Object.entries(arrangements))("handlers behind %s", (handler, work
       result: "ready",
       attempts: 1,
       history: [{ state: "done" }],
-      uncounted: [{ reason: "snoozed" }],
+      uncounted: [{ reason: "snoozed" }, { reason: "snoozed" }],
     });
     expect(logged.filter((line) => line.includes(id))).toEqual([]);
   });

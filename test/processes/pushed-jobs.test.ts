@@ -70,7 +70,7 @@ describe("a pushed job", { timeout: 120_000 }, () => {
       result: "ready",
       attempts: 1,
       history: [{ state: "done" }],
-      uncounted: [{ reason: "snoozed" }],
+      uncounted: [{ reason: "snoozed" }, { reason: "snoozed" }],
     });
   });
 
