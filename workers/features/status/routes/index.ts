@@ -21,6 +21,7 @@ const formerKeys: readonly string[] = [
   "/elections/{name}",
   "/jobs/{id}?wait=",
   "/kv/{key}?revision=&lease=",
+  "/kv/{key}?revision=&lease=&ttl=",
   "/kv?prefix=&limit=&cursor=&revision=",
   "/queues/{queue}",
   "/queues/{queue}/jobs?state=&key=&limit=&cursor=&wait=",
