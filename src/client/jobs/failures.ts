@@ -4,7 +4,8 @@
 export interface JobFailure {
   /**
    * The value that the handler has thrown. An attempt can also fail although the handler has returned, for example
-   * after a timeout. This field then holds the reason for that failure.
+   * after a timeout. This field then holds the reason for that failure. If the thrown value has no `message`, the job's
+   * error is that value as JSON.
    */
   readonly error: unknown;
   /** The job's id. */
@@ -32,6 +33,7 @@ export interface JobFailure {
 /**
  * The type of the option `onFailure`. The library calls this function after each failed attempt, instead of logging the
  * failure. If the function itself throws or rejects, the library logs both the failed attempt and the function's error.
+ * That error does not affect the job.
  */
 export type FailureHook = (failure: JobFailure) => unknown;
 

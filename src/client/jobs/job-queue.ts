@@ -76,7 +76,10 @@ export interface QueueClient<Data = unknown> {
    * `push` turns push delivery off. The exception is `paused`: a paused queue stays paused if you leave it out.
    */
   put(settings: QueueSettings, options?: CallOptions): Promise<QueueSettings>;
-  /** Changes the given settings of the queue, and keeps the other settings. */
+  /**
+   * Changes the given settings of the queue, and keeps the other settings. `backoff` is replaced as a whole, so the
+   * members that you leave out get their defaults.
+   */
   update(settings: QueueSettings, options?: CallOptions): Promise<QueueSettings>;
   /** Pauses the queue, so that no further job starts. Running jobs continue. */
   pause(options?: CallOptions): Promise<QueueSettings>;

@@ -60,7 +60,8 @@ export class JobsClient<Jobs = Unchecked> extends Store {
 
   /**
    * Adds a job to a queue. The queue needs no setup.
-   * @param data Any JSON value of up to 64 KiB. The handler receives it as `job.data`.
+   * @param data Any JSON value of up to 64 KiB. The handler receives it as `job.data`. The library reads numbers as
+   * doubles, so send a 64-bit id as a string. Over HTTP and in the command, a number keeps all its digits.
    * @returns An object with the job's `id`. If you repeat a call with the same `key`, no second job is added by
    * default: the result has the first job's `id`, and `created: false`.
    * @throws {SynodError} `job-key-reused` if an existing job has the same `key`, but differs in `data`, `group` or

@@ -5,7 +5,8 @@ import type { Store } from "../keys/store.ts";
 
 /**
  * The job that a handler receives. `Data` is the type that you expect of the job's data. The library does not validate
- * the data.
+ * the data. To test a handler with a fake job, let it name the members that it uses, as in
+ * `Pick<RunningJob, "data" | "signal">`.
  */
 export interface RunningJob<Data = unknown> {
   /** The job's id, which is the same in all attempts. Pass the id to other systems as an idempotency key. */
@@ -50,7 +51,8 @@ export interface RunningJob<Data = unknown> {
   readonly store: Store;
   /**
    * Reports the job's progress as a number from 0 to 1. The optional checkpoint is any JSON value, which the next
-   * attempt receives as `job.checkpoint`. The library sends both values with the next renewal of the lease.
+   * attempt receives as `job.checkpoint`. The library sends both values with the next renewal of the lease. A
+   * checkpoint above 64 KiB makes the attempt fail.
    */
   readonly progress: (share: number, checkpoint?: unknown) => void;
   /**

@@ -21,7 +21,7 @@ import { failureMediaType, toStatusReply, type PushOutcome } from "../../wire/jo
 export interface ServeOptions {
   /**
    * The secret with which Synod signs its requests, which is the setting `push.secret` of your queues. While you change
-   * to a new secret, pass a list with the old and the new secret.
+   * to a new secret, pass a list with the old and the new secret. Elements that are not set are ignored.
    */
   readonly secret: Secrets;
   /**
@@ -46,6 +46,7 @@ export interface Served<Env, Handlers> extends HasHandlers<Handlers> {
   /**
    * The queue settings that you have passed to `serve` beside each `handler`, by the name of the queue. `serve` does
    * not send them to Synod. To apply them, call `queue.update({ ...settings, push: { url, secret } })` for each queue.
+   * At a queue's first job, `serve` warns if the stored settings differ. That check needs the permission `jobs:read`.
    */
   readonly queues: ReadonlyMap<keyof Handlers & string, QueueSettings>;
 }
@@ -53,6 +54,14 @@ export interface Served<Env, Handlers> extends HasHandlers<Handlers> {
 /**
  * Creates a `fetch` handler that runs the jobs which Synod pushes to your URL. It refuses requests that are not signed
  * with `options.secret`.
+ *
+ * For checked queue names, create the option `synod` with `new Synod<typeof handlers>`. With the type of what `serve`
+ * returns, the two types would need each other. The compiler never checks follow-up jobs, stored workflows and
+ * schedules, or calls on a handler's `synod`. With TypeScript 5.4, a handler must `await` an `enqueue` of such a client
+ * instead of returning it.
+ *
+ * To give `env` a type, annotate it in one handler, or write `satisfies JobHandlers<Env>` after the handlers. With
+ * `serve<Env>(...)` or `jobs<Env>(...)`, the client accepts any queue name and any data.
  * @param handlers An object whose keys are the names of queues. Each value is a `JobHandler` or a `QueueHandler`.
  * @param options The options, or a function that receives `env` and returns the options for each request. Use the
  * function on platforms that pass secrets in `env`, such as Cloudflare Workers.

@@ -264,7 +264,10 @@ async function beginningOf({ body }: Response, bytes: number): Promise<string> {
   return text + decoder.decode();
 }
 
-/** The report for a successful push. A body that is not JSON is kept as text. One that is too large fails the job. */
+/**
+ * The report for a successful push. An empty body gives `null`. A body that is not JSON is kept as text, and so is JSON
+ * with a repeated field or more than 64 levels. A body that is too large fails the job.
+ */
 function resultOf(text: string): AttemptUpdate {
   const tooLarge = failure(`${jobErrorPhrases.largeResult} ${limits.jobs.jobDataBytes} bytes`, false);
   if (utf8Length(text) > limits.jobs.jobDataBytes) return tooLarge;

@@ -1,7 +1,11 @@
 /**
  * Finds out why a queue and its jobs wait (SPEC J50, J51). Reads only, and a fixed number of records for each job.
  * Nobody records the requests of idle workers. But a worker that asks gets a job if one can start, so no worker has
- * asked since the queue's `claimableAt`. That holds in every region, and after every restart.
+ * asked since the queue's `claimableAt`. That holds in every region, and after every restart. It does not hold after a
+ * restore until a worker has taken a job, nor for a `local` read while no majority lets a claim through.
+ *
+ * A job shows the first reason that applies: a pause, what holds back this job, what holds back the queue, and the lack
+ * of a worker. A refusal of this job by the push URL comes directly after the pause.
  */
 import { limits } from "../../../support/limits.ts";
 import { storedQueue } from "../queues/claim-reads.ts";

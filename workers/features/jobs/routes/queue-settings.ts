@@ -94,12 +94,14 @@ export const settingsSchema = named(
       v.optional(v.nullable(rateSchema)),
     ),
     ratePerGroup: about(
-      "Limits how many attempts start in a period, for each group. By default no limit",
+      "Limits how many attempts start in a period, for each group. If you raise `jobs`, the attempts that started " +
+        "before the change stop counting. By default no limit",
       v.optional(v.nullable(rateSchema)),
     ),
     startWithin: about(
       "A job becomes `dead` if its first attempt has not started this many seconds after the job was added. " +
         "For a job with a `delay`, the time counts from the end of the delay. " +
+        "The job stays `waiting` until a worker asks for it, and becomes `dead` then. " +
         `Time in a paused queue does not count. By default \`${limits.jobs.startWithinSeconds}\` (14 days)`,
       v.optional(durationSchema(1)),
     ),
