@@ -2,6 +2,10 @@
  * Refuses writes beyond the quota before they enter the log, so that no outcome depends on the size of one replica's
  * database. A write that seems to exceed the quota first waits for a barrier, which brings the store up to date: the
  * replica may not have applied an earlier attempt, a deletion or a higher quota yet. Upholds O3 and O4.
+ *
+ * The size is that of the replica's SQLite database without its free pages. Beyond the reserve, only small commands that
+ * add nothing pass (`growth.ts`). At 9.5 GB, or 512 MB above a higher quota, even a deletion is refused if its outcome
+ * must be stored, and a restore fails. A compaction or a change of the quota is never refused.
  */
 import { leaseId, logTime, requestId, revision, type Revision } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
