@@ -48,7 +48,11 @@ export interface Inferred {
   readonly isGuess: boolean;
 }
 
-/** Infers the format of a file's ambiguous records from all records in its top-level arrays. */
+/**
+ * Infers the format of a file's ambiguous records from all records in its top-level arrays. If every value decodes from
+ * base64 to readable text, the file is Consul's. If any value is not base64, or all are plain words or numbers, the
+ * values are stored as they are. Any other file is ambiguous, and is not imported.
+ */
 export async function formatOfFile(file: AsyncIterable<readonly Scanned[]>): Promise<Inferred> {
   const told = new Set<Format>();
   const values = new Set<Kind>();

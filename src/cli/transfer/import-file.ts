@@ -1,4 +1,7 @@
-/** The file of an import. It is read several times, because all of it is checked before the first write. */
+/**
+ * The file of an import. It is read several times, because all of it is checked before the first write. That needs disk
+ * space for a copy of the file, and for each key memory for its name and about 100 bytes.
+ */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { mkdtemp, open, rm, type FileHandle } from "node:fs/promises";
