@@ -1,4 +1,8 @@
-/** What an app with Synod inside pays for each operation, at three kinds of traffic. */
+/**
+ * What an app with Synod inside pays for each operation, at three kinds of traffic. A job has 300 bytes of data. A run has
+ * three steps in a row, and the pace is that of the runs. Steps cost more under load, because Synod then stores each
+ * change of a run at once. Concurrent callers use different keys, locks and limits.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 /**
  * The monthly bill of 50 instances that each renew every 10 s. The instances really send five renewals a second, from all
- * three regions, and no gateway remembers the leader. Each case has a Synod of its own.
+ * three regions, and no gateway remembers the leader. Each case has a Synod of its own. The `ttl` is 30 s, or 20 s for a
+ * session. The counts include the later deletion of the log's entries. Each call counts as at least 50 ms awake.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

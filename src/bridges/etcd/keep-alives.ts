@@ -1,6 +1,9 @@
 /**
  * The stream `LeaseKeepAlive`. The keep-alives of all streams with the same API token share requests to Synod. A
  * keep-alive is repeated while Synod is unavailable, and responses keep their order on each stream. Upholds I5 and I20.
+ *
+ * A large fleet causes a request and a log entry in every round trip. With `SYNOD_RENEWALS_WAIT=all`, it causes about ten
+ * requests and one entry a second.
  */
 import type { Stream } from "./calls.ts";
 import { codes, failing, isTransient, RpcError } from "./errors.ts";

@@ -1,6 +1,12 @@
 /**
- * Counts the cost of one hour of active checks with constant results, by stepping the Checker's plan. The table in
- * docs/operating/cost.md is based on these numbers. test/runtime/objects/checker.test.ts verifies that the object does no more than its plan.
+ * Counts the cost of one hour of active checks with constant results, by stepping the Checker's plan. The counts in
+ * docs/internals/measurements.md are these numbers. test/runtime/objects/checker.test.ts verifies that the object does no more than its plan.
+ *
+ * Not counted here:
+ * - Each standby adds one call and one row every 10 s, or fewer if the checks run less often.
+ * - Registering a check costs one call, and two more for each standby.
+ * - A change of status costs one linearizable read and one write. Each result that it needs in a row writes one more row.
+ * - A failed run costs one row and one linearizable read if the check has `deregisterAfter`, and one more call after 250 ms.
  */
 import { expect, it } from "vitest";
 import { CheckPlan, type PlanEvent, type PlanOutcome } from "../../../../src/services/checks/check-plan.ts";
