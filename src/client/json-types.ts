@@ -1679,9 +1679,9 @@ export interface QueueSettingsJson {
   readonly ordered?: boolean;
   /** Limits how many attempts start in a period, for the whole queue. By default no limit. */
   readonly rate?: RateJson | null;
-  /** Limits how many attempts start in a period, for each group. By default no limit. */
+  /** Limits how many attempts start in a period, for each group. If you raise `jobs`, the attempts that started before the change stop counting. By default no limit. */
   readonly ratePerGroup?: RateJson | null;
-  /** A job becomes `dead` if its first attempt has not started this many seconds after the job was added. For a job with a `delay`, the time counts from the end of the delay. Time in a paused queue does not count. By default `1209600` (14 days). */
+  /** A job becomes `dead` if its first attempt has not started this many seconds after the job was added. For a job with a `delay`, the time counts from the end of the delay. The job stays `waiting` until a worker asks for it, and becomes `dead` then. Time in a paused queue does not count. By default `1209600` (14 days). */
   readonly startWithin?: number;
   /** Makes Synod send each job to a URL, so that no worker has to request jobs. */
   readonly push?: PushJson | null;
