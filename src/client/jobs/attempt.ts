@@ -88,7 +88,7 @@ export class Attempt {
   readonly #isPushed: boolean;
   readonly #owner: Owner;
   readonly #controller = new AbortController();
-  /** True once the handler was seen to check its signal, or to listen to it. */
+  /** True once the handler was seen to check its signal, or to listen to it. If the platform hides that, to take it. */
   #isSignalUsed = false;
   /** Set once the attempt is aborted. `outcome` is reported in place of what the handler returns. */
   #aborted: { readonly reason: unknown; readonly outcome: Outcome } | undefined;
@@ -130,8 +130,7 @@ export class Attempt {
     const cancelTimeout = after(this.#timeoutInMs(), () => this.#timeOut());
     let outcome: Outcome;
     this.#phase = "in-handler";
-    onUse(this.signal, () => this.#noteUse());
-    this.#watchTime();
+    onUse(this.#controller.signal, () => this.#noteUse());
     try {
       outcome = this.#outcomeOf(await handler(runningJob(this.#job, this.#leaseMs, this, this.#owner.transport)));
     } catch (error) {
@@ -191,7 +190,7 @@ export class Attempt {
 
   /** J71: true if a handler without its replica has run to its end, and Synod has not told the attempt to stop. */
   async #hasFinished({ type }: Outcome): Promise<boolean> {
-    if (this.isAborted && (this.#hasNoticed || hidesUse())) return false;
+    if (this.isAborted && this.#hasNoticed) return false;
     if (this.#announced !== undefined || (this.#stops.has("cancel") && type !== "done")) return false;
     // Only the answer to a new renewal tells a restart from a cancel.
     await this.#renewal;
@@ -200,6 +199,7 @@ export class Attempt {
   }
 
   get signal(): AbortSignal {
+    if (hidesUse()) this.#noteUse();
     return this.#controller.signal;
   }
 
@@ -472,8 +472,7 @@ export class Attempt {
 
   /** Whether timers must abort the signal at the deadline. After a `cancel` the signal has already aborted. */
   get #isWatched(): boolean {
-    const isHeeded = this.#isSignalUsed || (hidesUse() && this.#phase !== "claimed");
-    return isHeeded && this.#phase !== "ending" && !this.#isOver && !this.#stops.has("cancel");
+    return this.#isSignalUsed && this.#phase !== "ending" && !this.#isOver && !this.#stops.has("cancel");
   }
 
   #abortIfLate(): void {
@@ -518,12 +517,17 @@ function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, tran
     headers: { "if-attempt": `${job.id};${job.token}` },
     onError: ({ code }) => void (code === "attempt-lost" && attempt.fence()),
   });
-  const { signal, progress, withResult, keepResult, snooze } = attempt;
+  const { progress, withResult, keepResult, snooze } = attempt;
   const lease = leaseMs / 1000;
-  return {
-    ...{ ...job, store, signal, progress, withResult, keepResult, snooze, lease },
+  const running = {
+    ...{ ...job, store, progress, withResult, keepResult, snooze, lease },
+    get signal() {
+      return attempt.signal;
+    },
     get deadline() {
       return attempt.deadline;
     },
   };
+  // Loggers write the job as JSON. Without this function they would take `signal`, as a handler that obeys it does.
+  return Object.defineProperty(running, "toJSON", { value: () => ({ ...job, lease, deadline: attempt.deadline }) });
 }

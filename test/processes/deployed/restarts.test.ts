@@ -49,10 +49,12 @@ describe.each(sources)("an app with %s", (source) => {
     const [synod, before] = [app.client("shop-full"), (await seen()).started.length];
     const starts = async (): Promise<number> => (await seen()).started.length - before;
     const jobs = await Promise.all(Array.from({ length: 8 }, async () => synod.enqueue("obeys", 500_000)));
-    await expect.poll(starts).toBe(8);
+    const logging = await synod.enqueue("logs", 22_000);
+    await expect.poll(starts).toBe(9);
     await app.ask("/restart/shop-full");
-    await expect.poll(starts).toBe(16);
+    await expect.poll(starts).toBe(17);
     const again = { state: "running", attempts: 1, uncounted: [{ reason: "released" }] };
     for (const { id } of jobs) expect(await synod.job(id)).toMatchObject(again);
+    await expect.poll(async () => synod.job(logging.id)).toMatchObject({ history: [{ state: "done" }] });
   });
 });
