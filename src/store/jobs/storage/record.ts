@@ -132,7 +132,6 @@ const newJob: JobRecord = {
   resultBytes: 0,
   progress: null,
   errors: [],
-  uncounted: [],
   snoozed: false,
   cancelling: false,
   voidedBy: null,
@@ -142,6 +141,8 @@ const newJob: JobRecord = {
   refusalCounted: false,
   movedAt: 0,
   part: null,
+  // Last, because a replica of 0.5.0 writes it there if a restored backup has it. Replicas must store equal bytes (L3).
+  uncounted: [],
 };
 
 /** True if a worker has ever claimed the job. `attempts` alone misses attempts that the worker gave back. */

@@ -5,7 +5,7 @@ import { jobCommandCodec, semanticsOfJobCommand } from "../../../../../src/store
 import { withoutStacks, type AttemptUpdate } from "../../../../../src/store/jobs/queues/job-commands.ts";
 import { recentCounts } from "../../../../../src/store/jobs/queues/throughput.ts";
 import { stackKey } from "../../../../../src/store/jobs/storage/large-fields.ts";
-import { jobText, queueText, storedText } from "../../../../../src/store/jobs/storage/record.ts";
+import { jobText, queueText, readJob, storedText } from "../../../../../src/store/jobs/storage/record.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { NewerFormat, readableFormat } from "../../../../../src/support/storage/formats.ts";
 import { limits } from "../../../../../src/support/limits.ts";
@@ -247,4 +247,11 @@ describe("the counters of a queue", () => {
     expect(jobs.job(job).errors.at(-1)).toMatchObject({ attempt: 8, worker: "w" });
     expect(jobs.state.throughput?.total).toEqual({ added: 0, done: 0, dead: 0, failed: 1 });
   });
+});
+
+it("[L3] a restored job with uncounted attempts is stored as a replica of 0.5.0 stores it", () => {
+  const uncounted = [{ attempt: 1, at: 5, reason: "snoozed" }];
+  const part = { run: "w:1-0", step: "charge", index: 0 };
+  const changed = { ...readJob(JSON.stringify({ uncounted })), snoozed: true, part };
+  expect(jobText(changed)).toBe(JSON.stringify({ snoozed: true, part, uncounted }));
 });
