@@ -96,6 +96,9 @@ export function clockCommand({ logTime: applied }: Store, now: number): Command 
   };
 }
 
+/** The longest pause between compactions that make no room, in ms. */
+const longestPauseMs = 10 * 60_000;
+
 /**
  * O5: compacts the history through the last expiry of a key while the quota refuses writes. Nobody deletes such keys,
  * so nobody would compact them, and their values would fill the quota for the history's whole hour.
@@ -103,24 +106,41 @@ export function clockCommand({ logTime: applied }: Store, now: number): Command 
 export class ExpiredHistory {
   #through: Revision = revision(0);
   #dueAt: number | null = null;
+  /** When the first and the last compaction were proposed, since the store last had room. */
+  #proposed: { readonly first: number; readonly last: number } | null = null;
 
   /** Called after each event. @returns the command to propose, which has the same id at all replicas. */
   compaction(step: Step, store: Store): Command | null {
+    if (store.lastKeyExpiry === 0 || !hasQuota(store) || !exceeds(store, "data")) {
+      [this.#through, this.#dueAt, this.#proposed] = [revision(0), null, null];
+      return null;
+    }
     if (this.#dueAt === null) {
-      const isNew = store.lastKeyExpiry > Math.max(this.#through, store.compactedRevision);
-      if (!isNew || !hasQuota(store) || !exceeds(store, "data")) return null;
+      if (store.lastKeyExpiry <= Math.max(this.#through, store.compactedRevision)) return null;
+      if (waits(step, this.#pausedUntil)) return null;
       this.#through = store.lastKeyExpiry;
       this.#dueAt = step.now + limits.store.expiredHistoryMs;
     }
-    if (step.now < this.#dueAt) {
-      step.wakeBy(this.#dueAt);
-      return null;
-    }
+    if (waits(step, this.#dueAt)) return null;
     this.#dueAt = null;
+    this.#proposed = { first: this.#proposed?.first ?? step.now, last: step.now };
     return {
       id: requestId(`compact/${this.#through}`),
       deadline: logTime(Math.ceil(step.logNow) + limits.store.commandLifeMs),
       operation: { type: "compact", revision: this.#through },
     };
   }
+
+  /** The pauses grow while compactions make no room, because each one interrupts backups, exports and moves. */
+  get #pausedUntil(): number {
+    const { first = 0, last = 0 } = this.#proposed ?? {};
+    return last + Math.min(last - first, longestPauseMs);
+  }
+}
+
+/** True before this time. The replica is then woken at it. */
+function waits(step: Step, until: number): boolean {
+  if (step.now >= until) return false;
+  step.wakeBy(until);
+  return true;
 }

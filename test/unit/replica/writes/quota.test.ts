@@ -155,3 +155,30 @@ it.each([
   replica.step({ type: "wake" });
   expect(replica.admitted).toBe(compactions);
 });
+
+/** Lets a key expire, and waits for the watches. @returns the number of compactions that the replica has proposed. */
+function expiresKey(replica: Follower, name: string, meanwhile = (): void => undefined): number {
+  replica.applies(replica.command(put(name, "1", { ttl: 1 }), `put-${name}`), 8);
+  replica.now += 1;
+  const before = replica.admitted;
+  replica.applies(replica.command(remove(name), `remove-${name}`), 8);
+  meanwhile();
+  replica.now += limits.store.expiredHistoryMs;
+  replica.step({ type: "wake" });
+  return replica.admitted - before;
+}
+
+it("[O5] the history stays if the quota is raised before the compaction", () => {
+  const replica = new Follower(quota, 8);
+  const raise = (): void => replica.applies(replica.command({ type: "quota", bytes: 2 * quota }, "raise"), 8);
+  expect(expiresKey(replica, "a", raise)).toBe(0);
+});
+
+it("[O5] compactions that make no room become rare, so that a backup can finish", () => {
+  const replica = new Follower(quota, 8);
+  expect(["a", "b", "c"].map((name) => expiresKey(replica, name))).toEqual([1, 1, 0]);
+  replica.usedBytes = quota - 1;
+  replica.applies(replica.command(remove("g"), "has-room"), 8);
+  replica.usedBytes = quota;
+  expect(expiresKey(replica, "h")).toBe(1);
+});
