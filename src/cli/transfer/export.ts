@@ -1,17 +1,17 @@
 /** `synod export`: prints the keys of a prefix as JSON lines, all at one revision. */
 import { open, rename, rm } from "node:fs/promises";
-import { SynodError } from "../../client/index.ts";
+import { SynodError, type Synod } from "../../client/index.ts";
 import { byteString } from "../../support/bytes.ts";
 import { command } from "../command.ts";
-import { connectionFlags, connectionNotes, explained, transportOf } from "../verbs/client.ts";
+import { clientOf, connectionFlags, connectionNotes, explained, transportOf } from "../verbs/client.ts";
 import { printEach } from "../verbs/verbs.ts";
 import { CommandError } from "../../program/errors.ts";
 import { readInteger } from "../flags.ts";
 import { log } from "../../program/output.ts";
 import { clearProgress, counted, showProgress } from "../progress.ts";
 import { readFlags } from "./consul-flags.ts";
-import { lineOf } from "./records.ts";
-import { readRecords } from "./source.ts";
+import { lineOf, type KeyRecord } from "./records.ts";
+import { readEntries, readRecords } from "./source.ts";
 
 export const exportKeys = command({
   name: "export",
@@ -30,7 +30,7 @@ To save jobs, services and all else, use synod backup.
 ${connectionNotes}`,
   run: async ({ values, switches, words: [prefix = values.prefix ?? ""] }) =>
     explained(async () => {
-      const transport = transportOf(values);
+      const [synod, transport] = [clientOf(values), transportOf(values)];
       const { revision, pages } = await readRecords(transport, prefix, readInteger("--revision", values.revision, 1));
       const flags = await readFlags(transport, prefix, revision).catch(withoutFlags);
       const { output } = values;
@@ -41,7 +41,8 @@ ${connectionNotes}`,
           count += records.length;
           if (isDry || output !== undefined || !process.stdout.isTTY) showProgress(`read ${counted(count, "key")}`);
           if (isDry) continue;
-          yield records.map((one) => lineOf({ ...one, consulFlags: flags.get(byteString(one.key)) })).join("");
+          const timed = await withExpiries(synod, records);
+          yield timed.map((one) => lineOf({ ...one, consulFlags: flags.get(byteString(one.key)) })).join("");
         }
         isComplete = true;
       }
@@ -52,6 +53,15 @@ ${connectionNotes}`,
       return 0;
     }),
 });
+
+/** E19: a key whose ttl was replaced after the export's revision is listed without `expires`. It gets its present one. */
+async function withExpiries(synod: Synod, records: readonly KeyRecord[]): Promise<readonly KeyRecord[]> {
+  const unknown = records.filter(({ lease, expires }) => lease !== undefined && expires === undefined);
+  const present = new Map<KeyRecord, number | undefined>();
+  for await (const found of readEntries(synod, unknown))
+    for (const [record, entry] of found) present.set(record, entry?.expires);
+  return records.map((record) => ({ ...record, expires: record.expires ?? present.get(record) }));
+}
 
 function withoutFlags(error: unknown): ReadonlyMap<string, string> {
   if (!SynodError.is(error, "not-found")) throw error;

@@ -134,6 +134,14 @@ it("an import that stops says how far it came, and a failed export keeps the ear
   expect(readdirSync(directory).filter((name) => name.endsWith(".partial"))).toEqual([]);
 }, 60_000);
 
+it("[E19] a key whose ttl was replaced after the export's revision has its present time of expiry", async () => {
+  const client = clientIn("renewed");
+  const { revision } = await client.put("session", "1", { ttl: 600 });
+  await client.put("session", "2", { ttl: 900 });
+  const { stdout } = await run(["export", "--revision", String(revision), "--namespace", "renewed"]);
+  expect(JSON.parse(stdout)).toMatchObject({ value: "1", expires: (await client.get("session"))?.expires });
+});
+
 it("[E19] a key keeps its time of expiry, and an expired key is left out", async () => {
   await consul("timed", "session?flags=5", "0");
   await clientIn("timed").put("session", "1", { ttl: 2_592_000 });
