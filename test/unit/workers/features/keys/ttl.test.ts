@@ -109,3 +109,18 @@ it.each<[string, (synod: Synod) => Promise<unknown>]>([
   await write(writer);
   expect([(await root.get("a"))?.text(), await leaseOfKey(root, "a")]).toEqual(["2", lease]);
 });
+
+it("[X1] tells a retry from a write that keeps the ttl", async () => {
+  const { root } = new Gateway();
+  const request = { body: "1", headers: { "idempotency-key": "k" } };
+  await root.open("PUT /kv/a", request);
+  expect(await (await root.open("PUT /kv/a?keepTtl=true", request)).text()).toContain("idempotency-key-reused");
+});
+
+it("[E17] a token for one prefix may send the reads of `transact`, which write nothing", async () => {
+  const gateway = new Gateway();
+  const { revision } = await libraryOf(gateway.root).put("a/2", "1", { ttl });
+  const reader = libraryOf(gateway.token(rule("keys", "read", "a/")));
+  const read = await reader.transact(async (one) => [await one.get("a/1"), await one.get("a/2"), await one.list("a/")]);
+  expect(read).toMatchObject([null, { revision }, [{ revision }]]);
+});
