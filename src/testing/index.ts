@@ -16,7 +16,7 @@ const beside = (name: string): string => fileURLToPath(new URL(name, import.meta
 const asyncDispose: typeof Symbol.asyncDispose = Symbol.asyncDispose ?? Symbol.for("Symbol.asyncDispose");
 
 /** Tests install their mocks after their imports. */
-const { fetch: unmockedFetch, setTimeout: unmockedTimeout } = globalThis;
+const unmockedTimeout = setTimeout;
 
 const ifMocked = "If the test mocks fetch, the mock must pass on the requests to this address";
 const ifStopped = "The test has stopped this Synod. Call close() on your app's client, or the process cannot end";
@@ -43,7 +43,7 @@ export async function startSynod(): Promise<TestSynod> {
   // A test that forgets `stop` must still end. The keeper then ends the runtime.
   for (const handle of handlesOf(server)) handle?.unref();
   setTestAdvice(server.url, ifMocked);
-  const synod = new Synod(server.url, { fetch: unmockedFetch, share: true });
+  const synod = new Synod(server.url);
   let stopped: Promise<void> | null = null;
 
   async function control(action: "advance" | "reset", body: object): Promise<void> {

@@ -4,7 +4,7 @@ import type { Synod } from "../client/index.ts";
 export interface TestSynod extends AsyncDisposable {
   /** The address on 127.0.0.1, for the clients of your app. */
   readonly url: string;
-  /** A client that does not use a mock of `fetch`. `stop` closes it. */
+  /** A client. `stop` closes it. */
   readonly synod: Synod;
   /**
    * Skips time for Synod, but not for this process. Resolves when everything that became due has been applied, and the
@@ -16,7 +16,8 @@ export interface TestSynod extends AsyncDisposable {
    * Deletes the data of all namespaces. The address stays, and workers keep running.
    * @param options `now` is the time at which the clock starts, such as `"2030-01-31T09:00:00Z"`. Default: the real time.
    */
-  readonly reset: (options?: { readonly now?: Date | string | number | undefined }) => Promise<void>;
+  // `object` lets a test runner pass its context, as in `beforeEach(reset)`.
+  readonly reset: (options?: object & { readonly now?: Date | string | number | undefined }) => Promise<void>;
   /** Ends Synod and deletes its files. That also happens when this process ends in any way. */
   readonly stop: () => Promise<void>;
 }

@@ -50,7 +50,7 @@ describe("startSynod", () => {
     test = await ((await import(join(dist, "testing.js"))) as { startSynod: typeof startSynod }).startSynod();
     synod = new Synod(test.url, { timeout: 120 });
   });
-  beforeEach(async () => test.reset());
+  beforeEach(async (context) => test.reset(context));
   afterAll(async () => {
     synod.close();
     await test.stop();
@@ -132,16 +132,38 @@ describe("startSynod", () => {
     onTestFinished(() => void vi.unstubAllGlobals());
     await test.reset({ now: "2020-01-01T00:00:00Z" });
     await test.advance(3 * day * 1000);
-    expect(new Date((await test.synod.now()).latest).getUTCFullYear()).toBe(2028);
     expect(warnings()).toContain("3000 days: did you mean 259200?");
-    await expect(new Synod(test.url).get("key")).rejects.toThrow("the mock must pass on");
+    await expect(test.synod.get("key")).rejects.toThrow("the mock must pass on");
     await expect(test.reset({ now: "soon" })).rejects.toThrow("now must be a time");
+    vi.unstubAllGlobals();
+    expect(new Date((await test.synod.now()).latest).getUTCFullYear()).toBe(2028);
   });
 
-  it("throws if jobs are left undone under fake timers", async () => {
-    await synod.enqueue("unserved", {});
-    vi.useFakeTimers({ toFake: ["setTimeout"] });
-    await expect(test.advance(0).finally(() => vi.useRealTimers())).rejects.toThrow("fake timers are on");
+  it("throws under fake timers if a worker's jobs are left undone, but not for a queue without one", async () => {
+    async function advanceWithFakeTimers(): Promise<void> {
+      vi.useFakeTimers({ toFake: ["setTimeout"] });
+      await test.advance(0).finally(() => vi.useRealTimers());
+    }
+    const { id } = await synod.enqueue("served", {});
+    await advanceWithFakeTimers();
+    const worker = synod.work("served", () => undefined);
+    await synod.job(id, { wait: 60 });
+    await worker.stop();
+    await test.reset();
+    await synod.enqueue("served", {});
+    await expect(advanceWithFakeTimers()).rejects.toThrow("fake timers are on");
+  });
+
+  it("waits for the delivery of a pushed job beyond `wait`", async () => {
+    const server = createServer((_, response) => void setTimeout(() => response.end(), 500)).listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+    await synod.queue("hook").update({ attempts: 1, push: { url, secret: `whsec_${"abcd".repeat(11)}` } });
+    const { id } = await synod.enqueue("hook", {}, { delay: 600 });
+    const warnings = spyOnWarnings();
+    await test.advance(day, { wait: 0.1 });
+    expect([(await synod.job(id)).state, warnings()]).toEqual(["done", ""]);
   });
 
   it("ends a refusal for a client that does not see the call of advance", async () => {

@@ -5,10 +5,10 @@ import { beginTestEpoch } from "../../src/support/test-hooks.ts";
 import { agendaOf, type Agenda } from "./agenda.ts";
 import { realNow, requireOwnClock, skip } from "./clock.ts";
 import { liveInstances, type Instance } from "./objects.ts";
-import { expectsRenewal, expectsWorker, hadWorker } from "./workers.ts";
+import { everHadWorker, expectsRenewal, expectsWorker, hadWorker } from "./workers.ts";
 
 const pollMs = 3;
-/** How long Synod's own work may take at least, however short the wait for handlers is. */
+/** How long Synod's own work may take after the wait for handlers. The delivery of a job is such work. */
 const ownWorkMs = 10_000;
 const mostSeconds = 10 * 366 * 86_400;
 
@@ -46,7 +46,7 @@ export async function advance(seconds: number, given: number | undefined, warn: 
 }
 
 const hasWork = ({ queues, unrenewed }: Agenda): boolean =>
-  unrenewed.length > 0 || queues.some(({ isReady, isRunning }) => isReady || isRunning);
+  unrenewed.length > 0 || queues.some(({ name, isReady, isRunning }) => isRunning || (isReady && everHadWorker(name)));
 
 /** Sends the renewals that the owners would have sent in the skipped time. Must be called inside the object. */
 function renew({ observed }: Instance, leases: readonly LeaseId[]): void {
@@ -101,18 +101,16 @@ class Settling {
       ].includes(true);
       if (isWorking) workedAt = realNow();
       const isDue = agendas.some(({ hasDueTimer, hasDueLease }) => hasDueTimer || (isLast && hasDueLease));
-      // The delivery to a late handler may never finish.
-      const isUnfinished = late.length === 0 && liveInstances().some(({ unfinished }) => unfinished.size > 0);
       const isBusy =
-        isDue || isUnfinished || liveInstances().some(({ alarmAt }) => (alarmAt ?? Infinity) <= Date.now());
+        isDue || liveInstances().some((one) => one.unfinished.size > 0 || (one.alarmAt ?? Infinity) <= Date.now());
       const slots = isWorking || isBusy ? null : agendas.map(({ slot }) => slot).join();
-      // The traffic of a busy client never ends.
+      // The delivery to a handler that hangs never finishes, and neither does the traffic of a busy client.
       if ((slots !== null && slots === idleSlots) || realNow() - workedAt > ownWorkMs) {
         for (const { unfinished } of liveInstances()) unfinished.clear();
         if (isDue) this.#warnOnce(`Synod has not finished its due work within ${ownWorkMs / 1000} real seconds`);
         for (const { name, isReady, isRunning } of queues)
           if (isReady && !isRunning && hadWorker(name))
-            this.#warnOnce(`the worker of the queue ${shortName(name)} has stopped, so time moves on without its jobs`);
+            this.#warnOnce(`the worker of the queue ${shortName(name)} takes no jobs, so time moves on without them`);
         if (this.#waitMs > 0) for (const { name } of late) this.#warnOnce(lateText(name, this.#waitMs / 1000));
         return agendas;
       }

@@ -11,13 +11,15 @@ const firstClaimMs = 300;
 /** By queue or lease: until when its process is awaited, in real time. Each claim ends the wait. */
 const awaitedUntil = new Map<string, number>();
 
-const claimed = new Set<string>();
+/** By queue with a claim: whether one came since the last reset. */
+const claimed = new Map<string, boolean>();
 
-export const hadWorker = (name: string): boolean => claimed.has(name);
+export const hadWorker = (name: string): boolean => claimed.get(name) === true;
+export const everHadWorker = (name: string): boolean => claimed.has(name);
 
 export function forgetWorkers(): void {
   awaitedUntil.clear();
-  claimed.clear();
+  for (const name of claimed.keys()) claimed.set(name, false);
 }
 
 export function noteWorkers(executor: ReplicaExecutor): void {
@@ -25,7 +27,7 @@ export function noteWorkers(executor: ReplicaExecutor): void {
   executor.request = (address, eventOf, answer) => {
     const event = eventOf(0);
     for (const queue of event.type === "client" ? claimedIn(event.request) : []) {
-      claimed.add(`${address.namespace}/${queue}`);
+      claimed.set(`${address.namespace}/${queue}`, true);
       awaitedUntil.delete(`${address.namespace}/${queue}`);
     }
     request(address, eventOf, answer);
