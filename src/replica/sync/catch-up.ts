@@ -110,6 +110,7 @@ export class CatchUp {
   /**
    * L27: deletes the old rows to make room for the snapshot, but only if a majority of replicas without this one has
    * applied more. Otherwise the rows are still needed: the acceptors may have deleted votes, relying on this copy.
+   * If the load then fails, the replica is empty until its next try, and a `local` read may miss existing keys.
    */
   #makeRoom(before: Slot): void {
     if (this.#peers.isOutrun(before)) this.#store.makeRoom();

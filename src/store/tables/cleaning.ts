@@ -51,7 +51,9 @@ function keepOutcomes({ history, outcomes }: StoreTables, batch: Slot, { stamp: 
 }
 
 /**
- * Frees space early: deletes a bounded number of rows that no read needs.
+ * Frees space early: deletes a bounded number of rows that no read needs. That includes the batch of the compacted
+ * revision itself, which is otherwise kept. A watch from that revision then gets `revision-compacted`, and so does a
+ * read at it after the next change.
  * @param keptMs batches of this last span of log time stay, for peers that have not received them yet.
  * @returns true if another step may delete more.
  */

@@ -2,7 +2,10 @@
 import { KiB, MiB } from "./sizes.ts";
 
 export const digestLimits = {
-  /** Replicas compare the hashes of one page of their rows each time the log has grown by this many slots (entries). */
+  /**
+   * Replicas compare the hashes of one page of their rows each time the log has grown by this many slots (entries).
+   * A comparison writes at most one row in each region.
+   */
   digestSlots: 32,
   /** The rows of each table in that page, and the bytes of its keys and values. Hashing them takes a few ms. */
   digestPageRows: 256,
