@@ -65,7 +65,7 @@ const localTopLevels: readonly string[] = [
 const privateRanges: readonly string[] = ["loopback", "private", "carrierGradeNat", "uniqueLocal"];
 
 const howToAllow =
-  "`npm start` and `npm run cluster` allow it with --checks private, and a deployment with SYNOD_CHECK_PRIVATE";
+  "`synod start`, `npm start` and `npm run cluster` allow it with --checks private, and a deployment with SYNOD_CHECK_PRIVATE";
 
 /** @returns why this check must not be run, or null. Always null for a check that makes no connection. */
 export const checkTarget = (definition: CheckDefinition | Http, allowed: Allowed): string | null =>
