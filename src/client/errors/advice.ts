@@ -19,7 +19,7 @@ const adviceByCode: Readonly<Partial<Record<ErrorCode, string>>> = {
   "instance-not-found": "`synod services NAME --health any` shows the instances of a service, and their health",
   "revision-compacted": "Read the current state instead. A watch does that with { relist: true }",
   "too-many-keys": "Use a longer prefix, or `pages`",
-  "quota-exceeded": "`synod quota` shows and raises the limit",
+  "quota-exceeded": "Delete data and run `synod compact`, or raise the limit with `synod quota`",
   "not-found": wrongPath,
   "method-not-allowed": wrongPath,
   forbidden: "Pass a `token` with this permission. `synod token create` makes one",
