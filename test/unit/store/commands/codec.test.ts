@@ -147,7 +147,7 @@ describe("commands and batches", () => {
     ['["i",5,0,0,["e","L",1],["lq",0]]', "token 0"],
     ['["i",5,0,0,["e","L",1],["",1]]', "guard without a queue"],
     ['["i",5,0,0,["e","L",1],["lq",1,2]]', "guard of an unknown kind"],
-    ['["i",5,0,0,["p","ka","t",-1,"",0]]', "tied to no name"],
+    ['["i",5,0,0,["p","ka","t",-1,true,0]]', "a tie that is no name"],
     ['["i",5,0,0,["g","L"]]', "grant too short"],
     ['["i",5,0,0,["g","",1]]', "grant without a name"],
     ['["i",5,0,0,["g","L",0]]', "granted for no time"],
