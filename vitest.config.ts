@@ -130,6 +130,7 @@ export default defineConfig({
           include: ["test/{linearizability,model,property,sim,time}/**/*.test.ts"],
           // How long they compute is the machine's business.
           testTimeout: 3_600_000,
+          hookTimeout: 3_600_000,
           isolate: false,
           sequence: { groupOrder: 2 },
         },
