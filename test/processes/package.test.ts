@@ -94,7 +94,9 @@ describe("the package", () => {
   });
 
   it("has a client that needs no platform's modules", () => {
-    const imports = readFileSync(join(installed, "dist/index.js"), "utf8").match(/\bimport\b|"(node|cloudflare):/g);
+    // The client works without a module that it looks up in this way, and bundlers ignore the call.
+    const code = readFileSync(join(installed, "dist/index.js"), "utf8").replaceAll('?.getBuiltinModule?.("', "");
+    const imports = code.match(/\bimport\b|"(node|cloudflare):/g);
     expect(imports).toBeNull();
     expect(run("node", "--eval", 'import("synod").then((synod) => console.log(typeof synod.Synod))')).toBe(
       "function\n",
