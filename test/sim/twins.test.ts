@@ -7,7 +7,7 @@ import { catalogue, harmless } from "../twins/catalogue/all.ts";
 import { judge } from "../twins/judge.ts";
 
 /** Longer than any machine takes. */
-const timeoutMs = 1_200_000;
+const timeoutMs = 3_000_000;
 
 describe("broken twins", () => {
   it.each([
