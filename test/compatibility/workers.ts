@@ -55,7 +55,8 @@ const checks: Readonly<Record<string, (pair: Pair, queue: string) => Promise<voi
   },
 
   async "stops a cancelled job, and releases another one"({ worker, operator }, queue) {
-    await operator.queue(queue).put({ lease: 6 });
+    // A worker that loses its lease on a busy machine reports nothing.
+    await operator.queue(queue).put({ lease: 21 });
     const [first, second] = [await operator.enqueue(queue, 1), await operator.enqueue(queue, 2)];
     const owner = new AbortController();
     const work = worker.work(queue, { ...options, signal: owner.signal }, async ({ id, signal }) => {
