@@ -76,7 +76,13 @@ export function jobs<Env, Handlers extends JobHandlers<Env>>(
         const { binding, token } = synod(env, ctx);
         // W2: the handler's requests continue the chain of calls that has brought the job.
         const headers = { "cf-ew-via": String(Math.max(0, limits.log.chainInvocations - hops)) };
-        return new Synod(binding, { token, namespace, headers, near: { cf } });
+        return new Synod(binding, {
+          token,
+          namespace,
+          headers,
+          near: { cf },
+          waitUntil: (work) => ctx.waitUntil(work),
+        });
       };
       const push = JSON.parse(body) as Push;
       const app = {

@@ -2,7 +2,7 @@
  * The module `synod/worker`: Synod in a user's own Worker. The class names are part of every deployment's storage and
  * must never change. The types for users are in `scripts/package/worker.d.ts`.
  */
-import { withDeployment } from "../src/client/transport/binding.ts";
+import { withDeployment, withWaitUntil } from "../src/client/transport/binding.ts";
 import { noteHandlers, ownJobsAdvice } from "./adapters/handler-sources.ts";
 import type { Bindings } from "./bindings.ts";
 import { complete, type Given } from "./defaults.ts";
@@ -101,7 +101,9 @@ export function local(
   env: Given,
   ctx: Context,
 ): { readonly fetch: (url: string, init?: RequestInit) => Promise<Response> } {
-  return withDeployment(env, { fetch: async (url, init) => respond(new Request(url, init), env, ctx, withoutToken) });
+  const fetch = async (url: string, init?: RequestInit): Promise<Response> =>
+    respond(new Request(url, init), env, ctx, withoutToken);
+  return withWaitUntil((work) => ctx.waitUntil(work), withDeployment(env, { fetch }));
 }
 
 /** Like `jobs` of `synod/jobs`, but by default the handlers call the gateway in this Worker. */

@@ -50,7 +50,7 @@ import { startClock, type RunningClock } from "./running-clock.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
 import { Service, type ServiceOptions } from "./services/service.ts";
-import { deploymentOf, locationOf, nearRule, treatsCallersAlike } from "./transport/binding.ts";
+import { deploymentOf, locationOf, nearRule, treatsCallersAlike, waitUntilOf } from "./transport/binding.ts";
 import type { StatusShown } from "./status.ts";
 import { Stream } from "./transport/stream.ts";
 import { segment, Transport, type Fetch } from "./transport/transport.ts";
@@ -94,6 +94,12 @@ export interface SynodOptions {
    * binding go to the first of Synod's regions.
    */
   readonly near?: globalThis.Request | { readonly cf?: unknown } | undefined;
+  /**
+   * Lets the refresh of a service's instances go on after a Worker has responded, so that no request waits for it while
+   * Synod is slow. Pass `(work) => ctx.waitUntil(work)`. You do not need this option with `local`, or in a Worker with
+   * Node.js compatibility.
+   */
+  readonly waitUntil?: ((work: Promise<unknown>) => void) | undefined;
 }
 
 /** The address together with the options of the constructor, for `new Synod({ url, token })`. */
@@ -533,6 +539,8 @@ function transportTo(target: string | URL | Binding, given: SynodOptions): Trans
     headers: secret(is.strings),
     share: is.boolean,
     near: nearRule,
+    // A program's configuration may serve as the options, and have its own `waitUntil`. So a wrong one only warns.
+    waitUntil: ["a function", () => true] as const,
   };
   const options = knownOptions("Synod", given, rules);
   if (target instanceof URL) return new Transport(target.href, options);
@@ -542,9 +550,9 @@ function transportTo(target: string | URL | Binding, given: SynodOptions): Trans
       "the binding has no fetch: pass an address, { url, token }, local(env, ctx), or a service binding such as env.SYNOD",
     );
   const isAlike = treatsCallersAlike(target);
-  const { share = isAlike } = options;
+  const { share = isAlike, waitUntil = waitUntilOf(target) } = options;
   const binding = isAlike || share ? deploymentOf(target) : undefined;
   const location = locationOf(options.near);
   const fetch: Fetch = async (url, init) => target.fetch(url, { ...init, ...location });
-  return new Transport(bindingUrl, { ...options, share, binding, fetch });
+  return new Transport(bindingUrl, { ...options, share, waitUntil, binding, fetch });
 }

@@ -7,6 +7,7 @@ import type { Bindings } from "../../workers/bindings.ts";
 import { configOf } from "../../workers/config.ts";
 import { complete, type Given } from "../../workers/defaults.ts";
 import handler, { local, under } from "../../workers/package.ts";
+import { hideBuiltinModules } from "./without-node.ts";
 
 const { ACCEPTOR, REPLICA, CLOCK, CHECKER } = env as unknown as Bindings;
 const declared = { Acceptor: ACCEPTOR, Replica: REPLICA, Clock: CLOCK, Checker: CHECKER };
@@ -91,4 +92,14 @@ it("the status names a missing compatibility flag", async () => {
   });
   onTestFinished(() => void vi.unstubAllGlobals());
   expect(await aboutFlags()).toEqual([expect.stringContaining('add "enable_request_signal"')]);
+});
+
+it("[S16] local gives its client waitUntil, for a Worker without Node.js compatibility", async () => {
+  hideBuiltinModules();
+  const ctx = createExecutionContext();
+  const waitUntil = vi.spyOn(ctx, "waitUntil");
+  const instances = new Synod(local(env as unknown as Given, ctx)).service("web").instances();
+  // The gateway has no request yet, so this call is the client's.
+  expect(waitUntil).toHaveBeenCalledTimes(1);
+  expect(await instances).toEqual([]);
 });

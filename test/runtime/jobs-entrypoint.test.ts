@@ -1,10 +1,11 @@
 /** `jobs()` of `synod/worker` without a replica. `test/processes/handlers.test.ts` has both. */
 import { createExecutionContext } from "cloudflare:test";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { Binding, JobHandler } from "../../src/client/index.ts";
 import type { StatusReply } from "../../src/wire/job-outcome.ts";
 import type { JobsEntrypoint } from "../../workers/adapters/port.ts";
 import { jobs } from "../../workers/jobs.ts";
+import { hideBuiltinModules } from "./without-node.ts";
 
 const handler = (): null => null;
 /** The bodies that handlers' clients have sent. */
@@ -63,4 +64,18 @@ it("[J71] a handler whose replica is gone learns of a cancel through its own cli
     });
   expect(await statusOf(untilStopped, "shop-1", async () => connection.promise)).toBe(500);
   expect(sent).toContainEqual(expect.stringContaining('"released":true'));
+});
+
+it("[S16] a handler's client gives its refreshes to waitUntil, also without Node.js compatibility", async () => {
+  hideBuiltinModules();
+  const ctx = createExecutionContext();
+  const waitUntil = vi.spyOn(ctx, "waitUntil");
+  const registry: Binding = { fetch: async () => Response.json({ index: 1, revision: 1, instances: [] }) };
+  const mail: JobHandler = async (_job, _env, client) => client.service("web").instances();
+  const Jobs = jobs({ mail }, { synod: () => ({ binding: registry }) });
+  const body = JSON.stringify({ id: "mail:2-0", token: 3, attempt: 1, data: null, checkpoint: null });
+  const entrypoint = new Jobs(ctx, {}) as unknown as JobsEntrypoint;
+  const reply = await entrypoint.run({ namespace: "default", body, hops: 3 }, async () => new Promise(() => undefined));
+  // One call is for the attempt itself.
+  expect([reply, waitUntil.mock.calls.length]).toMatchObject([{ status: 200 }, 2]);
 });

@@ -13,9 +13,13 @@ export class Lifetime {
 
   /** @returns a function that unregisters `end`. @throws {SynodError} when the client is closed. */
   add(end: (reason: unknown) => void): () => void {
-    if (this.#reason !== null) throw this.#reason;
+    this.throwIfClosed();
     this.#endings.add(end);
     return () => this.#endings.delete(end);
+  }
+
+  throwIfClosed(): void {
+    if (this.#reason !== null) throw this.#reason;
   }
 
   close(what: string, advice?: string): void {

@@ -5,9 +5,9 @@
 import { SynodError } from "../error.ts";
 import { warnOfFailure } from "../errors/warning.ts";
 import type { InstanceJson, LookupJson } from "../json-types.ts";
-import { after, limited, withResolvers } from "../lifetime/limited.ts";
+import { after, Lifetime, limited, withResolvers } from "../lifetime/limited.ts";
 import { hasNextFetch } from "../transport/next-js.ts";
-import { isInWorker, workerWaitUntil } from "../transport/runtime.ts";
+import { isInWorker, keepRunning } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
 import { lookUp, withParameters, type Lookup, type Reading } from "./lookup.ts";
 
@@ -17,6 +17,8 @@ interface Refresh {
   readonly transport: Transport;
   /** When its request was sent. Infinity until then. */
   sentAt: number;
+  /** False if the platform may stop the refresh with the request that began it. */
+  outlastsRequest: boolean;
   /** Settles when the refresh has ended, or when it is late and there is an earlier list. */
   readonly result: Promise<Instances>;
 }
@@ -26,18 +28,14 @@ const lateMs = 1_000;
 
 export const isOutage = (error: unknown): boolean => SynodError.is(error) && error.retryable;
 
-/** Whether a refresh may stop with the request that began it. */
-const endsWithRequest = (): boolean => hasNextFetch() || (isInWorker() && workerWaitUntil() === undefined);
-
-const untilAborted = async <Result>(
-  { lifetime }: Transport,
-  signal: AbortSignal | undefined,
-  work: () => Promise<Result>,
-): Promise<Result> => limited({ lifetime, signal, ms: Infinity, late: () => undefined }, work);
+const untilAborted = async <Result>({ lifetime, signal }: Reading, work: () => Promise<Result>): Promise<Result> =>
+  limited({ lifetime, signal, ms: Infinity, late: () => undefined }, work);
 
 export class InstanceList {
   /** Equal for lists that can replace each other. */
   readonly key: string;
+  /** True once `fetch` has used the list. In a Worker, the clients of other requests then use it too. */
+  isShared = false;
   readonly #name: string;
   readonly #lookup: Lookup;
   readonly #maxAgeMs: number;
@@ -65,7 +63,9 @@ export class InstanceList {
   async current(transport: Transport, signal: AbortSignal | undefined): Promise<Instances> {
     const [known, now] = [this.#known, performance.now()];
     if (known !== null && now < this.#dueAt) return known.instances;
+    const { lifetime } = transport;
     signal?.throwIfAborted();
+    lifetime.throwIfClosed();
     const isSlow = known !== null && now < this.#slowUntil;
     // In a Worker or Next.js, no request waits for the refresh of another one (G14), or relies on its end.
     const isAlone = isInWorker() || hasNextFetch();
@@ -75,9 +75,9 @@ export class InstanceList {
       refresh = this.#begin(transport);
       if (isSlow) this.#dueAt = now + this.#maxAgeMs;
     }
-    if (isSlow && !endsWithRequest()) return known.instances;
+    if (isSlow && refresh.outlastsRequest) return known.instances;
     const { result } = refresh;
-    return untilAborted(transport, signal, async () => result);
+    return untilAborted({ lifetime, signal }, async () => result);
   }
 
   /** Makes the next call wait for a refresh, even if Synod has been slow. */
@@ -93,9 +93,12 @@ export class InstanceList {
   async read(transport: Transport, reading: Reading, patienceMs = lateMs): Promise<LookupJson> {
     const isStrict = this.#maxAgeMs === 0 || this.#lookup.parameters["consistency"] !== undefined;
     const mayBeLocal = this.#isInDoubt && !isStrict && reading.index === undefined;
+    const before = this.#known;
     const found = await (mayBeLocal
       ? this.#readExactOrLocal(transport, reading, patienceMs)
       : this.#readExact(transport, reading));
+    // Another lookup may have overtaken this one. Otherwise a lower revision counts, because a restore can cause it.
+    if (this.#known !== before && (this.#known?.revision ?? 0) > found.revision) return found;
     this.#known = found;
     this.#dueAt = transport.isTested ? -Infinity : performance.now() + this.#maxAgeMs;
     return found;
@@ -118,20 +121,21 @@ export class InstanceList {
   }
 
   /** Also asks the nearest region if the lookup is late or finds no majority. The first list that arrives counts. */
-  async #readExactOrLocal(transport: Transport, { signal }: Reading, patienceMs: number): Promise<LookupJson> {
+  async #readExactOrLocal(transport: Transport, reading: Reading, patienceMs: number): Promise<LookupJson> {
     const ended = new AbortController();
+    const own = { ...reading, signal: ended.signal };
     const { promise: wanted, resolve: wantLocal } = withResolvers<void>();
     const cancel = after(Math.min(patienceMs, transport.timeoutMs / 2), wantLocal);
     const race = async (): Promise<LookupJson> => {
-      const local = wanted.then(async () => this.#readLocal(transport, { signal: ended.signal }));
-      const exact = this.#readExact(transport, { signal: ended.signal }).catch(async (error: unknown) => {
+      const local = wanted.then(async () => this.#readLocal(transport, own));
+      const exact = this.#readExact(transport, own).catch(async (error: unknown) => {
         if (!SynodError.is(error, "no-quorum")) throw error;
         wantLocal();
         return local;
       });
       return Promise.race([exact, local.catch(async () => exact)]);
     };
-    return untilAborted(transport, signal, race).finally(() => {
+    return untilAborted(reading, race).finally(() => {
       cancel();
       ended.abort();
     });
@@ -141,12 +145,13 @@ export class InstanceList {
     const { promise: result, resolve, reject } = withResolvers<Instances>();
     // Nobody may be waiting.
     result.catch(() => undefined);
-    const refresh = (this.#refresh = { transport, sentAt: Infinity, result });
+    const refresh: Refresh = { transport, sentAt: Infinity, outlastsRequest: false, result };
+    this.#refresh = refresh;
     // The calls that begin before the next microtask get a list that is newer than each of them.
     const running = Promise.resolve()
       .then(async () => this.#run(refresh, resolve))
       .catch(reject);
-    workerWaitUntil()?.(running);
+    refresh.outlastsRequest = keepRunning(running, transport.waitUntil);
     return refresh;
   }
 
@@ -161,14 +166,16 @@ export class InstanceList {
       give(this.#known.instances);
     };
     // If a Worker stops a late refresh, the next one gets more time. Otherwise the list would never change.
-    const waitMs = this.#isInDoubt && isInWorker() && endsWithRequest() ? 2 * lateMs : lateMs;
+    const waitMs = this.#isInDoubt && !refresh.outlastsRequest ? 2 * lateMs : lateMs;
     const cancel = after(waitMs, () => {
       this.#slowUntil = performance.now() + transport.timeoutMs;
       giveKnown(transport.late(waitMs));
     });
+    // A Worker may close its client after each request, but later requests need this refresh.
+    const lifetime = this.isShared && isInWorker() ? new Lifetime() : transport.lifetime;
     let isSlow = false;
     try {
-      give((await this.read(transport, {})).instances);
+      give((await this.read(transport, { lifetime })).instances);
       isSlow = performance.now() - refresh.sentAt >= lateMs;
     } catch (error) {
       isSlow = this.#known !== null && isOutage(error);

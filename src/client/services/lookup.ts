@@ -1,5 +1,6 @@
 /** Reads all instances that match a lookup, also if they do not fit into one response. */
 import type { InstanceJson, LookupJson } from "../json-types.ts";
+import type { Lifetime } from "../lifetime/limited.ts";
 import { pagesOf } from "../transport/reads.ts";
 import type { Transport } from "../transport/transport.ts";
 
@@ -13,6 +14,8 @@ export interface Lookup {
 }
 
 export interface Reading {
+  /** Closing it ends the lookup. */
+  readonly lifetime: Lifetime;
   readonly signal?: AbortSignal | undefined;
   /** The `index` of an earlier result. The lookup then waits for a change. */
   readonly index?: number | undefined;
@@ -26,14 +29,16 @@ export const withParameters = ({ path, parameters }: Lookup, more: Parameters): 
   parameters: { ...parameters, ...more },
 });
 
-export async function lookUp(transport: Transport, lookup: Lookup, { signal, index }: Reading): Promise<LookupJson> {
+export async function lookUp(transport: Transport, lookup: Lookup, reading: Reading): Promise<LookupJson> {
+  const { lifetime, signal, index } = reading;
   const ask = async (more: Parameters, waitMs = 0): Promise<LookupJson> => {
     const query = new URLSearchParams();
     for (const [name, values = []] of Object.entries({ ...lookup.parameters, ...more })) {
       for (const value of [values].flat()) query.append(name, value);
     }
     const request = { method: "GET", path: `${lookup.path}?${query.toString()}`, repeatable: "reads" } as const;
-    const { json } = await transport.send({ ...request, signal, waitMs, timeoutMs: transport.timeoutMs + waitMs });
+    const timeoutMs = transport.timeoutMs + waitMs;
+    const { json } = await transport.send({ ...request, lifetime, signal, waitMs, timeoutMs });
     return json as LookupJson;
   };
   const first = await (index === undefined

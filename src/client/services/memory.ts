@@ -17,6 +17,7 @@ class ServiceMemory {
   /** @returns the shared list for the same lookup. If there is none, `own` becomes that list. */
   share(own: InstanceList): InstanceList {
     const list = this.#lists.get(own.key) ?? own;
+    list.isShared = true;
     this.#lists.set(own.key, list);
     return list;
   }

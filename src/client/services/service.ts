@@ -326,10 +326,11 @@ export class Service {
   }
 
   async *#changes(signal: AbortSignal): AsyncGenerator<readonly Instance[], void> {
+    const { lifetime } = this.#transport;
     let last: string | null = null;
     for (let index: number | undefined; ;) {
       try {
-        const found = await this.#list.read(this.#transport, { signal, index }, streamPatienceMs);
+        const found = await this.#list.read(this.#transport, { lifetime, signal, index }, streamPatienceMs);
         ({ index } = found);
         // Compare the instances, because the response's `index` can rise without a change of this service.
         const text = withoutOutputs(found.instances);
@@ -338,7 +339,7 @@ export class Service {
       } catch (error) {
         if (last === null || !isOutage(error)) throw error;
         this.#list.warn(error);
-        await pause(backOff(5), this.#transport.lifetime, signal);
+        await pause(backOff(5), lifetime, signal);
       }
     }
   }

@@ -1,11 +1,13 @@
 /**
- * What a binding does not say by itself: to which deployment it leads, and where its caller is. `local` of
- * `synod/worker` makes a new binding for each request.
+ * What a binding does not say by itself: to which deployment it leads, where its caller is, and how work outlasts the
+ * caller's request. `local` of `synod/worker` makes a new binding for each request.
  */
 import type { Rule } from "../arguments/options.ts";
+import type { WaitUntil } from "./runtime.ts";
 
-/** A registered symbol, because `synod` and `synod/worker` are separate bundles. */
+/** Registered symbols, because `synod` and `synod/worker` are separate bundles. */
 const mark = Symbol.for("synod.deployment");
+const waitUntilMark = Symbol.for("synod.waitUntil");
 
 /** @param deployment an object that stays the same between requests, such as the Worker's `env`. */
 export const withDeployment = <Binding extends object>(deployment: object, binding: Binding): Binding =>
@@ -14,6 +16,12 @@ export const withDeployment = <Binding extends object>(deployment: object, bindi
 /** A service binding stays the same between requests, so it stands for itself. */
 export const deploymentOf = (binding: object): object =>
   (Object.getOwnPropertyDescriptor(binding, mark)?.value as object | undefined) ?? binding;
+
+export const withWaitUntil = <Binding extends object>(waitUntil: WaitUntil, binding: Binding): Binding =>
+  Object.defineProperty(binding, waitUntilMark, { value: waitUntil });
+
+export const waitUntilOf = (binding: object): WaitUntil | undefined =>
+  Object.getOwnPropertyDescriptor(binding, waitUntilMark)?.value as WaitUntil | undefined;
 
 export const nearRule: Rule = [
   "a Request (in Hono: c.req.raw)",

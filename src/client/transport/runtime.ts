@@ -1,10 +1,12 @@
+import { warnOfFailure } from "../errors/warning.ts";
+
 /**
  * Whether the library runs on Cloudflare Workers. There one client may serve many requests, and the timers and fetches
  * of a request stop when it ends. So no call may wait for work that a call of another request has started (SPEC G14).
  */
 export const isInWorker = (): boolean => "WebSocketPair" in globalThis;
 
-type WaitUntil = (work: Promise<unknown>) => void;
+export type WaitUntil = (work: Promise<unknown>) => void;
 
 interface Platform {
   readonly process?: { readonly getBuiltinModule?: (name: string) => { readonly waitUntil?: WaitUntil } | undefined };
@@ -14,5 +16,22 @@ interface Platform {
  * The function that lets work outlast the current request of a Worker. Undefined elsewhere, and in a Worker without
  * Node.js compatibility. An import of the module would break bundlers for other platforms.
  */
-export const workerWaitUntil = (): WaitUntil | undefined =>
+const platformWaitUntil = (): WaitUntil | undefined =>
   isInWorker() ? (globalThis as Platform).process?.getBuiltinModule?.("cloudflare:workers")?.waitUntil : undefined;
+
+/**
+ * Asks the platform to let `work` go on after the current request.
+ * @param given the program's function. It comes second, because it may belong to an earlier request.
+ * @returns false if `work` may stop with the request.
+ */
+export function keepRunning(work: Promise<unknown>, given: WaitUntil | undefined): boolean {
+  const waitUntil = platformWaitUntil() ?? given;
+  if (!waitUntil) return !isInWorker();
+  try {
+    waitUntil(work);
+    return true;
+  } catch (error) {
+    warnOfFailure("the option waitUntil is ignored: pass (work) => ctx.waitUntil(work)", error);
+    return !isInWorker();
+  }
+}

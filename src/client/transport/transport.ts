@@ -12,6 +12,7 @@ import { checkArgument, type Rule } from "../arguments/options.ts";
 import { hasNextFetch, isNextInterruption, uncached } from "./next-js.ts";
 import { isProblem, isResponseTo } from "./recognition.ts";
 import type { ReceivedResponse, Request } from "./request.ts";
+import type { WaitUntil } from "./runtime.ts";
 import { SendWindows, type Turn } from "./send-window.ts";
 import type { Remedy } from "../arguments/mistakes.ts";
 import { overloadAdvice } from "../errors/advice.ts";
@@ -31,6 +32,7 @@ export interface TransportOptions {
   readonly fetch?: Fetch | undefined;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly share?: boolean | undefined;
+  readonly waitUntil?: WaitUntil | undefined;
   /** Stands for the binding behind `fetch`. Clients of the same deployment have the same object. */
   readonly binding?: object | undefined;
 }
@@ -41,6 +43,7 @@ const attemptMs = 6_000;
 export class Transport {
   readonly lifetime = new Lifetime();
   readonly timeoutMs: number;
+  readonly waitUntil: WaitUntil | undefined;
   /** Its requests need no room in the window, because all further writes wait for them. */
   readonly abandoned = new AbandonedWrites(async (request) => this.send({ ...request, size: 0 }));
   /** The highest revision that a response has shown. */
@@ -63,7 +66,7 @@ export class Transport {
   /** @throws {SynodError} that names the wrong option. */
   constructor(
     url: string,
-    { token, namespace, timeout = 15, fetch: given, headers = {}, share, binding }: TransportOptions,
+    { token, namespace, timeout = 15, fetch: given, headers = {}, share, waitUntil, binding }: TransportOptions,
   ) {
     this.#through = binding ?? (given === undefined ? Transport : null);
     this.#base = baseOf(url);
@@ -74,6 +77,7 @@ export class Transport {
     this.#headers = token === undefined ? headers : { ...headers, authorization: `Bearer ${apiTokenIn(token)}` };
     if (!(timeout > 0)) throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
     this.timeoutMs = timeout * 1000;
+    this.waitUntil = waitUntil;
     // A program's own `fetch` may depend on its caller, for example for credentials. A shared request has many callers.
     this.#share = given === undefined ? share : (share ?? false);
     this.#fetch = async (to, init) => (given ?? fetch)(to, init);

@@ -1,6 +1,13 @@
 /** Lookups, picks and registrations of the library against the gateway's routes, on virtual time. */
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { Instance, RegisterOptions, Service, ServiceOptions, Synod } from "../../../src/client/index.ts";
+import type {
+  Instance,
+  RegisterOptions,
+  Service,
+  ServiceOptions,
+  Synod,
+  SynodOptions,
+} from "../../../src/client/index.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { deployment, pause, type Network } from "./deployment.ts";
 import { problemOf, scripted, useVirtualTime, within } from "./scripted-server.ts";
@@ -31,14 +38,24 @@ async function picked(service: Service): Promise<readonly string[]> {
 }
 
 /** A service with one instance, and a caller whose requests are recorded and pass `link.network`. */
-async function withCaller(options: ServiceOptions = {}) {
+async function withCaller(options: ServiceOptions = {}, clientOptions: SynodOptions = {}) {
   const client = deployment();
   const owner = client();
   await add(owner, 1);
   const link: { network: Network } = { network: async (_, send) => send() };
   const requests: Request[] = [];
-  const caller = client(async (request, send) => (requests.push(request), link.network(request, send)));
-  return { owner, link, requests, web: caller.service("web", options) };
+  const caller = client(async (request, send) => (requests.push(request), link.network(request, send)), clientOptions);
+  return { owner, caller, link, requests, web: caller.service("web", options) };
+}
+
+/** As `withCaller`, after a first refresh was late. All further lookups hang, and the list is due. */
+async function whileSlow(clientOptions: SynodOptions = {}) {
+  const parts = await withCaller({}, clientOptions);
+  await parts.web.instances();
+  parts.link.network = never;
+  await pass(2000);
+  await within(1000, parts.web.instances());
+  return parts;
 }
 
 describe("[S16] the list of instances", () => {
@@ -148,6 +165,91 @@ describe("[S16] the list of instances", () => {
     expect(await within(1000, web.instances())).toHaveLength(1);
     link.network = async (_, send) => pause(1200).then(send);
     expect(await within(1200, web.instances())).toHaveLength(2);
+  });
+
+  it("in a Worker is returned at once with the option waitUntil, which gets each refresh until its end", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const waitUntil = vi.fn<(work: Promise<unknown>) => void>();
+    const { web, link } = await whileSlow({ waitUntil });
+    link.network = async (_, send) => pause(500).then(send);
+    expect(await within(0, web.instances())).toHaveLength(1);
+    const work = Promise.resolve(waitUntil.mock.lastCall?.[0]);
+    expect([waitUntil.mock.calls.length, await within(499, work), await within(1, work)]).toEqual([
+      3,
+      "pending",
+      undefined,
+    ]);
+  });
+
+  it("in a Worker prefers the platform's waitUntil to the option, which may belong to an earlier request", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const [platform, option] = [vi.fn<() => void>(), vi.fn<() => void>()];
+    vi.spyOn(process, "getBuiltinModule").mockReturnValue({ waitUntil: platform });
+    await (await withCaller({}, { waitUntil: option })).web.instances();
+    expect([platform.mock.calls.length, option.mock.calls.length]).toEqual([1, 0]);
+  });
+
+  it("in a Worker is awaited, with a warning, if the option waitUntil does not work", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const { web } = await whileSlow({ waitUntil: "load" as never });
+    const call = web.instances();
+    expect(await within(1999, call)).toBe("pending");
+    expect(await within(1, call)).toHaveLength(1);
+    expect(console.warn).toHaveBeenCalledWith(expect.stringContaining("pass (work) => ctx.waitUntil(work)"));
+  });
+
+  it("in Next.js is returned at once while Synod is slow", async () => {
+    vi.stubGlobal("fetch", { __nextPatched: true });
+    const { web } = await whileSlow();
+    expect(await within(0, web.instances())).toHaveLength(1);
+  });
+
+  it("is not refreshed by a closed client", async () => {
+    const { caller, web, requests } = await whileSlow();
+    caller.close();
+    requests.length = 0;
+    expect([await within(0, web.instances()), requests]).toMatchObject([{ code: "closed" }, []]);
+  });
+
+  it.each([
+    { inWorker: true, call: "fetch", outlasts: true },
+    { inWorker: true, call: "instances", outlasts: false },
+    { inWorker: false, call: "fetch", outlasts: false },
+  ] as const)(
+    "has a refresh that outlasts close only for fetch in a Worker: %j",
+    async ({ inWorker, call, outlasts }) => {
+      if (inWorker) vi.stubGlobal("WebSocketPair", Object);
+      const { caller, web, link, requests } = await withCaller();
+      link.network = never;
+      const calling = (call === "fetch" ? web.fetch("/") : web.instances()).catch((error: unknown) => error);
+      await pass(10);
+      caller.close();
+      expect(await within(0, calling)).toMatchObject({ code: "closed" });
+      expect(requests.map(({ signal }) => signal.aborted)).toEqual([!outlasts]);
+    },
+  );
+
+  it("is not replaced by the older list of a refresh that another has overtaken", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const { owner, web, link } = await withCaller();
+    link.network = async (_, send) => (await Promise.all([send(), pause(500)]))[0];
+    const early = web.instances();
+    await pass(100);
+    await add(owner, 2);
+    link.network = async (_, send) => send();
+    expect(await web.instances()).toHaveLength(2);
+    await within(400, early);
+    expect(await web.instances()).toHaveLength(2);
+  });
+
+  it("is replaced by a later list with a lower revision, as after a restore", async () => {
+    const { web, link } = await withCaller();
+    await web.instances();
+    link.network = async () => Response.json({ index: 0, revision: 0, instances: [] });
+    await pass(2000);
+    await web.instances();
+    link.network = never;
+    expect(await within(0, web.instances())).toEqual([]);
   });
 
   it("is awaited after a slow lookup if all known instances have failed", async () => {
