@@ -22,7 +22,7 @@ const kinds = [
 const isOdd = (seed: number): boolean => seed % 2 === 1;
 
 it("[M18, Y6, Y8, Y13, Y16] a recovery keeps all that a backup or a survivor has, also if it is interrupted", async () => {
-  const { missing } = await exercise([5, 11, 13, 19, 25], kinds, () => ({ restart: true }), 120, isOdd);
+  const { missing } = await exercise([3, 5, 11, 13, 19, 21, 25, 37, 41], kinds, () => ({ restart: true }), 120, isOdd);
   expect(missing).toEqual([]);
 });
 
