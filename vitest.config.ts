@@ -12,12 +12,18 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { buildApiDocument } from "./src/launcher/api-document.ts";
 import { buildConsole } from "./src/launcher/console.ts";
 import { ephemeralTimeKey } from "./src/launcher/time-key.ts";
-import { includedIn } from "./test/suites.ts";
+import { includedIn, mixedFiles } from "./test/suites.ts";
 
 /** `scripts/test.ts` sets it to `quick` or `long`. */
 const suite = process.env["SYNOD_TESTS"];
 
 const tags = [{ name: "long", description: "Too slow for `npm test`.", ...(suite === "quick" && { skip: true }) }];
+
+/** With these options, the long suite does not repeat the quick tests of the files that it shares with `npm test`. */
+const withoutRepeats = (setupFiles: readonly string[]) => ({
+  setupFiles: [...setupFiles, ...(suite === "long" ? ["test/support/only-long.ts"] : [])],
+  provide: { mixedFiles: mixedFiles() },
+});
 
 /**
  * A machine that other work holds up may let a long test with processes or objects run out of time: it gets a second try. A
@@ -78,6 +84,7 @@ export default defineConfig({
           ...native,
           name: "unit",
           include: includedIn("unit", suite),
+          ...withoutRepeats(native.setupFiles),
           tags,
           testTimeout: 300_000,
           expect: { poll: { timeout: 120_000 } },
@@ -115,7 +122,7 @@ export default defineConfig({
           tags,
           // What checks look at must listen outside of the runtime.
           globalSetup: ["test/runtime/checked-server.ts"],
-          setupFiles: ["test/runtime/worker-import.ts", "test/runtime/warm-up.ts", "test/runtime/clean-up.ts"],
+          ...withoutRepeats(["test/runtime/worker-import.ts", "test/runtime/warm-up.ts", "test/runtime/clean-up.ts"]),
           // They wait more than they compute; left to itself vitest runs one file at a time on two cores. No other project is
           // in their group: a runtime is kept only for a file that follows at once.
           maxWorkers: 3,
@@ -140,6 +147,7 @@ export default defineConfig({
           ...native,
           name: "processes",
           include: includedIn("processes", suite),
+          ...withoutRepeats(native.setupFiles),
           tags,
           globalSetup: ["test/processes/support/bundle-once.ts"],
           // What is waited for comes at once on an idle machine, and some time on a busy one.

@@ -1,6 +1,6 @@
 /**
  * Divides the tests between `npm test` and `npm run test:long`. A slow file is listed here. A slow test in a quick file
- * has `{ tags: "long" }`: `npm test` skips it, and `npm run test:long` runs its whole file.
+ * has `{ tags: "long" }`: `npm test` skips it, and `npm run test:long` skips the other tests of its file.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -68,3 +68,9 @@ export function includedIn(project: keyof typeof projects, suite: string | undef
     suite === "quick" ? !isSlow(file) : isSlow(file) || hasLongTest(file),
   );
 }
+
+/** The files of which each suite runs a part. */
+export const mixedFiles = (): readonly string[] =>
+  Object.values(projects).flatMap(({ folder, isSlow }) =>
+    filesOf(folder, ["**/*"]).filter((file) => !isSlow(file) && hasLongTest(file)),
+  );
