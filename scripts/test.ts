@@ -6,29 +6,12 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, statfsSync } from "node:fs";
-import { constants, freemem, setPriority } from "node:os";
+import { constants, setPriority } from "node:os";
 import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
+import { keepTemporaryFilesInMemory } from "../test/support/memory-directory.ts";
 
 const vitest = fileURLToPath(new URL("../node_modules/vitest/vitest.mjs", import.meta.url));
-
-/** Several times what the databases of all tests need at once. */
-const roomBytes = 8 * 2 ** 30;
-
-/**
- * Tests commit to thousands of small databases, and a disk costs them a tenth of their time. No test can cut the power,
- * so none needs a disk. @returns null if there is no large file system in memory that can run programs.
- */
-function directoryInMemory(): string | null {
-  try {
-    const { bavail, bsize } = statfsSync("/dev/shm");
-    const runsPrograms = !/ \/dev\/shm .*noexec/.test(readFileSync("/proc/mounts", "utf8"));
-    return runsPrograms && Math.min(bavail * bsize, freemem()) > roomBytes ? mkdtempSync("/dev/shm/synod-") : null;
-  } catch {
-    return null;
-  }
-}
 
 interface Run {
   readonly passed: boolean;
@@ -96,11 +79,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code !== "EPIPE") throw error;
 });
 
-const temporary = process.env["TMPDIR"] === undefined ? directoryInMemory() : null;
-if (temporary !== null) {
-  process.env["TMPDIR"] = temporary;
-  process.on("exit", () => rmSync(temporary, { recursive: true, force: true }));
-}
+keepTemporaryFilesInMemory();
 
 const args = process.argv.slice(2).filter((one) => one !== "--long" && one !== "--no-simulation");
 const runSuite = process.argv.includes("--long") ? runLong : runQuick;

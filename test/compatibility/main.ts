@@ -13,6 +13,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { buildPackage } from "../../scripts/package/build.ts";
+import { keepTemporaryFilesInMemory } from "../support/memory-directory.ts";
 import { processesNaming } from "../support/processes/launched.ts";
 import { checkoutOf, MissingHistory, releasesDirectory } from "../released/checkout.ts";
 import { includes, released, type Release } from "../released/versions.ts";
@@ -34,6 +35,7 @@ delete process.env["SYNOD_TOKEN_NEXT"];
 // No test of a release may fetch a package.
 process.env["npm_config_offline"] = "true";
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "../../node_modules/.cache/compiled");
+keepTemporaryFilesInMemory();
 
 /** A test that fails halfway may leave its program running. Only programs of this run name its directory. */
 function endProgramsIn(directory: string): void {
