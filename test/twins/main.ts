@@ -99,7 +99,7 @@ async function main(plan: Plan): Promise<number> {
   const budget = { seeds: plan.seeds, timeoutMs: plan.seconds * 1_000 };
   // `test/property/leaks.test.ts` imports the document.
   await buildApiDocument();
-  // CI has simulated the unchanged code before it runs the share.
+  // In CI, the tests of the simulator run the unchanged code.
   if (!plan.share) await checkUnchangedCode(twins, budget.timeoutMs);
   say(`\n${head()}`);
   const judged = await judgeAll(twins, budget, availableParallelism(), (one) => {
