@@ -145,7 +145,8 @@ describe("a leader whose clock is wrong", () => {
     for (const region of ["wnam", "wnam", "wnam", ...faultFree.regions]) {
       const { type, tookMs } = await town.put(region);
       expect(type).toBe("put");
-      expect(tookMs).toBeLessThan(500);
+      // The leader recovers by itself. A takeover by another region would take longer.
+      expect(tookMs).toBeLessThan(200);
     }
   });
 
