@@ -113,11 +113,10 @@ const twins: readonly Omit<Twin, "area" | "check">[] = [
   {
     name: "releases-a-registration-without-a-key",
     rule: "G6",
-    wrong: "A late copy of a release removes the next registration of the instance.",
+    wrong: "A release has neither a key nor its owner's id (S15), so a late copy removes the next registration.",
     file: "src/client/services/registration.ts",
     find: 'exchange(this.#transport, "DELETE", path, undefined, { timeoutMs: releaseMs, headers })',
-    replace:
-      'this.#transport.send({ method: "DELETE", path, repeatable: "same-effect", timeoutMs: releaseMs, headers })',
+    replace: 'this.#transport.send({ method: "DELETE", path, repeatable: "same-effect", timeoutMs: releaseMs })',
     expected: /\[G6\] an earlier release/,
   },
   {

@@ -52,13 +52,13 @@ export const storage: readonly Twin[] = [
   {
     name: "forgets-how-far-it-voted",
     area,
-    rule: "R1",
-    wrong: "A barrier receives too low a slot, and a read misses an acknowledged write.",
+    rule: "C2",
+    wrong: "A promise leaves out the acceptor's votes, and a new leader chooses another value for their slot.",
     file,
     find: "subjectState = { ...subjectState, highest: slot(Math.max(subjectState.highest, at)) };",
     replace: "",
     check: "simulation",
-    expected: /\[(R1|E2)\]/,
+    expected: /\[C2\]/,
   },
   {
     name: "deletes-votes-above-its-floor",
