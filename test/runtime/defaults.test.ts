@@ -101,5 +101,6 @@ it("[S16] local gives its client waitUntil, for a Worker without Node.js compati
   const instances = new Synod(local(env as unknown as Given, ctx)).service("web").instances();
   // The gateway has no request yet, so this call is the client's.
   expect(waitUntil).toHaveBeenCalledTimes(1);
+  expect(waitUntil.mock.contexts[0]).toBe(ctx);
   expect(await instances).toEqual([]);
 });

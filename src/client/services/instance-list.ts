@@ -73,7 +73,8 @@ export class InstanceList {
     let refresh = this.#refresh;
     if (refresh?.transport !== transport || now - refresh.sentAt >= joinableMs) {
       refresh = this.#begin(transport);
-      if (isSlow) this.#dueAt = now + this.#maxAgeMs;
+      // With a short `maxAge`, each request of a Worker would otherwise leave its own retries behind.
+      if (isSlow) this.#dueAt = now + Math.max(this.#maxAgeMs, lateMs);
     }
     if (isSlow && refresh.outlastsRequest) return known.instances;
     const { result } = refresh;

@@ -6,7 +6,7 @@ import { warnOfFailure } from "../errors/warning.ts";
  */
 export const isInWorker = (): boolean => "WebSocketPair" in globalThis;
 
-export type WaitUntil = (work: Promise<unknown>) => void;
+export type WaitUntil = (work: Promise<unknown>) => unknown;
 
 interface Platform {
   readonly process?: { readonly getBuiltinModule?: (name: string) => { readonly waitUntil?: WaitUntil } | undefined };
@@ -27,11 +27,14 @@ const platformWaitUntil = (): WaitUntil | undefined =>
 export function keepRunning(work: Promise<unknown>, given: WaitUntil | undefined): boolean {
   const waitUntil = platformWaitUntil() ?? given;
   if (!waitUntil) return !isInWorker();
+  const warn = (error: unknown): void =>
+    warnOfFailure("the option waitUntil is ignored: pass (work) => ctx.waitUntil(work)", error);
   try {
-    waitUntil(work);
+    // The program's function may be async. An unhandled rejection would end a Node process.
+    Promise.resolve(waitUntil(work)).catch(warn);
     return true;
   } catch (error) {
-    warnOfFailure("the option waitUntil is ignored: pass (work) => ctx.waitUntil(work)", error);
+    warn(error);
     return !isInWorker();
   }
 }

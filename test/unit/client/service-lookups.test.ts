@@ -198,6 +198,49 @@ describe("[S16] the list of instances", () => {
     expect(console.warn).toHaveBeenCalledWith(expect.stringContaining("pass (work) => ctx.waitUntil(work)"));
   });
 
+  it("is read, with a warning, if the option waitUntil rejects", async () => {
+    const waitUntil = async (): Promise<never> => Promise.reject(new Error("another kind of waitUntil"));
+    const { web } = await withCaller({}, { waitUntil: waitUntil as never });
+    // Another test may have used up this minute's warning.
+    await pass(120_000);
+    expect(await web.instances()).toHaveLength(1);
+    expect(console.warn).toHaveBeenCalledWith(expect.stringContaining("another kind of waitUntil"));
+  });
+
+  it("in a Worker with maxAge 0 is refreshed once a second while Synod hangs, whatever the number of calls", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const { web, link, requests } = await withCaller({ maxAge: 0 }, { waitUntil: () => undefined });
+    await web.instances();
+    link.network = never;
+    await within(1000, web.instances());
+    requests.length = 0;
+    for (let call = 0; call < 1000; call += 1) expect(await within(2, web.instances())).toHaveLength(1);
+    expect(requests).toHaveLength(2);
+  });
+
+  it("in a Worker with waitUntil is awaited for only 1 s, also long after a failed refresh", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const { web } = await whileSlow({ waitUntil: () => undefined });
+    await pass(60_000);
+    const call = web.instances();
+    expect(await within(999, call)).toBe("pending");
+    expect(await within(1, call)).toHaveLength(1);
+  });
+
+  it("counts as fresh from the end of an overtaken refresh that has found the same revision", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const { web, link, requests } = await withCaller();
+    link.network = async (_, send) => pause(500).then(send);
+    const early = web.instances();
+    await pass(100);
+    link.network = async (_, send) => send();
+    await web.instances();
+    await within(400, early);
+    await pass(1999);
+    await web.instances();
+    expect(requests).toHaveLength(2);
+  });
+
   it("in Next.js is returned at once while Synod is slow", async () => {
     vi.stubGlobal("fetch", { __nextPatched: true });
     const { web } = await whileSlow();
