@@ -16,11 +16,7 @@ import { differentialOverGrpc } from "./etcd/differential.ts";
 import { buildGoProgram, goPackages, hasGo, loadArguments } from "./etcd/go-program.ts";
 import { etcdVersion, packages, startEtcd, type Server } from "./etcd/servers.ts";
 import { endPrograms, run as runProgram } from "./services/programs.ts";
-
-function isInstalled(found: boolean, debianPackages: string): boolean {
-  if (!found) console.warn(`SKIPPED: tests of synod etcd need apt-get install ${debianPackages}`);
-  return found;
-}
+import { isInstalled } from "../support/missing.ts";
 
 const withEtcd = isInstalled(etcdVersion() !== null, packages.etcd);
 const withPython = isInstalled(hasPythonModule("etcd3"), packages.etcd3);

@@ -2,10 +2,10 @@
 import { spawnSync } from "node:child_process";
 import { expect, it, onTestFinished } from "vitest";
 import { commandFixture } from "../processes/command/fixture.ts";
-import { etcdVersion, startEtcd } from "./etcd/servers.ts";
+import { startEtcd } from "./etcd/servers.ts";
+import { hasProgram } from "../support/missing.ts";
 
-const installed = etcdVersion() !== null && spawnSync("etcdctl", ["version"]).error === undefined;
-if (!installed) console.warn("SKIPPED: no import from etcd: apt-get install etcd-server etcd-client");
+const installed = hasProgram("etcd", "etcd-server") && hasProgram("etcdctl", "etcd-client");
 const { run, client } = commandFixture();
 
 it.skipIf(!installed)("imports the output of etcdctl get, also in pages", async () => {

@@ -8,14 +8,10 @@ import { etcd3gw, hasPythonModule } from "./etcd/clients.ts";
 import { differential } from "./etcd/differential.ts";
 import { knownDifferences } from "./etcd/known.ts";
 import { etcdVersion, packages, startEtcd, startSynod, type Server } from "./etcd/servers.ts";
+import { isInstalled } from "../support/missing.ts";
 
-const installed = etcdVersion() !== null;
-if (!installed)
-  console.warn(`SKIPPED: no comparison with etcd, which is not installed: apt-get install ${packages.etcd}`);
-const client = installed && hasPythonModule("etcd3gw");
-if (installed && !client) {
-  console.warn(`SKIPPED: etcd3gw is not installed: apt-get install ${packages.etcd3gw}`);
-}
+const installed = isInstalled(etcdVersion() !== null, packages.etcd);
+const client = isInstalled(hasPythonModule("etcd3gw"), packages.etcd3gw);
 
 describe.skipIf(!installed)("the etcd API", () => {
   let etcd: Server;

@@ -11,10 +11,10 @@ import { servedSynod } from "../support/served.ts";
 import { Etcdctl, local, supported, unsupported, type Setting } from "./etcd/etcdctl.ts";
 import { etcdVersion, startEtcd } from "./etcd/servers.ts";
 import { endPrograms } from "./services/programs.ts";
+import { isInstalled } from "../support/missing.ts";
 
 const help = spawnSync("etcdctl", ["--help"], { encoding: "utf8" });
-const installed = help.status === 0 && etcdVersion() !== null;
-if (!installed) console.warn("SKIPPED: etcdctl or etcd is not installed: apt-get install etcd-client etcd-server");
+const installed = isInstalled(help.status === 0 && etcdVersion() !== null, "etcd-client etcd-server");
 
 /** The commands in the rows of the manual's table, by the row's second cell. */
 function documented(verdict: string): readonly string[] {

@@ -8,6 +8,7 @@ import { hasPythonModule } from "./etcd/clients.ts";
 import { missingFromConda, run } from "./services/programs.ts";
 import { noPythonConsul } from "./services/python-consul.ts";
 import { at, Tally } from "./services/tally.ts";
+import { isMissing } from "../support/missing.ts";
 
 const site = new Site(new Tally("logins"));
 const rules = [{ ns: "default", on: "keys", prefix: "app/", may: ["read", "write"] }];
@@ -18,11 +19,6 @@ beforeAll(async () => {
   secret = String(at(await site.ask("POST", "/tokens", { name: "app", rules, format: "uuid" }), "secret"));
 });
 afterAll(async () => site.end());
-
-function skipped(why: string | null): boolean {
-  if (why !== null) console.warn(`SKIPPED: a login: ${why}`);
-  return why !== null;
-}
 
 const python = async (program: string): Promise<string> => {
   const { hostname, port } = new URL(site.url);
@@ -38,7 +34,7 @@ it("npm's consul sends its token", async () => {
   await expect(client.kv.set("other", "1")).rejects.toMatchObject({ statusCode: 403 });
 });
 
-it.skipIf(skipped(noPythonConsul()))("python3-consul sends its token", async () => {
+it.skipIf(isMissing(noPythonConsul()))("python3-consul sends its token", async () => {
   const program = `import consul, sys
 client = consul.Consul(host=sys.argv[1], port=int(sys.argv[2]), token=sys.argv[3])
 print(client.kv.put("app/python", "1"))
@@ -47,8 +43,10 @@ except consul.ACLPermissionDenied: print("denied")`;
   expect(await python(program)).toBe("True\ndenied\n");
 });
 
-it.skipIf(skipped(hasPythonModule("etcd3gw") ? null : "python3-etcd3gw not installed"))("etcd3gw logs in", async () => {
-  const program = `import json, sys
+it.skipIf(isMissing(hasPythonModule("etcd3gw") ? null : "python3-etcd3gw not installed"))(
+  "etcd3gw logs in",
+  async () => {
+    const program = `import json, sys
 from etcd3gw import exceptions
 from etcd3gw.client import Etcd3Client
 etcd = Etcd3Client(host=sys.argv[1], port=int(sys.argv[2]), api_path="/v3/")
@@ -57,10 +55,11 @@ etcd.session.headers["Authorization"] = login["token"]
 print(etcd.put("app/etcd", "1", etcd.lease(ttl=60)))
 try: etcd.put("other", "1")
 except exceptions.Etcd3Exception as error: print(json.loads(error.detail_text)["error"])`;
-  expect(await python(program)).toBe("True\netcdserver: permission denied\n");
-});
+    expect(await python(program)).toBe("True\netcdserver: permission denied\n");
+  },
+);
 
-it.skipIf(skipped(missingFromConda("consul")))(
+it.skipIf(isMissing(missingFromConda("consul")))(
   "the command consul logs in with a JWT, reads its token and logs out",
   async () => {
     const issuer = await Issuer.start();

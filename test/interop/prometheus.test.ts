@@ -8,14 +8,14 @@ import { Client } from "../support/cost/client.ts";
 import { startCluster, type Cluster } from "../../src/launcher/cluster.ts";
 import { freePort } from "./etcd/servers.ts";
 import { daemon, missing, run, type Daemon } from "./services/programs.ts";
+import { isMissing } from "../support/missing.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const textOf = (path: string): string => readFileSync(join(root, path), "utf8");
 const namesIn = (text: string): readonly string[] => [...new Set(text.match(/\bsynod_\w+/g))].toSorted();
 const alerts = [...textOf("monitoring/alerts.yml").matchAll(/alert: (\w+)/g)].map(([, name = ""]) => name);
 
-const why = missing("prometheus");
-if (why !== null) console.warn(`SKIPPED: /metrics under Prometheus: ${why}`);
+const lacksPrometheus = isMissing(missing("prometheus"));
 
 it("each alert has a case in which it fires and one in which it does not, and a line in the manual", () => {
   const [cases, manual] = [textOf("monitoring/alerts.test.yml"), textOf("docs/operating/monitoring.md")];
@@ -26,13 +26,13 @@ it("each alert has a case in which it fires and one in which it does not, and a 
   expect([...new Set(manual.match(/(?<=`)Synod[A-Z]\w+/g))]).toEqual(alerts);
 });
 
-it.skipIf(why !== null)("the cases of the alerts pass", async () => {
+it.skipIf(lacksPrometheus)("the cases of the alerts pass", async () => {
   expect(await run("promtool", ["test", "rules", join(root, "monitoring/alerts.test.yml")], 120_000)).toMatchObject({
     code: 0,
   });
 });
 
-describe.skipIf(why !== null)("Prometheus, with an API token for the status and one queue", () => {
+describe.skipIf(lacksPrometheus)("Prometheus, with an API token for the status and one queue", () => {
   const directory = mkdtempSync(join(tmpdir(), "synod-prometheus-"));
   let cluster: Cluster;
   let prometheus: Daemon;

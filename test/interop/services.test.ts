@@ -8,12 +8,20 @@ import { endPrograms } from "./services/programs.ts";
 import { outcomeOf, parts } from "./services/run.ts";
 import { Fixture } from "./services/fixture.ts";
 import { Tally } from "./services/tally.ts";
+import { noNamespace } from "./services/namespace.ts";
+import { isMissing } from "../support/missing.ts";
 
 /** All at once take half a minute, most of it spent waiting for caches; on a busy machine much more. */
 const timeLimitMs = 150_000;
 
-const tried = parts.map((part) => ({ ...part, why: part.skipped() }));
-for (const { client, why } of tried) if (why !== null) console.warn(`SKIPPED: the registry under ${client}: ${why}`);
+/** A container may refuse namespaces, and CI cannot install those. */
+function isSkipped(why: string | null): boolean {
+  if (why === null || why !== noNamespace()) return isMissing(why);
+  console.warn(`SKIPPED: ${why}`);
+  return true;
+}
+
+const tried = parts.map((part) => ({ ...part, isSkipped: isSkipped(part.skipped()) }));
 
 describe("services", () => {
   const fixture = new Fixture();
@@ -50,7 +58,7 @@ describe("services", () => {
 
   describe.concurrent("under", () => {
     for (const part of tried) {
-      it.skipIf(part.why !== null)(part.client, { timeout: timeLimitMs }, async () => {
+      it.skipIf(part.isSkipped)(part.client, { timeout: timeLimitMs }, async () => {
         const own = part.client === "python3-consul" ? apart : fixture;
         const { mismatches, assertions } = await outcomeOf(part, { fixture: own, long: false });
         expect(mismatches).toEqual([]);

@@ -12,9 +12,10 @@ import packet from "dns-packet";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startSingle, type Single } from "../../src/launcher/single.ts";
 import { pollPauseMs } from "../support/polling.ts";
+import { hasProgram } from "../support/missing.ts";
 
 const root = resolve(import.meta.dirname, "../..");
-const hasDig = spawnSync("sh", ["-c", "command -v dig"]).status === 0;
+const hasDig = hasProgram("dig", "bind9-dnsutils");
 let directory: string;
 let synod: Single;
 let bridge: Bridge;

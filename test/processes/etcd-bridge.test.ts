@@ -1,6 +1,6 @@
 /** `synod etcd` as people run it: a process in front of a real Synod that needs an API token. */
 import { credentials } from "@grpc/grpc-js";
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,11 +15,12 @@ import { invoke } from "../../src/cli/command.ts";
 import { startSingle, type Single } from "../../src/launcher/single.ts";
 import { startBridge, type RunningBridge } from "../support/etcd-bridge.ts";
 import { EtcdCalls } from "../support/etcd-calls.ts";
+import { hasProgram } from "../support/missing.ts";
 
 const token = "the-root-token-of-this-test";
 const directory = mkdtempSync(join(tmpdir(), "synod-etcd-"));
 const file = (name: string): string => join(directory, name);
-const hasOpenssl = spawnSync("openssl", ["version"]).status === 0;
+const hasOpenssl = hasProgram("openssl");
 const start = async (port: number): Promise<Single> =>
   startSingle({ dataDir: file("data"), port, environment: { SYNOD_TOKEN: token }, log: () => undefined });
 let synod: Single;

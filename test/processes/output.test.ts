@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { findPort } from "../../src/launcher/ports.ts";
 import { endLaunched, launch, processesNaming } from "../support/processes/launched.ts";
+import { isInstalled } from "../support/missing.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 let directory: string;
@@ -70,7 +71,7 @@ it("neither waits nor grows when its pipe is not read, and ends", async () => {
   await expectToEnd(program, run(program));
 });
 
-const hasScript = spawnSync("script", ["--version"]).status === 0;
+const hasScript = isInstalled(spawnSync("script", ["--version"]).status === 0, "bsdutils");
 
 it.skipIf(!hasScript)("neither waits nor grows when its terminal is stopped, and ends", async () => {
   const program = writeChatter();

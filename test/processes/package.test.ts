@@ -34,6 +34,7 @@ import { startBridge } from "../support/etcd-bridge.ts";
 import { served } from "../support/served.ts";
 import { released } from "../released/versions.ts";
 import { failingScript, failingWorker } from "./package-errors.ts";
+import { hasProgram } from "../support/missing.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const directory = mkdtempSync(join(tmpdir(), "synod-package-"));
@@ -315,7 +316,6 @@ describe("the examples", () => {
   });
 
   const interpreters: Readonly<Record<string, string>> = { ".py": "python3", ".sh": "sh" };
-  const has = (program: string): boolean => spawnSync(program, ["--version"]).status === 0;
 
   /** Runs an example beside the installed package. */
   const example = (name: string, ...args: readonly string[]) => exampleIn(project, name, ...args);
@@ -392,19 +392,22 @@ describe("the examples", () => {
     expect(await second.ended).toBe("second leads\nsecond ends\n");
   });
 
-  it.skipIf(!has("python3"))("counter.py: two processes lose no increment", async () => {
+  it.skipIf(!hasProgram("python3"))("counter.py: two processes lose no increment", async () => {
     const printed = await Promise.all([example("counter.py", "5").ended, example("counter.py", "5").ended]);
     const counted = printed.join("").trim().split("\n");
     expect(counted.toSorted()).toEqual(Array.from({ length: 10 }, (_, at) => String(at + 1)).toSorted());
   });
 
-  it.skipIf(!has("curl"))("deploy.sh: writes under a lock, releases it, and gives way to its holder", async () => {
-    const synod = new Synod(`${url}/synod`, { token: "secret" });
-    expect(await example("deploy.sh", "@v 2").ended).toBe("deployed @v 2\n");
-    await using lock = await synod.lock("deploy");
-    expect(await example("deploy.sh", "v3").ended).toContain("lock-held");
-    expect((await lock.get("deployed"))?.text()).toBe("@v 2");
-  });
+  it.skipIf(!hasProgram("curl"))(
+    "deploy.sh: writes under a lock, releases it, and gives way to its holder",
+    async () => {
+      const synod = new Synod(`${url}/synod`, { token: "secret" });
+      expect(await example("deploy.sh", "@v 2").ended).toBe("deployed @v 2\n");
+      await using lock = await synod.lock("deploy");
+      expect(await example("deploy.sh", "v3").ended).toContain("lock-held");
+      expect((await lock.get("deployed"))?.text()).toBe("@v 2");
+    },
+  );
 
   it("configuration: applies each change", async () => {
     const synod = new Synod(`${url}/synod`, { token: "secret" });

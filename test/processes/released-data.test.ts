@@ -1,11 +1,4 @@
-/**
- * The current code reads all data that released versions stored: keys, history, leases, locks with queues, elections,
- * decisions, services, checks, outcomes, sessions, jobs, runs, schedules and a trimmed log. Two sets are from a process
- * that was killed under load, and one from a cluster with a lagging region. From 0.3.0 on, one set has API tokens and
- * changed regions, and one is a backup that the current command restores. From 0.4.0 on, a set and a backup have
- * counters, rate limits, keys with a ttl, results of `once` and declared queues. From 0.5.0 on, a further set and
- * its backup have what `stored-expiring.ts` lists.
- */
+/** The current code opens the data, and restores the backups, that released versions left. `stored-sets.ts` lists them. */
 import { resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readArchive } from "../released/archive.ts";

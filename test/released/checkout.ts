@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } 
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { commits, type Release } from "./versions.ts";
+import { isMissing } from "../support/missing.ts";
 
 const run = promisify(execFile);
 const root = resolve(import.meta.dirname, "../..");
@@ -25,6 +26,10 @@ export class MissingHistory extends Error {
     );
   }
 }
+
+/** Whether a test must be skipped after this error of `checkoutOf`. @throws {Error} in CI instead. */
+export const isMissingRelease = (error: unknown): error is MissingHistory =>
+  error instanceof MissingHistory && isMissing(error.message);
 
 /** @returns the directory of the release. Later calls reuse it. @throws {MissingHistory} */
 export async function checkoutOf(version: Release): Promise<string> {

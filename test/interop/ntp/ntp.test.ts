@@ -11,6 +11,7 @@ import { servedSynod, type Served } from "../../support/served.ts";
 import { inNamespace, noNamespace } from "./privileged.ts";
 import { fakeSynod, startBridge, type Bridge } from "./fixture.ts";
 import { askBridge, chronydOnce, chronydParses, freeUdpPort, missing, responsesTo } from "./tools.ts";
+import { isMissing } from "../../support/missing.ts";
 
 const undo: (() => Promise<unknown>)[] = [];
 afterEach(async () => {
@@ -104,7 +105,7 @@ describe("the bridge", () => {
   });
 });
 
-describe.skipIf(logSkip(missing("chronyd")))("chronyd", () => {
+describe.skipIf(isMissing(missing("chronyd")))("chronyd", () => {
   it("takes the bridge's time for what it is", async () => {
     const bridge = await bridgeTo(await servedSynod());
     await bridge.says("synod: synchronised");
@@ -144,7 +145,7 @@ describe.skipIf(logSkip(missing("chronyd")))("chronyd", () => {
   });
 });
 
-describe.skipIf(logSkip(missing("ntpdig", "ntpdate") ?? noNamespace()))("ntpdig and ntpdate", () => {
+describe.skipIf(isMissing(missing("ntpdig", "ntpdate")) || logSkip(noNamespace()))("ntpdig and ntpdate", () => {
   it("take the bridge's time for what it is", async () => {
     const { ntpdig, ntpdate, claimedMs } = await inNamespace();
     for (const { code, offsetMs } of [ntpdig, ntpdate]) {

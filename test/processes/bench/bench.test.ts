@@ -1,5 +1,5 @@
 /** Checks that a minimal `npm run bench -- http` measures all systems and cleans up. Asserts no figures. */
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,9 +7,9 @@ import { join, resolve } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Report } from "../../../bench/run.ts";
 import { processesNaming } from "../../support/processes/launched.ts";
+import { hasProgram } from "../../support/missing.ts";
 
-const missing = ["wrk", "etcd"].filter((program) => spawnSync(program, ["--version"]).error !== undefined);
-if (missing.length > 0) console.warn(`SKIPPED: npm run bench, because ${missing.join(" and ")} is not installed`);
+const installed = hasProgram("wrk") && hasProgram("etcd", "etcd-server");
 
 let directory: string;
 
@@ -39,7 +39,7 @@ function bench(...flags: readonly string[]): {
   return { interrupt: () => void child.kill("SIGINT"), ended, said: () => printed };
 }
 
-describe.skipIf(missing.length > 0)("npm run bench", () => {
+describe.skipIf(!installed)("npm run bench", () => {
   it("measures Synod and etcd, and leaves no process and no file", async () => {
     const json = join(directory, "rounds.json");
     const { ended, said } = bench("--only", "decisions,pipeline,events", "--watchers", "6", "--json", json);

@@ -1,13 +1,13 @@
 /** The clusters and calls of `npm run bench -- outage`. Asserts only times that the delays guarantee. */
-import { spawnSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { etcdCalls, synodCalls, type CallName } from "../../../bench/outage/calls.ts";
 import { startEtcdTarget, startSynodTarget, type Target } from "../../../bench/outage/targets.ts";
 import { timed } from "../../../bench/run.ts";
 import { Resources } from "../../support/measuring/resources.ts";
 import { eventually, pause } from "../../support/processes/gateway.ts";
+import { hasProgram } from "../../support/missing.ts";
 
-const hasEtcd = spawnSync("etcd", ["--version"]).error === undefined;
+const hasEtcd = hasProgram("etcd", "etcd-server");
 const closing = new AbortController();
 let resources: Resources;
 

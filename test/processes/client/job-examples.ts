@@ -9,6 +9,7 @@ import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { integerBetween, seededRandom } from "../../../src/support/random.ts";
 import { createFixture } from "./fixture.ts";
+import { isInstalled } from "../../support/missing.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 /** `.ci/run` sets 100. */
@@ -54,7 +55,7 @@ function writeText(file: string, bytes: number): void {
 
 describe("the example", { timeout: 300_000 }, () => {
   it("film.ts keeps every frame, in order, although a worker is killed", async ({ skip }) => {
-    skip(ffmpeg === "", "ffmpeg is not installed");
+    skip(!isInstalled(ffmpeg !== "", "ffmpeg"));
     const { cwd, synod, start, output } = await example("film.ts");
     // 25 s with sound. The brightness of a frame is its number.
     await output(

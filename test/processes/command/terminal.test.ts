@@ -5,9 +5,10 @@ import { Synod } from "../../../src/client/index.ts";
 import type { Rule } from "../../../src/tokens/rules.ts";
 import { servedSynod, type Served } from "../../support/served.ts";
 import { commandFixture } from "./fixture.ts";
+import { isInstalled } from "../../support/missing.ts";
 
 const { run, startProgram } = commandFixture();
-const itOnTerminal = it.skipIf(spawnSync("script", ["--version"]).status !== 0);
+const itOnTerminal = it.skipIf(!isInstalled(spawnSync("script", ["--version"]).status === 0, "bsdutils"));
 const rootToken = "a-root-secret-that-is-long-enough-not-to-be-guessed";
 let server: Served;
 let root: Synod;

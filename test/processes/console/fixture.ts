@@ -8,8 +8,9 @@ import { afterAll, afterEach, beforeAll, expect, it as anyTest } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
 import { startSingle, type Single } from "../../../src/launcher/single.ts";
 import { chromiumPath, noChromium, startChromium } from "./chromium.ts";
+import { isMissing } from "../../support/missing.ts";
 
-export const it = anyTest.skipIf(chromiumPath === undefined);
+export const it = anyTest.skipIf(isMissing(chromiumPath === undefined ? noChromium : null));
 
 /** Below this path, the same Synod demands an API token. */
 export const guardedPrefix = "/tools/synod";
@@ -33,7 +34,7 @@ const faults: string[] = [];
 let count = 0;
 
 beforeAll(async () => {
-  if (chromiumPath === undefined) return console.warn(`The tests of the console are skipped: ${noChromium}`);
+  if (chromiumPath === undefined) return;
   const directory = mkdtempSync(join(tmpdir(), "synod-console-"));
   atEnd.push(() => rmSync(directory, { recursive: true }));
   const entry = join(directory, "worker.js");

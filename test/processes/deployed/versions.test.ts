@@ -8,11 +8,11 @@ import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleWorkerModule } from "../../../scripts/package/bundles.ts";
 import { Synod } from "../../../src/client/index.ts";
-import { checkoutOf, MissingHistory } from "../../released/checkout.ts";
+import { checkoutOf, isMissingRelease } from "../../released/checkout.ts";
 import { durableObjects, token, workerOf } from "../../support/processes/app-worker.ts";
 
 const release = await checkoutOf("0.4.0").catch((error: unknown) => {
-  if (!(error instanceof MissingHistory)) throw error;
+  if (!isMissingRelease(error)) throw error;
 });
 
 const appWith = (module: string, options: string): string => `

@@ -2,7 +2,7 @@
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from "vitest";
-import { checkoutOf, MissingHistory } from "../../released/checkout.ts";
+import { checkoutOf, isMissingRelease } from "../../released/checkout.ts";
 import { startStrict, type Strict, type StrictOptions } from "../../strict/launcher.ts";
 import { documented } from "../../strict/switches.ts";
 import { served } from "../../support/served.ts";
@@ -124,7 +124,7 @@ describe("synod doctor", { concurrent: true, timeout: 400_000 }, () => {
     const code: Record<string, string> = {};
     for (const release of ["0.1.0", "0.2.0"] as const) {
       const checkout = await checkoutOf(release).catch((error: unknown) => {
-        if (error instanceof MissingHistory) test.skip(error.message);
+        if (isMissingRelease(error)) test.skip(error.message);
         throw error;
       });
       code[release] = join(checkout, "workers/gateway.ts");

@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
-import { checkoutOf, MissingHistory } from "../../released/checkout.ts";
+import { checkoutOf, isMissingRelease } from "../../released/checkout.ts";
 import { startStrict, type Strict } from "../../strict/launcher.ts";
 import { currentCode, documented } from "../../strict/switches.ts";
 import { Client, httpCheck, startTarget, type Target } from "./client.ts";
@@ -22,7 +22,7 @@ beforeAll(async () => {
     const code = { [released]: join(await checkoutOf(released), "workers/gateway.ts") };
     strict = await startStrict({ switches: documented, code });
   } catch (error) {
-    if (!(error instanceof MissingHistory)) throw error;
+    if (!isMissingRelease(error)) throw error;
     isMissing = true;
   }
 });
