@@ -17,6 +17,7 @@ import { ordersRule } from "../released/requests/tokens.ts";
 import { writeApp } from "../released/stored-app.ts";
 import { writeExpiring } from "../released/stored-expiring.ts";
 import { writeJobs } from "../released/stored-jobs.ts";
+import { writeKept } from "../released/stored-kept.ts";
 import { checkedPort, writeKinds } from "../released/stored-kinds.ts";
 import { writeSettings, writeTokens } from "../released/stored-operating.ts";
 import { serveChecked } from "../released/stored-sets.ts";
@@ -34,6 +35,7 @@ async function writeEverything({ urls: [url = ""], connect }: Running): Promise<
   await using _checked = { [Symbol.asyncDispose]: await serveChecked() };
   await writeApp(at("default"), synod);
   await writeExpiring(at("default"), synod);
+  await writeKept(at("kept"));
   await writeKinds(at("kinds"));
   // The results of its health check could differ between two backups.
   await at("kinds").send("deregister", "DELETE /services/web/web-3");

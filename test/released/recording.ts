@@ -31,7 +31,9 @@ function withoutRevisions(request: string, answer: Json): Json {
 
 /** Compares only the parts of an error text that clients depend on. */
 function plain(request: string, given: Json): Json {
-  const answer = /(^|: )tokens[:,]|^app[a-z-]*:/.test(request) ? withoutRevisions(request, given) : given;
+  const answer = /(^|[:,] )tokens[:,]|^app[a-z-]*:|: (app|expiring),/.test(request)
+    ? withoutRevisions(request, given)
+    : given;
   const isError = Number(memberOf(answer, "status")) >= 400;
   // The headers of an empty claim depend on how recently the queue had jobs.
   const isEmptyClaim = JSON.stringify(memberOf(answer, "body")).startsWith('{"jobs":[],"lease"');

@@ -46,7 +46,8 @@ export async function readExpiring(client: Client, synod: Synod, notes: Json): P
   const [job, run] = [textIn(notes, "job"), textIn(notes, "run")];
   for (const path of ["/limits", "/quota", "/queues/strict", "/schedules/leap", "/workflows/welcome"]) await get(path);
   for (const path of [`/jobs/${job}`, `/runs/${run}`, "/workflows/review"]) await get(path);
-  for (const key of listIn(await get("/kv"), "keys")) await get(`/leases/${textIn(key, "lease")}?keys=true`);
+  const leased = listIn(await get("/kv"), "keys").filter((key) => memberOf(key, "lease") !== null);
+  for (const key of leased) await get(`/leases/${textIn(key, "lease")}?keys=true`);
   await sendIdempotent(client);
   const result = await synod.once("tokens/push", { ttl }, () => "computed again");
   client.keep("once", { status: 200, headers: {}, body: result });

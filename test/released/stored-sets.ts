@@ -1,6 +1,7 @@
 /**
  * The sets of stored data that every release leaves here: how each is written by a running version, and what is read from it
- * when a later version opens it.
+ * when a later version opens it. From 0.6.0 on, a release leaves two sets: a killed directory and a backup. Add a new
+ * kind of data as a part of both.
  */
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -11,6 +12,7 @@ import { readApp, writeApp } from "./stored-app.ts";
 import { readRestoredJobs, readRestoredKinds, restoreBackup, takeBackup } from "./stored-backup.ts";
 import { readExpiring, writeExpiring } from "./stored-expiring.ts";
 import { readAgents, readJobs, readTimers, writeAgents, writeJobs, writeTimers } from "./stored-jobs.ts";
+import { readKept, writeKept } from "./stored-kept.ts";
 import { checkedPort, readKinds, waitInQueue, writeKinds } from "./stored-kinds.ts";
 import {
   readChangedRegions,
@@ -187,19 +189,17 @@ const operated: StoredSet = {
   },
 };
 
-const backup: StoredSet = {
+/** Its reader asks only for what a restore brings back. */
+const restorable: StoredSet = {
   since: "0.3.0",
   shape: "single",
-  opensEmpty: true,
   async write(running) {
     await writeJobs(at(running, "jobs"));
     await writeKinds(at(running, "kinds"));
     await writeSettings(at(running, "settings"));
-    const secrets = await writeTokens(withoutNamespace(running));
-    return { secrets, files: await takeBackup(running) };
+    return writeTokens(withoutNamespace(running));
   },
-  async read(running, notes) {
-    await restoreBackup(running, listIn(notes, "files"));
+  async read(running, secrets) {
     const found: (readonly [string, Json])[] = [];
     const readers = { kinds: readRestoredKinds, jobs: readRestoredJobs, settings: readSettings };
     for (const [namespace, read] of Object.entries(readers)) {
@@ -208,7 +208,7 @@ const backup: StoredSet = {
       found.push(...within(namespace, client));
     }
     const tokens = withoutNamespace(running);
-    await readTokens(tokens, memberOf(notes, "secrets"));
+    await readTokens(tokens, secrets);
     return new Map<string, Json>([...found, ...within("tokens", tokens)]);
   },
 };
@@ -235,36 +235,92 @@ const expiring: StoredSet = {
   },
 };
 
-const backupOf = (set: StoredSet): StoredSet => ({
+const kept: StoredSet = {
+  shape: "single",
+  write: async (running) => writeKept(at(running, "kept")),
+  async read(running, notes) {
+    const client = at(running, "kept");
+    await readKept(client, notes);
+    return new Map(plain(client));
+  },
+};
+
+/** @param member the name under which the backup's notes have those of `set`. */
+const backupOf = (set: StoredSet, member: string): StoredSet => ({
   ...set,
   opensEmpty: true,
-  write: async (running) => ({ app: await set.write(running), files: await takeBackup(running) }),
+  write: async (running) => ({ [member]: await set.write(running), files: await takeBackup(running) }),
   async read(running, notes) {
     await restoreBackup(running, listIn(notes, "files"));
-    return set.read(running, memberOf(notes, "app"));
+    return set.read(running, memberOf(notes, member));
   },
 });
 
-const sets = {
+/**
+ * Writes several sets into one Synod. Only the last part may kill it. The parts are read in reverse order, because the
+ * latest data expires first. A part that the release has not written is left out.
+ */
+const joined = (parts: Readonly<Record<string, StoredSet>>): StoredSet => ({
+  shape: "plans",
+  async write(running) {
+    const notes: Record<string, Json> = {};
+    for (const [name, part] of Object.entries(parts)) notes[name] = await part.write(running);
+    return notes;
+  },
+  async read(running, notes) {
+    const found = new Map<string, Json>();
+    const written = Object.entries(parts).filter(([name]) => isObject(notes) && name in notes);
+    for (const [name, part] of written.toReversed()) {
+      const answers = await part.read(running, memberOf(notes, name));
+      for (const [request, answer] of answers) found.set(`${name}, ${request}`, answer);
+    }
+    return found;
+  },
+});
+
+const withoutKill = (set: StoredSet): StoredSet => ({
+  ...set,
+  write: async (running) => set.write({ ...running, kill: async () => undefined }),
+});
+
+/** The sets of the releases up to 0.5.0. */
+const separateSets = {
   kinds,
   killed,
   cluster,
   jobs,
   "killed-workers": killedWorkers,
   operated,
-  backup,
+  backup: backupOf(restorable, "secrets"),
   app,
-  "app-backup": backupOf(app),
+  "app-backup": backupOf(app, "app"),
   "app-expiring": expiring,
-  "app-expiring-backup": backupOf(expiring),
-} as const satisfies Readonly<Record<string, StoredSet>>;
+  "app-expiring-backup": backupOf(expiring, "app"),
+} as const;
+
+const joinedSets = {
+  "all-killed": joined({
+    operated,
+    app,
+    kept,
+    jobs: withoutKill(jobs),
+    kinds,
+    expiring,
+    workers: killedWorkers,
+  }),
+  "all-backup": backupOf(joined({ restorable, app, kept, expiring }), "parts"),
+} as const;
+
+const sets = { ...separateSets, ...joinedSets } satisfies Readonly<Record<string, StoredSet>>;
 
 export type SetName = keyof typeof sets;
 
 export const setOf = (name: SetName): StoredSet => sets[name];
 
-export const setsOf = (version: Release): readonly SetName[] =>
-  (Object.keys(sets) as readonly SetName[]).filter((name) => includes(version, setOf(name).since ?? version));
+export function setsOf(version: Release): readonly SetName[] {
+  const names = Object.keys(includes(version, "0.6.0") ? joinedSets : separateSets) as readonly SetName[];
+  return names.filter((name) => includes(version, setOf(name).since ?? version));
+}
 
 /** @returns what is read, by `set: request`. */
 export async function readSet(name: SetName, running: Running, notes: Json): Promise<ReadonlyMap<string, Json>> {

@@ -31,6 +31,7 @@ const refusals = {
   "0.3.0": newerFormat,
   "0.4.0": newerFormat,
   "0.5.0": newerFormat,
+  "0.6.0": newerFormat,
 } as const satisfies Record<Release, RegExp>;
 
 export class Operator {

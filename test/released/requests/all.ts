@@ -3,6 +3,7 @@
  * that groups can run side by side and every revision is the same each time. A name is never reused for another request.
  */
 import type { Client } from "../client.ts";
+import { readKept, writeKept } from "../stored-kept.ts";
 import type { Release } from "../versions.ts";
 import { additions } from "./additions.ts";
 import { consulKeys, consulSessions } from "./consul.ts";
@@ -12,7 +13,7 @@ import { decisions, manyDecisions } from "./decisions.ts";
 import { diagnosis } from "./diagnosis.ts";
 import { dns } from "./dns.ts";
 import { etcdKeys, etcdLeases } from "./etcd.ts";
-import { status, time, withoutNamespace } from "./general.ts";
+import { status, time, timeOfRegions, withoutNamespace } from "./general.ts";
 import { checksOnHosts, consulAgents } from "./hosts.ts";
 import { ignoredInput } from "./ignored.ts";
 import { failingJobs, jobOrder, jobs, waitingJobs } from "./jobs.ts";
@@ -93,6 +94,10 @@ export const requestsSince: GroupsByRelease = {
     "many decisions": manyDecisions,
     "waiting jobs": waitingJobs,
   },
+  "0.6.0": {
+    "kept state": async (client) => readKept(client, await writeKept(client)),
+    "time of regions": timeOfRegions,
+  },
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -102,4 +107,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.3.0": { tokens },
   "0.4.0": {},
   "0.5.0": {},
+  "0.6.0": {},
 };

@@ -39,6 +39,11 @@ export async function time(client: Client): Promise<void> {
   socket.close();
 }
 
+export async function timeOfRegions(client: Client): Promise<void> {
+  await client.send("exchange with all regions", "GET /time/regions?t1=12345");
+  await client.send("number as t1", "POST /time", { t1: 12_345 });
+}
+
 /** The default namespace, which other requests use as well: revisions are left out of what is recorded. */
 /** Routes may be added at any place of the list, so they are kept by id. */
 async function readRoutes(client: Client, name: string, line: string): Promise<void> {
