@@ -22,6 +22,11 @@ it("a title or a checker names each rule", () => {
   expect(rules.filter((rule) => !named.has(rule))).toEqual([]);
 });
 
+it("the table of contents lists each subject", () => {
+  const spec = read("SPEC.md");
+  expect(spec.match(/(?<=^\| \[).*(?=\]\(#)/gm)).toEqual(spec.match(/(?<=^## ).*/gm));
+});
+
 // No rule has the number 0, so these examples cannot stand in for a test.
 it("only titles and checkers count", () => {
   const code = `
