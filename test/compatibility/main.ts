@@ -4,25 +4,27 @@
  * (`exported-types.ts`), mixes workers and servers of different versions (`workers.ts`), and lets each release's command
  * back up the current server (`backups.ts`). The releases come from the git history.
  * `--only TEXT`, also repeated, chooses by name, such as `0.2.0`, `0.3.0/test/unit` or `0.3.0/types`. `--list` prints the
- * test files, and why some are left out. `--clusters` adds those that start a cluster. `--timeout SECONDS` limits a test.
- * Without `--only` and `--clusters`, a file is left to the next version if that version has the same tests.
+ * test files, and why some are left out. `--timeout SECONDS` limits a test.
+ * Without `--all` and `--only`, it runs the part of the gate: no test that a later version repeats (`repeats.ts`), and the
+ * workers and the backups of only the oldest and the latest release.
  * Exit code 0: all is as promised. 1: it is not. 2: a wrong flag, or a build failed.
  * 3: git does not have the releases, as in a shallow clone.
  */
 import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { parseArgs } from "node:util";
 import { buildPackage } from "../../scripts/package/build.ts";
 import { keepTemporaryFilesInMemory } from "../support/memory-directory.ts";
 import { processesNaming } from "../support/processes/launched.ts";
 import { checkoutOf, MissingHistory, releasesDirectory } from "../released/checkout.ts";
-import { includes, released, type Release } from "../released/versions.ts";
+import { includes, oldestAndLatest, released, type Release } from "../released/versions.ts";
 import { backUpAndRestore, backupsFile } from "./backups.ts";
 import { compilePrograms, typesFile } from "./compile.ts";
 import { differing } from "./differing.ts";
 import { compareTypes, exportsFile } from "./exported-types.ts";
 import { runTests } from "./run-tests.ts";
-import { isRepeatedIn, testFilesOf } from "./selection.ts";
+import { isRepeated, skipRepeats, testCodeOf } from "./repeats.ts";
+import { testFilesOf } from "./selection.ts";
 import { setStage } from "./stage.ts";
 import { faultsIn, type Result } from "./verdict.ts";
 import { mixWorkers, workersFile } from "./workers.ts";
@@ -54,18 +56,24 @@ interface Choice {
   /** The test files to run, and those that the run leaves out. Each name begins with its version. */
   readonly files: readonly string[];
   readonly postponed: readonly string[];
+  /** The code of the tests that are left to later versions. */
+  readonly laterTests: (version: Release) => ReadonlySet<string>;
+  readonly isGate: boolean;
   readonly timeoutMs: number;
 }
 
-async function check(checkouts: Checkouts, { only, files, postponed, timeoutMs }: Choice): Promise<number> {
+async function check(checkouts: Checkouts, choice: Choice): Promise<number> {
+  const { only, files, postponed, laterTests, isGate, timeoutMs } = choice;
   const isChosen = ({ version, file }: Pick<Result, "version" | "file">): boolean =>
     only.some((text) => `${version}/${file}`.includes(text)) && !postponed.includes(`${version}/${file}`);
   const chosenFor = (file: string, since: Release = "0.1.0"): Checkouts =>
     checkouts.filter(([version]) => includes(version, since) && isChosen({ version, file }));
   const [withTypes, withExports] = [chosenFor(typesFile), chosenFor(exportsFile)];
-  const [withWorkers, withBackups] = [chosenFor(workersFile, "0.2.0"), chosenFor(backupsFile, "0.3.0")];
+  const reduced = (all: Checkouts): Checkouts => (isGate ? oldestAndLatest(all) : all);
+  const withWorkers = reduced(chosenFor(workersFile, "0.2.0"));
+  const withBackups = reduced(chosenFor(backupsFile, "0.3.0"));
   if ([files, withTypes, withExports, withWorkers, withBackups].flat().length === 0) {
-    throw new RangeError(`--only ${only.join(", ")} chooses nothing (see --list and --clusters)`);
+    throw new RangeError(`--only ${only.join(", ")} chooses nothing (see --list)`);
   }
   const directory = mkdtempSync(join(releasesDirectory, "stages-"));
   try {
@@ -77,6 +85,10 @@ async function check(checkouts: Checkouts, { only, files, postponed, timeoutMs }
     });
     for (const [version, checkout] of withExports)
       programs.push(...compareTypes(version, checkout, join(directory, version)));
+    for (const [version] of checkouts) {
+      const paths = files.filter((name) => name.startsWith(`${version}/`)).map((name) => relative(version, name));
+      for (const path of paths) skipRepeats(join(directory, version), path, laterTests(version));
+    }
     // Before Vitest, whose setup leaves the path of a deleted bundle in the environment.
     const mixed = await mixWorkers(withWorkers, directory, timeoutMs);
     const restored = await backUpAndRestore(withBackups, directory);
@@ -110,39 +122,39 @@ async function main(): Promise<number> {
     options: {
       only: { type: "string", multiple: true, default: [""] },
       list: { type: "boolean", default: false },
-      clusters: { type: "boolean", default: false },
+      all: { type: "boolean", default: false },
       timeout: { type: "string", default: "180" },
     },
   });
   const timeoutMs = Number(values.timeout) * 1000;
   if (!(timeoutMs > 0)) throw new RangeError(`--timeout must be a number of seconds, not "${values.timeout}"`);
   const checkouts = await Promise.all(released.map(async (version) => [version, await checkoutOf(version)] as const));
-  const { only, clusters, list } = values;
-  const skipsRepeated = !clusters && only.includes("");
+  const { only, all, list } = values;
+  const isGate = !all && only.includes("");
+  const roots = [...checkouts.map(([, checkout]) => checkout), join(import.meta.dirname, "../..")];
+  const testCode = isGate ? roots.map(testCodeOf) : [];
+  const laterTests = (version: Release): ReadonlySet<string> =>
+    new Set(testCode.slice(released.indexOf(version) + 1).flat());
   const found = checkouts
-    .flatMap(([version, checkout], at) => {
-      const next = checkouts[at + 1]?.[1] ?? join(import.meta.dirname, "../..");
-      return testFilesOf(checkout).map((one) => ({
-        ...one,
-        name: `${version}/${one.path}`,
-        isRepeated:
-          skipsRepeated && one.leftOut === null && isRepeatedIn(next, checkout, one.path, at + 1 < checkouts.length),
-      }));
-    })
+    .flatMap(([version, checkout]) =>
+      testFilesOf(checkout).map(({ path, leftOut }) => ({
+        name: `${version}/${path}`,
+        leftOut,
+        isPostponed: leftOut === null && isRepeated(checkout, path, laterTests(version)),
+      })),
+    )
     .filter(({ name }) => only.some((text) => name.includes(text)));
   if (list) {
-    for (const { name, leftOut, startsCluster, isRepeated } of found) {
-      const note = isRepeated ? " (repeated in the next version)" : startsCluster ? " (with --clusters)" : "";
+    for (const { name, leftOut, isPostponed } of found) {
+      const note = isPostponed ? " (repeated in a later version)" : "";
       console.log(leftOut === null ? `${name}${note}` : `left out: ${name} ${leftOut}`);
     }
     return 0;
   }
   const promised = found.filter(({ leftOut }) => leftOut === null);
-  const postponed = promised
-    .filter(({ startsCluster, isRepeated }) => isRepeated || (startsCluster && !clusters))
-    .map(({ name }) => name);
+  const postponed = promised.filter(({ isPostponed }) => isPostponed).map(({ name }) => name);
   const files = promised.map(({ name }) => name).filter((name) => !postponed.includes(name));
-  return check(checkouts, { only, files, postponed, timeoutMs });
+  return check(checkouts, { only, files, postponed, laterTests, isGate, timeoutMs });
 }
 
 process.exitCode = await main().catch((error: unknown) => {

@@ -74,6 +74,7 @@ export async function runTests(
     // The rest is as in the project `processes` of `vitest.config.ts`.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     execArgv: ["--disable-warning=ExperimentalWarning"],
+    setupFiles: [join(import.meta.dirname, "../support/seed-properties.ts")],
     globalSetup: [join(import.meta.dirname, "../processes/support/bundle-once.ts")],
     expect: { poll: { timeout: (timeoutMs * 2) / 3 } },
     testTimeout: timeoutMs,

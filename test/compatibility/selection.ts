@@ -6,7 +6,7 @@
  * 2. gets its server only from the launchers, and builds no Worker and no package from the release's own sources, and
  * 3. drives no browser. Those files test the console.
  */
-import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { entryPoints, launchers } from "./stage.ts";
 
@@ -24,8 +24,6 @@ export interface TestFile {
   readonly path: string;
   /** Why the file is not part of the promise. Null: it is. */
   readonly leftOut: string | null;
-  /** Such a file takes long. */
-  readonly startsCluster: boolean;
 }
 
 export function testFilesOf(checkout: string): readonly TestFile[] {
@@ -35,51 +33,14 @@ export function testFilesOf(checkout: string): readonly TestFile[] {
     )
     .filter((path) => path.endsWith(".test.ts"))
     .toSorted()
-    .map((path) => testFileOf(checkout, path));
+    .map((path) => ({ path, leftOut: reasonAgainst([...usedBy(checkout, path, new Set())]) }));
 }
 
-function testFileOf(checkout: string, path: string): TestFile {
-  const used = [...usedBy(checkout, path, new Set())];
-  const startsCluster = used.some((one) => launchers.includes(one) && one.endsWith("/cluster.ts"));
-  return { path, leftOut: reasonAgainst(used), startsCluster };
-}
-
-/** The files that tests read or run, by the text with which a test names them. */
-const inputs = { '"examples': "examples/*.ts", "docs/": "docs/**/*.md", "README.md": "README.md" };
-
-const codeLinesOf = (text: string): readonly string[] =>
-  text.replaceAll(/^ *\/\*[^]*?\*\/|^ *\/\/.*|^import [^;]*;/gm, "").match(/\S.*/g) ?? [];
-
-/** Whether `later` has all lines of code of `earlier` in their order, so that it only adds tests or assertions. */
-function isExtendedBy(later: string, earlier: string): boolean {
-  const lines = codeLinesOf(later);
-  let next = 0;
-  return codeLinesOf(earlier).every((line) => (next = lines.indexOf(line, next) + 1) > 0);
-}
-
-/**
- * Whether a later version runs the same tests, with the same helpers and inputs. They then need to run only there.
- * @param mayAdd whether the later files may have further lines. An added line could hide a break, so only a release may.
- */
-export function isRepeatedIn(later: string, checkout: string, path: string, mayAdd: boolean): boolean {
-  const read = (root: string, file: string): string | null =>
-    existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8") : null;
-  const sourcesIn = (root: string): readonly string[] =>
-    [...usedBy(root, path, new Set())].filter((file) => file.startsWith("test/"));
-  const [sources, laterTexts] = [sourcesIn(checkout), sourcesIn(later).map((file) => read(later, file) ?? "")];
-  const named = Object.entries(inputs)
-    .filter(([name]) => sources.some((file) => read(checkout, file)?.includes(name)))
-    .flatMap(([, pattern]) => globSync(pattern, { cwd: checkout }));
-  const isSame = (file: string): boolean => read(checkout, file) === read(later, file);
-  const codeIn = (root: string, file: string): string => codeLinesOf(read(root, file) ?? "").join("\n");
-  const hasSameCode = (file: string): boolean => codeIn(checkout, file) === codeIn(later, file);
-  // A helper may have moved.
-  const isExtended = (file: string): boolean =>
-    laterTexts.some((text) => isExtendedBy(text, read(checkout, file) ?? ""));
-  const [before, after] = [testFileOf(checkout, path), testFileOf(later, path)];
-  const runsThere = after.leftOut === before.leftOut && after.startsCluster === before.startsCluster;
-  return runsThere && named.every(isSame) && sources.every(mayAdd ? isExtended : hasSameCode);
-}
+/** A test file and its helpers. */
+export const sourcesOf = (checkout: string, path: string): readonly string[] =>
+  [...usedBy(checkout, path, new Set())].filter(
+    (file) => /^test\/.*\.ts$/.test(file) && existsSync(join(checkout, file)),
+  );
 
 function reasonAgainst(used: readonly string[]): string | null {
   if (!used.some((path) => entryPoints.includes(path))) return "uses neither the public library nor the command";

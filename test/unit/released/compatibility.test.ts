@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { isRepeatedIn, testFilesOf } from "../../compatibility/selection.ts";
+import { testsIn, withRepeatsSkipped } from "../../compatibility/repeats.ts";
+import { testFilesOf } from "../../compatibility/selection.ts";
 import { faultsIn, type Differing, type Result } from "../../compatibility/verdict.ts";
 
 describe("the verdict", () => {
@@ -55,52 +56,28 @@ it("the selection follows the imports of a test and of its helpers", () => {
     writeFileSync(join(checkout, "test", path), text);
   }
   const promised = testFilesOf(checkout).filter(({ leftOut }) => leftOut === null);
-  expect(promised.map(({ path, startsCluster }) => [path, startsCluster])).toEqual([
-    ["test/processes/cluster.test.ts", true],
-    ["test/processes/command.test.ts", false],
-    ["test/processes/through-helper.test.ts", false],
+  expect(promised.map(({ path }) => path)).toEqual([
+    "test/processes/cluster.test.ts",
+    "test/processes/command.test.ts",
+    "test/processes/through-helper.test.ts",
   ]);
 });
 
-it.each([
-  ["src/index.ts", true],
-  ["examples/leader.ts", true],
-  ["test/a.test.ts", false],
-  ["test/helper.ts", false],
-  ["docs/keys.md", false],
-])("after a change of %s, the next version repeats a test: %s", (changed, isRepeated) => {
-  const directory = mkdtempSync(join(tmpdir(), "synod-selection-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  const [release, next] = [join(directory, "release"), join(directory, "next")];
-  const files = {
-    [changed]: "",
-    "test/a.test.ts": 'import "./helper.ts";',
-    "test/helper.ts": 'import "../src/index.ts";\nread("docs/keys.md");',
-  };
-  for (const [path, text] of Object.entries(files)) {
-    for (const root of [release, next]) {
-      mkdirSync(dirname(join(root, path)), { recursive: true });
-      writeFileSync(join(root, path), text);
-    }
-  }
-  writeFileSync(join(next, changed), "changed");
-  expect(isRepeatedIn(next, release, "test/a.test.ts", false)).toBe(isRepeated);
-});
+describe("a test of a release", () => {
+  const release = 'const sizes = [1, 2]; it("é", () => one(1000)); test.each(sizes)("b", (size) => two(size));';
+  const stagedFor = (later: string): string =>
+    withRepeatsSkipped(release, new Set(testsIn(later).map(({ code }) => code)));
 
-it.each([
-  ["// A comment.\none();\nadded();\n  two();", true],
-  ["one();", false],
-  ["two();\none();", false],
-  ["one();\ntwo(2);", false],
-  ['one();\ntwo();\nimport "playwright-core";', false],
-])("the next release repeats a test with %j: %s", (text, isRepeated) => {
-  const directory = mkdtempSync(join(tmpdir(), "synod-selection-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  for (const [root, code] of Object.entries({ release: "one();\ntwo();", next: text })) {
-    mkdirSync(join(directory, root, "test"), { recursive: true });
-    writeFileSync(join(directory, root, "test/a.test.ts"), `import "../src/client/index.ts";\n${code}`);
-  }
-  const isFound = (mayAdd: boolean) =>
-    isRepeatedIn(join(directory, "next"), join(directory, "release"), "test/a.test.ts", mayAdd);
-  expect([isFound(true), isFound(false)]).toEqual([isRepeated, false]);
+  it("is skipped if a later one differs only in its title, comments and layout", () => {
+    expect(stagedFor('it("c", () => /* why */\n one(1_000));')).toBe(release.replace("it(", "it.skip("));
+  });
+
+  it("runs if its later code differs, or is skipped", () => {
+    expect(stagedFor('it("é", () => one(1001));')).toBe(release);
+    expect(stagedFor(release.replace("it(", "it.skip("))).toBe(release.replace("test.", "test.skip."));
+  });
+
+  it("runs if its later table of cases differs", () => {
+    expect(stagedFor(release.replace("[1, 2]", "[1]"))).toBe(release.replace("it(", "it.skip("));
+  });
 });
