@@ -14,14 +14,15 @@ import { buildConsole } from "./src/launcher/console.ts";
 import { ephemeralTimeKey } from "./src/launcher/time-key.ts";
 import { includedIn, mixedFiles } from "./test/suites.ts";
 
-/** `scripts/test.ts` sets it to `quick` or `long`. */
+/** `test/suites.ts` explains the values. */
 const suite = process.env["SYNOD_TESTS"];
+const isLongSuite = ["long", "gate", "rest"].includes(suite ?? "");
 
 const tags = [{ name: "long", description: "Too slow for `npm test`.", ...(suite === "quick" && { skip: true }) }];
 
 /** With these options, the long suite does not repeat the quick tests of the files that it shares with `npm test`. */
 const withoutRepeats = (setupFiles: readonly string[]) => ({
-  setupFiles: [...setupFiles, ...(suite === "long" ? ["test/support/only-long.ts"] : [])],
+  setupFiles: [...setupFiles, ...(isLongSuite ? ["test/support/only-long.ts"] : [])],
   provide: { mixedFiles: mixedFiles() },
 });
 
@@ -33,7 +34,7 @@ const retry = suite === "quick" ? 0 : { count: 1, condition: /timed out/i };
 
 /** These take longest. If one of them began last, the other cores would have nothing to do meanwhile. */
 const longest =
-  /\/(sim|survival|chaos|bench|client|console|package|streams|etcd-grpc|hung-region|closed-sockets|greedy-clients|ntp|interop\/services|objects|locks)\.test\.ts$/;
+  /\/(sim|modes|released-data|manual|survival|chaos|bench|client|console|package|streams|etcd-grpc|hung-region|closed-sockets|greedy-clients|ntp|interop\/services|objects|locks)\.test\.ts$/;
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -53,7 +54,7 @@ delete process.env["SYNOD_TOKEN_NEXT"];
 const native = {
   // Only Vitest's loader can add the counters for coverage.
   experimental: { viteModuleRunner: process.argv.includes("--coverage"), nodeLoader: false },
-  setupFiles: ["test/support/compile-cache.ts"],
+  setupFiles: ["test/support/compile-cache.ts", "test/support/seed-properties.ts"],
   // All cores are busy, so helper threads of the garbage collector only add work.
   execArgv: [
     "--min-semi-space-size=32",
@@ -134,7 +135,7 @@ export default defineConfig({
         test: {
           ...native,
           name: "simulation",
-          include: ["test/{linearizability,model,property,sim,time}/**/*.test.ts"],
+          include: includedIn("simulation", suite),
           // How long they compute is the machine's business.
           testTimeout: 3_600_000,
           hookTimeout: 3_600_000,

@@ -1,20 +1,22 @@
 /**
  * Goes a new user's way outside of the repository: installs the packed package, runs `synod init`, and then the
- * project's own commands. Drives the app under `wrangler dev`, also across a restart. The project of each release must
- * work unchanged with the current package. Needs the npm registry.
+ * project's own commands. Drives the app under `wrangler dev`, also across a restart. Needs the npm registry.
+ * With `--all`, it also checks the standalone project, and that the project of each release works unchanged.
  *
- *   npx node scripts/check-init.ts
+ *   npm run suite -- starter [--all]
  */
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import { tarballPath } from "../src/cli/init/project.ts";
 import { Synod } from "../src/client/index.ts";
 import { releasesWithProject, unpackProject } from "../test/released/project.ts";
 import { run, until, userEnvironment, whileServing } from "./package/new-project.ts";
 import { pack } from "./package/pack.ts";
 
+const { values } = parseArgs({ options: { all: { type: "boolean", default: false } } });
 const scratch = mkdtempSync(join(tmpdir(), "synod-init-"));
 process.once("exit", () => rmSync(scratch, { recursive: true, force: true, maxRetries: 5 }));
 // Without a listener, a signal ends the process without the event "exit".
@@ -138,6 +140,8 @@ const app = join(scratch, "My App");
 checkCommands(app);
 await driveApp(app);
 await driveWorkerOfReadme(app);
+
+if (!values.all) process.exit();
 
 for (const version of releasesWithProject) {
   console.log(`the project of ${version}`);

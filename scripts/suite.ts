@@ -5,6 +5,7 @@ runMenu("suite", {
   package: { summary: "the tarball, with publint and attw", command: node("scripts/check-package.ts") },
   "dry-run": { summary: "the deployment's build, with wrangler", command: node("scripts/dry-run.ts") },
   installed: { summary: "the installed package on Node 20", command: node("test/installed/main.ts") },
+  starter: { summary: "the projects of `synod init`", command: node("scripts/check-init.ts") },
   platforms: {
     summary: "the package with Deno, Bun, frameworks and other versions of npm; installs more than 1 GB",
     command: "npm ci --prefix test/platforms && tsc -p test/platforms && vitest run --root test/platforms",

@@ -1,8 +1,7 @@
 /**
  * `npm test` and, with `--long`, `npm run test:long`. Runs the tests that compute beside those that mostly wait. Each
  * half has a Vitest of its own, because Vitest keeps a worker, with its compiled code, only while the next file belongs
- * to the same project. `--long --no-simulation` leaves out the half that computes. With other arguments it is
- * `vitest run`.
+ * to the same project. With other arguments it is `vitest run`.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -66,8 +65,7 @@ async function runLong(): Promise<boolean> {
     ["recipes", runRecipes()],
   ]);
   // Simulations run in virtual time. They must not delay real processes, whose leases and timeouts do not wait.
-  if (!process.argv.includes("--no-simulation"))
-    parts.set("simulation", run([...flags(["simulation"]), "--reporter=minimal"], "pipe", true));
+  parts.set("simulation", run([...flags(["simulation"]), "--reporter=minimal"], "pipe", true));
   const runs = await Promise.all([...parts].map(async ([name, part]) => ({ name, ...(await part) })));
   for (const { output } of runs) process.stdout.write(output);
   console.log(runs.map(({ name, passed }) => `${name}: ${passed ? "passed" : "FAILED"}`).join("; "));
@@ -81,7 +79,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 
 keepTemporaryFilesInMemory();
 
-const args = process.argv.slice(2).filter((one) => one !== "--long" && one !== "--no-simulation");
+const args = process.argv.slice(2).filter((one) => one !== "--long");
 const runSuite = process.argv.includes("--long") ? runLong : runQuick;
 const passed = args.length === 0 ? await runSuite() : (await run(args, "inherit")).passed;
 process.exitCode = passed ? 0 : 1;

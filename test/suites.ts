@@ -1,6 +1,12 @@
 /**
- * Divides the tests between `npm test` and `npm run test:long`. A slow file is listed here. A slow test in a quick file
- * has `{ tags: "long" }`: `npm test` skips it, and `npm run test:long` skips the other tests of its file.
+ * Divides the test files into suites, which the variable `SYNOD_TESTS` selects:
+ *
+ * - `quick`: `npm test`.
+ * - `long`: `npm run test:long`. It consists of `gate`, which `.ci/run` runs, and `rest`, which `.ci/full` runs.
+ * - `seeded`: the files that `SYNOD_SEED` changes. `.ci/full` repeats them with a fresh seed.
+ *
+ * A slow file is listed here. A slow test in a quick file has `{ tags: "long" }`: `npm test` skips it, and the long
+ * suites skip the other tests of its file.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -52,21 +58,55 @@ const slowRuntime = filesOf("runtime", [
 /** Tests with processes are slow unless they are listed here. */
 const quickProcesses = filesOf("processes", ["{api,cli,documentation,refused-bodies,released-api,start}"]);
 
+/** The long tests of the gate. A simulation that demands rare events does not belong here, because its seeds go stale. */
+const gate = [
+  ...filesOf("{linearizability,model,property,time}", ["*"]),
+  ...filesOf("sim", ["modes", "twins"]),
+  ...filesOf("interop", ["etcdctl", "ntp/ntp", "services"]),
+  ...filesOf("processes", [
+    "client",
+    "clock",
+    "console/console",
+    "faults/decisions",
+    "faults/hung-region",
+    "faults/service-callers",
+    "manual",
+    "released-commands",
+    "released-data",
+    "testing",
+  ]),
+];
+
 const projects = {
+  simulation: { folder: "{linearizability,model,property,sim,time}", isSlow: (): boolean => true },
   unit: { folder: "{unit,twins}", isSlow: (file: string): boolean => slowUnit.includes(file) },
   runtime: { folder: "runtime", isSlow: (file: string): boolean => slowRuntime.includes(file) },
   processes: { folder: "{processes,interop}", isSlow: (file: string): boolean => !quickProcesses.includes(file) },
 } as const;
 
-const hasLongTest = (file: string): boolean => /\btags: [^}]*"long"/.test(readFileSync(join(root, file), "utf8"));
+type Project = keyof typeof projects;
 
-/** @param suite `quick` or `long`. Without it, every file can be run. */
-export function includedIn(project: keyof typeof projects, suite: string | undefined): string[] {
+export const projectNames = Object.keys(projects) as readonly Project[];
+
+const textOf = (file: string): string => readFileSync(join(root, file), "utf8");
+const hasLongTest = (file: string): boolean => /\btags: [^}]*"long"/.test(textOf(file));
+const isSeeded = (file: string): boolean => /from "fast-check"|\bfirstSeed\b/.test(textOf(file));
+
+/** @param suite without it, every file can be run. */
+export function includedIn(project: Project, suite: string | undefined): string[] {
   const { folder, isSlow } = projects[project];
   if (suite === undefined) return [`test/${folder}/**/*.test.ts`];
-  return filesOf(folder, ["**/*"]).filter((file) =>
-    suite === "quick" ? !isSlow(file) : isSlow(file) || hasLongTest(file),
-  );
+  const isLong = (file: string): boolean => isSlow(file) || hasLongTest(file);
+  const suites: Readonly<Record<string, (file: string) => boolean>> = {
+    quick: (file) => !isSlow(file),
+    long: isLong,
+    gate: (file) => gate.includes(file),
+    rest: (file) => isLong(file) && !gate.includes(file),
+    seeded: isSeeded,
+  };
+  const belongs = suites[suite];
+  if (belongs === undefined) throw new Error(`SYNOD_TESTS must be one of ${Object.keys(suites).join(", ")}`);
+  return filesOf(folder, ["**/*"]).filter(belongs);
 }
 
 /** The files of which each suite runs a part. */

@@ -1,6 +1,6 @@
 /**
  * `npm run twins`: runs every twin, and prints which check caught it. Fails if a twin survives or causes an unexpected
- * failure. `--only NAME...` runs some twins or areas, and `--share` runs the share of this commit. `--seeds N` and
+ * failure. `--only NAME...` runs some twins or areas. `--seeds N` and
  * `--seconds N` limit the search for each twin. `--record` stores the seeds that it finds. `--list` only describes the twins.
  */
 import { availableParallelism } from "node:os";
@@ -11,7 +11,6 @@ import { isSimulation, judgeAll } from "./judge.ts";
 import { judgeModels } from "./models.ts";
 import { runSimulation } from "./run-simulation.ts";
 import { recordSeed } from "./seeds.ts";
-import { commitHash, shareOf } from "./share.ts";
 import { head, modelRowOf, rowOf } from "./table.ts";
 import type { Twin } from "./twin.ts";
 
@@ -21,7 +20,6 @@ const controlSeeds = 5;
 interface Plan {
   /** Names of twins and areas. Empty for all. */
   readonly only: readonly string[];
-  readonly share: boolean;
   readonly record: boolean;
   readonly seeds: number;
   readonly seconds: number;
@@ -34,20 +32,17 @@ function planOf(args: readonly string[]): Plan {
     allowPositionals: true,
     options: {
       only: { type: "string", multiple: true, default: [] },
-      share: { type: "boolean", default: false },
       record: { type: "boolean", default: false },
       seeds: { type: "string", default: "120" },
-      seconds: { type: "string" },
+      seconds: { type: "string", default: "300" },
       list: { type: "boolean", default: false },
     },
   });
   return {
     only: [...values.only, ...positionals],
-    share: values.share,
     record: values.record,
     seeds: whole(values.seeds, "seeds"),
-    // A slow machine must not fail CI.
-    seconds: whole(values.seconds ?? (values.share ? "3600" : "300"), "seconds"),
+    seconds: whole(values.seconds, "seconds"),
     list: values.list,
   };
 }
@@ -64,15 +59,10 @@ const say = (text: string): void => {
 const commandFor = (twins: readonly Twin[]): string =>
   `npm run twins -- --only ${twins.map(({ name }) => name).join(" ")}`;
 
-function twinsOf({ only, share }: Plan): readonly Twin[] {
+function twinsOf({ only }: Plan): readonly Twin[] {
   const unknown = only.find((one) => !catalogue.some(({ name, area }) => name === one || area === one));
   if (unknown !== undefined) throw new Error(`no twin and no area is called ${unknown}`);
-  const named = catalogue.filter(({ name, area }) => only.length === 0 || only.includes(name) || only.includes(area));
-  if (!share) return named;
-  const commit = commitHash();
-  const twins = shareOf(named, commit);
-  say(`the share of ${commit}: ${commandFor(twins)}`);
-  return twins;
+  return catalogue.filter(({ name, area }) => only.length === 0 || only.includes(name) || only.includes(area));
 }
 
 /** @throws {Error} if a simulation of these twins fails without any mistake. */
@@ -95,12 +85,11 @@ async function main(plan: Plan): Promise<number> {
     for (const { name, rule, wrong, file } of twins) say(`${rule.padEnd(3)} ${name} (${file})\n    ${wrong}`);
     return 0;
   }
-  const isComplete = plan.only.length === 0 && !plan.share;
+  const isComplete = plan.only.length === 0;
   const budget = { seeds: plan.seeds, timeoutMs: plan.seconds * 1_000 };
   // `test/property/leaks.test.ts` imports the document.
   await buildApiDocument();
-  // In CI, the tests of the simulator run the unchanged code.
-  if (!plan.share) await checkUnchangedCode(twins, budget.timeoutMs);
+  await checkUnchangedCode(twins, budget.timeoutMs);
   say(`\n${head()}`);
   const judged = await judgeAll(twins, budget, availableParallelism(), (one) => {
     say(rowOf(one));

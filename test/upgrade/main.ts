@@ -1,18 +1,16 @@
 /**
  * `npm run test:upgrade`: upgrades and rolls back clusters of real processes under load. The releases are built from the
  * git history. `--list` prints the scenarios, `--only TEXT` runs those whose name contains the text, and `--steps` prints
- * each step. `--share` runs the share of this commit.
+ * each step. `--gate` runs those of `.ci/run`.
  * Exit code 0: all passed. 1: one failed. 2: a wrong flag, or a build failed.
  * 3: git does not have the releases, as in a shallow clone.
  */
 import { parseArgs } from "node:util";
 import { MissingHistory } from "../released/checkout.ts";
 import { keepTemporaryFilesInMemory } from "../support/memory-directory.ts";
-import { commitHash } from "../twins/share.ts";
 import { buildAll, type Builds } from "./builds.ts";
 import { Operator, type Scenario } from "./operator.ts";
-import { scenarios } from "./scenarios.ts";
-import { shareOf } from "./share.ts";
+import { gateScenarios, scenarios } from "./scenarios.ts";
 
 /** Scenarios spend much of their time waiting. */
 const atOnce = 2;
@@ -40,9 +38,9 @@ async function passes(builds: Builds, scenario: Scenario, printsSteps: boolean):
 async function main(): Promise<number> {
   const flag = { type: "boolean", default: false } as const;
   const { values } = parseArgs({
-    options: { only: { type: "string", default: "" }, list: flag, steps: flag, share: flag },
+    options: { only: { type: "string", default: "" }, list: flag, steps: flag, gate: flag },
   });
-  const offered = values.share ? shareOf(scenarios, commitHash()) : scenarios;
+  const offered = values.gate ? gateScenarios : scenarios;
   const left = offered.filter(({ name }) => name.includes(values.only));
   const chosen = left.length;
   if (chosen === 0) throw new RangeError(`no scenario has "${values.only}" in its name (see --list)`);

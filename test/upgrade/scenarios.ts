@@ -1,5 +1,5 @@
 /** What operators do with versions. Each scenario ends with the current version in all regions. */
-import { includes, released, type Release } from "../released/versions.ts";
+import { includes, oldestAndLatest, released, type Release } from "../released/versions.ts";
 import { regions } from "./deployment.ts";
 import type { Operator, Scenario } from "./operator.ts";
 
@@ -114,3 +114,5 @@ const betweenReleases: readonly Scenario[] = [
 ];
 
 export const scenarios: readonly Scenario[] = [...released.flatMap(ofRelease), ...betweenReleases];
+
+export const gateScenarios: readonly Scenario[] = oldestAndLatest(released).flatMap(ofRelease);

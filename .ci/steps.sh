@@ -1,0 +1,57 @@
+# shellcheck shell=bash
+# What `run` and `full` share. Such a script defines a function `steps` that calls `step`, and then calls `run_steps "$@"`.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+# A missing client or release then fails its test.
+export CI=true
+
+# The Debian packages of the outside programs that tests use.
+gate_packages=(bind9-dnsutils chromium chrony curl etcd-client etcd-server fonts-dejavu-core jq ntpsec-ntpdate ntpsec-ntpdig
+  openssl python3-consul python3-etcd3 python3-etcd3gw ffmpeg haproxy knot-dnsutils prometheus)
+further_packages=(golang-etcd-server-dev golang-go wrk)
+
+chosen=""
+failed=""
+times=""
+
+# Usage: run_step NAME COMMAND... A failure does not stop the later steps, unless the script sets `stop_at_failure`.
+run_step() {
+  local name=$1 began=$SECONDS result=passed
+  shift
+  if [[ -n $chosen && " $chosen " != *" $name "* ]]; then return; fi
+  if [[ -n $failed && -n ${stop_at_failure:-} ]]; then return; fi
+  echo "== $name: $*"
+  if ! "$@"; then
+    result=FAILED
+    failed+=" $name"
+  fi
+  times+=$(printf '\n%-18s %s in %4d s' "$name" "$result" $((SECONDS - began)))
+}
+
+# Runs the named steps, or all, and prints their times. `--list` prints the names instead.
+# shellcheck disable=SC2317
+run_steps() {
+  local names name
+  step() { echo "$1"; }
+  names=$(steps)
+  if [[ ${1:-} == --list ]]; then
+    echo "$names"
+    return
+  fi
+  for name in "$@"; do
+    if ! grep -qxF -- "$name" <<< "$names"; then
+      printf 'There is no step "%s". The steps are:\n%s\n' "$name" "$names" >&2
+      exit 2
+    fi
+  done
+  chosen="$*"
+  step() { run_step "$@"; }
+  steps
+  echo "$times"
+  if [[ -n $failed ]]; then
+    echo "FAILED after $SECONDS s. To repeat: ${SYNOD_SEED:+SYNOD_SEED=$SYNOD_SEED }$0$failed"
+    exit 1
+  fi
+  echo "Passed in $SECONDS s."
+}

@@ -1,0 +1,31 @@
+name: Full checks
+
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  WRANGLER_SEND_METRICS: "false"
+
+jobs:
+  full:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    # The container and the checkout are those of ci.yml, which explains them.
+    container:
+      image: node:24-bookworm
+      options: --init --shm-size=2g
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: chown -R root:root .
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/full
