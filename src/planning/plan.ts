@@ -30,7 +30,7 @@ export function dueSchedules(store: Pick<Store, "dueTimers" | "get">, passed: nu
  * Returns an empty plan if planning fails: the gateway may have accepted a time zone that this machine lacks. Such a
  * schedule must neither stop the replica nor hold up other schedules.
  */
-export function planOrWait(record: ScheduleRecord, upTo: number, atMost: number): SchedulePlan {
+function planOrWait(record: ScheduleRecord, upTo: number, atMost: number): SchedulePlan {
   try {
     return planOf(record, upTo, atMost);
   } catch {
@@ -56,7 +56,7 @@ function walk(after: NextTime, first: number, upTo: number, atMost: number): Sch
 }
 
 /** The last planned time up to `upTo`. Bisection makes a year of outage cost about as much as an hour. */
-export function latestOf(after: NextTime, first: number, upTo: number): number {
+function latestOf(after: NextTime, first: number, upTo: number): number {
   let latest = first;
   // Invariant: no planned time lies in (`end`, `upTo`]. Planned times are at least a second apart.
   for (let end = upTo; end - latest >= 1000;) {

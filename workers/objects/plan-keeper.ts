@@ -10,7 +10,7 @@ import type { Operation } from "../../src/store/shared/command.ts";
 import type { Store } from "../../src/store/store.ts";
 import { sameValue } from "../../src/support/json/json-equal.ts";
 import { limits } from "../../src/support/limits.ts";
-import { changeRounds, markedSchedules, markKey, planChanges } from "../features/jobs/routes/plans/changes.ts";
+import { markedSchedules, markKey, planChanges } from "../features/jobs/routes/plans/changes.ts";
 import { faultsOf, type Plans } from "../features/jobs/routes/plans/declared.ts";
 import { freshIdentity } from "../http/identity.ts";
 import type { PushPlatform } from "./pusher.ts";
@@ -101,21 +101,18 @@ export class PlanKeeper {
     const plans = await this.#readPlans();
     if (plans.schedules.size > 0) this.#hasSchedules = true;
     const earlier = platform.earlierRegions();
-    const differs = earlier !== null && planChanges(platform.store, plans, platform.now()).groups.flat().length > 0;
+    const differs = earlier !== null && planChanges(platform.store, plans).flat().length > 0;
     this.#isBehind = differs && !(await this.#anyAnswers(earlier));
     if (!this.#isBehind) return;
     this.#setAlarm();
-    for (let round = 0; round < changeRounds && this.#isBehind; round += 1) {
-      // This replica may not have applied a pause, a write of the API or its own last write yet.
-      const query = { type: "get", key: markKey("") } as const;
-      const reply = await platform.ask({ type: "read", consistency: { type: "linearizable" }, query });
-      if (reply.type !== "result" || !sameValue(platform.earlierRegions(), earlier)) return;
-      const { groups, isLast } = planChanges(platform.store, plans, platform.now());
-      for (const group of groups) {
-        if ((await Promise.all(group.map(async (operation) => this.#write(operation)))).includes(false)) return;
-      }
-      this.#isBehind = !isLast;
+    // This replica may not have applied a pause, a write of the API or its own last write yet.
+    const query = { type: "get", key: markKey("") } as const;
+    const reply = await platform.ask({ type: "read", consistency: { type: "linearizable" }, query });
+    if (reply.type !== "result" || !sameValue(platform.earlierRegions(), earlier)) return;
+    for (const group of planChanges(platform.store, plans)) {
+      if ((await Promise.all(group.map(async (operation) => this.#write(operation)))).includes(false)) return;
     }
+    this.#isBehind = false;
   }
 
   async #anyAnswers(regions: readonly string[]): Promise<boolean> {

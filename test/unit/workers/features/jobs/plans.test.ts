@@ -304,73 +304,32 @@ async function passUntil(app: App, end: number): Promise<void> {
 /** 1 March 2100 is a Monday. */
 const march = (dayAndTime: string): number => Date.parse(`2100-03-${dayAndTime.replace(" ", "T")}Z`);
 
-/** Stores `before` on 1 March, and deploys `after` at the given time. The replicas sleep on. */
+/** Stores `before` on 1 March, and deploys `after` at the given time. */
 async function moved(before: object, after: object, at: string): Promise<App> {
   const app = new App();
   app.store.skip(march("01 00:00") - app.store.now);
   await app.deploy(before).schedules();
   await passUntil(app, march(at));
-  const { driver, now } = app.store;
-  app.store.skip(Math.max(0, driver.store.firstTimer("scheduleTimers") - limits.jobs.plansAheadMs - now));
   return app.deploy(after);
 }
 
-async function firingsIn(app: App, queue = "report"): Promise<string> {
-  const { jobs } = (await app.root.must(`GET /queues/${queue}/jobs`)) as { jobs: { key: string }[] };
+async function firingsIn(app: App): Promise<string> {
+  const { jobs } = (await app.root.must("GET /queues/report/jobs")) as { jobs: { key: string }[] };
   return jobs.map(({ key }) => key.slice("report@2100-03-".length, -":00Z".length).replace("T", " ")).join(", ");
 }
 
 it.each([
-  ["0 9 * * *", reportAt("0 8 * * *"), "01 09:00, 02 08:00, 03 08:00"],
-  ["0 9 * * *", reportAt("0 10 * * *"), "01 09:00, 02 10:00, 03 10:00"],
-  ["0 9 * * *", reportAt("0 22 * * *"), "01 09:00, 02 22:00, 03 22:00"],
-  ["0 22 * * *", reportAt("0 6 * * *"), "01 22:00, 02 06:00, 03 06:00"],
-  ["0 9 * * *", reportAt("0 9 * * *", { zone: "Europe/Berlin" }), "01 09:00, 02 08:00, 03 08:00"],
-  ["0 9 * * *", reportAt("0 8 * * *", { missed: "all", jitter: 60 }), "01 09:00, 02 08:00, 03 08:00"],
-  ["0 9 * * 3", reportAt("0 9 * * 2"), "02 09:00"],
-])("[J62] a schedule at %s loses no firing and gains none by its change to %j", async (cron, after, firings) => {
-  const app = await moved(reportAt(cron), after, "01 23:00");
-  await passUntil(app, march("03 23:00"));
+  ["0 23 * * *", reportAt("0 2 * * *"), "01 23:00, 03 02:00"],
+  ["0 23 * * *", reportAt("0 2 * * *", { missed: "all", jitter: 60 }), "01 23:00, 03 02:00"],
+  ["0 23 * * *", reportAt("0 15 * * *"), "01 23:00, 02 15:00, 03 15:00"],
+  ["0 9 * * *", reportAt("0 10 * * *"), "01 09:00, 02 09:00, 03 10:00"],
+  ["0 9 * * *", reportAt("0 10 * * 2"), "01 09:00, 02 09:00"],
+  ["0 20 * * *", reportAt("0 20 * * *", { zone: "Asia/Tokyo" }), "01 20:00, 03 11:00"],
+  ["0 9 * * 3", reportAt("0 9 * * 2"), ""],
+])("[J62] a schedule at %s fires for no time before its change to %j", async (cron, after, firings) => {
+  const app = await moved(reportAt(cron), after, "02 14:00");
+  await passUntil(app, march("03 23:30"));
   expect(await firingsIn(app)).toBe(firings);
-});
-
-it("[J62] a time that a change has moved into the past starts the new job, or counts as missed", async () => {
-  const [nine, eight] = [reportAt("0 9 * * *"), "0 8 * * *"];
-  const other = await moved(nine, reportAt(eight, { job: { queue: "other" } }), "01 23:00");
-  await passUntil(other, march("02 12:00"));
-  expect([await firingsIn(other), await firingsIn(other, "other")]).toEqual(["01 09:00", "02 08:00"]);
-  const skipping = await moved(nine, reportAt(eight, { missed: "skip" }), "01 23:00");
-  await passUntil(skipping, march("02 12:00"));
-  expect(await skipping.root.must("GET /schedules/report")).toMatchObject({
-    cron: eight,
-    started: 1,
-    lastSkipped: { at: "2100-03-02T08:00:00Z", reason: "missed" },
-  });
-});
-
-it.each([1, 2, 3])("[J62] a moved time fires once if write %i fails and the replica restarts", async (at) => {
-  const after = reportAt("0 8 * * *", { overlap: "replace" });
-  const app = await moved(reportAt("0 9 * * *"), after, "01 23:00");
-  app.failing = app.writes + at;
-  await app.step();
-  expect(app.writes).toBe(app.failing);
-  await passUntil(app.deploy(after), march("02 12:00"));
-  expect(await app.root.must("GET /schedules/report")).toMatchObject({
-    cron: "0 8 * * *",
-    started: 2,
-    last: { at: "2100-03-02T08:00:00Z" },
-  });
-});
-
-it.each([1, 2, 3])("[J62] a day has one firing if write %i fails, and the old time comes first", async (at) => {
-  const app = await moved(reportAt("0 9 * * *"), reportAt("0 8 * * *", { overlap: "allow" }), "01 23:00");
-  app.failing = app.writes + at;
-  await app.step();
-  app.canRead = false;
-  await passUntil(app, march("02 09:30"));
-  app.canRead = true;
-  await passUntil(app, march("03 12:00"));
-  expect(await firingsIn(app)).toMatch(/^01 09:00, 02 0[89]:00, 03 08:00$/);
 });
 
 it("[J62] a namespace comes to rest although the store does not take a declared schedule", async () => {

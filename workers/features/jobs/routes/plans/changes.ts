@@ -1,13 +1,6 @@
 /** Computes the writes that make the stored workflows and schedules follow the declared ones (SPEC J62). Pure. */
-import { movedTime } from "../../../../../src/planning/moved-time.ts";
-import { planOrWait } from "../../../../../src/planning/plan.ts";
 import type { ScheduleCommand } from "../../../../../src/store/jobs/schedules/commands.ts";
-import {
-  offsetOf,
-  scheduleCodec,
-  scheduleKey,
-  type ScheduleRecord,
-} from "../../../../../src/store/jobs/schedules/record.ts";
+import { scheduleCodec, scheduleKey, type ScheduleRecord } from "../../../../../src/store/jobs/schedules/record.ts";
 import { storedText } from "../../../../../src/store/jobs/storage/record.ts";
 import { defineCommand } from "../../../../../src/store/jobs/workflows/commands.ts";
 import { workflowText, type Workflow } from "../../../../../src/store/jobs/workflows/definition.ts";
@@ -19,8 +12,6 @@ import type { Store } from "../../../../../src/store/store.ts";
 import type { ByteString } from "../../../../../src/support/brand.ts";
 import { sameValue } from "../../../../../src/support/json/json-equal.ts";
 import type { Plans } from "./declared.ts";
-
-type SetCommand = Extract<ScheduleCommand, { readonly type: "set" }>;
 
 /** J63: the regions whose replicas store the plans before this one does. */
 export const regionsBefore = (region: string, regions: readonly string[]): readonly string[] =>
@@ -51,41 +42,11 @@ export function markedSchedules(store: Pick<Store, "list">): ReadonlySet<string>
   return new Set(page.type === "page" ? page.entries.map(({ key }) => key.slice(prefix.length)) : []);
 }
 
-interface PlanChanges {
-  /**
-   * Two groups of writes. The second may be sent only when all of the first are applied. So a declared schedule never
-   * exists without its mark or its workflow, or beside its earlier name.
-   */
-  readonly groups: readonly (readonly Operation[])[];
-  /** False if a schedule needs further writes after these. */
-  readonly isLast: boolean;
-}
-
-/** The most rounds of writes that a schedule needs: three of `beforeMove`, and its change. */
-export const changeRounds = 4;
-
 /**
- * J62: a time that the change of a schedule has moved into the past falls due first, as after an outage. The store
- * forgets due times when the pattern changes, so the schedule keeps its old pattern until then.
- * @returns the next command for that, or null if the schedule can be changed now.
+ * @returns two groups of writes. The second may be sent only when all of the first are applied. So a declared schedule
+ * never exists without its mark or its workflow, or beside its earlier name.
  */
-function beforeMove(entry: Entry, plan: SetCommand, now: number): ScheduleCommand | null {
-  const [record, { schedule }] = [scheduleCodec.read(entry.value), plan];
-  const upTo = now - offsetOf(schedule, plan.settings);
-  const moved = movedTime(record, plan.settings, upTo);
-  if (moved === null) return null;
-  const settings = { ...plan.settings, cron: record.cron, zone: record.zone };
-  if (!sameValue(record, { ...record, ...settings })) return { ...plan, settings };
-  const fire = { type: "fire", schedule, seen: entry.modRevision } as const;
-  // The next time comes from the new pattern, so the dropped time cannot fire too, even if the change is delayed.
-  const due = planOrWait({ ...record, ...plan.settings, next: moved }, upTo, 1);
-  if (due.times.length > 0 || record.next === moved) return { ...fire, ...due };
-  // The store records a time as missed only if that time was the next one.
-  return { ...fire, times: [], settledTo: record.settledTo, next: moved };
-}
-
-export function planChanges(store: Pick<Store, "get" | "list">, plans: Plans, now: number): PlanChanges {
-  let isLast = true;
+export function planChanges(store: Pick<Store, "get" | "list">, plans: Plans): readonly (readonly Operation[])[] {
   const first: Operation[] = [];
   const second: Operation[] = [];
   const marked = markedSchedules(store);
@@ -104,12 +65,9 @@ export function planChanges(store: Pick<Store, "get" | "list">, plans: Plans, no
   }
   for (const [name, plan] of plans.schedules) {
     if (typeof plan === "string") continue;
-    const [record, entry] = [stored(name), store.get(scheduleKey(name))];
+    const record = stored(name);
     if (!marked.has(name)) first.push(mark(name));
-    if (sameValue(record, { ...record, ...plan.settings })) continue;
-    const earlier = entry && beforeMove(entry, plan, now);
-    second.push(onSchedule(earlier ?? plan));
-    if (earlier !== null) isLast = false;
+    if (!sameValue(record, { ...record, ...plan.settings })) second.push(onSchedule(plan));
   }
-  return { groups: [first, second], isLast };
+  return [first, second];
 }
