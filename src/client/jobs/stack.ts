@@ -4,8 +4,8 @@ import { clippedStack } from "../../support/text/clipped-stack.ts";
 /** Limits the errors of one stack, because causes can form a cycle. */
 const mostErrors = 5;
 
-/** The stack shows these fields already, or they are instructions for Synod. */
-const omittedFields: ReadonlySet<string> = new Set(["name", "message", "stack", "cause", "retry", "after"]);
+/** The fields that classify an error. Any other may hold a secret, such as the `input` of an invalid URL. */
+const classifyingFields = ["code", "errno", "syscall", "status", "statusCode", "sqlState", "retryable", "outcome"];
 
 /** The stack and the fields of what a handler has thrown, followed by those of its causes. Undefined if it has none. */
 export function stackOf(thrown: unknown): string | undefined {
@@ -26,11 +26,9 @@ export function stackOf(thrown: unknown): string | undefined {
   return clippedStack(stacks.join("\nCaused by: ")) || undefined;
 }
 
-/** Lines such as `code: "E42"`. Leaves out objects, because the errors of HTTP clients hold requests with their secrets. */
-function fieldsOf(error: unknown): readonly string[] {
+/** Texts such as `code: "E42"`. Leaves out objects, and fields whose getters throw. */
+function fieldsOf(error: unknown, names: readonly string[] = classifyingFields): readonly string[] {
   const fields = Object(error) as Readonly<Record<string, unknown>>;
-  // Some classes, such as `Response`, have getters for `code` or `status`.
-  const names = [...new Set([...Object.keys(fields), "code", "status"])].filter((name) => !omittedFields.has(name));
   return names.flatMap((name) => {
     try {
       const value = fields[name];
@@ -44,14 +42,9 @@ function fieldsOf(error: unknown): readonly string[] {
   });
 }
 
-/** A cause without a stack, as JSON. If JSON cannot express it, only its simple fields are kept. */
+/** Describes a cause that has no stack. */
 function textOfCause(cause: unknown): string {
   if (Object(cause) !== cause) return String(cause);
-  try {
-    const json: string | undefined = JSON.stringify(cause);
-    if (json !== undefined && json !== "{}") return json;
-  } catch {
-    // The cause has a cycle or a BigInt.
-  }
-  return `{ ${fieldsOf(cause).join(", ")} }`;
+  const fields = fieldsOf(cause, ["name", "message", ...classifyingFields]);
+  return fields.length === 0 ? "an object" : `{ ${fields.join(", ")} }`;
 }

@@ -69,11 +69,12 @@ cycle["self"] = cycle;
 it.each<[unknown, RegExp]>([
   [Object.assign(new Error("no"), { code: "E42", errno: -2 }), /^Error: no\n[^]*\n {4}code: "E42"\n {4}errno: -2$/],
   [new Error("no", { cause: Object.assign(new Error("inner"), { code: 7n }) }), /Error: inner\n[^]*code: 7$/],
-  [new Error("no", { cause: { status: 502, body: { why: "full" } } }), /by: {"status":502,"body":{"why":"full"}}$/],
+  [new Error("no", { cause: { status: 502, body: { why: "full" } } }), /by: { status: 502 }$/],
   [new Error("no", { cause: cycle }), /Caused by: { status: 502 }$/],
   [new Error("no", { cause: new Response(null, { status: 429 }) }), /Caused by: { status: 429 }$/],
   [new Error("no", { cause: 404 }), /Caused by: 404$/],
   [{ message: "no", code: "E42" }, /^no\n {4}code: "E42"$/],
+  [new Error("no", { cause: { name: "Busy", message: "later" } }), /by: { name: "Busy", message: "later" }$/],
 ])("has the fields and the cause of an error: %#", (thrown, expected) => {
   expect(stackOf(thrown)).toMatch(expected);
 });
@@ -82,6 +83,22 @@ it("leaves out the objects that an error holds, and fields that cannot be read",
   const error = Object.assign(new Error("no"), { config: { headers: { authorization: "secret" } }, retry: false });
   Object.defineProperty(error, "code", { get: sendMail });
   expect(stackOf(error)).toBe(error.stack);
+});
+
+it("[J60] has the code of an invalid URL, but not its password", async () => {
+  const reports = JSON.stringify(await reportsOf(queueOf040(), () => new URL("postgres://app:hunter2@127.0.0.1:port")));
+  expect(reports).toContain("ERR_INVALID_URL");
+  expect(reports).not.toContain("hunter2");
+});
+
+it.each<unknown>([
+  new Error("no", { cause: { status: 401, headers: { authorization: "hunter2" } } }),
+  new Error("no", { cause: new URL("postgres://app:hunter2@127.0.0.1") }),
+  new Error("no", { cause: [["authorization", "hunter2"]] }),
+  new AggregateError([new Error("first"), Object.assign(new Error("second"), { cmd: "login hunter2" })]),
+  { message: "no", code: 1, token: "hunter2" },
+])("[J60] has no other field of an error or a cause: %#", (thrown) => {
+  expect(stackOf(thrown)).not.toContain("hunter2");
 });
 
 it.each(["text", null, undefined, 5, { stack: 5 }])("is absent for the thrown value %j", (thrown) => {
