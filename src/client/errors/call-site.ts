@@ -20,6 +20,8 @@ export type Locate = (error: SynodError, part?: string) => SynodError;
 interface Tracing {
   /** Shows the first argument in messages. Default: `nameText`. */
   readonly argumentText?: (first: unknown) => string;
+  /** True if concurrent calls fail together. The caller sees the first error, and the others must not end the process. */
+  readonly mayBeAbandoned?: boolean;
   /** For a method that returns errors instead of throwing them: passes each error in the result through `locate`. */
   locateInResult?(result: unknown, locate: Locate, first: unknown): unknown;
 }
@@ -97,9 +99,10 @@ function traced(name: string, method: Method, tracing: Tracing): Method {
       tracing.locateInResult?.(value, (error, part) => locate(succeed, error, part), args[0]);
     try {
       const result = method.apply(this, args);
-      return result instanceof Promise
-        ? result.then(returnsErrors ? succeed : undefined, fail)
-        : followed(result, callText(this, args[0]), fail);
+      if (!(result instanceof Promise)) return followed(result, callText(this, args[0]), fail);
+      const settled = result.then(returnsErrors ? succeed : undefined, fail);
+      if (tracing.mayBeAbandoned) settled.catch(() => undefined);
+      return settled;
     } catch (error) {
       return fail(error);
     }

@@ -31,7 +31,7 @@ interface Read {
  */
 export class Transaction {
   static {
-    traceMethods(this.prototype, { commit: "internal" });
+    traceMethods(this.prototype, { get: { mayBeAbandoned: true }, list: { mayBeAbandoned: true }, commit: "internal" });
   }
 
   readonly #transport: Transport;
@@ -132,7 +132,7 @@ export class Transaction {
     this.#writes.set(name, operation);
   }
 
-  /** @internal True if a read has failed because its result may have had an expired key. */
+  /** @internal True if a read may have returned an expired key. The function's result or error then does not count. */
   get mayHaveReadExpired(): boolean {
     return this.#mayHaveReadExpired;
   }
@@ -170,12 +170,16 @@ export class Transaction {
     const read = await send({ then: [{ get }, { get: { ...selected, keysOnly: true } }] })
       .catch(nullIf("result-too-large"))
       .catch(nullIf("too-many-keys"));
-    const keys = entriesIn(read?.results?.[0]);
-    const present = new Set(entriesIn(read?.results?.[1]).map(identityOf));
-    if (read !== null && keys.every((one) => one.lease === undefined || present.has(identityOf(one))))
-      return { keys, revision };
-    this.#mayHaveReadExpired = true;
-    throw new SynodError("conflict", "a key may have expired, so the transaction runs again");
+    if (read === null) {
+      this.#mayHaveReadExpired = true;
+      const alone = await send({ then: [{ get }] });
+      return { keys: entriesIn(alone.results?.[0]), revision };
+    }
+    const keys = entriesIn(read.results?.[0]);
+    const present = new Set(entriesIn(read.results?.[1]).map(identityOf));
+    // The read does not throw, because a rejection that the function has not awaited yet would end a Node process.
+    this.#mayHaveReadExpired ||= keys.some((one) => one.lease !== undefined && !present.has(identityOf(one)));
+    return { keys, revision };
   }
 }
 
@@ -205,6 +209,8 @@ export async function transact<Result>(
         isCommitting = true;
         if (await transaction.commit(fence)) return result;
       } catch (error) {
+        // A failed commit may have been applied, so a read that ends late must not repeat it.
+        if (isCommitting) throw error;
         // The revision of the first read was compacted in the meantime. That is retried like a conflict.
         if (!SynodError.is(error, "revision-compacted") && !transaction.mayHaveReadExpired) throw error;
       }

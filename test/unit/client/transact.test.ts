@@ -1,5 +1,5 @@
 /** A later read of `transact` is at the first read's revision, which may have expired keys. */
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { refuse, scripted, type Script } from "./scripted-server.ts";
 
 const session = { key: "session", value: "1", createRevision: 2, modRevision: 2, version: 1, lease: "7" };
@@ -40,3 +40,59 @@ it.each<[string, Script]>([
   });
   expect(text).toBe("2");
 });
+
+/** @returns a function that lists the rejections that would have ended a Node process. */
+function watchRejections(): () => Promise<readonly unknown[]> {
+  const reasons: unknown[] = [];
+  const note = (reason: unknown): void => void reasons.push(reason);
+  process.on("unhandledRejection", note);
+  onTestFinished(() => void process.off("unhandledRejection", note));
+  return async () => new Promise((resolve) => setTimeout(resolve, 0, reasons));
+}
+
+it.each<[string, Script]>([
+  ["their keys have gone", found([session], [])],
+  ["their revision was compacted", refuse(410, "revision-compacted")],
+])("[E17] reads that are awaited in turn run again if %s", async (_, later) => {
+  const rejections = watchRejections();
+  const { client } = scripted(found([]), later, later, later, found([]));
+  const read = await client.transact(async (transaction) => {
+    await transaction.get("other");
+    const reads = [transaction.get("a"), transaction.get("b"), transaction.list("c")] as const;
+    return [await reads[0], await reads[1], await reads[2]];
+  });
+  expect([read, await rejections()]).toEqual([[null, null, []], []]);
+});
+
+it.each<[string, Script]>([
+  ["their keys have gone", found([session], [])],
+  ["the two reads are too large", refuse(422, "result-too-large")],
+])("[E17] the program's own promises of reads do not reject if %s", async (_, later) => {
+  const rejections = watchRejections();
+  const { client } = scripted(found([]), later, later, found([]));
+  const read = await client.transact(async (transaction) => {
+    const exists = async (key: string): Promise<boolean> => (await transaction.get(key)) !== null;
+    await exists("other");
+    const [first, second] = ["a", "b"].map(exists);
+    return [await first, await second];
+  });
+  expect([read, await rejections()]).toEqual([[false, false], []]);
+});
+
+it.each(["writes", "throws"])(
+  "[E17] a run that has listed a key that has gone does not count if it %s",
+  async (end) => {
+    // Keys of one transaction have the same revision.
+    const live = { ...session, key: "live" };
+    const server = scripted(found([]), found([live, session], [live]), found([live]));
+    await server.client.transact(async (transaction) => {
+      await transaction.get("other");
+      const { length } = await transaction.list("");
+      if (length === 2 && end === "throws") throw new Error("too many sessions");
+      transaction.put("count", String(length));
+    });
+    const commits = server.requests.filter(({ body }) => "if" in Object(body));
+    expect(commits).toHaveLength(1);
+    expect(commits).toHaveProperty("0.body.then.0.put.value", "1");
+  },
+);
