@@ -8,13 +8,18 @@ export interface TestObserver<Created> {
   created(object: Created): void;
   /** The clock of the servers that receive pushed jobs, which does not skip. */
   outsideNow(): number;
+  /** How often a test has deleted all data. */
+  resets(): number;
 }
 
 export const observerKey = /* @__PURE__ */ Symbol.for("synod.test-observer");
 const epochKey = /* @__PURE__ */ Symbol.for("synod.test-epoch");
 const adviceKey = (url: string): symbol => Symbol.for(`synod.test-advice ${url}`);
 
-/** The server of `startSynod` adds this header to its responses, so that clients in other processes know of the test. */
+/**
+ * The server of `startSynod` adds this header to its responses, so that clients in other processes know of the test.
+ * Its value is the number of resets.
+ */
 export const testHeader = "synod-test";
 
 /** What an error should add if its request went to a Synod that a test in this process has started. Otherwise "". */

@@ -126,6 +126,19 @@ describe("startSynod", () => {
     expect(await synod.service("bank").instances()).toEqual([]);
   });
 
+  it("ends the registrations at a reset, also one whose id the next test uses", async () => {
+    const register = async (instance: string, port: number) =>
+      synod.register("bank", { instance, address: "127.0.0.1", port, ttl: 3600 });
+    const earlier = [await register("bank-1", 7), await register("bank-2", 8)];
+    // As in another process, the client does not see the call of `reset`.
+    await fetch(`${test.url}/_test/reset`, { method: "POST", body: "{}" });
+    const later = await register("bank-2", 9);
+    await expect.poll(() => earlier.map(({ state }) => state)).toEqual(["lost", "lost"]);
+    await synod.service("bank").deregister("bank-2");
+    await expect.poll(async () => synod.service("bank").instances()).toMatchObject([{ port: 9 }]);
+    expect(await later.release()).toBe(true);
+  });
+
   it("works beside a stub of fetch, starts at a given time, and warns of milliseconds", async () => {
     const warnings = spyOnWarnings();
     vi.stubGlobal("fetch", async () => Response.json({}));
@@ -264,7 +277,17 @@ it("passes the tests of the starter and of the guide in a Worker", { timeout: 60
     await advance(${day});
     expect(new Date() - new Date(before)).toBeGreaterThan(${day * 500});
   });`;
-  writeFileSync(join(project, "test/guide.test.js"), inWorker + ofDate);
+  const ofRegistration = `it("ends a registration at a reset", async () => {
+    const { Synod } = await import("synod");
+    const { local } = await import("synod/worker");
+    const { env, exports, waitUntil } = await import("cloudflare:workers");
+    const client = new Synod(local(env, { exports, waitUntil }), { timeout: 120 });
+    const registration = await client.register("bank", { instance: "a", address: "127.0.0.1", port: 9, ttl: 3600 });
+    await reset();
+    await expect.poll(() => registration.state, { timeout: 60_000 }).toBe("lost");
+    expect(await client.service("bank").instances()).toEqual([]);
+  });`;
+  writeFileSync(join(project, "test/guide.test.js"), inWorker + ofDate + ofRegistration);
   const printed = await node("node_modules/vitest/vitest.mjs", "run");
   expect(printed).toContain("2 passed (2)");
   expect(printed).not.toMatch(/exception|error/i);

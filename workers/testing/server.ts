@@ -3,7 +3,7 @@ import { testHeader } from "../../src/support/test-hooks.ts";
 import type { Given } from "../defaults.ts";
 import synod from "../package.ts";
 import { advance } from "./advance.ts";
-import { reset, takeOver } from "./objects.ts";
+import { reset, resets, takeOver } from "./objects.ts";
 
 export { Acceptor, Checker, Clock, Replica } from "../package.ts";
 
@@ -16,7 +16,7 @@ export default {
     if (action === undefined || request.method !== "POST" || request.headers.has("origin")) {
       const response = await synod.fetch(request, env, ctx);
       const marked = new Response(response.body, response);
-      marked.headers.set(testHeader, "true");
+      marked.headers.set(testHeader, String(resets()));
       return marked;
     }
     try {
