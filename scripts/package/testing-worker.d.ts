@@ -5,8 +5,10 @@
  */
 export declare function advance(seconds: number, options?: { readonly wait?: number | undefined }): Promise<void>;
 
+/** Deletes Synod's data in all namespaces, and ends the registrations. The Worker's other storage stays. */
+export declare function reset(): Promise<void>;
 /**
- * Deletes Synod's data in all namespaces. The Worker's other storage stays.
+ * Deletes Synod's data, and sets the clock.
  * @param options `now` is the time at which the clock starts, such as `"2030-01-31T09:00:00Z"`. Default: the real time.
  */
 export declare function reset(options?: { readonly now?: Date | string | number | undefined }): Promise<void>;

@@ -73,7 +73,10 @@ export async function startSynod(): Promise<TestSynod> {
     url: server.url,
     synod,
     advance: async (seconds, options) => control("advance", { seconds, wait: options?.wait }),
-    reset: async ({ now } = {}) => control("reset", { now: now instanceof Date ? String(now.toJSON()) : now }),
+    reset: async (options?: Parameters<TestSynod["reset"]>[0]) => {
+      const now = options?.now;
+      await control("reset", { now: now instanceof Date ? String(now.toJSON()) : now });
+    },
     stop,
     [asyncDispose]: stop,
   };

@@ -13,11 +13,15 @@ export interface TestSynod extends AsyncDisposable {
    */
   readonly advance: (seconds: number, options?: { readonly wait?: number | undefined }) => Promise<void>;
   /**
-   * Deletes the data of all namespaces. The address stays, and workers keep running.
+   * Deletes the data of all namespaces, and ends the registrations. The address stays, and workers keep running.
    * @param options `now` is the time at which the clock starts, such as `"2030-01-31T09:00:00Z"`. Default: the real time.
    */
-  // `object` lets a test runner pass its context, as in `beforeEach(reset)`.
-  readonly reset: (options?: object & { readonly now?: Date | string | number | undefined }) => Promise<void>;
+  readonly reset: {
+    // With this form, `reset` fits any callback, as in `advance(0).then(reset)`.
+    (): Promise<void>;
+    // `object` lets a test pass the context of its runner.
+    (options?: object & { readonly now?: Date | string | number | undefined }): Promise<void>;
+  };
   /** Ends Synod and deletes its files. That also happens when this process ends in any way. */
   readonly stop: () => Promise<void>;
 }

@@ -216,6 +216,13 @@ describe("startSynod", () => {
     expect(seen).toEqual(["new"]);
   });
 
+  it("takes reset as the callback of any promise", async () => {
+    await test.advance(0).then(test.reset);
+    await synod.put("key", "value");
+    await synod.get("absent").then(test.reset);
+    expect(await synod.get("key")).toBeNull();
+  });
+
   it("forgets an API token at a reset", async () => {
     const body = JSON.stringify({ name: "app", rules: [{ ns: "default", on: "keys", may: ["read"] }] });
     const headers = { "content-type": "application/json" };
@@ -283,7 +290,7 @@ it("passes the tests of the starter and of the guide in a Worker", { timeout: 60
     const { env, exports, waitUntil } = await import("cloudflare:workers");
     const client = new Synod(local(env, { exports, waitUntil }), { timeout: 120 });
     const registration = await client.register("bank", { instance: "a", address: "127.0.0.1", port: 9, ttl: 3600 });
-    await reset();
+    await client.get("absent").then(reset);
     await expect.poll(() => registration.state, { timeout: 60_000 }).toBe("lost");
     expect(await client.service("bank").instances()).toEqual([]);
   });`;

@@ -17,5 +17,5 @@ export async function advance(seconds: number, { wait }: { wait?: number | undef
 }
 
 /** The plugin would print an exception for each object that ends itself. */
-export const reset = async ({ now }: { now?: Date | string | number | undefined } = {}): Promise<void> =>
-  resetObjects(now, abortAllDurableObjects);
+export const reset = async (options?: { now?: Date | string | number | undefined }): Promise<void> =>
+  resetObjects(options?.now, abortAllDurableObjects);
