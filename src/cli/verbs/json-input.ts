@@ -16,10 +16,21 @@ export async function readText(file: string): Promise<string> {
 /** Matches text that starts with a bracket but is not meant as JSON: `[urgent]`, `[10:00:00,123] [ERROR] x`, `{a}`. */
 const label = /^\s*(\[[^"',[\]{}]+\]|\[[^"[\]{}]+\] +[\w[]|\{+[^"',:[\]{}]+\})/;
 
+/** Matches each comment and Markdown fence at the start of a text. */
+const preamble = /\s*(?:(?:\/\/|#|--).*|\/\*[^]*?\*\/|<!--[^]*?-->|(?:`+|~{3,}) *\w*)/gy;
+
+/** Matches an array of one number, which `label` would take for text. A fence may follow it. */
+const oneNumber = /^\s*\[\s*-?[\d.]+\s*\][\s`~]*$/;
+
+function looksLikeJson(text: string): boolean {
+  const rest = text.replace(preamble, "");
+  return oneNumber.test(rest) || (/^\s*[{[]/.test(rest) && !label.test(rest));
+}
+
 /** Parses what a user has typed as JSON, or else as text. Warns if the text looks like a malformed object or array. */
 export const valueIn = (text: string): unknown =>
   parsed(text, (trimmed, reason) => {
-    if (!/^\s*[{[]/.test(trimmed) || label.test(trimmed)) return;
+    if (!looksLikeJson(trimmed)) return;
     log(`synod: the data is sent as text, because it is not one JSON value: ${reason}`);
   });
 

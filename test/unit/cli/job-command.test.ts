@@ -118,6 +118,9 @@ it.each([
   "[::1]:80",
   "{name} has joined",
   " {{name}}",
+  "# Notes\n[urgent] call",
+  "```sh\nls\n```",
+  '// see {"a":1}',
 ])("reads the data %j as text", (text) => expect(typed(text)).toEqual([text]));
 
 const mistakes = [
@@ -131,6 +134,12 @@ const mistakes = [
   "[[1],]",
   '["a"] b',
   "{",
+  '// the job\r\n// of today\r\n{"a":1}',
+  '# the job\n\n["a"]',
+  '/* the\njob */ {"a":1}',
+  '<!-- the job -->\n{"a":1}',
+  '```json\n// the job\n{"a":1}\n```',
+  "~~~\n[1]\n~~~",
 ];
 
 it.each(mistakes)("reads the data %j as text, and warns in one line", (text) => {
