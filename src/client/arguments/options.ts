@@ -58,7 +58,8 @@ export const is = {
     (value) => isObject(value) && Object.values(value as object).every((one) => typeof one === "string"),
     (value) => (isObject(value) ? withoutUndefined(value as object) : value),
   ] as Rule,
-  bytes: ["a string or a Uint8Array", (value) => typeof value === "string" || value instanceof Uint8Array] as Rule,
+  /** Also accepts the arrays of other realms, as in Jest's sandbox. */
+  bytes: ["a string or a Uint8Array", (value) => typeof value === "string" || kindOf(value) === "Uint8Array"] as Rule,
   /** Also accepts signals of other realms and of polyfills, and null, which `fetch` takes for "no signal". */
   signal: ["an AbortSignal", (value) => value === null || "aborted" in Object(value)] as Rule,
   number,

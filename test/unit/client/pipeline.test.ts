@@ -1,4 +1,5 @@
 /** The pipeline client over a fake socket: frames, windows, lost connections and timeouts. */
+import { runInNewContext } from "node:vm";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Pipeline, PipelineError, type PipelineOptions, type PipelineSocket } from "../../../src/client/pipeline.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -103,6 +104,32 @@ describe("a pipeline", () => {
     at(0).open();
     expect(at(0).requests).toEqual([
       { id: 1, put: { key: "/w==", keyEncoding: "base64", value: "AAE=", encoding: "base64" } },
+    ]);
+    client.close();
+  });
+
+  it.each<unknown>([{ a: 1 }, 7, true, new ArrayBuffer(2), Promise.resolve("1"), "\uD800"])(
+    "refuses %o as a key or a value",
+    async (given) => {
+      const client = pipeline();
+      const wrong = given as string;
+      const calls = [client.put("a", wrong), client.put(wrong, "1"), client.get(wrong), client.delete(wrong)];
+      client.close();
+      expect(await Promise.all(calls.map(codeOf))).toMatchObject(calls.map(() => ({ code: "invalid-argument" })));
+    },
+  );
+
+  it("sends keepTtl, conditions, and the bytes of another realm", async () => {
+    const client = pipeline();
+    void codeOf(client.put("a", "1", { keepTtl: true, if: { modRevision: 3 } }));
+    void codeOf(client.put("b", runInNewContext("new Uint8Array([255])") as Uint8Array, { ttl: 5 }));
+    void codeOf(client.delete("c", { if: { modRevision: 4 } }));
+    await turn();
+    at(0).open();
+    expect(at(0).requests).toEqual([
+      { id: 1, put: { key: "a", value: "1", keepTtl: true, if: { modRevision: 3 } } },
+      { id: 2, put: { key: "b", value: "/w==", encoding: "base64", ttl: 5 } },
+      { id: 3, delete: { key: "c", if: { modRevision: 4 } } },
     ]);
     client.close();
   });
