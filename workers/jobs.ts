@@ -4,6 +4,7 @@
  */
 import { WorkerEntrypoint } from "cloudflare:workers";
 import * as v from "valibot";
+import { warnOfUnknown } from "../src/client/arguments/options.ts";
 import { nullIf } from "../src/client/error.ts";
 import { Synod } from "../src/client/synod.ts";
 import { queueOf, type JobFailure } from "../src/client/jobs/failures.ts";
@@ -41,10 +42,11 @@ type JobsClass<Env, Handlers> = (new (ctx: ExecutionContext, env: Env) => Worker
 /** The main module must export the result as `Jobs`. @throws {Error} that names a wrong queue, setting or namespace. */
 export function jobs<Env, Handlers extends JobHandlers<Env>>(
   handlers: Handlers & JobHandlers<Env>,
-  { namespaces = ["default"], synod, onFailure, workflows, schedules }: JobsOptions<Env> = {},
+  { namespaces = ["default"], synod, onFailure, workflows, schedules, ...others }: JobsOptions<Env> = {},
 ): JobsClass<Env, Handlers> {
   if (synod === undefined)
     throw new Error('jobs: set the option synod, or import jobs from "synod/worker" if this Worker contains Synod');
+  warnOfUnknown("jobs", others, ["workflows", "schedules", "namespaces", "synod", "onFailure"]);
   checkHandlers("jobs", handlers);
   if (!isNamespaceList(namespaces))
     throw new Error('jobs: namespaces must be a list of names or patterns, such as ["default", "tenant-*"]');

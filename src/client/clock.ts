@@ -12,7 +12,7 @@ import type { Reading } from "../time/reading.ts";
 import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
 import { withResolvers } from "./lifetime/limited.ts";
-import { is, knownOptions, warnOfMisspelling } from "./arguments/options.ts";
+import { is, knownOptions, warnOfUnknown } from "./arguments/options.ts";
 
 export interface SynodClockOptions {
   /**
@@ -81,7 +81,7 @@ export class SynodClock {
       "sources",
       "platform",
     );
-    warnOfMisspelling("SynodClock", settings ?? {}, Object.keys(defaultSettings));
+    warnOfUnknown("SynodClock: settings", settings, Object.keys(defaultSettings));
     this.#sources = new Map(sources.map((source) => [source.name, source]));
     if (this.#sources.size !== sources.length) throw new Error("two sources of time have the same name");
     const all = { ...defaultSettings, ownTickMs: platform.baseTickMs, ...settings };

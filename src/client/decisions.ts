@@ -97,7 +97,7 @@ export class Decisions {
     this.#sharing = new Sharing(transport, undefined);
   }
 
-  async propose(id: string, value: Bytes, given: DecideOptions): Promise<Decision> {
+  async propose(id: string, value: Bytes, given: DecideOptions | undefined): Promise<Decision> {
     const { signal, idempotencyKey: key } = knownOptions("decide", given, decideRules);
     try {
       return await this.#propose(id, value, key ? sendableKey(key) : newIdentity(), signal);
@@ -147,7 +147,7 @@ export class Decisions {
     }
   }
 
-  async read(id: string, given: DecisionOptions): Promise<Value | null> {
+  async read(id: string, given: DecisionOptions | undefined): Promise<Value | null> {
     const { signal, wait = 0 } = knownOptions("decision", given, { ...callRules, wait: orDigits(is.number(0)) });
     const path = pathOf(id);
     const until = performance.now() + Math.ceil(wait) * 1000;
@@ -171,7 +171,7 @@ export class Decisions {
     }
   }
 
-  async *list(given: DecisionListOptions): AsyncGenerator<ListedDecision, void> {
+  async *list(given: DecisionListOptions | undefined): AsyncGenerator<ListedDecision, void> {
     const { signal, prefix, after } = knownOptions("decisions", given, listRules);
     const query = { prefix: inQuery(prefix), after: inQuery(after) };
     for await (const { decisions } of readPages<DecisionPageJson>(this.#transport, route.path, { signal }, query))

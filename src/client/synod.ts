@@ -152,7 +152,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    */
   constructor(target: string | URL | Binding | SynodSettings, options: SynodOptions = {}) {
     const transport = isSettings(target)
-      ? transportTo(target.url, { ...target, fetch: fetchOf(target), ...options })
+      ? transportTo(target.url, { ...optionsIn(target), ...options })
       : transportTo(target, options);
     super(transport);
     this.#transport = transport;
@@ -165,7 +165,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * script that never releases its lock does not exit. `await using` releases the lock at the end of the block.
    * @throws {SynodError} `lock-held` if another client still holds the lock after `wait` seconds.
    */
-  async lock(name: string, options: LockOptions = {}): Promise<Lock<Jobs>> {
+  async lock(name: string, options?: LockOptions): Promise<Lock<Jobs>> {
     return takeLock(this.#transport, name, options) as Promise<Lock<Jobs>>;
   }
 
@@ -202,19 +202,19 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * Follows an election. The stream yields the current leader at once, and again when the leader or its published value
    * changes. It yields null when the election has no leader.
    */
-  leader(name: string, given: CallOptions = {}): Stream<Leader | null> {
+  leader(name: string, given?: CallOptions): Stream<Leader | null> {
     const options = knownOptions("leader", given, callRules);
     const path = `${waitListPath("election", name)}/observe`;
     return new Stream(this.#transport.lifetime, options.signal, (own) => leadersOf(this.#transport, path, own));
   }
 
   /** Reads who holds a lock, and who waits for the lock. */
-  async lockInfo(name: string, options: ReadOptions = {}): Promise<LockInfo> {
+  async lockInfo(name: string, options?: ReadOptions): Promise<LockInfo> {
     return lockInfo(this.#transport, name, options);
   }
 
   /** Reads the leader of an election, and the candidates that wait. */
-  async electionInfo(name: string, options: ReadOptions = {}): Promise<ElectionInfo> {
+  async electionInfo(name: string, options?: ReadOptions): Promise<ElectionInfo> {
     return electionInfo(this.#transport, name, options, true);
   }
 
@@ -224,7 +224,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * write. Its `lock.signal` does not abort before then, so it may keep working while another client has the lock.
    * @returns The fencing token (`lock.token`) of the client that was removed, or null if nobody was removed.
    */
-  async breakLock(name: string, options: BreakOptions = {}): Promise<number | null> {
+  async breakLock(name: string, options?: BreakOptions): Promise<number | null> {
     return removeEntry(this.#transport, "lock", name, options);
   }
 
@@ -233,7 +233,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * @returns The fencing token (`seat.token`) of the leader or candidate that was removed, or null if nobody was
    * removed.
    */
-  async breakElection(name: string, options: BreakOptions = {}): Promise<number | null> {
+  async breakElection(name: string, options?: BreakOptions): Promise<number | null> {
     return removeEntry(this.#transport, "election", name, options);
   }
 
@@ -241,7 +241,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * Creates a lease, and renews the lease in the background until you call `release`. Keys that you write with the
    * option `lease` are deleted when the lease is released or expires.
    */
-  async lease(given: LeaseOptions = {}): Promise<Lease> {
+  async lease(given?: LeaseOptions): Promise<Lease> {
     const options = knownOptions("lease", given, { ...callRules, ttl: ttlRule });
     return holdLease(this.#transport, options.ttl ?? defaultTtl, options.signal);
   }
@@ -251,10 +251,10 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * `ttl` seconds have passed.
    */
   async grantLease(
-    given: LeaseOptions & {
+    given?: LeaseOptions & {
       /** The id for the new lease, as a string of digits such as `"42"`. Default: Synod chooses the id. */
       readonly id?: string | undefined;
-    } = {},
+    },
   ): Promise<LeaseGrantedJson> {
     const options = knownOptions("grantLease", given, { ...callRules, ttl: ttlRule, id: is.string });
     const { ttl = defaultTtl, id } = options;
@@ -265,7 +265,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * Renews a lease, so that its time to live starts again.
    * @throws {SynodError} `lease-not-found` if the lease has expired or was revoked.
    */
-  async renewLease(id: string, given: CallOptions = {}): Promise<LeaseGrantedJson> {
+  async renewLease(id: string, given?: CallOptions): Promise<LeaseGrantedJson> {
     const options = knownOptions("renewLease", given, callRules);
     const limits = { repeatable: "same-effect", signal: options.signal } as const;
     return (await exchange(this.#transport, "PUT", leasePath(id), undefined, limits)).json as LeaseGrantedJson;
@@ -275,7 +275,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * Revokes a lease, and deletes the keys that are attached to the lease.
    * @throws {SynodError} `lease-not-found` if the lease has expired or was revoked.
    */
-  async revokeLease(id: string, given: CallOptions = {}): Promise<LeaseRevokedJson> {
+  async revokeLease(id: string, given?: CallOptions): Promise<LeaseRevokedJson> {
     const options = knownOptions("revokeLease", given, callRules);
     return resource(this.#transport, "lease", id)("DELETE", "", options);
   }
@@ -286,10 +286,10 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    */
   async leaseInfo(
     id: string,
-    given: ReadOptions & {
+    given?: ReadOptions & {
       /** If true, the result lists the keys that are attached to the lease. Default: false. */
       readonly keys?: boolean | undefined;
-    } = {},
+    },
   ): Promise<LeaseJson | null> {
     const options = knownOptions("leaseInfo", given, { ...readRules, keys: is.boolean });
     return read<LeaseJson>(this.#transport, leasePath(id), options, { keys: options.keys }).catch(
@@ -301,7 +301,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * Lists the leases of the namespace. The leases that Synod uses internally for locks, elections and services are left
    * out.
    */
-  async *leases(given: ReadOptions = {}): AsyncGenerator<LeasePageJson["leases"][number], void> {
+  async *leases(given?: ReadOptions): AsyncGenerator<LeasePageJson["leases"][number], void> {
     const options = knownOptions("leases", given, readRules);
     for await (const page of readPages<LeasePageJson>(this.#transport, "/leases", options)) yield* page.leases;
   }
@@ -340,7 +340,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * a refused call, which has taken no permit. As after `resetLimit`, other clients may still repeat a refusal.
    * @returns False if nothing was given back, because all permits were available or `cost` is 0.
    */
-  async refundLimit(name: string, options: RefundLimitOptions = {}): Promise<boolean> {
+  async refundLimit(name: string, options?: RefundLimitOptions): Promise<boolean> {
     return this.#limits.refund(name, options);
   }
 
@@ -349,16 +349,16 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * up to 2 minutes. The reason is that a client remembers a refusal, and repeats it without asking Synod.
    * @returns False if all permits were already available, and otherwise true.
    */
-  async resetLimit(name: string, options: CallOptions = {}): Promise<boolean> {
+  async resetLimit(name: string, options?: CallOptions): Promise<boolean> {
     return this.#limits.reset(name, options);
   }
 
   /** Lists the rate limits in which at least one permit is currently used up, sorted by name. */
   async *limits(
-    given: ReadOptions & {
+    given?: ReadOptions & {
       /** Only rate limits whose names begin with this prefix are listed. */
       readonly prefix?: string | undefined;
-    } = {},
+    },
   ): AsyncGenerator<LimitPageJson["limits"][number], void> {
     const options = knownOptions("limits", given, { ...readRules, prefix: is.string });
     const query = { prefix: options.prefix ? encodeURIComponent(options.prefix.toWellFormed()) : undefined };
@@ -374,7 +374,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * a watch that asks for an older revision then fails with `revision-compacted`.
    * @returns The oldest revision that you can still read.
    */
-  async compact(revision: number, given: CallOptions = {}): Promise<number> {
+  async compact(revision: number, given?: CallOptions): Promise<number> {
     checkArgument("compact: the revision", revision, is.integer(1));
     const options = knownOptions("compact", given, callRules);
     const call = resourceAt(this.#transport, "/compaction");
@@ -392,10 +392,10 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
 
   /** Lists the services that have instances. */
   async *services(
-    given: ReadOptions & {
+    given?: ReadOptions & {
       /** Only services whose names begin with this prefix are listed. */
       readonly prefix?: string | undefined;
-    } = {},
+    },
   ): AsyncGenerator<ServicePageJson["services"][number], void> {
     const options = knownOptions("services", given, { ...readRules, prefix: is.string });
     const query = { prefix: options.prefix ? segment(options.prefix, "the prefix") : undefined };
@@ -407,7 +407,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * Returns an object that looks up the instances of a service. This call sends no request. Keep the object, because it
    * caches the instances.
    */
-  service(name: string, options: ServiceOptions = {}): Service {
+  service(name: string, options?: ServiceOptions): Service {
     return new Service(this.#transport, name, options);
   }
 
@@ -416,7 +416,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * the proposals. The chosen value can never be changed or deleted.
    * @returns The chosen value, which may be the proposal of another client.
    */
-  async decide(id: string, value: Bytes, options: DecideOptions = {}): Promise<Decision> {
+  async decide(id: string, value: Bytes, options?: DecideOptions): Promise<Decision> {
     return this.#decisions.propose(id, value, options);
   }
 
@@ -425,12 +425,12 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * a value is chosen, also through an outage.
    * @returns The chosen value, or null if no value has been chosen yet.
    */
-  async decision(id: string, options: DecisionOptions = {}): Promise<Value | null> {
+  async decision(id: string, options?: DecisionOptions): Promise<Value | null> {
     return this.#decisions.read(id, options);
   }
 
   /** Lists the decisions with their values, sorted by id. The list has every value that was chosen before it began. */
-  async *decisions(options: DecisionListOptions = {}): AsyncGenerator<ListedDecision, void> {
+  async *decisions(options?: DecisionListOptions): AsyncGenerator<ListedDecision, void> {
     yield* this.#decisions.list(options);
   }
 
@@ -463,7 +463,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * last I/O, because Cloudflare's clock stands still while code runs.
    * @returns Two times, `earliest` and `latest`. When the response arrives, the true time lies between them.
    */
-  async now(given: CallOptions = {}): Promise<Interval> {
+  async now(given?: CallOptions): Promise<Interval> {
     const options = knownOptions("now", given, callRules);
     return timeOf(this.#transport, options.signal);
   }
@@ -475,7 +475,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * @throws {SynodError} `clock-unreachable` or `deadline` if no majority of the regions has responded in time.
    * @throws {SynodError} `clock-unsynchronised` if no majority of the regions agrees on the time.
    */
-  async clock(given: CallOptions = {}): Promise<RunningClock> {
+  async clock(given?: CallOptions): Promise<RunningClock> {
     const options = knownOptions("clock", given, callRules);
     return startClock(this.#transport, options.signal);
   }
@@ -488,7 +488,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   /** Reads the same state as a plain record. */
   status(options?: StatusOptions): Promise<Readonly<Record<string, unknown>>>;
   // With the type parameter and the second form, a test double that returns only some fields still compiles.
-  async status(given: StatusOptions = {}): Promise<Readonly<Record<string, unknown>>> {
+  async status(given?: StatusOptions): Promise<Readonly<Record<string, unknown>>> {
     const options = knownOptions("status", given, { ...callRules, digest: is.boolean, checkers: is.boolean });
     return read(this.#transport, "/status", options, { digest: options.digest, checkers: options.checkers });
   }
@@ -521,6 +521,11 @@ function isSettings(target: unknown): target is SynodSettings {
   if (target instanceof URL || !Object.hasOwn(given, "url")) return false;
   const isPlain = Object.getPrototypeOf(given) === Object.prototype;
   return typeof given.fetch !== "function" || (isPlain && /^https?:/.test(String(given.url)));
+}
+
+function optionsIn(settings: SynodSettings): SynodOptions {
+  const { url: _url, ...options } = settings;
+  return { ...options, fetch: fetchOf(settings) };
 }
 
 /** A program's `fetch` may be a method that needs its object as `this`. The platform's `fetch` refuses such a `this`. */

@@ -4,6 +4,8 @@
  */
 import type { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
+import { warnOfUnknown } from "../client/arguments/options.ts";
+import { warnOfSurplus } from "../client/arguments/surplus.ts";
 import { Synod } from "../client/index.ts";
 import { startSingle, type Single } from "../launcher/single.ts";
 import { socketRequest } from "../launcher/socket-request.ts";
@@ -31,7 +33,8 @@ const timersStand = async (): Promise<boolean> =>
     unmockedTimeout(resolve, 100, true);
   });
 
-export async function startSynod(): Promise<TestSynod> {
+export async function startSynod(...args: readonly unknown[]): Promise<TestSynod> {
+  warnOfSurplus("startSynod", args, 0);
   const server = await startSingle({
     dataDir: null,
     port: 0,
@@ -72,8 +75,12 @@ export async function startSynod(): Promise<TestSynod> {
   return {
     url: server.url,
     synod,
-    advance: async (seconds, options) => control("advance", { seconds, wait: options?.wait }),
+    advance: async (seconds, options) => {
+      warnOfUnknown("advance", options, ["wait"]);
+      await control("advance", { seconds, wait: options?.wait });
+    },
     reset: async (options?: Parameters<TestSynod["reset"]>[0]) => {
+      warnOfUnknown("reset", options, ["now"]);
       const now = options?.now;
       await control("reset", { now: now instanceof Date ? String(now.toJSON()) : now });
     },

@@ -2,6 +2,7 @@
 // Only Cloudflare's plugin for Vitest has this module, so no other Worker can start with this file.
 import { abortAllDurableObjects } from "cloudflare:test";
 import { env, exports, waitUntil } from "cloudflare:workers";
+import { warnOfUnknown } from "../../src/client/arguments/options.ts";
 import { local } from "../package.ts";
 import { advance as advanceObjects } from "./advance.ts";
 import { requireOwnClock } from "./clock.ts";
@@ -9,13 +10,16 @@ import { reset as resetObjects, takeOver } from "./objects.ts";
 
 takeOver();
 
-export async function advance(seconds: number, { wait }: { wait?: number | undefined } = {}): Promise<void> {
+export async function advance(seconds: number, options?: { wait?: number | undefined }): Promise<void> {
+  warnOfUnknown("advance", options, ["wait"]);
   requireOwnClock("advance");
   // This request makes Synod store the declared schedules, which it otherwise does at the first write.
   await (await local({ ...env }, { exports, waitUntil }).fetch("http://synod/schedules")).arrayBuffer();
-  await advanceObjects(seconds, wait, (warning) => console.warn(`synod: ${warning}`));
+  await advanceObjects(seconds, options?.wait, (warning) => console.warn(`synod: ${warning}`));
 }
 
-/** The plugin would print an exception for each object that ends itself. */
-export const reset = async (options?: { now?: Date | string | number | undefined }): Promise<void> =>
-  resetObjects(options?.now, abortAllDurableObjects);
+export async function reset(options?: { now?: Date | string | number | undefined }): Promise<void> {
+  warnOfUnknown("reset", options, ["now"]);
+  // The plugin would print an exception for each object that ends itself.
+  await resetObjects(options?.now, abortAllDurableObjects);
+}

@@ -112,13 +112,24 @@ export function checkArgument(
 
 /**
  * Validates the options of a method. Any object with the right fields may serve as options, such as a configuration, a
- * request or a job. Its further fields are ignored.
+ * request or a job. Its further fields are ignored, with a warning.
  * @param method its name for messages.
  * @param required the options that cannot be left out.
  * @returns a copy with only the options that have a rule.
  * @throws {SynodError} `invalid-argument` for an option that is missing or has the wrong type.
  */
 export function knownOptions<Options extends object>(
+  method: string,
+  options: Options | undefined,
+  rules: Rules<Options>,
+  ...required: readonly (keyof Options & string)[]
+): Options {
+  if (options !== undefined) warnOfUnknown(method, options, Object.keys(rules));
+  return checkedOptions(method, options, rules, ...required);
+}
+
+/** Like `knownOptions`, but without the warning of further fields. */
+export function checkedOptions<Options extends object>(
   method: string,
   options: Options | undefined,
   rules: Rules<Options>,
@@ -147,7 +158,6 @@ export function knownOptions<Options extends object>(
     if (typeof value === "number") warnOfMilliseconds(method, name, value);
     known[name] = value;
   }
-  if (!isHolder) warnOfMisspelling(method, given, Object.keys(rules));
   return known as Options;
 }
 
@@ -160,38 +170,15 @@ type Fields = Readonly<Record<string, unknown>>;
 const isJobOrLock = ({ token, deadline }: Fields): boolean =>
   typeof token === "number" && typeof deadline === "number" && deadline > 1e12;
 
-/** Warns of each unknown field whose name resembles an option that was not given. */
-export function warnOfMisspelling(method: string, options: object, known: readonly string[]): void {
+/** Warns of the fields that are not among `known`. Never shows their values, which may be secrets. */
+export function warnOfUnknown(method: string, options: unknown, known: readonly string[]): void {
   const given = options as Fields;
-  for (const name of Object.keys(given)) {
-    if (known.includes(name)) continue;
-    const meant = known.find((one) => given[one] === undefined && resembles(otherNames.get(name) ?? name, one));
-    if (meant !== undefined) warnOnce(`${method}: the option ${name} is unknown and ignored: did you mean ${meant}?`);
-  }
-}
-
-/** What other libraries call some options. */
-const otherNames: ReadonlyMap<string, string> = new Map([
-  ["expirationTtl", "ttl"],
-  ["expireIn", "ttl"],
-  ["EX", "ttl"],
-  ["keepLease", "keepTtl"],
-  ["jobId", "key"],
-  ["retries", "attempts"],
-  ["maxAttempts", "attempts"],
-  ["apiKey", "token"],
-]);
-
-const plainName = (name: string): string => name.toLowerCase().replaceAll(/[_-]|(ms|millis|secs?|seconds)$/g, "");
-
-/** True for another letter case or unit, one wrong letter, two swapped letters, or two wrong letters of a long name. */
-function resembles(given: string, known: string): boolean {
-  let [a, b] = [plainName(given), plainName(known)];
-  // Short names must match exactly: one letter would turn `id` into `if`.
-  if (a.length < 3) return a === b;
-  while (a !== "" && a[0] === b[0]) [a, b] = [a.slice(1), b.slice(1)];
-  while (a !== "" && a.at(-1) === b.at(-1)) [a, b] = [a.slice(0, -1), b.slice(0, -1)];
-  return Math.max(a.length, b.length) <= (known.length < 7 ? 1 : 2) || (a.length === 2 && b === `${a[1]}${a[0]}`);
+  if (!isObject(options) || isJobOrLock(given)) return;
+  const unknown = Object.keys(given).filter((name) => !known.includes(name) && given[name] !== undefined);
+  if (unknown.length === 0) return;
+  const names = unknown.join(", ");
+  const subject = unknown.length === 1 ? `the option ${names} is` : `the options ${names} are`;
+  warnOnce(`${method}: ${subject} unknown and ignored. The known options are: ${known.join(", ")}`);
 }
 
 /** The second argument that `map` and `forEach` pass, as in `keys.map(op.get)`. A method without options ignores it. */

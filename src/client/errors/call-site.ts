@@ -6,6 +6,7 @@
 import { adviceFor } from "./advice.ts";
 import { SynodError } from "../error.ts";
 import { ownAdviceOf, withAdvice } from "./own-advice.ts";
+import { warnOfSurplus } from "../arguments/surplus.ts";
 
 type Method = (this: object, ...args: unknown[]) => unknown;
 
@@ -16,8 +17,10 @@ type Fail = (error: unknown) => never;
 /** @param part names the operation within the call. */
 export type Locate = (error: SynodError, part?: string) => SynodError;
 
-/** What a method can declare about its errors. Most methods declare nothing. */
+/** What a method can declare about its arguments and errors. Most methods declare nothing. */
 interface Tracing {
+  /** Further arguments get a warning. Default: the method's `length`, so give its parameters no default values. */
+  readonly parameters?: number;
   /** Shows the first argument in messages. Default: `nameText`. */
   readonly argumentText?: (first: unknown) => string;
   /** True if concurrent calls fail together. The caller sees the first error, and the others must not end the process. */
@@ -82,12 +85,13 @@ export function traceMethods<Target extends object>(
 }
 
 function traced(name: string, method: Method, tracing: Tracing): Method {
-  const { argumentText = nameText } = tracing;
+  const { argumentText = nameText, parameters = method.length } = tracing;
   const returnsErrors = "locateInResult" in tracing;
   /** Such as `queue("mail").find("a")`. */
   const callText = (self: object | undefined, first: unknown): string =>
     `${(self && origins.get(self)) ?? ""}${name}(${argumentText(first)})`;
   const wrapper: Method = function (...args) {
+    warnOfSurplus(name, args, parameters);
     let site = mayRecord() ? stackBelow(wrapper) : undefined;
     const locate = (top: object, error: SynodError, part = ""): SynodError =>
       located(originals.get(error) ?? error, callText(this, args[0]) + part, (site ??= stackBelow(top)));

@@ -152,8 +152,13 @@ export function jobQueue(call: Resource): QueueClient {
       const options = knownOptions("jobs", given, orderRules);
       yield* elementsOf<ListedJob>(call, path + orderQuery(options), "jobs", { signal: options?.signal });
     },
-    retry: async (state = "dead", options?: WaitOptions) =>
-      bulk("retry", "POST", `/retry${stateQuery(state, is.oneOf("dead", "cancelled"))}`, options),
+    retry: async (state, options?: WaitOptions) =>
+      bulk(
+        "retry",
+        "POST",
+        `/retry${stateQuery(state === undefined ? "dead" : state, is.oneOf("dead", "cancelled"))}`,
+        options,
+      ),
     clear: async (state, options) => bulk("clear", "DELETE", `/jobs${stateQuery(state, isState)}`, options),
     async delete(options) {
       // Ignoring `state` like other unknown options would delete the jobs of all states.

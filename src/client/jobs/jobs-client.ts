@@ -38,7 +38,8 @@ export const transportKey: unique symbol = Symbol.for("synod.transport");
 /** `Jobs` is the type of the handlers. If it is given, the compiler checks the names of queues and the data of jobs. */
 export class JobsClient<Jobs = Unchecked> extends Store {
   static {
-    traceMethods(this.prototype);
+    const byName = { parameters: 1 };
+    traceMethods(this.prototype, { queue: byName, schedule: byName, workflow: byName, run: byName });
   }
 
   readonly #transport: Transport;

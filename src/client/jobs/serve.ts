@@ -17,6 +17,7 @@ import type { Synod } from "../synod.ts";
 import { warnOnce } from "../errors/warning.ts";
 import { parseJson } from "../../support/json/json-shape.ts";
 import { failureMediaType, toStatusReply, type PushOutcome } from "../../wire/job-outcome.ts";
+import { warnOfUnknown } from "../arguments/options.ts";
 
 export interface ServeOptions {
   /**
@@ -134,6 +135,7 @@ const includes = (stored: unknown, given: unknown): boolean =>
 
 function checked(options: ServeOptions) {
   const { secret, synod, onFailure } = Object(options) as ServeOptions;
+  warnOfUnknown("serve", options, ["secret", "synod", "onFailure"]);
   const keys = keysOf(secret);
   if (typeof synod === "function") return { keys, synod, onFailure };
   if (transportKey in Object(synod)) return { keys, synod: (): Synod => synod, onFailure };

@@ -16,6 +16,7 @@ import type { Buildable } from "../released.ts";
 import { backOff, type Transport } from "../transport/transport.ts";
 import { warnOfFailure } from "../errors/warning.ts";
 import { WorkerRequests, type Claimant } from "./worker-requests.ts";
+import { countArguments } from "../arguments/surplus.ts";
 
 /**
  * The type for a fake `RunningJob` that you pass to a handler in your tests. The fake may leave out `deadline`,
@@ -79,6 +80,10 @@ const renewAgainMs = 250;
 
 /** A running worker, as `synod.work` returns it. */
 export class Work {
+  static {
+    countArguments("worker", this.prototype, { stop: 0 });
+  }
+
   readonly #handler: (job: RunningJob) => unknown;
   readonly #concurrency: number;
   readonly #owner: Owner;

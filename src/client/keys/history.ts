@@ -19,7 +19,7 @@ export interface HistoryOptions extends CallOptions {
 export function history(
   transport: Transport,
   watched: Watched,
-  given: HistoryOptions,
+  given: HistoryOptions | undefined,
 ): Stream<PutChange | DeleteChange> {
   const range = checkedRange("history", watched);
   const options = knownOptions("history", given, { ...callRules, after: is.integer(0), previous: is.boolean });

@@ -13,6 +13,7 @@ import {
 } from "../arguments/options.ts";
 import { warnOnce } from "../errors/warning.ts";
 import { Entry, keyFields, valueFields, type Bytes } from "./value.ts";
+import { countArguments } from "../arguments/surplus.ts";
 
 /**
  * The condition of a write. `"absent"` requires that the key does not exist, and `"present"` requires that it exists.
@@ -199,3 +200,5 @@ export const op = {
     };
   },
 } as const;
+
+countArguments("op", op, { get: 1, put: 3, add: 3, delete: 2 });

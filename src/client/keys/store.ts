@@ -148,7 +148,7 @@ export class Store {
    * Deletes all keys that begin with a prefix, in one atomic write.
    * @throws {SynodError} `too-many-keys` if more than 10,000 keys have the prefix.
    */
-  async deletePrefix(prefix: Bytes, given: CallOptions = {}): Promise<PrefixDeleted> {
+  async deletePrefix(prefix: Bytes, given?: CallOptions): Promise<PrefixDeleted> {
     const options = knownOptions("deletePrefix", given, callRules);
     // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
     const { results, revision } = await this.txn({ then: [{ delete: prefixFields(prefix) }] }, options);
@@ -160,7 +160,7 @@ export class Store {
    * Reads all keys that begin with a prefix, with their values. The result is a snapshot of one revision, even if other
    * clients write during the call. The prefix `""` selects every key.
    */
-  async list(prefix: Bytes, given: GetOptions = {}): Promise<Listing> {
+  async list(prefix: Bytes, given?: GetOptions): Promise<Listing> {
     const options = knownOptions("list", given, getRules);
     return readRange(this.#transport, { prefix }, options);
   }
@@ -169,7 +169,7 @@ export class Store {
    * Reads the same keys as `list`, but one page for each iteration of your loop. All pages are read at the same
    * revision. The stream yields at least one page, which may be empty.
    */
-  pages(prefix: Bytes, given: PageOptions = {}): Stream<Listing> {
+  pages(prefix: Bytes, given?: PageOptions): Stream<Listing> {
     const options = knownOptions("pages", given, { ...getRules, limit: is.integer(1, pageLimit) });
     const pages = (signal: AbortSignal) => listPages(this.#transport, prefix, { ...options, signal });
     return new Stream(this.#transport.lifetime, options.signal, pages, true);
@@ -179,7 +179,7 @@ export class Store {
    * Lists the past changes of a key, a prefix or a range, from the oldest to the newest. Unlike a watch, the stream
    * does not wait for new changes. It ends with the last change that was made before your loop started.
    */
-  history(watched: Watched, options: HistoryOptions = {}): Stream<PutChange | DeleteChange> {
+  history(watched: Watched, options?: HistoryOptions): Stream<PutChange | DeleteChange> {
     return history(this.#transport, watched, options);
   }
 
@@ -190,7 +190,7 @@ export class Store {
    */
   async batch<const Operations extends readonly Operation<unknown>[]>(
     operations: Operations,
-    given: WriteOptions & ReadOptions = {},
+    given?: WriteOptions & ReadOptions,
   ): Promise<Results<Operations>> {
     checkArgument("batch: the operations", operations, is.listOf(operationRule), remedies.operations);
     const options = knownOptions("batch", given, { ...writeRules, ...readRules });
@@ -208,7 +208,7 @@ export class Store {
    */
   async transact<Result>(
     work: (transaction: Transaction) => Promise<Result> | Result,
-    given: CallOptions = {},
+    given?: CallOptions,
   ): Promise<Result> {
     checkArgument("transact: the work", work, is.function);
     const options = knownOptions("transact", given, callRules);
@@ -219,7 +219,7 @@ export class Store {
    * Sends one transaction in the JSON format of `POST /txn`. Most programs use `transact` instead. The option
    * `consistency` is allowed only if the transaction has no writes.
    */
-  async txn(transaction: object, given: ReadOptions = {}): Promise<TxnResult> {
+  async txn(transaction: object, given?: ReadOptions): Promise<TxnResult> {
     checkArgument("txn: the transaction", transaction, is.object);
     const options = knownOptions("txn", given, readRules);
     const limits = { fence: this.#fence, signal: options.signal };
@@ -237,7 +237,7 @@ export class Store {
    * @throws {SynodError} `reset` in your loop, if the namespace's data was deleted and the numbering of revisions has
    * restarted. The option `relist` prevents both errors.
    */
-  watch(watched: Watched, options: WatchOptions & CallOptions = {}): Watch {
+  watch(watched: Watched, options?: WatchOptions & CallOptions): Watch {
     return new Watch(this.#transport, watched, options);
   }
 }

@@ -31,7 +31,8 @@ interface Read {
  */
 export class Transaction {
   static {
-    traceMethods(this.prototype, { get: { mayBeAbandoned: true }, list: { mayBeAbandoned: true }, commit: "internal" });
+    const read = { parameters: 1, mayBeAbandoned: true };
+    traceMethods(this.prototype, { get: read, list: read, delete: { parameters: 1 }, commit: "internal" });
   }
 
   readonly #transport: Transport;
@@ -98,10 +99,10 @@ export class Transaction {
   put(
     key: Bytes,
     value: Bytes,
-    given: Expiring & {
+    given?: Expiring & {
       /** The id of a lease. The key is deleted when that lease expires or is released. */
       readonly lease?: string | undefined;
-    } = {},
+    },
   ): void {
     const options = knownOptions("transaction.put", given, { ...callRules, ...expiryRules });
     this.#write(key, { put: { ...keyFields(key), ...valueFields(value), ...expiryFields("put", options) } });

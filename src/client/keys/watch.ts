@@ -12,7 +12,15 @@ import type {
   WatchPositionJson,
 } from "../json-types.ts";
 import { notify } from "../errors/listener.ts";
-import { callRules, is, knownOptions, type CallOptions, type Rule } from "../arguments/options.ts";
+import {
+  callRules,
+  is,
+  checkedOptions,
+  knownOptions,
+  warnOfUnknown,
+  type CallOptions,
+  type Rule,
+} from "../arguments/options.ts";
 import { queryOf, read, type TimedReadOptions } from "../transport/reads.ts";
 import type { Untyped } from "../released.ts";
 import { resumedEvents } from "../transport/server-events.ts";
@@ -156,7 +164,7 @@ const watchRules = {
 };
 
 /**
- * Validates what to watch. Extra fields are ignored, so an `Entry` works as `{ key }`.
+ * Validates what to watch. An `Entry` works as `{ key }`.
  * @throws {SynodError} `invalid-argument`
  */
 export function checkedRange(method: string, watched: Watched): Range {
@@ -165,7 +173,9 @@ export function checkedRange(method: string, watched: Watched): Range {
   if (first === undefined) throw invalid(`${method}: pass either { key } or { prefix } or { from, to }`);
   if (second !== undefined) warnOnce(`${method}: ${second} is ignored, because ${first} is given`);
   const rules = first === "from" ? { from: is.bytes, to: is.bytes } : { [first]: is.bytes };
-  return knownOptions<object>(method, watched, rules) as Range;
+  if (first !== "from" && given["to"] !== undefined) warnOnce(`${method}: to is ignored, because ${first} is given`);
+  if (!("keyBytes" in given)) warnOfUnknown(`${method}: the first argument`, given, ["key", "prefix", "from", "to"]);
+  return checkedOptions<object>(method, watched, rules) as Range;
 }
 
 /** The result of `watch`: a `Stream` of changes, which you read with `for await`. */
@@ -175,7 +185,7 @@ export class Watch extends Stream<Change> implements WatchState {
   readonly #hasConnected = new Promise<void>((resolve) => (this.#onConnected = resolve));
 
   /** @internal */
-  constructor(transport: Transport, watched: Watched, given: WatchOptions & CallOptions) {
+  constructor(transport: Transport, watched: Watched, given?: WatchOptions & CallOptions) {
     const range = checkedRange("watch", watched);
     const options = knownOptions("watch", given, watchRules);
     super(transport.lifetime, options.signal, (signal) => {

@@ -8,6 +8,7 @@ import { callRules, knownOptions, type CallOptions } from "../arguments/options.
 import { jsonBody } from "../transport/request.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Hold } from "./hold.ts";
+import { countArguments } from "../arguments/surplus.ts";
 
 export type Kind = "lock" | "election";
 
@@ -20,6 +21,10 @@ export interface Held {
 }
 
 class HeldLock<Jobs> extends JobsClient<Jobs> {
+  static {
+    countArguments("lock", this.prototype, { release: 0 });
+  }
+
   /** The name of the lock or the election. */
   readonly name: string;
   /**
@@ -99,7 +104,7 @@ export class Seat<Jobs = Unchecked> extends HeldLock<Jobs> {
    * Replaces the value that this leader publishes to other clients.
    * @throws {SynodError} `lock-lost` if this client is no longer the leader.
    */
-  async proclaim(value: Bytes, given: CallOptions = {}): Promise<void> {
+  async proclaim(value: Bytes, given?: CallOptions): Promise<void> {
     const options = knownOptions("proclaim", given, callRules);
     const timeoutMs = this.#timeoutMs;
     await this.#hold.renew({ ...jsonBody(valueFields(value)), repeatable: "once", timeoutMs, signal: options.signal });

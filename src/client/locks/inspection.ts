@@ -68,7 +68,7 @@ const leaderOf = ({
     ...(remaining !== undefined && { remaining }),
   });
 
-export async function lockInfo(transport: Transport, name: string, given: ReadOptions): Promise<LockInfo> {
+export async function lockInfo(transport: Transport, name: string, given: ReadOptions | undefined): Promise<LockInfo> {
   const options = knownOptions("lockInfo", given, readRules);
   return read(transport, waitListPath("lock", name), options);
 }
@@ -76,7 +76,7 @@ export async function lockInfo(transport: Transport, name: string, given: ReadOp
 export async function electionInfo(
   transport: Transport,
   name: string,
-  given: ReadOptions,
+  given: ReadOptions | undefined,
   waiting?: true,
 ): Promise<ElectionInfo> {
   const options = knownOptions("electionInfo", given, readRules);
@@ -95,7 +95,7 @@ export async function removeEntry(
   transport: Transport,
   kind: Kind,
   name: string,
-  given: BreakOptions,
+  given: BreakOptions | undefined,
 ): Promise<number | null> {
   const options = knownOptions(kind === "lock" ? "breakLock" : "breakElection", given, {
     ...callRules,

@@ -65,7 +65,7 @@ export const waitListPath = (kind: Kind, name: string): string =>
 export async function takeLock(
   transport: Transport,
   name: string,
-  given: LockOptions,
+  given: LockOptions | undefined,
   awaitsWithdrawal = false,
 ): Promise<Lock> {
   const options = knownOptions("lock", given, { ...holdRules, owner: is.either(is.string, is.number(0)) });

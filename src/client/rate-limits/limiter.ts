@@ -94,7 +94,7 @@ export class Limiter {
     return resultOf(await read<LimitStandingJson>(this.#transport, pathOf("peekLimit", name), options, query));
   }
 
-  async refund(text: string, given: RefundLimitOptions): Promise<boolean> {
+  async refund(text: string, given: RefundLimitOptions | undefined): Promise<boolean> {
     const name = isPlainName("refundLimit", text) ? text : await hashedName(text);
     const { cost = 1, signal } = knownOptions("refundLimit", given, refundRules);
     if (cost === 0) return false;
@@ -104,7 +104,7 @@ export class Limiter {
     return refunded;
   }
 
-  async reset(text: string, given: CallOptions): Promise<boolean> {
+  async reset(text: string, given: CallOptions | undefined): Promise<boolean> {
     const name = isPlainName("resetLimit", text) ? text : await hashedName(text);
     const options = knownOptions("resetLimit", given, callRules);
     const call = resourceAt(this.#transport, pathOf("resetLimit", name));

@@ -2,7 +2,15 @@
  * `service.fetch`: sends an HTTP request to an instance, and to another one if that fails (SPEC S18). Uses the global
  * `fetch`, and never the client's transport, which adds Synod's token.
  */
-import { callRules, checkArgument, is, knownOptions, orDigits, type Rule } from "../arguments/options.ts";
+import {
+  callRules,
+  checkArgument,
+  checkedOptions,
+  is,
+  orDigits,
+  warnOfUnknown,
+  type Rule,
+} from "../arguments/options.ts";
 import { invalid, SynodError } from "../error.ts";
 import { withAdvice } from "../errors/own-advice.ts";
 import type { InstanceJson } from "../json-types.ts";
@@ -55,6 +63,13 @@ const mostAttempts = 32;
 const defaultTimeout = 5;
 const pathRule: Rule = ["a text that begins with /", (value) => typeof value === "string" && value.startsWith("/")];
 const fetchRules = { ...callRules, timeout: orDigits(is.number(0.001)), idempotent: is.boolean };
+const fetchNames = [
+  Object.keys(fetchRules),
+  ["method", "headers", "body", "redirect", "cache", "credentials", "duplex", "integrity", "keepalive", "mode"],
+  ["priority", "referrer", "referrerPolicy", "window"],
+  // The additions of Node, Workers, Next.js, Deno and Bun.
+  ["dispatcher", "cf", "encodeResponseBody", "next", "client", "proxy", "tls", "decompress", "verbose"],
+].flat();
 
 /** Failures before a connection exists, as Node, Deno and Bun name them. Browsers and Workers hide the cause. */
 const notConnected =
@@ -66,7 +81,11 @@ const wrongRedirect = /^(unexpected redirect|redirect count exceeded)/;
 /** Cloudflare responds with these statuses in place of a server that it cannot reach. */
 const unreachableStatuses = [521, 522, 523];
 
-export async function callService(balancer: Balancer, path: string, given: ServiceFetchOptions): Promise<Response> {
+export async function callService(
+  balancer: Balancer,
+  path: string,
+  given: ServiceFetchOptions = {},
+): Promise<Response> {
   const call = callOf(path, given);
   const failed: Failure[] = [];
   const isUntried: Test = ({ address, port }) =>
@@ -105,7 +124,8 @@ type Call = ReturnType<typeof callOf>;
 /** @throws {SynodError} `invalid-argument`. A fault of the request must not count as a failure of an instance. */
 function callOf(path: string, given: ServiceFetchOptions) {
   checkArgument("fetch: the path", path, pathRule);
-  const { signal, timeout = defaultTimeout, idempotent } = knownOptions<OwnOptions>("fetch", given, fetchRules);
+  const { signal, timeout = defaultTimeout, idempotent } = checkedOptions<OwnOptions>("fetch", given, fetchRules);
+  warnOfUnknown("fetch", given, fetchNames);
   // These are read by name, because a `Request` in the place of the options has them as getters.
   const { method = "GET", headers = {}, body = null, timeout: _, idempotent: __, ...rest } = given;
   // A `Request` says `follow` although nobody has asked for that. So its getter does not count.

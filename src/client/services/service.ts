@@ -140,7 +140,7 @@ export class Service {
   #reserve: InstanceList | null;
 
   /** @internal */
-  constructor(transport: Transport, name: string, given: ServiceOptions) {
+  constructor(transport: Transport, name: string, given: ServiceOptions | undefined) {
     const {
       tags,
       notTags,
@@ -188,7 +188,7 @@ export class Service {
    * @throws {SynodError} `network` or `deadline` if no instance has responded. `outcome` is `not-applied` if the request
    * has certainly reached none.
    */
-  async fetch(path: string, options: ServiceFetchOptions = {}): Promise<Response> {
+  async fetch(path: string, options?: ServiceFetchOptions): Promise<Response> {
     const memory = memoryOf(this.#transport);
     this.#list = memory.share(this.#list);
     this.#reserve &&= memory.share(this.#reserve);
@@ -210,7 +210,7 @@ export class Service {
    * Returns all healthy instances, the nearest first, and suspect ones last. While Synod is unreachable or slow, the
    * call returns the last known instances.
    */
-  async instances(given: CallOptions = {}): Promise<readonly Instance[]> {
+  async instances(given?: CallOptions): Promise<readonly Instance[]> {
     const { signal } = knownOptions("instances", given, callRules);
     return this.#list.current(this.#transport, signal);
   }
@@ -222,7 +222,7 @@ export class Service {
    * @throws {SynodError} `instance-not-found` if no healthy instance matches the options of `synod.service`, or if
    * `not` excludes all that match.
    */
-  async pick(given: PickOptions = {}): Promise<Instance> {
+  async pick(given?: PickOptions): Promise<Instance> {
     const { not = [], signal } = knownOptions("pick", given, {
       ...callRules,
       not: is.either(instanceRule, is.listOf(instanceRule)),
@@ -248,7 +248,7 @@ export class Service {
    * Follows the service. The stream yields the list of healthy instances at once, and again after each change. A new
    * `output` of a health check does not count as a change.
    */
-  changes(given: CallOptions = {}): Stream<readonly Instance[]> {
+  changes(given?: CallOptions): Stream<readonly Instance[]> {
     const options = knownOptions("changes", given, callRules);
     return new Stream(this.#transport.lifetime, options.signal, (own) => this.#changes(own));
   }
@@ -257,7 +257,7 @@ export class Service {
    * Reads one instance, whatever its health.
    * @returns The instance, or null if it is not registered.
    */
-  async instance(instance: string, given: ReadOptions = {}): Promise<Instance | null> {
+  async instance(instance: string, given?: ReadOptions): Promise<Instance | null> {
     const options = knownOptions("instance", given, readRules);
     return read<Instance>(this.#transport, instancePath(this.name, instance), options).catch(
       nullIf("instance-not-found"),
@@ -269,7 +269,7 @@ export class Service {
    * it again at its next renewal.
    * @returns True if the instance existed.
    */
-  async deregister(instance: string, given: CallOptions = {}): Promise<boolean> {
+  async deregister(instance: string, given?: CallOptions): Promise<boolean> {
     const options = knownOptions("deregister", given, callRules);
     return ((await this.#write(instance, "", options)) as { readonly deleted: boolean }).deleted;
   }
@@ -279,7 +279,7 @@ export class Service {
    * @param reason Why the instance is in maintenance, such as `replacing a disk`. Pass null to take the instance out of
    * maintenance.
    */
-  async maintenance(instance: string, reason: string | null, given: CallOptions = {}): Promise<void> {
+  async maintenance(instance: string, reason: string | null, given?: CallOptions): Promise<void> {
     checkArgument("maintenance: the reason", reason, is.either(is.string, is.oneOf(null)));
     const options = knownOptions("maintenance", given, callRules);
     await this.#write(instance, "/maintenance", options, reason === null ? undefined : { reason });

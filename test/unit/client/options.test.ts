@@ -1,10 +1,11 @@
 /** Unknown and mistyped arguments, as JavaScript can pass them. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { routeAt } from "../../../src/client/transport/address.ts";
-import { op, Synod } from "../../../src/client/index.ts";
+import { op, serve, Synod } from "../../../src/client/index.ts";
 import { Pipeline } from "../../../src/client/pipeline.ts";
 import { httpTimeSource, HybridClock, SynodClock, usualPlatform } from "../../../src/client/time.ts";
 import { batchOf, broken, refuse, scripted, silent, useVirtualTime, within, written } from "./scripted-server.ts";
+import { spyOnWarnings } from "./warnings.ts";
 
 useVirtualTime();
 
@@ -71,8 +72,8 @@ describe("every method", () => {
     expect(methods.map(({ path }) => path)).toEqual(expect.arrayContaining(paths.filter((path) => !others.test(path))));
   });
 
-  it("sends the same request with further fields in its options, and does not warn of them", async () => {
-    const warn = vi.spyOn(console, "warn");
+  it("sends the same request with further fields in its options, and warns of them and of a further argument", async () => {
+    const warn = spyOnWarnings();
     const needed: Readonly<Record<string, object>> = {
       stand: { value: "1" },
       limit: { limit: 5, per: 60 },
@@ -80,9 +81,11 @@ describe("every method", () => {
       register: { instance: "a", address: "a", port: 1 },
       "service.report": { status: "passing" },
     };
-    const sent = async (path: string, args: readonly unknown[], further: object) => {
+    const sent = async (path: string, args: readonly unknown[], further: object, ...surplus: readonly unknown[]) => {
       const server = scripted(refuse(401, "unauthorized"));
-      const error = await call(server.client, path, [...args, { ...further, ...needed[path] }]).catch(String);
+      const error = await call(server.client, path, [...args, { ...further, ...needed[path] }, ...surplus]).catch(
+        String,
+      );
       // Without the random parts.
       return JSON.stringify([error, server.lines, server.requests[0]?.body]).replace(
         /(:\d+ |t1=|idempotencyKey\W+)\w+/,
@@ -95,9 +98,13 @@ describe("every method", () => {
         ...{ url: "a", data: 1, fence: 1, lifetime: 1 },
         ...(/^(put|delete|cancelJob|run\.cancel)$/.test(path) && { wait: 5, consistency: "local", timeoutMs: 0 }),
       };
-      expect(await sent(path, args, further), path).toEqual(await sent(path, args, {}));
+      const plain = await sent(path, args, { signal: new AbortController().signal, unset: undefined }, undefined);
+      expect(warn(), path).toEqual([]);
+      expect(await sent(path, args, further), path).toEqual(plain);
+      expect(warn(), path).toEqual([expect.stringMatching(/options url, data, fence, .+ known options are: .*signal/)]);
+      expect(await sent(path, args, {}, { ttl: 5 }), path).toEqual(plain);
+      expect(warn(), path).toEqual([expect.stringContaining(`argument ${args.length + 2} { ttl } is ignored`)]);
     }
-    expect(warn).not.toHaveBeenCalled();
   });
 
   it.each([
@@ -262,22 +269,66 @@ it("queue.add keeps its idempotency key", async () => {
   expect(server.requests[1]?.key).toBe(server.requests[0]?.key ?? "a key");
 });
 
-it.each([
-  ["tll", "ttl"],
-  ["TTL", "ttl"],
-  ["ttlSeconds", "ttl"],
-  ["iff", "if"],
-  ["leese", "lease"],
-  ["singal", "signal"],
-  ["or_else", "orElse"],
-])("the option %s gets one warning that names %s", async (name, meant) => {
+it("an unknown option gets one warning, which has the known names but not its value", async () => {
   const warn = vi.spyOn(console, "warn").mockReturnValue();
-  const { client } = scripted(batchOf(written));
-  for (const value of ["1", "2"]) await client.put("a", value, { [name]: 5, id: 7 } as object);
-  expect(warn.mock.calls).toEqual([[`synod: put: the option ${name} is unknown and ignored: did you mean ${meant}?`]]);
+  const { client } = scripted(() => ({ id: "q:2-0" }));
+  for (const idempotencyKey of ["1", "2"]) await client.enqueue("q", 1, { idempotencyKey } as object);
+  const known = "signal, key, onConflict, group, priority, delay, attempts";
+  expect(warn.mock.calls).toEqual([
+    [`synod: enqueue: the option idempotencyKey is unknown and ignored. The known options are: ${known}`],
+  ]);
+});
+
+it.each<[string, (client: Synod) => unknown]>([
+  [
+    "put: the option if",
+    async (client) => client.transact(async (one) => call(one, "put", ["a", "1", { if: "absent" }])),
+  ],
+  [
+    "delete: argument 2 { if }",
+    async (client) => client.transact(async (one) => call(one, "delete", ["a", { if: "present" }])),
+  ],
+  ["limit: the option key", async (client) => call(client, "limit", ["login", { limit: 5, per: 60, key: "ada" }])],
+  ["the option initial", async (client) => call(client, "watch", [{ prefix: "a", initial: true }])],
+  ["to is ignored", async (client) => call(client, "watch", [{ key: "a", to: "b" }])],
+  ["queue: argument 2", async (client) => call(client, "queue", ["a", { concurrency: 5 }])],
+  ["schedule: argument 2", async (client) => call(client, "schedule", ["a", "0 * * * *"])],
+  [
+    "worker.stop: argument 1",
+    async (client) =>
+      call(
+        client.work("a", () => 1),
+        "stop",
+        [{ timeout: 5 }],
+      ),
+  ],
+  ["op.get: argument 2", async () => call(op, "get", ["a", { revision: 3 }])],
+  ["Synod: the option apiKey is", () => new Synod({ url: "http://127.0.0.1", apiKey: "a" } as never)],
+  [
+    "serve: the option onError",
+    (synod) => serve({}, { synod, secret: `whsec_${"abcd".repeat(11)}`, onError: 1 } as never),
+  ],
+])("a warning names what is ignored: %s", async (text, run) => {
+  const warnings = spyOnWarnings();
+  await within(0, Promise.resolve(run(scripted(refuse(401, "unauthorized")).client)));
+  expect(warnings()).toEqual([expect.stringContaining(text)]);
+});
+
+it("a lock, a request, an entry, the arguments of map and the options of fetch get no warning", async () => {
+  const warnings = spyOnWarnings();
+  const found = { status: 200, key: "a", value: "1", modRevision: 7, version: 1 };
+  const { client } = scripted(() => ({ name: "a", token: 2 }), batchOf(found), batchOf(found), silent);
+  const entry = await client.get("a", await client.lock("a"));
+  await client.get("a", new Request("http://127.0.0.1"));
+  client.watch(entry ?? expect.fail());
+  ["a", "b"].forEach(op.get);
+  new Set(["a"]).forEach(op.get);
+  await within(0, client.service("a").fetch("/", { method: "POST", body: "a", headers: {}, redirect: "follow" }));
+  expect(warnings()).toEqual([]);
 });
 
 it("constructors and operations ignore further fields", async () => {
+  spyOnWarnings();
   const url = "http://synod.test";
   const further = { url, colour: "blue" } as object;
   const platform = usualPlatform();
