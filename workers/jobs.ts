@@ -4,6 +4,7 @@
  */
 import { WorkerEntrypoint } from "cloudflare:workers";
 import * as v from "valibot";
+import { warnOfDurations, warnOfSteps } from "../src/client/arguments/mistakes.ts";
 import { warnOfUnknown } from "../src/client/arguments/options.ts";
 import { nullIf } from "../src/client/error.ts";
 import { Synod } from "../src/client/synod.ts";
@@ -54,6 +55,10 @@ export function jobs<Env, Handlers extends JobHandlers<Env>>(
     Object.entries(handlers).map(([queue, one]) => [queue, settingsIn<Env>(queue, one)]),
   );
   const declared = { queues, workflows: asJson(workflows), schedules: asJson(schedules) };
+  for (const [name, plan] of [declared.workflows, declared.schedules].flatMap((plans) => Object.entries(plans))) {
+    warnOfDurations(`jobs: ${name}`, plan);
+    warnOfSteps(`jobs: ${name}`, Reflect.get(Object(plan) as object, "steps"));
+  }
   const serves = (namespace: string): boolean => namespaces.some((one) => coversNamespace(one, namespace));
 
   return class Jobs extends WorkerEntrypoint<Env> {
@@ -118,7 +123,7 @@ function probeIn(namespace: string, queue: string): { handlers?: JobHandlers<unk
 }
 
 /** Replaces a plan that JSON cannot express by null, so that only this plan is refused. */
-const asJson = (plans: object | undefined): object =>
+const asJson = (plans: object | undefined): Readonly<Record<string, unknown>> =>
   Object.fromEntries(
     Object.entries(plans ?? {}).map(([name, plan]): [string, unknown] => {
       try {

@@ -1,7 +1,19 @@
 /** Recognises common mistakes in arguments, so that an error or a warning can name the remedy. */
 import { warnOnce } from "../errors/warning.ts";
 
-const durations = ["ttl", "wait", "delay", "timeout", "per", "lockTtl"];
+/** The options and settings that are in seconds. */
+const durations = ["ttl", "wait", "delay", "timeout", "per", "lockTtl", "deadline", "maxAge"];
+const settingDurations = [
+  ...durations,
+  "every",
+  "jitter",
+  "lease",
+  "startWithin",
+  "max",
+  "sleep",
+  "within",
+  "interval",
+];
 
 const isPromise = (value: unknown): boolean => value instanceof Promise;
 
@@ -18,19 +30,22 @@ const ifHas =
   (value) =>
     field in Object(value) ? text : null;
 
-/** The remedies for arguments. The code that checks an argument chooses one. */
+const forValue: Remedy = (value) => {
+  if (value === undefined || value === null) return null;
+  if ("keyBytes" in Object(value)) return "pass entry.bytes";
+  if (value instanceof ArrayBuffer) return "pass new Uint8Array(buffer)";
+  return "pass json(value), and read it with json()";
+};
+
+/** The remedies for arguments. The code that checks an argument chooses one, which must suit all of its callers. */
 export const remedies = {
-  value: (value) => {
-    if (value === undefined || value === null) return "to remove a key, call delete";
-    if ("keyBytes" in Object(value)) return "pass entry.bytes";
-    if (value instanceof ArrayBuffer) return "pass new Uint8Array(buffer)";
-    return "pass json(value), and read it with entry.json()";
-  },
+  value: forValue,
+  valueOfPut: (value) => forValue(value) ?? "to remove a key, call delete",
   key: (value) => {
-    if (value === undefined) return "check where the key comes from, such as an unset variable";
+    if (value === undefined) return "check where it comes from, such as an unset variable";
     return typeof value === "number" ? "pass String(key)" : null;
   },
-  prefix: ifType("undefined", 'pass "" for all keys'),
+  prefixOfList: ifType("undefined", 'pass "" for all keys'),
   id: ifHas("id", "pass its id"),
   name: (value) => (Object(value) === value ? "the name is the first argument" : null),
   operations: () => "pass a list such as [op.put(key, value), op.get(key)]",
@@ -46,7 +61,7 @@ const forAll = (names: readonly string[], remedy: Remedy): Readonly<Record<strin
 
 /** The remedies for the value of an option, in any method. */
 export const remedyByOption: Readonly<Record<string, Remedy>> = {
-  ...forAll([...durations, "deadline", "maxAge"], seconds),
+  ...forAll(durations, seconds),
   ...forAll(["port", "concurrency", "attempts", "priority", "limit"], ifType("string", "pass Number(text)")),
   lease: ifHas("id", "pass lease.id"),
   signal: ifHas("signal", "pass controller.signal"),
@@ -78,9 +93,23 @@ export function millisecondsWarning(subject: string, value: number): string | nu
   return `${subject} is in seconds, so ${value} is ${duration}: did you mean ${value / 1000}?`;
 }
 
-export function warnOfMilliseconds(method: string, name: string, value: number): void {
-  const warning = durations.includes(name) ? millisecondsWarning(`${method}: ${name}`, value) : null;
+export function warnOfMilliseconds(subject: string, value: unknown): void {
+  const warning = typeof value === "number" ? millisecondsWarning(subject, value) : null;
   if (warning !== null) warnOnce(warning);
+}
+
+export const isDuration = (option: string): boolean => durations.includes(option);
+
+/** Checks the durations of a queue, a schedule, a step or a health check, whose settings the server validates. */
+export function warnOfDurations(subject: string, settings: unknown): void {
+  for (const [name, value] of Object.entries(Object(settings) as object)) {
+    if (settingDurations.includes(name)) warnOfMilliseconds(`${subject}: ${name}`, value);
+    else if (["backoff", "rate", "ratePerGroup", "push"].includes(name)) warnOfDurations(`${subject}: ${name}`, value);
+  }
+}
+
+export function warnOfSteps(subject: string, steps: unknown): void {
+  for (const [name, step] of Object.entries(Object(steps) as object)) warnOfDurations(`${subject}: ${name}`, step);
 }
 
 /** Warns of a value that JSON silently turns into `{}`. */

@@ -3,7 +3,7 @@
  * with one rule for each option, and uses only its result. `undefined` stands for an option that is left out.
  */
 import { invalid } from "../error.ts";
-import { remedyByMethod, remedyByOption, remedyText, warnOfMilliseconds, type Remedy } from "./mistakes.ts";
+import { isDuration, remedyByMethod, remedyByOption, remedyText, warnOfMilliseconds, type Remedy } from "./mistakes.ts";
 import { warnOnce } from "../errors/warning.ts";
 
 /** What a value must be, as in "must be a string", and the test for it. An option is converted before the test. */
@@ -155,7 +155,7 @@ export function checkedOptions<Options extends object>(
     if (value === undefined && !(required as readonly string[]).includes(name)) continue;
     if (isHolder && typeof value === "number" && (name === "lease" || name === "deadline")) continue;
     checkArgument(`${method}: ${name}`, value, rule, remedyByOption[name]);
-    if (typeof value === "number") warnOfMilliseconds(method, name, value);
+    if (isDuration(name)) warnOfMilliseconds(`${method}: ${name}`, value);
     known[name] = value;
   }
   return known as Options;

@@ -5,6 +5,7 @@ import type { Synod } from "../synod.ts";
 import type { QueueSettings } from "./job-queue.ts";
 import type { Unchecked } from "./typed-queues.ts";
 import type { RunningJob } from "./running-job.ts";
+import { warnOfDurations } from "../arguments/mistakes.ts";
 
 /**
  * A function that you pass to `serve` or `jobs`, and that runs one attempt at a job. Its return value becomes the job's
@@ -39,6 +40,7 @@ export type JobHandlers<Env = Unchecked> = Readonly<
 export function checkHandlers(caller: string, handlers: JobHandlers): void {
   checkArgument(`${caller}: the handlers`, handlers, is.object);
   for (const queue of Object.keys(handlers)) {
+    warnOfDurations(`${caller}: ${queue}`, handlers[queue]);
     if (typeof handlerFor(handlers, queue) === "function") continue;
     throw invalid(`${caller}: the queue ${queue} needs a function, or an object with the function \`handler\``);
   }

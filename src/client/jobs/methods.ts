@@ -2,6 +2,7 @@
 import { callRules, is, knownOptions, type CallOptions } from "../arguments/options.ts";
 import type { Resource, WaitOptions } from "../transport/resource.ts";
 import { pagesOf, type Paged } from "../transport/reads.ts";
+import { warnOfDurations } from "../arguments/mistakes.ts";
 
 /** Builds methods whose only option is `signal`. Error messages name a method as `kind.name`. */
 export const plainMethods =
@@ -9,6 +10,7 @@ export const plainMethods =
   (name: string, method: Parameters<Resource>[0], rest: string, body?: unknown) =>
   async <Result>(given?: CallOptions): Promise<Result> => {
     const options = knownOptions(`${kind}.${name}`, given, callRules);
+    warnOfDurations(`${kind}.${name}`, body);
     return call(method, rest, options, body);
   };
 

@@ -6,6 +6,7 @@ import { warnOnce } from "../errors/warning.ts";
 import { stackOf } from "./stack.ts";
 import { jobLimits } from "../../support/limits/jobs.ts";
 import type { Failure, Outcome, Snooze } from "../../wire/job-outcome.ts";
+import { warnOfMilliseconds } from "../arguments/mistakes.ts";
 
 export const released: Outcome = { type: "released" };
 
@@ -22,12 +23,14 @@ export function outcomeOf(returned: unknown, queue: string): Outcome {
 export function snoozeOf(seconds: number): Snooze {
   const after = typeof seconds === "number" ? Math.max(1, Math.ceil(seconds)) : seconds;
   checkArgument("job.snooze: the seconds", after, is.number(1, jobLimits.jobDelaySecondsMax));
+  warnOfMilliseconds("job.snooze: the duration", after);
   return { type: "snoozed", after };
 }
 
 export function failure(error: unknown, mayRetry = true): Failure {
   const { message = error, retry, after: pause } = Object(error) as Readonly<Record<string, unknown>>;
   const after = Number.isFinite(pause) ? Math.ceil(Number(pause)) : undefined;
+  warnOfMilliseconds("an error's `after`", after);
   const text = textOf(message).slice(0, 1000);
   return { type: "failed", message: text, retry: mayRetry && retry !== false, after, stack: stackOf(error) };
 }

@@ -15,7 +15,7 @@ import type { Resource, WaitOptions } from "../transport/resource.ts";
 import type { CallOptions } from "../keys/store.ts";
 import type { Buildable, Released } from "../released.ts";
 import { segment } from "../transport/transport.ts";
-import { remedies } from "../arguments/mistakes.ts";
+import { remedies, warnOfSteps } from "../arguments/mistakes.ts";
 import { hiddenArgument, traceMethods } from "../errors/call-site.ts";
 
 /** A step of one kind: the field that names the kind, and those that go with it. */
@@ -197,6 +197,7 @@ export function workflow(call: Resource, runOf: (id: string) => Run): WorkflowCl
   const client: WorkflowClient = {
     async put(steps, given) {
       const options = knownOptions("workflow.put", given, deadlineRules);
+      warnOfSteps("workflow.put", steps);
       return call("PUT", "", options, { steps, deadline: options?.deadline });
     },
     get: plain("get", "GET", ""),

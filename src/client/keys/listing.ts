@@ -58,7 +58,7 @@ export async function* listPages(
   options: PageOptions & TimedReadOptions,
 ): AsyncGenerator<Listing, void> {
   const query = {
-    prefix: percent(prefix, "the prefix", remedies.prefix),
+    prefix: percent(prefix, "the prefix", remedies.prefixOfList),
     limit: options.limit ?? pageLimit,
     revision: options.revision,
   };

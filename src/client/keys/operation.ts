@@ -14,6 +14,7 @@ import {
 import { warnOnce } from "../errors/warning.ts";
 import { Entry, keyFields, valueFields, type Bytes } from "./value.ts";
 import { countArguments } from "../arguments/surplus.ts";
+import { remedies } from "../arguments/mistakes.ts";
 
 /**
  * The condition of a write. `"absent"` requires that the key does not exist, and `"present"` requires that it exists.
@@ -140,7 +141,12 @@ const deletedIn = settled(({ deleted, revision }: ResultWith<"deleted">) => ({ d
 export const putOperation = (key: Bytes, value: Bytes, options: PutOptions & Expiring): Operation<Written> => ({
   isWrite: true,
   body: {
-    put: { ...keyFields(key), ...valueFields(value), ...expiryFields("put", options), ...conditionIn(options.if) },
+    put: {
+      ...keyFields(key),
+      ...valueFields(value, remedies.valueOfPut),
+      ...expiryFields("put", options),
+      ...conditionIn(options.if),
+    },
   },
   resultOf: writtenIn,
 });

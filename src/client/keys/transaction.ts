@@ -13,6 +13,7 @@ import { addOperation, addRules, expiryFields, expiryRules, type AddOptions, typ
 import { Entry, bytesFrom, keyFields, prefixFields, valueFields, type Bytes } from "./value.ts";
 import { byteString } from "../../support/bytes.ts";
 import { readOnly, sendTxn, type TxnResult } from "./txn.ts";
+import { remedies } from "../arguments/mistakes.ts";
 
 /** The API's limit for comparisons and for operations. */
 const mostParts = 128;
@@ -105,7 +106,9 @@ export class Transaction {
     },
   ): void {
     const options = knownOptions("transaction.put", given, { ...callRules, ...expiryRules });
-    this.#write(key, { put: { ...keyFields(key), ...valueFields(value), ...expiryFields("put", options) } });
+    this.#write(key, {
+      put: { ...keyFields(key), ...valueFields(value, remedies.valueOfPut), ...expiryFields("put", options) },
+    });
   }
 
   /**

@@ -126,10 +126,15 @@ export function bytesFrom(value: Bytes, what: string, remedy: Remedy = remedies.
 const hasFewEscapes = (text: string, bytes: number): boolean =>
   JSON.stringify(text).length - 2 <= text.length + bytes / 3;
 
-const fields = (name: "key" | "prefix" | "value", encoding: string, value: Bytes): Readonly<Record<string, string>> => {
+const fields = (
+  name: "key" | "prefix" | "value",
+  encoding: string,
+  value: Bytes,
+  remedy?: Remedy,
+): Readonly<Record<string, string>> => {
   // Most keys and values are ASCII, which needs no encoder.
   if (typeof value === "string" && isAscii(value) && hasFewEscapes(value, value.length)) return { [name]: value };
-  const bytes = bytesFrom(value, `the ${name}`, remedies[name]);
+  const bytes = bytesFrom(value, `the ${name}`, remedy);
   const text = decoder.decode(bytes);
   // The decoder replaces what is not UTF-8.
   const isText = !text.includes("\uFFFD") && hasFewEscapes(text, bytes.length);
@@ -139,7 +144,8 @@ const fields = (name: "key" | "prefix" | "value", encoding: string, value: Bytes
 export const keyFields = (key: Bytes): Readonly<Record<string, string>> => fields("key", "keyEncoding", key);
 export const prefixFields = (prefix: Bytes): Readonly<Record<string, string>> =>
   fields("prefix", "keyEncoding", prefix);
-export const valueFields = (value: Bytes): Readonly<Record<string, string>> => fields("value", "encoding", value);
+export const valueFields = (value: Bytes, remedy: Remedy = remedies.value): Readonly<Record<string, string>> =>
+  fields("value", "encoding", value, remedy);
 
 /** Percent-encodes every byte, for a query string or a path. */
 export const percent = (bytes: Bytes, what: string, remedy?: Remedy): string =>

@@ -363,3 +363,36 @@ it.each([
 ])("clocks and pipelines keep the path of %s", (url, address) => {
   expect(routeAt(url, "/time").href).toBe(address);
 });
+
+it.each<[string, readonly unknown[]]>([
+  ["deletePrefix", []],
+  ["decide", ["a"]],
+  ["decide", ["a", null]],
+  ["decide", ["a", {}]],
+])("%s of %j gets no advice that is meant for another call", async (path, args) => {
+  const message = await call(scripted(silent).client, path, args).catch(String);
+  expect(message).toContain("must be a string");
+  expect(message).not.toMatch(/all keys|call delete|entry/);
+});
+
+it.each<[string, string, (duration: number) => readonly unknown[]]>([
+  ["schedule.put", "every", (every) => [{ every, job: { queue: "a", data: { delay: 5000 } } }]],
+  ["schedule.put", "jitter", (jitter) => [{ every: 86_400, jitter }]],
+  ["queue.put", "lease", (lease) => [{ lease, concurrency: 1000 }]],
+  ["queue.update", "backoff: max", (max) => [{ backoff: { delay: 5, max } }]],
+  ["queue.update", "rate: per", (per) => [{ rate: { limit: 1000, per } }]],
+  ["queue.add", "delay", (delay) => [[{ delay: 5 }, { delay }]]],
+  ["workflow.put", "b: sleep", (sleep) => [{ a: { queue: "a" }, b: { sleep } }]],
+  ["workflow.start", "deadline", (deadline) => [{ ttl: 5000 }, { deadline }]],
+  ["service", "maxAge", (maxAge) => ["a", { maxAge }]],
+  [
+    "register",
+    "interval",
+    (interval) => ["a", { instance: "a", address: "127.0.0.1", port: 3000, checks: [{ interval }] }],
+  ],
+])("%s warns of milliseconds in %s", async (path, name, argumentsWith) => {
+  const warnings = spyOnWarnings();
+  const { client } = scripted(refuse(401, "unauthorized"));
+  for (const duration of [60, 60_000]) await within(0, call(client, path, argumentsWith(duration)));
+  expect(warnings()).toEqual([expect.stringContaining(`${name} is in seconds, so 60000 is`)]);
+});
