@@ -1,7 +1,7 @@
 /** Warns of probable mistakes that the library does not refuse, and of failures in the background. */
 
 /** The most warnings that are printed and remembered. Limited, because each name of the user can make a new message. */
-const mostWarnings = 100;
+const mostWarnings = 300;
 const printed = new Set<string>();
 
 /** Prints one message for each subject in the life of the process. */
@@ -10,6 +10,9 @@ export function warnOnce(message: string, subject = message): void {
   printed.add(subject);
   console.warn(`synod: ${message}`);
 }
+
+/** For tests, which share their process. */
+export const forgetWarnings = (): void => printed.clear();
 
 const quietMs = 60_000;
 /** When each subject was last warned of, by `Date.now()`. */

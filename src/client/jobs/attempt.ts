@@ -23,6 +23,7 @@ import { hidesUse, onUse } from "./signal-use.ts";
 import type { WorkerRequests } from "./worker-requests.ts";
 import { jobLimits } from "../../support/limits/jobs.ts";
 import type { Outcome } from "../../wire/job-outcome.ts";
+import { countArguments } from "../arguments/surplus.ts";
 
 /** Fractions of the lease. A renewal is due after `renewedShare`. The signal aborts after `trustedShare`. */
 const renewedShare = 1 / 3;
@@ -528,6 +529,7 @@ function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, tran
       return attempt.deadline;
     },
   };
+  countArguments("job", running, { progress: 2, withResult: 1, keepResult: 0, snooze: 1 });
   // Loggers write the job as JSON. Without this function they would take `signal`, as a handler that obeys it does.
   return Object.defineProperty(running, "toJSON", { value: () => ({ ...job, lease, deadline: attempt.deadline }) });
 }

@@ -6,6 +6,7 @@ import { Pipeline } from "../../../src/client/pipeline.ts";
 import { httpTimeSource, HybridClock, SynodClock, usualPlatform } from "../../../src/client/time.ts";
 import { batchOf, broken, refuse, scripted, silent, useVirtualTime, within, written } from "./scripted-server.ts";
 import { spyOnWarnings } from "./warnings.ts";
+import { Queue } from "./scripted-queue.ts";
 
 useVirtualTime();
 
@@ -312,6 +313,16 @@ it.each<[string, (client: Synod) => unknown]>([
   const warnings = spyOnWarnings();
   await within(0, Promise.resolve(run(scripted(refuse(401, "unauthorized")).client)));
   expect(warnings()).toEqual([expect.stringContaining(text)]);
+});
+
+it("a job as the options gets no warning, but a further argument of its methods does", async () => {
+  const warnings = spyOnWarnings();
+  new Queue().work(async (job) => {
+    await scripted(batchOf(written)).client.put("a", "1", job);
+    await call(job, "keepResult", ["result"]);
+  });
+  await vi.advanceTimersByTimeAsync(1);
+  expect(warnings()).toEqual(["synod: job.keepResult: argument 1 is ignored, because the call takes none"]);
 });
 
 it("a lock, a request, an entry, the arguments of map and the options of fetch get no warning", async () => {

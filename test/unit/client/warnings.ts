@@ -1,13 +1,14 @@
 import { onTestFinished, vi } from "vitest";
-import * as warning from "../../../src/client/errors/warning.ts";
+import { forgetWarnings } from "../../../src/client/errors/warning.ts";
 
-/**
- * Collects the library's warnings before it drops repeated ones, because tests share their process.
- * @returns a function that lists the warnings since its last call.
- */
+/** @returns a function that lists the warnings since its last call, and lets the library repeat them. */
 export function spyOnWarnings(): () => readonly string[] {
   const messages: string[] = [];
-  const spy = vi.spyOn(warning, "warnOnce").mockImplementation((message) => void messages.push(message));
+  const spy = vi.spyOn(console, "warn").mockImplementation((message: string) => void messages.push(message));
   onTestFinished(() => spy.mockRestore());
-  return () => messages.splice(0);
+  forgetWarnings();
+  return () => {
+    forgetWarnings();
+    return messages.splice(0);
+  };
 }
