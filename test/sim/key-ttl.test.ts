@@ -120,6 +120,22 @@ it("[E15] a put can keep a ttl, and every read shows its end", async () => {
   expect((await send("PUT", "/kv/code?keepTtl=true&ttl=5", {})).status).toBe(400);
 });
 
+it("[E15] each key of a response has its own time of expiry", async () => {
+  const { send } = start();
+  for (const path of ["c1?ttl=100", "c2", "c3?ttl=200"]) await send("PUT", `/kv/${path}`, {});
+  const gets = ["c1", "c2", "c3"].map((key) => ({ get: { key } }));
+  const shown = [
+    await send("GET", "/kv?prefix=c"),
+    await send("POST", "/batch", { operations: gets }),
+    // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
+    await send("POST", "/txn", { then: gets }),
+  ];
+  for (const { text } of shown) {
+    const [first = NaN, ...later] = [...text.matchAll(/"expires":(\d+)/g)].map(([, at]) => Number(at));
+    expect(later).toEqual([expect.closeTo(first + 100_000, -4)]);
+  }
+});
+
 it("[E15] [L10] while a region runs 0.5.0, only a transaction can keep a ttl", async () => {
   const { cluster, send } = start();
   Object.assign(cluster.replica("weur").wireVersion, { previous: true, previousSemantics: logSemantics.rulesOf050 });

@@ -154,3 +154,13 @@ it("[E19] a key keeps its time of expiry, and an expired key is left out", async
   expect(JSON.parse(copy.stdout)).toMatchObject({ value: "2", expires: expect.closeTo(expires, -5) as number });
   expect(await consul("timed-copy", "session")).toContain('"Flags":5');
 });
+
+it("[E19] with --leased, each key keeps its own time of expiry, and only a key without one is permanent", async () => {
+  const expiries = [Date.now() + 86_400_000, undefined, Date.now() + 2 * 86_400_000];
+  const lines = expiries.map((expires, at) =>
+    JSON.stringify({ key: `k${at}`, value: "", lease: `${at + 7}`, expires }),
+  );
+  await run(["import", "--leased", "--namespace", "leased"], { input: lines.join("\n") });
+  const { entries } = await clientIn("leased").list("");
+  expect(entries.map(({ expires }) => expires)).toEqual(expiries.map((at): unknown => at && expect.closeTo(at, -6)));
+});

@@ -46,6 +46,14 @@ describe("proposals", () => {
     expect(server.requests.map(keysOf)).toEqual([["run-1"], ["run-1", "run-2"]]);
   });
 
+  it.each([127, 128, 5000])("tell keys apart that share %d characters at their start or end", async (length) => {
+    const server = scripted(won);
+    const same = "k".repeat(length);
+    const keys = [`${same}1`, `${same}2`, `1${same}`, `2${same}`, `${same}ä`, `${same}ö`, same];
+    for (const idempotencyKey of keys) await within(0, server.client.decide("a", "own", { idempotencyKey }));
+    expect(new Set(server.requests.flatMap(keysOf)).size).toBe(keys.length);
+  });
+
   it.each([
     ["order 7", true],
     ["ü".repeat(200), true],

@@ -90,6 +90,22 @@ describe.each([
     }
   });
 
+  it.each([0, 100, 200, 300])(
+    "has the true time in its bounds, if it starts %d ms into a tick of 400 ms",
+    async (ms) => {
+      const gateway = new TimeGateway();
+      Object.assign(gateway.quality, { tick_ms: 400, root_dispersion_ms: 0 });
+      await vi.advanceTimersByTimeAsync(ms);
+      await expectRightFor(2, [await started(start(gateway.fetch))]);
+    },
+  );
+
+  it.each(["wnam", "enam", "weur"])("is right while %s hangs", async (region) => {
+    const gateway = new TimeGateway();
+    gateway.ahead[region] = null;
+    await expectRightFor(2, [await started(start(gateway.fetch), 20_000)]);
+  });
+
   it("takes no response from a cache", async () => {
     await expectRightFor(4, [await started(start(new TimeGateway().cached()))]);
   });

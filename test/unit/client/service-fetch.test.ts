@@ -244,3 +244,14 @@ it("the clients of a Worker share the list and the failures, unless their tokens
     await new Synod(binding, { share: true, token }).service("web", { maxAge: 600 }).fetch("/", { timeout: 600 });
   expect([binding.fetch.mock.calls.length, received.length]).toEqual([2, 5]);
 });
+
+it("the clients of a Worker share no list between two namespaces, or between two bindings", async () => {
+  vi.stubGlobal("WebSocketPair", Object);
+  const { list } = await serviceOf(["works"]);
+  const bindings = [1, 2].map(() => ({ fetch: vi.fn(async () => Response.json(list)) }));
+  for (const binding of bindings) {
+    for (const namespace of ["a", "b", "a"])
+      await new Synod(binding, { share: true, namespace }).service("web", { maxAge: 600 }).fetch("/", { timeout: 600 });
+  }
+  expect(bindings.map(({ fetch }) => fetch.mock.calls.length)).toEqual([2, 2]);
+});

@@ -517,3 +517,52 @@ it("drain() resolves only when a caller's cached list no longer has the instance
   expect([await within(1999, draining), await picked(web)]).toEqual(["pending", ["web-1", "web-2"]]);
   expect([await within(2001, draining), await picked(web)]).toEqual([true, ["web-1"]]);
 });
+
+describe("[S16] two lookups", () => {
+  // Each instance responds with its port.
+  beforeEach(() => void vi.stubGlobal("fetch", async (url: string) => new Response(new URL(url).port)));
+  const reached = async (service: Service): Promise<string> => (await service.fetch("/")).text();
+
+  it.each<[ServiceOptions, ServiceOptions]>([
+    [{ tags: ["blue"] }, { tags: ["green"] }],
+    [{ tags: ["web", "blue"] }, { tags: ["web", "green"] }],
+    [{ tags: ["blue"] }, { notTags: ["blue"] }],
+    [{ meta: { version: "1" } }, { meta: { version: "2" } }],
+    [{ regions: ["wnam"] }, { regions: ["enam"] }],
+    [
+      { near: "oc", failover: ["wnam", "enam"] },
+      { near: "oc", failover: ["enam", "wnam"] },
+    ],
+  ])("with %j and %j do not share their list", async (first, second) => {
+    const synod = deployment()();
+    await add(synod, 1, { tags: ["web", "blue"], meta: { version: "1" } });
+    await add(synod, 2, { tags: ["web", "green"], meta: { version: "2" }, region: "enam" });
+    expect(await reached(synod.service("web", first))).toBe("1");
+    expect(await reached(synod.service("web", second))).toBe("2");
+  });
+
+  it("of different services do not share their list", async () => {
+    const synod = deployment()();
+    await add(synod, 1);
+    await synod.register("bank", { instance: "bank", address: "127.0.0.1", port: 2 });
+    expect([await reached(synod.service("web")), await reached(synod.service("bank"))]).toEqual(["1", "2"]);
+  });
+
+  it("each keep their own maxAge", async () => {
+    const synod = deployment()();
+    const first = await add(synod, 1);
+    expect(await reached(synod.service("web", { maxAge: 600 }))).toBe("1");
+    await first.release();
+    await add(synod, 2);
+    expect(await reached(synod.service("web", { maxAge: 0 }))).toBe("2");
+  });
+});
+
+it("a failure does not count against another address with the same port", async () => {
+  const synod = deployment()();
+  await add(synod, 1);
+  await add(synod, 1, { instance: "other", address: "::1" });
+  const service = synod.service("web");
+  service.avoid({ address: "127.0.0.1", port: 1 });
+  expect(await picked(service)).toEqual(["other"]);
+});

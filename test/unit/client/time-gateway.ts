@@ -4,7 +4,6 @@ import { Lru } from "../../../src/support/memory/lru.ts";
 import { counterKey, spend, type Bucket } from "../../../workers/http/permissions/time-rate-limit.ts";
 import { problemOf } from "./scripted-server.ts";
 
-const quality = { tick_ms: 1, leap: 0, stratum: 3, root_delay_ms: 0, root_dispersion_ms: 27 };
 /** The one-way delays from the gateway, in ms. */
 const distances: Readonly<Record<string, number>> = { wnam: 1, enam: 35, weur: 75 };
 const hangMs = 1500;
@@ -16,6 +15,8 @@ export class TimeGateway {
   readonly ahead: Record<string, number | null> = { wnam: 0, enam: 0, weur: 0 };
   /** The one-way delay between a client and the gateway, in ms. */
   linkMs = 10;
+  /** Each clock advances in steps of `tick_ms`. */
+  readonly quality = { tick_ms: 1, leap: 0, stratum: 3, root_delay_ms: 0, root_dispersion_ms: 27 };
   requests = 0;
   refusals = 0;
   readonly #counts = new Map<string, number>();
@@ -68,10 +69,10 @@ export class TimeGateway {
     if (pathname === "/time/regions") {
       const regions = await Promise.all(Object.keys(distances).map(async (name) => this.#read(name)));
       const now = this.#now("wnam");
-      return Response.json({ t1, t2, t3: now, now, ...quality, regions });
+      return Response.json({ t1, t2, t3: now, now, ...this.quality, regions });
     }
     const read = await this.#read(region ?? "wnam");
-    return read.reachable ? Response.json({ ...read, t1, ...quality }) : Response.json({}, { status: 503 });
+    return read.reachable ? Response.json({ ...read, t1, ...this.quality }) : Response.json({}, { status: 503 });
   }
 
   async #allows(region: string | null): Promise<boolean> {
@@ -98,6 +99,7 @@ export class TimeGateway {
   }
 
   #now(region: string): number {
-    return Date.now() + (this.ahead[region] ?? 0);
+    const exact = Date.now() + (this.ahead[region] ?? 0);
+    return exact - (exact % this.quality.tick_ms);
   }
 }

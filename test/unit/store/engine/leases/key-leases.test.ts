@@ -56,6 +56,11 @@ test("[E17] a read of a large range waits only for its own expired keys", () => 
   driver.one(put("az", "", { ttl: 200 }));
   const awaited = (ms: number) => driver.store.expiredAmong([rangeFrom("a", "b")], driver.now + ms).map(({ id }) => id);
   expect([awaited(100), awaited(200)]).toEqual([[], [leaseOf(driver, "az")]]);
+  for (const ranges of [
+    [rangeFrom("a", "az"), rangeFrom("az", "b")],
+    [rangeFrom("a0", "b"), rangeFrom("0", "1")],
+  ])
+    expect(driver.store.expiredAmong(ranges, driver.now + 200)).toMatchObject([{ id: leaseOf(driver, "az") }]);
   // L3: a command still ends the other keys first, as in 0.5.0.
   driver.now += 100;
   const before = driver.store.revision;

@@ -93,3 +93,20 @@ it("[S15] a removal spares a successor that registers between its reads and its 
   expect((await gateway.send("DELETE", path, undefined, ownedByA)).status).toBe(409);
   expect((await gateway.send("GET", "/services/web")).text).toContain('"port":2');
 });
+
+it.each([
+  [
+    ["w", "other"],
+    [200, 409],
+  ],
+  [
+    ["other", "w"],
+    [409, 200],
+  ],
+])("[S15] the renewals of %j are each compared with their own owner", async (instances, statuses) => {
+  const gateway = await registered();
+  await gateway.send("PUT", "/services/web/other", at, { ...json, "synod-registration": "b" });
+  const renew = instances.map((instance) => ({ service: "web", instance }));
+  const { text } = await gateway.send("POST", "/services", { renew }, ownedByA);
+  expect(JSON.parse(text)).toMatchObject({ renew: statuses.map((status) => ({ status })) });
+});

@@ -1,0 +1,21 @@
+/** How the time that a gateway spends on other work is taken off the round trip to each region. */
+import { expect, it } from "vitest";
+import { transportKey } from "../../../src/client/jobs/jobs-client.ts";
+import { RegionTimes } from "../../../src/client/region-times.ts";
+import { scripted, slow, useVirtualTime, within } from "./scripted-server.ts";
+
+useVirtualTime();
+
+it("a duration of the gateway counts one tick less, because two readings a tick apart may be simultaneous", async () => {
+  const regions = [
+    { region: "near", t1: 1030, t2: 5000, t3: 5000, t4: 1040 },
+    { region: "far", t1: 1000, t2: 5040, t3: 5040, t4: 1090 },
+  ];
+  const clocks = { t2: 1000, now: 1090, tick_ms: 10, regions };
+  const { client } = scripted(slow(100, ({ line }) => ({ ...clocks, t1: line.split("=")[1] })));
+  const sent = performance.now();
+  expect(await within(100, new RegionTimes(client[transportKey]).exchange())).toMatchObject([
+    { region: "near", answer: { t1: sent + 20, t4: sent + 60, tickMs: 10 } },
+    { region: "far", answer: { t1: sent, t4: sent + 100, tickMs: 10 } },
+  ]);
+});
