@@ -122,7 +122,11 @@ const layers: readonly Layer[] = [
   { folder: "src/program/", mayImport: ["src/client/", "src/support/"], packages: ["node:"] },
   { folder: "src/launcher/", mayImport: ["src/program/", "src/support/", "workers/config.ts"] },
   { folder: "src/client/", mayImport: ["src/wire/", "src/time/", "src/support/"], packages: ["valibot"] },
-  { folder: "src/testing/", mayImport: ["src/client/index.ts", "src/launcher/", "src/support/"], packages: ["node:"] },
+  {
+    folder: "src/testing/",
+    mayImport: ["src/client/index.ts", "src/client/arguments/", "src/launcher/", "src/support/"],
+    packages: ["node:"],
+  },
   { folder: "src/cli/start.ts", mayImport: ["src/cli/", "src/launcher/launch.ts"], packages: [] },
   {
     folder: "src/bridges/etcd/",
