@@ -11,7 +11,6 @@ import type { RequestContext } from "./context.ts";
 import { addConsulRoutes } from "./compat/consul/routes.ts";
 import { addEtcdRoutes } from "./compat/etcd/routes.ts";
 import { keyPath, oneKeyRoutes } from "./features/keys/routes/kv.ts";
-import { withRecoveryAdvice } from "./features/regions/lost-majority.ts";
 import { routedRoutes, routes } from "./routes.ts";
 import { errorResponse } from "./error-response.ts";
 
@@ -47,7 +46,7 @@ export function answering(enter: Enter, page?: (request: Request) => Response | 
   app.notFound(({ req }) => answerProblem(notFound(routes, req.method, req.path), req.method));
   app.onError(errorResponse);
 
-  const answerAtKey = serveDirectly(oneKeyRoutes, withRecoveryAdvice);
+  const answerAtKey = serveDirectly(oneKeyRoutes);
 
   return (request, env, execution) => {
     const { path } = partsOf(request.url);

@@ -81,8 +81,6 @@ export interface RequestContext {
   readonly client?: Client | undefined;
   /** Called whenever a reply shows that the namespace is initialized. */
   readonly onInitialized?: ((context: RequestContext) => void) | undefined;
-  /** Called if a write is still unanswered after `surveyAfterMs`. */
-  readonly onSlowWrite?: ((context: RequestContext) => unknown) | undefined;
   /** The configured regions, nearest first. The namespace may have moved: `replicasOf` returns its current regions. */
   readonly regions: readonly LocationHint[];
   /** If present, only these replicas are asked, in this order. */

@@ -91,6 +91,8 @@ export function regionsFinding(status: ReportedStatus): Finding {
   const isBroken = [halted, retired, lostData, fullDisk, disputed].some((phrase) => detail.includes(phrase));
   const runbook = "See the runbook in the manual's page on operations.";
   if (detail.includes(accountLimit)) return failed(detail, planAdvice);
+  if (detail.includes(warningPhrases.noMajority))
+    return failed(detail, `${platformAdvice} If the regions can never return, see the manual's page on recovery.`);
   if (silent.length > 0) return failed(detail, `Synod tolerates fewer failures until it answers. ${platformAdvice}`);
   if (others.length > 0) return (isBroken ? failed : warning)(detail, runbook);
   const epoch = status.set?.epoch ?? 0;

@@ -146,15 +146,13 @@ async function handle(
   return { namespace, changed: next !== null, ...set };
 }
 
-type State = Pick<Row, "regions" | "lost" | "silent" | "unreachable" | "change">;
+type State = Pick<Row, "regions" | "lost" | "silent" | "change">;
 
-/** G42: a region that only answers too late is no reason to recover. */
-function majorityNotes({ regions: names, lost, silent, unreachable = [] }: State): readonly string[] {
-  const areMost = (...some: readonly string[]): boolean => 2 * new Set(some).size > names.length;
-  if (!areMost(...lost, ...silent)) return [];
-  if (!areMost(...lost, ...unreachable))
-    return ["no majority answers in time: reduce the load, or bring a region back"];
-  return [`the majority is lost: ${silent.length === 0 ? "run" : "bring a region back, or run"} ${recoverCommand} DIR`];
+/** G42: a region that does not answer may still have its data. */
+function majorityNotes({ regions: names, lost, silent }: State): readonly string[] {
+  if (2 * lost.length > names.length) return [`the majority is lost: run ${recoverCommand} DIR`];
+  if (2 * (lost.length + silent.length) <= names.length) return [];
+  return ["no majority answers in time: reduce the load, or bring a region back"];
 }
 
 function notesOf(state: State): readonly string[] {

@@ -32,10 +32,4 @@ export const regionLimits = {
   abandonedPlanMs: 2_000,
   /** The shortest time between two searches of a replica for a newer set of acceptors. */
   setSearchGapMs: 4_000,
-  /** How long an error waits for a survey that may show a lost majority, in ms. It still leaves within the promised 5 s. */
-  surveyWaitMs: 150,
-  /** A write that takes this many ms starts a survey. That ends before the write fails, even if regions are distant. */
-  surveyAfterMs: 2_000,
-  /** How long a survey serves the errors that the next one is too slow for, in ms: longer than a failing request takes. */
-  surveyKeptMs: 8_000,
 } as const;

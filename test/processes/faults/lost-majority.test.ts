@@ -123,7 +123,8 @@ it(
       run(url, "synod regions replace wnam --namespace default"),
       run(url, "synod doctor --timeout 10"),
     ]);
-    for (const text of [refused, replaced.text, doctor.text, (await statusOf(url)).warnings.join()])
+    expect(refused).toContain("synod doctor");
+    for (const text of [replaced.text, doctor.text, (await statusOf(url)).warnings.join()])
       expect(text).toContain("synod recover");
     expect(replaced.text).not.toContain("again");
 

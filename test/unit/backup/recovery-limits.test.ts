@@ -227,9 +227,9 @@ describe("synod restore", { timeout: 300_000 }, () => {
   });
 });
 
-it("[G42] a read names synod recover if all calls fail outright", async () => {
+it("[G42] a read names synod doctor if all calls fail outright", async () => {
   const { deployment, gateway } = setUp();
   deployment.fate = () => "lost";
   for (const path of ["/kv/k", "/decisions/d"])
-    expect((await gateway.send(`GET ${path}`)).json["detail"], path).toMatch(/answer.*run synod recover$/);
+    expect((await gateway.send(`GET ${path}`)).json["detail"], path).toMatch(/answer.*Run synod doctor/);
 });

@@ -10,7 +10,6 @@ import { standingAtZero, type Demand, type Standing } from "../../../src/support
 import type { RequestContext } from "../../context.ts";
 import { briefIdentity, freshIdentity, ownName } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
-import { withRecoveryAdvice } from "../regions/lost-majority.ts";
 import { askBatch } from "../../replica-client/batches.ts";
 import { memoryKey } from "../../replica-client/memory.ts";
 import { refusedProblem } from "../../replica-client/refusals.ts";
@@ -93,6 +92,5 @@ export async function takeAll(
     return takenBy(context, take, part.reply, part.inDoubt);
   };
   let sent = 0;
-  const failed = async (error: unknown): Promise<Problem> => withRecoveryAdvice(context, problemOf(error));
-  return Promise.all(known.map(async (one) => ("demand" in one ? resultOf(one, sent++).catch(failed) : one)));
+  return Promise.all(known.map(async (one) => ("demand" in one ? resultOf(one, sent++).catch(problemOf) : one)));
 }

@@ -16,8 +16,7 @@ import { checkAddress } from "../../http/permissions/token-limits.ts";
 import { tokenMemoryOf, type KnownSecret, type TokenPrincipal } from "../../http/permissions/token-memory.ts";
 import { hexDigest } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
-import { changeRecords, putRecord, readRecords, systemContext, unchanged } from "../../replica-client/system.ts";
-import { withRecoveryAdvice } from "../regions/lost-majority.ts";
+import { changeRecords, putRecord, readRecords, unchanged } from "../../replica-client/system.ts";
 import { admitLogin, countFailedLogin } from "./failed-logins.ts";
 
 export const digestOf = async (secret: string): Promise<string> => hexDigest(utf8(secret));
@@ -103,9 +102,7 @@ async function lookUp(
   const confirmed = await within(context, waitMs, confirming).catch(() => null);
   if (confirmed !== null) return confirmed;
   const local = await readAt({ type: "local", maxAgeMs: null }).catch(() => null);
-  return (
-    lastKnown(context, secret, local) ?? (await confirming.catch(async (error: unknown) => cannotCheck(context, error)))
-  );
+  return lastKnown(context, secret, local) ?? (await confirming.catch(cannotCheck));
 }
 
 async function shared(context: RequestContext, secret: string, read: () => Promise<KnownSecret>): Promise<KnownSecret> {
@@ -129,9 +126,9 @@ export async function within<T>(context: RequestContext, ms: number, work: Promi
   return Promise.race([work, promise]).finally(cancel);
 }
 
-async function cannotCheck(context: RequestContext, error: unknown): Promise<never> {
+function cannotCheck(error: unknown): never {
   const detail = `the API token cannot be checked: ${problemOf(error).message}`;
-  throw await withRecoveryAdvice(systemContext(context), new Problem("no-quorum", detail, { outcome: "not-applied" }));
+  throw new Problem("no-quorum", detail, { outcome: "not-applied" });
 }
 
 async function confirm(context: RequestContext, secret: string, readAt: () => Promise<Found>): Promise<KnownSecret> {

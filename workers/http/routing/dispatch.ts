@@ -8,7 +8,7 @@ import { onAll, onName, type Need } from "../../../src/tokens/needs.ts";
 import type { GatewayEnv } from "../../arrival.ts";
 import type { Bindings } from "../../bindings.ts";
 import type { RequestContext } from "../../context.ts";
-import { answerProblem, problemOf, type Problem } from "../responses/problems.ts";
+import { answerProblem, problemOf } from "../responses/problems.ts";
 import { byPath, type Route } from "./declaration.ts";
 import { partsOf } from "./paths.ts";
 import { Query } from "./query.ts";
@@ -119,29 +119,22 @@ type Direct = (
   enter: () => RequestContext | Promise<RequestContext>,
 ) => Promise<Response>;
 
-/**
- * Serves the routes of one path without the router, which takes a tenth of the time of a local read.
- * @param advise may add advice to the problem of an authorized request.
- */
-export function serveDirectly(
-  all: readonly Served[],
-  advise: (context: RequestContext, problem: Problem) => Promise<Problem>,
-): Direct {
+/** Serves the routes of one path without the router, which takes a tenth of the time of a local read. */
+export function serveDirectly(all: readonly Served[]): Direct {
   const byMethod = new Map<string, Dispatch>(all.map((one) => [one.route.method, dispatcher(one)]));
   const allow = allowOf(all.map(({ route }) => route));
   return async (request, path, env, enter) => {
     const arrived = Date.now();
     const { method } = request;
     let response: Response;
-    let context: RequestContext | undefined;
     try {
       const entered = enter();
-      context = entered instanceof Promise ? await entered : entered;
+      const context = entered instanceof Promise ? await entered : entered;
       const dispatch = byMethod.get(method === "HEAD" ? "GET" : method);
       if (dispatch === undefined) throw notAllowed(method, allow);
       response = await dispatch(request, path, context, env, arrived);
     } catch (error) {
-      response = answerProblem(context ? await advise(context, problemOf(error)) : problemOf(error), method);
+      response = answerProblem(problemOf(error), method);
     }
     return method === "HEAD" ? new Response(null, response) : response;
   };

@@ -18,7 +18,7 @@ describe("problems", () => {
       type: `urn:synod:problem:${code}`,
       title: expect.any(String) as unknown,
       status: response.status,
-      detail: "why",
+      detail: expect.stringMatching(/^why($|\. Run synod doctor)/) as unknown,
       code,
       retryable: response.headers.has("retry-after"),
     });

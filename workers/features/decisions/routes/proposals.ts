@@ -16,7 +16,6 @@ import { decisionIdOf } from "../../../http/routing/names.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { decideAll, type Proposed } from "../decisions.ts";
-import { withRecoveryAdvice } from "../../regions/lost-majority.ts";
 import { codes, decisionFields, example, isChosen, proposalOf, toJson } from "./decision-json.ts";
 
 const { groupDecisions, responseBytes } = limits.decisions;
@@ -108,11 +107,11 @@ async function proposeMany({ body, refusals, context }: Call<typeof proposeRoute
     if (foreignBytes <= responseBytes) return { status: 200, ...toJson(item.id, result), yours: false };
     throw new Problem("too-large", "another proposal was chosen, but its value does not fit the response: ask again");
   };
-  const answers = items.map(async (item) => {
+  const answers = items.map((item) => {
     const result = item instanceof Problem ? item : orProblem(() => resultOf(item));
     if (!(result instanceof Problem)) return result;
-    const problem = problemDocument(await withRecoveryAdvice(context, result), "POST");
+    const problem = problemDocument(result, "POST");
     return { status: problem.status, problem };
   });
-  return jsonResponse({ results: await Promise.all(answers) }, 200, { "cache-control": "no-store" });
+  return jsonResponse({ results: answers }, 200, { "cache-control": "no-store" });
 }

@@ -8,7 +8,6 @@ import { pause } from "../../../context.ts";
 import { clientOf } from "../../../http/permissions/fair-scheduler.ts";
 import { jsonBody, type ParsedJson } from "../../../http/bodies/bodies.ts";
 import { fields, named } from "../../../http/bodies/schemas.ts";
-import { withAdviceInEach } from "../../regions/lost-majority.ts";
 import { guardIn } from "../../../http/guards.ts";
 import { idempotencyKey, partIdentity } from "../../../http/identity.ts";
 import {
@@ -103,7 +102,7 @@ async function executeBatch(call: Call<typeof batchRoute>): Responds<typeof batc
       return writeRequest(context, { identity, guard, operation: one.operation });
     }),
   );
-  const parts = await withAdviceInEach(context, await askBatch(context, requests, refusals));
+  const parts = await askBatch(context, requests, refusals);
   const results = parts.map((part, index) => toJson(part, operations[index], consistency));
   return jsonResponse({ results }, 200, {
     "cache-control": "no-store",

@@ -17,7 +17,6 @@ import { freshIdentity, partIdentity, type WriteIdentity } from "../../../http/i
 import { faultText, readBy } from "../../../http/bodies/field-faults.ts";
 import { Room } from "../../../http/bodies/large-bodies.ts";
 import { wholeSchema } from "../../../http/bodies/fields.ts";
-import { withAdviceInEach, withRecoveryAdvice } from "../../regions/lost-majority.ts";
 import { parseOperation, fingerprinted, needsOfParsed, operationSchema, toJson } from "../batch-json.ts";
 import type { ParsedOperation } from "../batch-json.ts";
 import { refusalOf } from "../../../http/permissions/permit.ts";
@@ -234,11 +233,10 @@ export class Pipeline implements Conversation {
       const refusals =
         context.access && coalesced.map(({ parsed }) => refusalOf(context, needsOfParsed(context, parsed)));
       parts = await askBatch(context, await this.#requestsOf(coalesced), refusals ?? []);
-      parts = await withAdviceInEach(context, parts);
       results = coalesced.map((one, index) => answerOf(one, parts[index]));
     } catch (error) {
       // The problem and its outcome hold for every request in the batch.
-      const problem = await withRecoveryAdvice(this.#context, problemOf(error));
+      const problem = problemOf(error);
       results = coalesced.map((one) => answerOf(one, { type: "problem", problem }));
     }
     room.release();

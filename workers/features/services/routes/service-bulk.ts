@@ -18,7 +18,6 @@ import { instanceIn, serviceIn } from "../../../http/routing/names.ts";
 import { also, forAlias, needs } from "../../../http/routing/permissions.ts";
 import { Problem, problemDocument, problemOf } from "../../../http/responses/problems.ts";
 import { oncePerBody, route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { withAdviceInEach } from "../../regions/lost-majority.ts";
 import { applyTasks, existed, type Task } from "../services.ts";
 import type { Result, Author } from "../changes.ts";
 import { readCodes, writeCodes } from "../../../replica-client/route-parts.ts";
@@ -140,8 +139,7 @@ async function applyBulk(call: Call<typeof bulkRoute>): Responds<typeof bulkRout
   const results = await (context.access === null
     ? applyTasks(context, tasks, author)
     : applyPermitted(context, tasks, author, call.refusals));
-  const advised = await withAdviceInEach(context, results);
-  const json = advised.map((result, index) => resultToJson(items[index]?.task ?? null, result));
+  const json = results.map((result, index) => resultToJson(items[index]?.task ?? null, result));
   const take = (kind: keyof Body) => json.splice(0, value[kind].length);
   const answer = { register: take("register"), renew: take("renew"), deregister: take("deregister") };
   return jsonResponse(answer, 200, { "cache-control": "no-store" });

@@ -10,7 +10,7 @@ import { flagParameter } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { backupStatusOf } from "../../backup/records.ts";
-import { isMajorityGone, setToJson, survey } from "../../regions/survey.ts";
+import { setToJson, survey } from "../../regions/survey.ts";
 import { replicasOf } from "../../../replica-client/current-regions.ts";
 import { readClock, replicaLocation, checkerStatus, type AcceptorStatus } from "../../../replica-client/objects.ts";
 import type { ReplicaStatus } from "../../../../src/replica/messages.ts";
@@ -141,7 +141,7 @@ export async function namespaceStatus(
     warnings: [
       ...accountWarnings(reports.map(({ accountLimits }) => accountLimits)),
       ...warningsOf(acceptors, replicas),
-      ...setWarnings(set, isMajorityGone(found)),
+      ...setWarnings(set),
       ...backlogWarnings(found.acceptors),
       ...rowWarnings(replicas, context.clock()),
       ...fullDiskWarnings(reports.map(({ fullDisks }) => fullDisks)),

@@ -80,23 +80,17 @@ export function warningsOf(
   return warnings;
 }
 
-/** What an operator has to do about the set of acceptors. @param isGone the result of `isMajorityGone`. */
-export function setWarnings({ regions, lost, silent, change }: RegionSet, isGone: boolean): readonly string[] {
+/** What an operator has to do about the set of acceptors. */
+export function setWarnings({ regions, lost, silent, change }: RegionSet): readonly string[] {
   const waiting = `the acceptors in ${change?.waitingFor.join(", ")} have not inherited all votes of the last change`;
-  return [...repairOf(regions.length, lost, silent, isGone), ...(change === null ? [] : [waiting])];
+  return [...repairOf(regions.length, lost, silent), ...(change === null ? [] : [waiting])];
 }
 
-function repairOf(
-  regions: number,
-  lost: readonly string[],
-  silent: readonly string[],
-  isGone: boolean,
-): readonly string[] {
+/** G42: only an acceptor that answers can show that its data is lost. */
+function repairOf(regions: number, lost: readonly string[], silent: readonly string[]): readonly string[] {
   const recover = "run `synod recover DIR`, with your backups in DIR";
   if (2 * lost.length > regions) return [`${warningPhrases.lostMajority} its data: ${recover}`];
-  const remedy = isGone
-    ? `bring back ${silent.join(", ")}. If that is impossible, ${recover}`
-    : `${silent.join(", ")} did not answer in time. Reduce the load if it is high, or bring them back`;
+  const remedy = `bring back ${silent.join(", ")}, or reduce the load if it is high. The Worker's log has the errors of failed calls`;
   if (2 * (lost.length + silent.length) > regions) return [`${warningPhrases.noMajority} can vote: ${remedy}`];
   return lost
     .slice(0, 1)

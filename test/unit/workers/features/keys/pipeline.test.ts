@@ -58,7 +58,6 @@ class Fixture {
     // One replica, and all the time in the world.
     const after = (ms: number, then: () => void): (() => void) => {
       if (ms === limits.gateway.pipelineLookMs) this.#timers.push(then);
-      if (ms === limits.regions.surveyWaitMs) then();
       return () => undefined;
     };
     const patient = { ...context, memory, regions: ["wnam"] as const, after, now: () => this.#now };
