@@ -83,6 +83,8 @@ export interface RequestContext {
   readonly onInitialized?: ((context: RequestContext) => void) | undefined;
   /** The configured regions, nearest first. The namespace may have moved: `replicasOf` returns its current regions. */
   readonly regions: readonly LocationHint[];
+  /** The platform's data about the caller's location. Absent if a home region stands for that location. */
+  readonly origin?: (() => unknown) | undefined;
   /** If present, only these replicas are asked, in this order. */
   readonly replicas?: readonly LocationHint[] | undefined;
   readonly transport: Transport;

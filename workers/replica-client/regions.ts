@@ -2,6 +2,9 @@
  * Sorts regions by their distance to a client. Distances on the globe approximate round trips. A rough order is enough,
  * because every replica can serve every request. Pure.
  */
+import { locationHints, type LocationHint } from "../config.ts";
+import type { RequestContext } from "../context.ts";
+
 interface Point {
   readonly latitude: number;
   readonly longitude: number;
@@ -68,6 +71,15 @@ export function nearestFirst<Region extends string>(
   if (home !== null) return nearestTo(regions, home);
   const origin = originOf(cf);
   return origin === null ? regions : inOrder(regions, null, origin);
+}
+
+/** All regions by their distance to the caller, who may be far from those in which Synod runs. */
+export function nearestToCaller(
+  context: Pick<RequestContext, "config" | "regions" | "origin">,
+): readonly LocationHint[] {
+  const origin = originOf(context.origin?.());
+  if (origin !== null) return inOrder(locationHints, null, origin);
+  return nearestFirst(locationHints, context.config.home ?? context.regions[0] ?? null, null);
 }
 
 /** Caches the sorted regions, by the list of regions and the home region. */

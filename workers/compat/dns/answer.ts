@@ -12,6 +12,7 @@ import { read } from "../../replica-client/reads.ts";
 import { lookUp } from "../../features/services/services.ts";
 import { confirmSoon, isStale } from "../../features/services/staleness.ts";
 import type { RequestContext } from "../../context.ts";
+import { nearestToCaller } from "../../replica-client/regions.ts";
 import { noSuchName, addressReply, apexReply, nodeReply, noRecords, serviceReply } from "./records.ts";
 import { demand, may } from "../../http/permissions/permit.ts";
 import { onStoredNames, somewhere, type Need } from "../../../src/tokens/needs.ts";
@@ -103,10 +104,16 @@ async function replyTo(
       const instances = result.instances
         .filter(({ protocol }) => target.protocol === null || protocol === target.protocol)
         .slice(0, limits.compat.dnsInstances);
-      return withAge(context, serviceReply(question, serial, instances, context.regions), headers);
+      return withAge(context, serviceReply(question, serial, instances, rankedRegions(context, instances)), headers);
     }
   }
 }
+
+/** The regions that get an SRV priority, nearest first: those of Synod, and those of the instances. */
+const rankedRegions = (context: RequestContext, instances: readonly { readonly region: string }[]): readonly string[] =>
+  nearestToCaller(context).filter(
+    (region) => context.regions.includes(region) || instances.some((one) => one.region === region),
+  );
 
 async function instancesOf(
   context: RequestContext,
@@ -121,7 +128,7 @@ async function instancesOf(
     meta: {},
     regions: region === null ? [] : [region],
     failover: [],
-    order: { type: "near", regions: context.regions.map(regionName), seed },
+    order: { type: "near", regions: nearestToCaller(context).map(regionName), seed },
     // If the name has a protocol, more instances are read, because those of other protocols are filtered out later.
     limit: protocol === null ? limits.compat.dnsInstances : limits.services.instancesPerLookup,
     after: null,

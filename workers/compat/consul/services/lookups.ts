@@ -14,7 +14,8 @@ import type {
   ServiceName,
 } from "../../../../src/services/model.ts";
 import { wholeService, type ServiceSummary } from "../../../../src/services/lookup.ts";
-import { nearestFirst } from "../../../replica-client/regions.ts";
+import { isLocationHint, locationHints } from "../../../config.ts";
+import { nearestFirst, nearestToCaller } from "../../../replica-client/regions.ts";
 import type { Call } from "../call.ts";
 import { ConsulError } from "../errors.ts";
 import { filterOf, type Field, type Filter } from "./filter.ts";
@@ -204,14 +205,14 @@ export type Distance = (region: RegionName | null) => number;
 export type Near = (reads: LookupReads) => Promise<Distance | null>;
 
 /**
- * `?near=`: `_agent` means the gateway that received the request. For other nodes the region of their instances counts.
+ * `?near=`: `_agent` means the caller. For other nodes the region of their instances counts.
  * If they are in several regions, the instance whose ID sorts first counts. Without instances, the order stays.
  * @throws {ConsulError} when it is no node's name.
  */
 export function nearIn(call: Call): Near {
   const near = call.parameter("near") ?? "";
   if (near === "") return async () => Promise.resolve(null);
-  const { regions } = call.context;
+  const regions = nearestToCaller(call.context);
   if (near === "_agent") return async () => Promise.resolve(distanceIn(regions));
   const node = nodeName(near);
   if (node === null) throw new ConsulError(400, `Invalid node name ${JSON.stringify(near.slice(0, 80))}`);
@@ -229,7 +230,10 @@ async function regionsNear(reads: LookupReads, node: NodeName): Promise<readonly
   const { instances } = await onNode(reads, node);
   const home = instances[0]?.region;
   // The region of a node without instances is unknown. The order then stays as it is.
-  return home === undefined ? [] : nearestFirst<string>([...reads.context.config.regions, home], home, null);
+  if (home === undefined) return [];
+  return isLocationHint(home)
+    ? nearestFirst<string>(locationHints, home, null)
+    : [home, ...reads.context.config.regions];
 }
 
 export const sortedByDistance = <T>(

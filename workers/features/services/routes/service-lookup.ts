@@ -33,7 +33,7 @@ import type { Query } from "../../../http/routing/query.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import type { Read } from "../../../replica-client/reads.ts";
-import { nearestFirst } from "../../../replica-client/regions.ts";
+import { nearestFirst, nearestToCaller } from "../../../replica-client/regions.ts";
 import { lookUp } from "../services.ts";
 import { confirmSoon, isStale } from "../staleness.ts";
 import { readResponseHeaders, readCodes } from "../../../replica-client/route-parts.ts";
@@ -351,9 +351,9 @@ function orderIn(
   }
 }
 
-/** All regions, nearest first: from the region in the query, or from the one where the request arrived. */
+/** All regions, nearest first: from the region in the query, or from the caller. */
 const regionsNearest = (context: RequestContext, near: LocationHint | null): readonly RegionName[] =>
-  nearestFirst(locationHints, near ?? context.regions[0] ?? null, null).map(regionName);
+  (near === null ? nearestToCaller(context) : nearestFirst(locationHints, near, null)).map(regionName);
 
 /** Round-robin within this gateway. The first position is random, so gateways do not follow the same order. */
 function nextTurn(context: RequestContext, service: ServiceName): number {
