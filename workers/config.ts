@@ -80,14 +80,28 @@ function regionsIn(list: string): readonly LocationHint[] {
   return known;
 }
 
+/** There is no default, because a deployment with other regions or another name would not find its data. */
+function requiredIn(env: Partial<Variables>, name: "SYNOD_REGIONS" | "SYNOD_CLUSTER"): string {
+  if (env[name] !== undefined) return textIn(env, name);
+  throw new Error(
+    `the variable ${name} is not set: add it to [vars] in wrangler.toml, or to the vars of the preview or environment`,
+  );
+}
+
+/** Wrangler passes a number or a list in `vars` on as it is. */
+const textIn = (
+  env: Partial<Record<keyof Variables, string | number | readonly string[]>>,
+  name: keyof Variables,
+): string => String(env[name] ?? "");
+
 function configIn(env: Variables): Config {
-  const [regions = [], ...earlierRegions] = env.SYNOD_REGIONS.split(";").map(regionsIn);
+  const [regions = [], ...earlierRegions] = requiredIn(env, "SYNOD_REGIONS").split(";").map(regionsIn);
   if (earlierRegions.length >= limits.regions.regionLists) {
     throw new Error(`SYNOD_REGIONS must have at most ${limits.regions.regionLists} lists`);
   }
   const home = locationHints.find((region) => region === env.SYNOD_HOME) ?? null;
   return {
-    cluster: env.SYNOD_CLUSTER,
+    cluster: requiredIn(env, "SYNOD_CLUSTER"),
     datacenter: datacenterIn(env),
     regions,
     earlierRegions,
@@ -101,14 +115,15 @@ function configIn(env: Variables): Config {
   };
 }
 
-function renewalsWaitIn({ SYNOD_RENEWALS_WAIT: given = "" }: Variables): Config["renewalsWait"] {
-  const text = given.trim().toLowerCase() || "asked";
+function renewalsWaitIn(env: Variables): Config["renewalsWait"] {
+  const text = textIn(env, "SYNOD_RENEWALS_WAIT").trim().toLowerCase() || "asked";
   if (text === "asked" || text === "all" || text === "never") return text;
   throw new Error("SYNOD_RENEWALS_WAIT must be asked, all or never");
 }
 
-function datacenterIn({ SYNOD_DATACENTER: own = "", SYNOD_CLUSTER: cluster }: Variables): string {
-  if (own === "") return cluster.toLowerCase();
+function datacenterIn(env: Variables): string {
+  const own = textIn(env, "SYNOD_DATACENTER");
+  if (own === "") return textIn(env, "SYNOD_CLUSTER").toLowerCase();
   if (!/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i.test(own)) {
     throw new Error("SYNOD_DATACENTER must have 1 to 63 letters, digits and inner hyphens: it is part of DNS names");
   }
@@ -129,7 +144,7 @@ function wholeIn(
   low: number,
   high: number,
 ): number {
-  const text = env[name]?.trim() ?? "";
+  const text = textIn(env, name).trim();
   if (text === "") return without;
   const value = /^[0-9]{1,9}$/.test(text) ? Number(text) : -1;
   if (value < low || value > high) throw new Error(`${name} must be a whole number from ${low} to ${high}`);

@@ -57,3 +57,8 @@ it("[G42] each kind of error is logged once in 10 s, and hides no other kind", a
   await call(failingWith(internal));
   expect(lines).toHaveLength(kinds.length + 1);
 });
+
+it("the log names a binding that the Worker lacks", async () => {
+  await call({} as Bindings);
+  expect(lines).toMatchObject([{ error: "Error: the Worker lacks the Durable Object binding REPLICA" }]);
+});

@@ -1,8 +1,22 @@
 /** Valid and invalid variables of a deployment. */
 import { describe, expect, it } from "vitest";
-import { configOf } from "../../../workers/config.ts";
+import { configOf, type Variables } from "../../../workers/config.ts";
 
 const variables = { SYNOD_REGIONS: "wnam,enam,weur", SYNOD_CLUSTER: "c" };
+
+it.each(Object.keys(variables))("the error names %s if it is not set", (name) => {
+  expect(() => configOf({ ...variables, [name]: undefined })).toThrow(`${name} is not set`);
+});
+
+it("takes numbers and lists, which wrangler does not turn into text", () => {
+  const given = { SYNOD_REGIONS: ["weur", "eeur", "me"], SYNOD_CLUSTER: 7, SYNOD_SUBREQUESTS: 10_000 };
+  expect(configOf(given as unknown as Variables)).toMatchObject({
+    regions: given.SYNOD_REGIONS,
+    cluster: "7",
+    datacenter: "7",
+    subrequests: 10_000,
+  });
+});
 
 describe("the datacenter", () => {
   it("defaults to the cluster's name, and is in lower case", () => {
