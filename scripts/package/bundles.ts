@@ -151,15 +151,20 @@ export async function bundleTesting(outdir: string): Promise<void> {
   ]);
 }
 
+/** The name, version and licence of the package in this folder. */
+function licenceOf(folder: string): string {
+  const read = (file: string): string => readFileSync(join(folder, file), "utf8");
+  const { name, version } = JSON.parse(read("package.json")) as { readonly name: string; readonly version: string };
+  const file = readdirSync(folder).find((one) => /^licen[cs]e/i.test(one));
+  if (file === undefined) throw new Error(`${name} has no licence file, so it cannot be part of the package`);
+  return `${name}\nVersion ${version}\n\n${read(file).trim()}\n`;
+}
+
 /** The licences of all packages inside the bundles, each once. */
 export function licencesIn(bundles: readonly Metafile[]): string {
   const inputs = bundles.flatMap(({ inputs }) => Object.keys(inputs));
-  const packages = new Set(inputs.flatMap((path) => /^node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []));
-  const texts = [...packages].sort().map((name) => {
-    const folder = join(root, "node_modules", name);
-    const file = readdirSync(folder).find((one) => /^licen[cs]e/i.test(one));
-    if (file === undefined) throw new Error(`${name} has no licence file, so it cannot be part of the package`);
-    return `${name}\n\n${readFileSync(join(folder, file), "utf8").trim()}\n`;
-  });
+  // The last `node_modules` counts, because a package may contain its own version of another.
+  const folders = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
+  const texts = [...folders].sort().map((folder) => licenceOf(resolve(root, folder)));
   return `The files of this package contain parts of the following packages.\n\n${texts.join("\n---\n\n")}`;
 }
