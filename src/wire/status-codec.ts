@@ -24,7 +24,9 @@ const details = v.object({
   version: name,
   reloading: v.nullable(reason),
   lastReload: v.nullable(v.object({ reason, slot: slotSchema, at: whole, keptRows: v.boolean() })),
-  usage: v.exactOptional(v.object({ usedBytes: whole, quotaBytes: whole })),
+  usage: v.exactOptional(
+    v.object({ usedBytes: whole, quotaBytes: whole, boundsDecisions: v.exactOptional(v.literal(true)) }),
+  ),
   disputed: v.nullable(v.object({ slot: whole, regions: v.array(regionSchema) })),
   set: v.exactOptional(setSchema),
   restored: v.exactOptional(v.object({ id: text(256), time: whole, revision: whole })),

@@ -5,15 +5,16 @@ import type { Keys } from "../engine/keys/keys.ts";
 import { spanOf } from "../engine/keys/listing.ts";
 import { settingSpace } from "../shared/key-space.ts";
 import { logSemantics } from "../shared/semantics.ts";
-import { moveIn, movesPrefix, quotaIn, quotaKey, type PrefixMove } from "./records.ts";
+import { decisionQuotaIn, moveIn, movesPrefix, quotaIn, quotaKey, type PrefixMove } from "./records.ts";
 
 interface Current {
   readonly moves: readonly PrefixMove[];
   /** In bytes. Null: the default. */
   readonly quota: number | null;
+  readonly boundsDecisions: boolean;
 }
 
-const none: Current = { moves: [], quota: null };
+const none: Current = { moves: [], quota: null, boundsDecisions: false };
 const newest = revision(Number.MAX_SAFE_INTEGER);
 const unbounded = { limit: Number.MAX_SAFE_INTEGER - 1, maxBytes: Infinity };
 
@@ -34,9 +35,11 @@ export class NamespaceSettings {
       return this.#current;
     const { rows } = this.#keys.page(spanOf(settingSpace), newest, unbounded);
     this.#readAfter = settingsWritten;
+    const quota = rows.find(({ key }) => key === quotaKey) ?? null;
     this.#current = {
       moves: rows.filter(({ key }) => key.startsWith(movesPrefix)).map(moveIn),
-      quota: quotaIn(rows.find(({ key }) => key === quotaKey) ?? null),
+      quota: quotaIn(quota),
+      boundsDecisions: decisionQuotaIn(quota) !== null,
     };
     return this.#current;
   }

@@ -4,6 +4,8 @@ import { limits } from "../../support/limits.ts";
 export interface Usage {
   readonly usedBytes: number;
   readonly quotaBytes: number;
+  /** The quota also bounds the decisions, which are counted apart (SPEC O10). Replicas before 0.7.0 leave it out. */
+  readonly boundsDecisions?: true;
 }
 
 export const usageStates = ["ok", "near", "exceeded"] as const;

@@ -20,9 +20,10 @@ export class StoreSpace {
 
   /** Measured once per batch. Above the quota it is measured on every call, as buffered deletions free space later. */
   get usage(): Usage {
-    const quotaBytes = this.#tables.settings.current.quota ?? limits.store.defaultQuotaBytes;
+    const { quota, boundsDecisions } = this.#tables.settings.current;
+    const quotaBytes = quota ?? limits.store.defaultQuotaBytes;
     if (this.#usedBytes === null || this.#usedBytes >= quotaBytes) this.#usedBytes = this.#measure();
-    return { usedBytes: this.#usedBytes, quotaBytes };
+    return { usedBytes: this.#usedBytes, quotaBytes, ...(boundsDecisions && { boundsDecisions }) };
   }
 
   get mayReclaim(): boolean {
