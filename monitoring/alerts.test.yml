@@ -205,6 +205,32 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'synod_storage_decision_bytes{namespace="shop"}', values: 79x19 80x30 }
+      - { series: 'synod_storage_quota_bytes{namespace="shop"}', values: 100x50 }
+    alert_rule_test:
+      - { alertname: SynodDecisionQuotaNearlyUsed, eval_time: 19m, exp_alerts: [] }
+      - { alertname: SynodDecisionQuotaNearlyUsed, eval_time: 34m, exp_alerts: [] }
+      - alertname: SynodDecisionQuotaNearlyUsed
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: shop }
+            exp_annotations: { summary: "The decisions of shop use at least 80% of its quota." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_storage_decision_bytes{namespace="shop"}', values: 99x19 100x30 }
+      - { series: 'synod_storage_quota_bytes{namespace="shop"}', values: 100x50 }
+    alert_rule_test:
+      - { alertname: SynodDecisionQuotaExceeded, eval_time: 19m, exp_alerts: [] }
+      - { alertname: SynodDecisionQuotaExceeded, eval_time: 21m, exp_alerts: [] }
+      - alertname: SynodDecisionQuotaExceeded
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { severity: critical, namespace: shop }
+            exp_annotations: { summary: "The namespace shop refuses new decisions, because they have reached its quota." }
+
+  - interval: 1m
+    input_series:
       - { series: 'synod_backup_last_timestamp_seconds{namespace="shop"}', values: -93000x40 }
     alert_rule_test:
       - { alertname: SynodBackupOld, eval_time: 10m, exp_alerts: [] }

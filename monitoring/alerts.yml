@@ -128,6 +128,22 @@ groups:
         annotations:
           summary: "The namespace {{ $labels.namespace }} refuses new data, because it exceeds its quota."
 
+      - alert: SynodDecisionQuotaNearlyUsed
+        # Remedy: Raise the [quota](quota.md#decisions), because decisions cannot be deleted.
+        expr: synod_storage_decision_bytes / synod_storage_quota_bytes >= 0.8
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The decisions of {{ $labels.namespace }} use at least 80% of its quota."
+
+      - alert: SynodDecisionQuotaExceeded
+        # Remedy: Raise the [quota](quota.md#decisions), because decisions cannot be deleted.
+        expr: synod_storage_decision_bytes >= synod_storage_quota_bytes
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The namespace {{ $labels.namespace }} refuses new decisions, because they have reached its quota."
+
       # A failed scrape does not restart the 26 hours. Delete this rule if your namespaces need no backup.
       - alert: SynodBackupMissing
         # Remedy: Set up [scheduled backups](backup.md#scheduled-backups).

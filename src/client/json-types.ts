@@ -2339,6 +2339,8 @@ export interface StorageJson {
   readonly quotaBytes: number;
   /** The state is `near` once 80% of the quota is used. It is `exceeded` once the whole quota is used, and Synod then refuses writes that add data. */
   readonly state: "ok" | "near" | "exceeded";
+  /** The number of bytes that the decisions take, apart from `usedBytes`. Present only if the quota also bounds decisions. Synod refuses new decisions once this number reaches `quotaBytes`. */
+  readonly decisionBytes?: number;
 }
 
 export interface StoredBackupsJson {

@@ -45,6 +45,7 @@ describe.skipIf(lacksPrometheus)("Prometheus, with an API token for the status a
     shop = new Client(url, "shop");
     for (const queue of ["mail", "payroll"]) await shop.ask("POST", `/queues/${queue}/jobs`, { data: 1 });
     await shop.ask("PUT", "/backup/last", { time: Date.now(), revision: 2 });
+    await shop.ask("PUT", "/quota", { bytes: 1e9, decisions: true });
     const rules = [
       { ns: "shop", on: "store", may: ["read"] },
       { ns: "shop", on: "jobs", name: "mail", may: ["read"] },

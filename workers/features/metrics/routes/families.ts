@@ -86,6 +86,11 @@ function ofNamespace({ acceptors, replicas, set, storage, backup }: StatusJson):
       single(storage === null ? undefined : storage.state === "exceeded"),
     ),
     gauge(
+      "storage_decision_bytes",
+      "The bytes of all decisions. Missing unless the quota also bounds decisions.",
+      single(storage?.decisionBytes),
+    ),
+    gauge(
       "backup_last_timestamp_seconds",
       "The time of the last good backup. Missing before the first backup.",
       single(seconds(backup?.last?.time)),

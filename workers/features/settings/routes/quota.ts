@@ -21,7 +21,7 @@ import {
 import { write } from "../../../replica-client/writes.ts";
 import { noteQuota } from "../../decisions/quota.ts";
 import { survey } from "../../regions/survey.ts";
-import { storageOf } from "../../status/routes/storage.ts";
+import { decisionBytesOf, storageOf } from "../../status/routes/storage.ts";
 
 const quotaFields = {
   quotaBytes: about(
@@ -132,10 +132,9 @@ async function get({ context }: Call<typeof getRoute>): Responds<typeof getRoute
     read(context, { type: "linearizable" }, { type: "get", key: quotaKey }, "entry"),
     survey(context, false, async () => null),
   ]);
-  const sizes = acceptors.flatMap((one) => one?.decisionBytes ?? []);
   const used = {
     usedBytes: storageOf(replicas)?.usedBytes ?? null,
-    decisionBytes: sizes.length === 0 ? null : Math.max(...sizes),
+    decisionBytes: decisionBytesOf(acceptors),
   };
   const quota = quotaJson(quotaIn(result.entry), decisionQuotaIn(result.entry) !== null);
   return jsonResponse({ ...used, ...quota, revision }, 200, headers);

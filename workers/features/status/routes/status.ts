@@ -20,7 +20,7 @@ import { backupWarnings, lastBackup, triggerWarnings } from "./backup.ts";
 import { leadsOf } from "./clocks.ts";
 import { accountWarnings, freePlanWarnings, fullDiskWarnings } from "./plan-limits.ts";
 import { namespaceStatusSchema, statusExample, type StatusJson } from "./schema.ts";
-import { storageOf, storageWarnings } from "./storage.ts";
+import { decisionWarnings, storageOf, storageWarnings } from "./storage.ts";
 import { alarmWarnings, lagOf, leaderOf, setWarnings, warningsOf } from "./summary.ts";
 import { trustWarnings } from "./trusts.ts";
 import { planWarnings } from "../../jobs/routes/plans/requests.ts";
@@ -105,7 +105,7 @@ export async function namespaceStatus(
   const [{ regions }, set] = [found, setToJson(found)];
   const acceptors = regions.map((region, at) => acceptor(region, found.acceptors[at] ?? null));
   const replicas = regions.map((region, at) => replica(region, found.replicas[at] ?? null));
-  const storage = storageOf(found.replicas);
+  const storage = storageOf(found.replicas, found.acceptors);
   const leads = leadsOf(clocks);
   const json = replicas.map((one, at) => {
     if (!("applied" in one)) return one;
@@ -147,6 +147,7 @@ export async function namespaceStatus(
       ...fullDiskWarnings(reports.map(({ fullDisks }) => fullDisks)),
       ...(context.open ? [] : freePlanWarnings(storage)),
       ...storageWarnings(storage),
+      ...decisionWarnings(storage, found.acceptors),
       ...regions.flatMap((region, at) => alarmWarnings(region, locations[at]?.alarm ?? null)),
       ...leads.warnings,
       ...checkers.flatMap(checkerWarnings),

@@ -5,6 +5,7 @@ import { sizeText, stateOf, usageStates, usageText } from "../../../../src/store
 import { limits } from "../../../../src/support/limits.ts";
 import { about, fields, integer, named, type Json } from "../../../http/bodies/schemas.ts";
 import { warningPhrases } from "../../../../src/support/text/phrases.ts";
+import type { AcceptorStatus } from "../../../replica-client/objects.ts";
 
 export const storageSchema = named(
   "Storage",
@@ -18,12 +19,27 @@ export const storageSchema = named(
       "The state is `near` once 80% of the quota is used. It is `exceeded` once the whole quota is used, and Synod then refuses writes that add data",
       v.picklist(usageStates),
     ),
+    decisionBytes: about(
+      "The number of bytes that the decisions take, apart from `usedBytes`. Present only if the quota also bounds decisions. Synod refuses new decisions once this number reaches `quotaBytes`",
+      v.optional(integer),
+    ),
   }),
 );
 type Storage = Json<typeof storageSchema>;
 
+type AcceptorSizes = readonly (Pick<AcceptorStatus, "decisionBytes" | "databaseBytes"> | null)[];
+
+/** The size of the decisions in the acceptor that has the most. Null if none has reported it. */
+export function decisionBytesOf(acceptors: AcceptorSizes): number | null {
+  const sizes = acceptors.flatMap((one) => one?.decisionBytes ?? []);
+  return sizes.length === 0 ? null : Math.max(...sizes);
+}
+
 /** The size of the largest replica, and the quota of the most advanced one. Null if none has reported its size. */
-export function storageOf(replicas: readonly (Pick<ReplicaStatus, "applied" | "details"> | null)[]): Storage | null {
+export function storageOf(
+  replicas: readonly (Pick<ReplicaStatus, "applied" | "details"> | null)[],
+  acceptors: AcceptorSizes = [],
+): Storage | null {
   const usages = replicas
     .filter((one) => one !== null)
     .toSorted((a, b) => b.applied - a.applied)
@@ -31,7 +47,8 @@ export function storageOf(replicas: readonly (Pick<ReplicaStatus, "applied" | "d
   const [newest] = usages;
   if (newest === undefined) return null;
   const usage = { usedBytes: Math.max(...usages.map(({ usedBytes }) => usedBytes)), quotaBytes: newest.quotaBytes };
-  return { ...usage, state: stateOf(usage) };
+  const decisionBytes = newest.boundsDecisions ? decisionBytesOf(acceptors) : null;
+  return { ...usage, state: stateOf(usage), ...(decisionBytes !== null && { decisionBytes }) };
 }
 
 export function storageWarnings(storage: Storage | null): readonly string[] {
@@ -40,4 +57,28 @@ export function storageWarnings(storage: Storage | null): readonly string[] {
   const ofQuota = `${usageText(storage)}: ${warningPhrases.quota} ${state === "near" ? "will soon be" : "are"} refused`;
   const ofSize = `a replica stores more than ${sizeText(limits.store.reloadableBytes)}: if its rows are ever wrong, it may have no room to reload them`;
   return [...(state === "ok" ? [] : [ofQuota]), ...(usedBytes > limits.store.reloadableBytes ? [ofSize] : [])];
+}
+
+/** Warns of the two limits at which new decisions are refused: the quota (O10), and the size of an acceptor (O9). */
+export function decisionWarnings(storage: Storage | null, acceptors: AcceptorSizes): readonly string[] {
+  const bounds = [
+    {
+      subject: "the decisions take",
+      usedBytes: storage?.decisionBytes ?? 0,
+      quotaBytes: storage?.quotaBytes ?? Infinity,
+      remedy: "Raise the quota with `synod quota SIZE --decisions`",
+    },
+    {
+      subject: "an acceptor stores",
+      usedBytes: Math.max(0, ...acceptors.map((one) => one?.databaseBytes ?? 0)),
+      quotaBytes: limits.store.fullAcceptorBytes,
+      remedy: "Use another namespace for them",
+    },
+  ];
+  return bounds.flatMap(({ subject, remedy, ...usage }) => {
+    const state = stateOf(usage);
+    if (state === "ok") return [];
+    const size = `${subject} ${sizeText(usage.usedBytes)} of ${sizeText(usage.quotaBytes)} allowed`;
+    return [`${size}: new decisions ${state === "near" ? "will soon be" : "are"} refused. ${remedy}`];
+  });
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { slot } from "../../../../../src/support/brand.ts";
-import { storageOf, storageWarnings } from "../../../../../workers/features/status/routes/storage.ts";
+import { decisionWarnings, storageOf, storageWarnings } from "../../../../../workers/features/status/routes/storage.ts";
 
 const details = { version: "0.3.0", reloading: null, lastReload: null, disputed: null };
 const replica = (applied: number, usedBytes: number, quotaBytes: number) => ({
@@ -25,4 +25,17 @@ it.each([
 it("a replica that may have no room for a snapshot gives a warning, also below its quota", () => {
   const warnings = (usedBytes: number) => storageWarnings(storageOf([replica(1, usedBytes, 9e9)]));
   expect([4.7e9, 4.7e9 + 1].map(warnings)).toEqual([[], [expect.stringContaining("more than 4.7 GB")]]);
+});
+
+it.each([
+  [{ decisionBytes: 8e6 - 1, databaseBytes: 6.8e9 - 1 }, /^$/],
+  [{ decisionBytes: 8e6 }, /^the decisions take 8 MB of 10 MB allowed: new decisions will soon be refused/],
+  [{ decisionBytes: 1e7 }, /new decisions are refused. Raise the quota/],
+  [{ databaseBytes: 6.8e9 }, /^an acceptor stores 6.8 GB of 8.5 GB allowed: new decisions will soon be refused/],
+  [{ databaseBytes: 8.5e9 }, /new decisions are refused. Use another namespace/],
+])("[O9, O10] the largest acceptor, with %j, decides the warning about decisions", (largest, warning) => {
+  const usage = { usedBytes: 1, quotaBytes: 1e7, boundsDecisions: true } as const;
+  const replicas = [replica(1, 1, 9e9), { applied: slot(2), details: { ...details, usage } }];
+  const acceptors = [{ decisionBytes: 1, databaseBytes: 1 }, null, largest];
+  expect(decisionWarnings(storageOf(replicas, acceptors), acceptors).join()).toMatch(warning);
 });
