@@ -2,6 +2,7 @@
 import { env } from "cloudflare:workers";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { limits } from "../../src/support/limits.ts";
+import { logFailure } from "../../workers/adapters/refused-calls.ts";
 import { requestTimer } from "../../workers/adapters/timers.ts";
 import { transportOf } from "../../workers/adapters/transport.ts";
 import { upgradeHere } from "../../workers/adapters/upgrade.ts";
@@ -10,16 +11,21 @@ import type { Bindings } from "../../workers/bindings.ts";
 const real = env as unknown as Bindings;
 const address = { namespace: "failing", region: "enam" };
 const internal = "internal error; reference = abc123";
-let now = 0;
+const kinds = ["Network connection lost.", internal, "Durable Object is overloaded."];
 let lines: unknown[] = [];
 
+/** Moves the last line of each kind to 1970, because all tests share one isolate. */
+const forgetLines = (): void => kinds.forEach((text) => logFailure(text, {}, 0));
+
 beforeEach(() => {
-  now += 10 * limits.gateway.refusalLogMs;
-  lines = [];
-  vi.spyOn(Date, "now").mockImplementation(() => now);
   vi.spyOn(console, "error").mockImplementation((line: string) => void lines.push(JSON.parse(line)));
+  forgetLines();
+  lines = [];
 });
-afterEach(() => void vi.restoreAllMocks());
+afterEach(() => {
+  forgetLines();
+  vi.restoreAllMocks();
+});
 
 /** Bindings whose replicas, and whose process of `weur`, fail each call. */
 function failingWith(text: string): Bindings {
@@ -49,14 +55,21 @@ it("[G42] a WebSocket that does not reach its replica is logged", async () => {
   expect(lines).toMatchObject([{ to: "failing/enam", error: `Error: ${internal}` }]);
 });
 
-it("[G42] each kind of error is logged once in 10 s, and hides no other kind", async () => {
-  const kinds = ["Network connection lost.", internal, "Durable Object is overloaded."];
-  for (const text of [...kinds, ...kinds, `${internal}4`]) await call(failingWith(text));
-  expect(lines).toMatchObject(kinds.map((text) => ({ error: `Error: ${text}` })));
-  now += limits.gateway.refusalLogMs;
-  await call(failingWith(internal));
-  expect(lines).toHaveLength(kinds.length + 1);
+it("[G42] each kind of error is logged once in 10 s, and hides no other kind", () => {
+  const now = Date.now();
+  for (const text of kinds) logFailure(text, {}, now);
+  for (const text of [...kinds, `${internal}4`]) logFailure(text, {}, now + limits.gateway.refusalLogMs - 1);
+  logFailure(internal, {}, now + limits.gateway.refusalLogMs);
+  expect(lines).toMatchObject([...kinds, internal].map((error) => ({ error })));
 });
+
+it.each(["a test has reset Synod", "Application called abortAllDurableObjects()."])(
+  "%s is not logged",
+  async (text) => {
+    await call(failingWith(text));
+    expect(lines).toEqual([]);
+  },
+);
 
 it("the log names a binding that the Worker lacks", async () => {
   await call({} as Bindings);

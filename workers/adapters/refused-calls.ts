@@ -38,9 +38,13 @@ export const hasMetLimit = (now: number): boolean =>
   platformLimits.some((limit) => msSinceLine(limit, now) < 2 * limits.gateway.refusalLogMs) ||
   Object.keys(exhaustedLimits(now).accountLimits).length > 0;
 
+/** A reset between the tests of an app ends the open calls on purpose. */
+const resetByTest = /a test has reset Synod|Application called \w+AllDurableObjects/;
+
 /** Called with the error of each failed call. */
 export function logFailure(error: unknown, call: object, now: number): void {
   const text = String(error);
+  if (resetByTest.test(text)) return;
   const limit = limitIn(text);
   const kind = limit ?? (/internal error/i.test(text) ? "internal" : "other");
   if (msSinceLine(kind, now) < limits.gateway.refusalLogMs) return;

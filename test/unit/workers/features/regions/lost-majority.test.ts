@@ -48,6 +48,12 @@ describe("[G42] without a majority", () => {
     }
   });
 
+  it("a proposal points to synod doctor if a new gateway reaches no acceptor", async () => {
+    const { deployment } = await initialized();
+    deployment.fate = () => "lost";
+    expect((await deployment.gateway("weur").send("PUT /decisions/d", "v")).text).toContain("synod doctor");
+  });
+
   it("the status advises synod recover if most regions have lost their data", async () => {
     const { deployment, gateway } = await initialized();
     wipe(deployment);
