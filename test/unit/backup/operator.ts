@@ -1,4 +1,4 @@
-/** Runs `backup`, `recover` and `restore` in an empty directory, against the real routes and objects on virtual time. */
+/** Runs `backup`, `recover`, `restore` and `regions` in an empty directory, against the real routes and objects on virtual time. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,6 +7,7 @@ import { backup } from "../../../src/cli/backup/backup.ts";
 import { recover } from "../../../src/cli/backup/recover.ts";
 import { restore } from "../../../src/cli/backup/restore.ts";
 import { invoke } from "../../../src/cli/command.ts";
+import { regions as regionsCommand } from "../../../src/cli/regions/command.ts";
 import { CommandError } from "../../../src/program/errors.ts";
 import { Deployment, first } from "../workers/features/regions/deployment.ts";
 
@@ -64,7 +65,7 @@ export function setUp(regions: readonly string[] = first) {
     const printed = { text: "" };
     const write = (text: string | Uint8Array): boolean => (printed.text += String(text)) !== "";
     const spies = [process.stdout, process.stderr].map((one) => vi.spyOn(one, "write").mockImplementation(write));
-    const command = [backup, recover, restore].find((one) => one.name === name) ?? expect.fail(line);
+    const command = [backup, recover, restore, regionsCommand].find((one) => one.name === name) ?? expect.fail(line);
     const code = await invoke(command, [...args, "--url", "http://synod.test"]).catch((error: unknown) => {
       if (!(error instanceof CommandError)) throw error;
       printed.text += error.message;

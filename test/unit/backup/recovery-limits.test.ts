@@ -233,3 +233,14 @@ it("[G42] a read names synod doctor if all calls fail outright", async () => {
   for (const path of ["/kv/k", "/decisions/d"])
     expect((await gateway.send(`GET ${path}`)).json["detail"], path).toMatch(/answer.*Run synod doctor/);
 });
+
+it("[G42] synod regions advises a recovery for lost data, but not for failed calls", async () => {
+  const { deployment, http, run } = setUp();
+  const lost = ["enam", "weur"];
+  await http("PUT n/kv/k", "v");
+  for (const region of lost) deployment.down.add(region);
+  expect((await run("regions --namespace n")).text).toMatch(/no majority answers in time[^;]*region back\n/);
+  deployment.down.clear();
+  for (const region of lost) deployment.wipe(region);
+  expect((await run("regions --namespace n")).text).toContain("the majority is lost: run synod recover DIR");
+});

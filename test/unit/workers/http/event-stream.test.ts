@@ -115,7 +115,7 @@ describe("an event stream", () => {
     expect(JSON.parse(told?.split("data: ")[1] ?? "")).toMatchObject({
       code: "no-quorum",
       retryable: true,
-      detail: "nobody answers. Run synod doctor to find the cause",
+      detail: "nobody answers. Run synod doctor with the root token to find the cause",
       next: "7.2",
     });
     expect(await textOf(reader)).toBeNull();
