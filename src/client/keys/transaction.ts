@@ -136,7 +136,7 @@ export class Transaction {
     this.#writes.set(name, operation);
   }
 
-  /** @internal True if a read may have returned an expired key. The function's result or error then does not count. */
+  /** @internal True if a read may have met an expired key. The function's result or error then does not count. */
   get mayHaveReadExpired(): boolean {
     return this.#mayHaveReadExpired;
   }
@@ -171,18 +171,14 @@ export class Transaction {
       return { keys: entriesIn(read.results?.[0]), revision: revision ?? read.revision };
     }
     // E17: the first read's revision may have keys that had expired, but were not deleted yet. The present has none.
-    const read = await send({ then: [{ get }, { get: { ...selected, keysOnly: true } }] })
-      .catch(nullIf("result-too-large"))
-      .catch(nullIf("too-many-keys"));
-    if (read === null) {
-      this.#mayHaveReadExpired = true;
-      const alone = await send({ then: [{ get }] });
-      return { keys: entriesIn(alone.results?.[0]), revision };
-    }
-    const keys = entriesIn(read.results?.[0]);
-    const present = new Set(entriesIn(read.results?.[1]).map(identityOf));
-    // The read does not throw, because a rejection that the function has not awaited yet would end a Node process.
-    this.#mayHaveReadExpired ||= keys.some((one) => one.lease !== undefined && !present.has(identityOf(one)));
+    const gets = [{ get }, { get: { ...selected, keysOnly: true } }];
+    const together = await send({ then: gets }).catch(nullIf("result-too-large")).catch(nullIf("too-many-keys"));
+    const [past, present] =
+      together?.results ?? (await Promise.all(gets.map(async (one) => (await send({ then: [one] })).results?.[0])));
+    const existing = new Set(entriesIn(present).map(identityOf));
+    // The read leaves such keys out, as the next run will. A rejection that is not awaited yet would end a Node process.
+    const keys = entriesIn(past).filter((one) => one.lease === undefined || existing.has(identityOf(one)));
+    this.#mayHaveReadExpired ||= together === null || keys.length < entriesIn(past).length;
     return { keys, revision };
   }
 }

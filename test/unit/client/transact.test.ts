@@ -84,15 +84,46 @@ it.each(["writes", "throws"])(
   async (end) => {
     // Keys of one transaction have the same revision.
     const live = { ...session, key: "live" };
-    const server = scripted(found([]), found([live, session], [live]), found([live]));
+    const server = scripted(found([]), found([live, session], [live]), found([]));
     await server.client.transact(async (transaction) => {
       await transaction.get("other");
       const { length } = await transaction.list("");
-      if (length === 2 && end === "throws") throw new Error("too many sessions");
+      if (length > 0 && end === "throws") throw new Error("too many sessions");
       transaction.put("count", String(length));
     });
     const commits = server.requests.filter(({ body }) => "if" in Object(body));
     expect(commits).toHaveLength(1);
-    expect(commits).toHaveProperty("0.body.then.0.put.value", "1");
+    expect(commits).toHaveProperty("0.body.then.0.put.value", "0");
   },
 );
+
+const lasting = { ...session, key: "lasting" };
+
+it.each<[string, readonly Script[]]>([
+  ["one request", [found([lasting, session], [lasting])]],
+  ["two requests", [refuse(422, "result-too-large"), found([lasting, session]), found([lasting])]],
+])("[E17] a list in %s shows no run an expired key, and a later read does not save that run", async (_, list) => {
+  const { client } = scripted(found([]), ...list, found([lasting], [lasting]));
+  const seen: string[] = [];
+  await client.transact(async (transaction) => {
+    await transaction.get("other");
+    seen.push((await transaction.list("")).map(({ key }) => key).join());
+    await transaction.get("lasting");
+  });
+  expect(seen).toEqual(["lasting", "lasting"]);
+});
+
+it("a failed commit is not repeated, even if an abandoned read then misses a key", async () => {
+  let readLate = async (): Promise<unknown> => null;
+  const commit: Script = async (...args) => {
+    await readLate();
+    return refuse(403, "forbidden")(...args);
+  };
+  const { client } = scripted(found([]), commit, found([session], []));
+  const result = client.transact(async (transaction) => {
+    await transaction.get("other");
+    readLate = async () => transaction.get("session");
+    transaction.add("count", 1);
+  });
+  await expect(result).rejects.toMatchObject({ code: "forbidden" });
+});
