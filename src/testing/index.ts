@@ -79,7 +79,9 @@ export async function startSynod(...args: readonly unknown[]): Promise<TestSynod
       warnOfUnknown("advance", options, ["wait"]);
       await control("advance", { seconds, wait: options?.wait });
     },
-    reset: async (options?: Parameters<TestSynod["reset"]>[0]) => {
+    // In `beforeEach(reset)`, Jest and Mocha would take a parameter for `done`, and Vitest for a list of fixtures.
+    async reset() {
+      const options = arguments[0] as Parameters<TestSynod["reset"]>[0];
       warnOfUnknown("reset", options, ["now"]);
       const now = options?.now;
       await control("reset", { now: now instanceof Date ? String(now.toJSON()) : now });

@@ -62,6 +62,19 @@ describe("startSynod", () => {
     onTestFinished(async () => worker.stop());
   }
 
+  it("warns of unknown options, but not of a runner's context", async (context) => {
+    const warnings = spyOnWarnings();
+    await test.reset(context);
+    expect(warnings()).toBe("");
+    await test.reset({ time: 0 } as object);
+    await test.advance(0, { timeout: 1 } as object);
+    expect(warnings()).toMatch(/reset: the option time .*\n.*advance: the option timeout /);
+  });
+
+  it("has a reset without a parameter, which Jest and Mocha would take for `done`", () => {
+    expect(test.reset).toHaveLength(0);
+  });
+
   it("runs a delayed job, and its retry after the back-off", async () => {
     const attempts: number[] = [];
     work("mail", ({ attempt }) => {
@@ -294,7 +307,12 @@ it("passes the tests of the starter and of the guide in a Worker", { timeout: 60
     await expect.poll(() => registration.state, { timeout: 60_000 }).toBe("lost");
     expect(await client.service("bank").instances()).toEqual([]);
   });`;
-  writeFileSync(join(project, "test/guide.test.js"), inWorker + ofDate + ofRegistration);
+  const ofHook = `import { describe } from "vitest";
+  describe("reset as a hook", () => {
+    beforeEach(reset);
+    it.extend({ user: "ada" })("works beside fixtures", ({ user }) => expect(user).toBe("ada"));
+  });`;
+  writeFileSync(join(project, "test/guide.test.js"), inWorker + ofDate + ofRegistration + ofHook);
   const printed = await node("node_modules/vitest/vitest.mjs", "run");
   expect(printed).toContain("2 passed (2)");
   expect(printed).not.toMatch(/exception|error/i);

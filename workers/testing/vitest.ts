@@ -18,7 +18,10 @@ export async function advance(seconds: number, options?: { wait?: number | undef
   await advanceObjects(seconds, options?.wait, (warning) => console.warn(`synod: ${warning}`));
 }
 
-export async function reset(options?: { now?: Date | string | number | undefined }): Promise<void> {
+export function reset(options?: { now?: Date | string | number | undefined }): Promise<void>;
+// In `beforeEach(reset)`, Vitest would take a parameter for a list of fixtures.
+export async function reset(): Promise<void> {
+  const options = arguments[0] as Parameters<typeof reset>[0];
   warnOfUnknown("reset", options, ["now"]);
   // The plugin would print an exception for each object that ends itself.
   await resetObjects(options?.now, abortAllDurableObjects);
