@@ -138,6 +138,9 @@ describe("[G41] a body", () => {
 
   it.each([
     ["/kv/k", "/decisions"],
+    ["/kv/k", "/services"],
+    ["/kv/k", "/nodes/a"],
+    ["/kv/k", "/limits"],
     ["/attempts", "/services"],
     ["/attempts", "/limits"],
     ["/decisions", "/attempts"],
@@ -145,6 +148,23 @@ describe("[G41] a body", () => {
     const gateway = new Gateway();
     await gateway.send(16, MiB, { path: busy });
     expect((await gateway.send(1, 16 * KiB, { path })).state).toBe("under way");
+  });
+
+  it("that ends gives turns to all bodies that then fit", async () => {
+    const gateway = new Gateway();
+    const first = await gateway.send(1, 2 * MiB);
+    await gateway.send(3, MiB);
+    first.response.resolve();
+    await pass();
+    expect(gateway.states).toEqual(["answered", "under way", "under way", "waits"]);
+  });
+
+  it("gets the room of many cancelled requests at once", async () => {
+    const gateway = new Gateway();
+    await gateway.send(16, 16 * KiB);
+    await gateway.send(1, 2 * MiB);
+    await pass(largeBodyMs);
+    expect((await gateway.send(1, MiB)).state).toBe("under way");
   });
 
   it("does not wait for a namespace that hangs", async () => {

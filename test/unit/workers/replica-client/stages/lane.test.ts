@@ -45,3 +45,13 @@ it("a request stops waiting for the group of another request, but waits for its 
   await sending;
   expect(own.map(({ result }) => result)).toEqual(["first", "second"]);
 });
+
+it("a result wakes both requests that wait for its item", async () => {
+  const [fixture, { lane, groups }] = [new Fixture(), laneOf(1)];
+  const entry = lane.add(fixture.context, "a", 1, Infinity);
+  const ended: string[] = [];
+  for (const name of ["first", "second"]) void lane.wait({ ...fixture.context }, [entry]).then(() => ended.push(name));
+  groups[0]?.settle(0, "result");
+  await fixture.pass(1);
+  expect(ended).toEqual(["first", "second"]);
+});
