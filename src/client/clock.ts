@@ -13,6 +13,7 @@ import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
 import { withResolvers } from "./lifetime/limited.ts";
 import { is, knownOptions, warnOfUnknown } from "./arguments/options.ts";
+import { countArguments, warnOfSurplus } from "./arguments/surplus.ts";
 
 export interface SynodClockOptions {
   /**
@@ -50,6 +51,10 @@ const observeMs = 1000;
  * one second at the following midnight UTC. `earliest` can then be one second lower than in the previous reading.
  */
 export class SynodClock {
+  static {
+    countArguments("clock", this.prototype, { start: 0, stop: 0, now: 0, before: 1, after: 1, waitUntilAfter: 2 });
+  }
+
   readonly #synchroniser: Synchroniser;
   readonly #sources: ReadonlyMap<string, TimeSource>;
   readonly #platform: ClockPlatform;
@@ -66,6 +71,7 @@ export class SynodClock {
    * @throws {Error} If two sources have the same name.
    */
   constructor(given: SynodClockOptions) {
+    warnOfSurplus("SynodClock", arguments, 1);
     const { object } = is;
     const rules = {
       sources: is.listOf(object),

@@ -4,6 +4,7 @@
  * is refused, so that one wrong clock does not affect the others. No safety rule of Synod depends on it.
  */
 import { is, knownOptions } from "./arguments/options.ts";
+import { countArguments, warnOfSurplus } from "./arguments/surplus.ts";
 
 /** A timestamp of a `HybridClock`. */
 export interface HybridStamp {
@@ -61,12 +62,17 @@ export interface HybridClockOptions {
  * close to the time of the machine's clock.
  */
 export class HybridClock {
+  static {
+    countArguments("clock", this.prototype, { now: 0, update: 1 });
+  }
+
   readonly #physical: () => number;
   readonly #maxOffsetMs: number;
   #last: HybridStamp;
 
   /** Creates a hybrid logical clock, which sends no requests. */
   constructor(given: HybridClockOptions) {
+    warnOfSurplus("HybridClock", arguments, 1);
     const rules = { physical: is.function, maxOffsetMs: is.number(0), above: is.number(0) };
     const {
       physical,

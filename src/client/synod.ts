@@ -55,6 +55,7 @@ import type { StatusShown } from "./status.ts";
 import { Stream } from "./transport/stream.ts";
 import { segment, Transport, type Fetch } from "./transport/transport.ts";
 import { remedies } from "./arguments/mistakes.ts";
+import { countArguments, warnOfSurplus } from "./arguments/surplus.ts";
 
 /**
  * What a client in a Worker uses instead of an address. It is a service binding such as `env.SYNOD`, the result of
@@ -133,7 +134,8 @@ const bindingUrl = "http://synod";
  */
 export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   static {
-    traceMethods(this.prototype, { limit: { locateInResult: locateInLimit } });
+    traceMethods(this.prototype, { limit: { locateInResult: locateInLimit }, close: "internal" });
+    countArguments("synod", this.prototype, { close: 0 });
   }
 
   readonly #transport: Transport;
@@ -155,6 +157,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
       ? transportTo(target.url, { ...optionsIn(target), ...options })
       : transportTo(target, options);
     super(transport);
+    warnOfSurplus("Synod", arguments, 2);
     this.#transport = transport;
     this.#once = new Once(transport, this);
     this.#decisions = new Decisions(transport);

@@ -1,6 +1,6 @@
 /** `jobs()` of `synod/worker` without a replica. `test/processes/handlers.test.ts` has both. */
 import { createExecutionContext } from "cloudflare:test";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import type { Binding, JobHandler } from "../../src/client/index.ts";
 import type { StatusReply } from "../../src/wire/job-outcome.ts";
 import type { JobsEntrypoint } from "../../workers/adapters/port.ts";
@@ -34,6 +34,21 @@ it.each([
 
 it.each([["default"], [["Shop"]], [["*-shop"]], [["_system"]], [[]]])("refuses the namespaces %j", (namespaces) => {
   expect(() => jobs({}, { namespaces: namespaces as never, synod })).toThrow("jobs: namespaces must be a list");
+});
+
+it("warns of unknown options and of milliseconds, but not of a job's data", () => {
+  const warn = vi.spyOn(console, "warn").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const job = { queue: "mail", data: { delay: 5000 } };
+  const schedules = { hourly: { every: 3600, job }, often: { every: 60_000, job } };
+  const workflows = { order: { steps: { send: { queue: "mail" }, rest: { sleep: 5000 } } } };
+  jobs({ mail: { handler, backoff: { delay: 1, max: 2000 } } }, { synod, schedules, workflows, cron: 1 } as never);
+  expect(warn.mock.calls.map(([text]) => String(text).split(" is ")[0])).toEqual([
+    "synod: jobs: the option cron",
+    "synod: jobs: mail: backoff: max",
+    "synod: jobs: order: rest: sleep",
+    "synod: jobs: often: every",
+  ]);
 });
 
 it("names the other module if the option synod is missing", () => {

@@ -70,7 +70,7 @@ export function withFixedMessage(error: SynodError): SynodError {
 /** Makes the errors of this object's methods begin with the call that made it. */
 export const setOrigin = (object: object, call: string): void => void origins.set(object, `${call}.`);
 
-/** Wraps the methods of a prototype or a plain object. A method that users do not call is declared as `internal`. */
+/** Wraps the methods of a prototype or a plain object. A method that needs no wrapper is declared as `internal`. */
 export function traceMethods<Target extends object>(
   target: Target,
   declared: { readonly [Name in keyof Target]?: Tracing | "internal" } = {},

@@ -18,6 +18,7 @@ import { warnOnce } from "../errors/warning.ts";
 import { parseJson } from "../../support/json/json-shape.ts";
 import { failureMediaType, toStatusReply, type PushOutcome } from "../../wire/job-outcome.ts";
 import { warnOfUnknown } from "../arguments/options.ts";
+import { warnOfSurplus } from "../arguments/surplus.ts";
 
 export interface ServeOptions {
   /**
@@ -73,6 +74,7 @@ export function serve<Env = Unchecked, Handlers = Record<string, unknown>>(
   handlers: Handlers & JobHandlers<Env>,
   options: ServeOptions | ((env: Env) => ServeOptions),
 ): Served<Env, Handlers> {
+  warnOfSurplus("serve", arguments, 2);
   checkHandlers("serve", handlers);
   if (typeof options !== "function") checked(options);
   const queues = Object.entries<JobHandlers<Env>[string]>(handlers).map(([queue, entry]) => {

@@ -7,6 +7,7 @@ import { invalid, SynodError } from "../error.ts";
 import type { EntryJson } from "../json-types.ts";
 import { remedies, warnOfLostContent, type Remedy } from "../arguments/mistakes.ts";
 import { checkArgument, is } from "../arguments/options.ts";
+import { warnOfSurplus } from "../arguments/surplus.ts";
 
 /** A key or a value. A string is stored as UTF-8. */
 export type Bytes = string | Uint8Array;
@@ -31,6 +32,8 @@ const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
  * @throws {SynodError} `invalid-argument` if the value is `undefined`, a function or a symbol.
  */
 export function json(value: unknown): string {
+  // A number is the index in `Array.from(values, json)`.
+  if (typeof arguments[1] !== "number") warnOfSurplus("json", arguments, 1);
   const text = JSON.stringify(value) as string | undefined;
   if (text === "{}" && !("toJSON" in Object(value))) warnOfLostContent(value);
   if (text === undefined) throw invalid(`${typeof value} has no form in JSON`);

@@ -4,6 +4,7 @@ import type { LeaseGrantedJson } from "../json-types.ts";
 import { exchange } from "../transport/resource.ts";
 import type { Transport } from "../transport/transport.ts";
 import { Hold, refreshed, type Grant } from "./hold.ts";
+import { countArguments } from "../arguments/surplus.ts";
 
 /** A lease that the library renews in the background. */
 export interface Lease {
@@ -38,7 +39,7 @@ export async function holdLease(transport: Transport, ttl: number, signal: Abort
     sent,
   };
   const hold = new Hold(transport, await refreshed(transport, first, signal, until));
-  return {
+  const lease: Lease = {
     id,
     get signal() {
       return hold.signal;
@@ -49,4 +50,6 @@ export async function holdLease(transport: Transport, ttl: number, signal: Abort
     release: async () => hold.release(),
     [asyncDispose]: async () => void (await hold.release()),
   };
+  countArguments("lease", lease, { release: 0 });
+  return lease;
 }

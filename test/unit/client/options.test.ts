@@ -1,12 +1,13 @@
 /** Unknown and mistyped arguments, as JavaScript can pass them. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { routeAt } from "../../../src/client/transport/address.ts";
-import { op, serve, Synod } from "../../../src/client/index.ts";
+import { json, op, serve, Synod } from "../../../src/client/index.ts";
 import { Pipeline } from "../../../src/client/pipeline.ts";
 import { httpTimeSource, HybridClock, SynodClock, usualPlatform } from "../../../src/client/time.ts";
 import { batchOf, broken, refuse, scripted, silent, useVirtualTime, within, written } from "./scripted-server.ts";
 import { spyOnWarnings } from "./warnings.ts";
 import { Queue } from "./scripted-queue.ts";
+import { failure, snoozeOf } from "../../../src/client/jobs/outcome.ts";
 
 useVirtualTime();
 
@@ -303,6 +304,14 @@ it.each<[string, (client: Synod) => unknown]>([
         [{ timeout: 5 }],
       ),
   ],
+  ["op.get: argument 2 is", () => op.get("a", 3)],
+  ["close: argument 1", async (client) => call(client, "close", [true])],
+  ["json: argument 2", async () => call({ json }, "json", [{ a: 1, b: 2 }, ["a"]])],
+  ["serve: argument 3", async () => call({ serve }, "serve", [{}, () => ({}), { onFailure: 1 }])],
+  ["Synod: argument 3", (): unknown => Reflect.construct(Synod, ["http://127.0.0.1", {}, { token: "a" }])],
+  ["Pipeline: argument 2", (): unknown => Reflect.construct(Pipeline, [{ url: "http://127.0.0.1" }, "token"])],
+  ["HybridClock: argument 2", (): unknown => Reflect.construct(HybridClock, [{ physical: Date.now }, 500])],
+  ["clock.now: argument 1", async () => call(new HybridClock({ physical: Date.now }), "now", [{ wall: 1 }])],
   ["op.get: argument 2", async () => call(op, "get", ["a", { revision: 3 }])],
   ["Synod: the option apiKey is", () => new Synod({ url: "http://127.0.0.1", apiKey: "a" } as never)],
   [
@@ -336,6 +345,38 @@ it("a lock, a request, an entry, the arguments of map and the options of fetch g
   new Set(["a"]).forEach(op.get);
   await within(0, client.service("a").fetch("/", { method: "POST", body: "a", headers: {}, redirect: "follow" }));
   expect(warnings()).toEqual([]);
+});
+
+it("a lease warns of a further argument", async () => {
+  const warnings = spyOnWarnings();
+  await call(await scripted(() => ({ id: "7", ttl: 15, revision: 2 })).client.lease(), "release", [{ force: true }]);
+  expect(warnings()).toEqual([expect.stringContaining("lease.release: argument 1 { force }")]);
+});
+
+it("methods that serve as callbacks get no warning", async () => {
+  const warnings = spyOnWarnings();
+  const { client } = scripted(() => ({ id: "7", name: "a", token: 2 }));
+  Array.from(["a", "b"], op.get);
+  Array.from(["a", "b"], json);
+  new URLSearchParams("a=b").forEach(op.get);
+  const [lock, lease] = [await client.lock("a"), await client.lease()];
+  const callbacks: readonly (() => unknown)[] = [
+    lock.release.bind(lock),
+    Reflect.get(lease, "release"),
+    client.close.bind(client),
+  ];
+  for (const end of callbacks) await Promise.resolve({ revision: 2 }).then(end);
+  expect(warnings()).toEqual([]);
+  await expect(client.get("a")).rejects.toMatchObject({ code: "closed" });
+});
+
+it("a snooze and an error's `after` warn of milliseconds", () => {
+  const warnings = spyOnWarnings();
+  for (const after of [60, 60_000]) {
+    snoozeOf(after);
+    failure({ after });
+  }
+  expect(warnings()).toEqual([expect.stringMatching(/snooze.* 60000 /), expect.stringMatching(/`after`.* 60000 /)]);
 });
 
 it("constructors and operations ignore further fields", async () => {
@@ -392,6 +433,7 @@ it.each<[string, string, (duration: number) => readonly unknown[]]>([
   ["queue.put", "lease", (lease) => [{ lease, concurrency: 1000 }]],
   ["queue.update", "backoff: max", (max) => [{ backoff: { delay: 5, max } }]],
   ["queue.update", "rate: per", (per) => [{ rate: { limit: 1000, per } }]],
+  ["queue.update", "ratePerGroup: per", (per) => [{ ratePerGroup: { limit: 1000, per } }]],
   ["queue.add", "delay", (delay) => [[{ delay: 5 }, { delay }]]],
   ["workflow.put", "b: sleep", (sleep) => [{ a: { queue: "a" }, b: { sleep } }]],
   ["workflow.start", "deadline", (deadline) => [{ ttl: 5000 }, { deadline }]],
@@ -399,7 +441,7 @@ it.each<[string, string, (duration: number) => readonly unknown[]]>([
   [
     "register",
     "interval",
-    (interval) => ["a", { instance: "a", address: "127.0.0.1", port: 3000, checks: [{ interval }] }],
+    (interval) => ["a", { instance: "a", address: "127.0.0.1", port: 3000, checks: [{ interval: 5 }, { interval }] }],
   ],
 ])("%s warns of milliseconds in %s", async (path, name, argumentsWith) => {
   const warnings = spyOnWarnings();
