@@ -100,7 +100,7 @@ export interface Operation<Result> {
 }
 
 const revisionRule: Rule = ["{ revision }", (value) => is.integer(0)[1]((Object(value) as Partial<Entry>).revision)];
-export const conditionRule = is.either(is.oneOf("absent", "present"), revisionRule);
+const conditionRule = is.either(is.oneOf("absent", "present"), revisionRule);
 /** Includes `signal`, which an operation ignores, because callers pass the same options to `op` and to `batch`. */
 export const deleteRules = { ...callRules, if: conditionRule } as const;
 export const expiryRules = { lease: is.string, ttl: ttlRule, keepTtl: is.boolean } as const;

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { Pipeline, PipelineError, type PipelineOptions, type PipelineSocket } from "../../../src/client/pipeline.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { seededRandom } from "../../../src/support/random.ts";
+import { spyOnWarnings } from "./warnings.ts";
 
 type Request = { readonly id: number } & Readonly<Record<string, unknown>>;
 
@@ -108,16 +109,54 @@ describe("a pipeline", () => {
     client.close();
   });
 
-  it.each<unknown>([{ a: 1 }, 7, true, new ArrayBuffer(2), Promise.resolve("1"), "\uD800"])(
-    "refuses %o as a key or a value",
+  it.each<[unknown]>([
+    [{ a: 1 }],
+    [7],
+    [true],
+    [new ArrayBuffer(2)],
+    [Promise.resolve("1")],
+    [["a"]],
+    [[1, 256]],
+    [{ length: "long" }],
+  ])("refuses %o as a key or a value", async (given) => {
+    const client = pipeline();
+    const wrong = given as string;
+    const calls = [client.put("a", wrong), client.put(wrong, "1"), client.get(wrong), client.delete(wrong)];
+    client.close();
+    expect(await Promise.all(calls.map(codeOf))).toMatchObject(calls.map(() => ({ code: "invalid-argument" })));
+  });
+
+  it.each<[unknown]>([[[1, 255]], [Uint8ClampedArray.of(1, 255)], [Uint16Array.of(1, 255)]])(
+    "takes %o for bytes",
     async (given) => {
-      const client = pipeline();
-      const wrong = given as string;
-      const calls = [client.put("a", wrong), client.put(wrong, "1"), client.get(wrong), client.delete(wrong)];
+      const [client, bytes] = [pipeline(), given as Uint8Array];
+      for (const call of [client.put(bytes, bytes), client.get(bytes, "local"), client.delete(bytes)])
+        void codeOf(call);
+      await turn();
+      at(0).open();
+      const key = { key: "Af8=", keyEncoding: "base64" };
+      expect(at(0).requests).toEqual([
+        { id: 1, put: { ...key, value: "Af8=", encoding: "base64" } },
+        { id: 2, get: key, consistency: "local" },
+        { id: 3, delete: key },
+      ]);
       client.close();
-      expect(await Promise.all(calls.map(codeOf))).toMatchObject(calls.map(() => ({ code: "invalid-argument" })));
     },
   );
+
+  it("leaves wrong texts and conditions to the server, and prefers ttl or lease to keepTtl", async () => {
+    const [client, warnings] = [pipeline(), spyOnWarnings()];
+    void codeOf(client.put("\uD800", "\uD800", { keepTtl: true, ttl: 5 }));
+    void codeOf(client.put("a", "1", { keepTtl: true, lease: "7", if: { modRevision: -1 } }));
+    await turn();
+    at(0).open();
+    expect(at(0).requests).toEqual([
+      { id: 1, put: { key: "\uD800", value: "\uD800", ttl: 5 } },
+      { id: 2, put: { key: "a", value: "1", lease: "7", if: { modRevision: -1 } } },
+    ]);
+    expect(warnings()).toEqual([expect.stringContaining("keepTtl is ignored")]);
+    client.close();
+  });
 
   it("sends keepTtl, conditions, and the bytes of another realm", async () => {
     const client = pipeline();
