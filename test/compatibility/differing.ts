@@ -26,6 +26,10 @@ const furtherMembers =
 const firstRequests =
   "A clock began with 24 requests, so a few clocks behind one address used up the rate limit, and the others got no time.";
 
+const unknownOptions =
+  "The library dropped an unknown option in silence, unless it looked misspelt. Each one now gets a warning that lists " +
+  "the known names. The requests are the same.";
+
 const doublesOf = (type: string): readonly string[] =>
   ["queue", "schedule", "workflow"].map((method) => `${type}.${method} cannot be constructed`);
 
@@ -67,6 +71,33 @@ const differingTypes: readonly Differing[] = [
 
 export const differing: readonly Differing[] = [
   ...differingTypes,
+  {
+    versions: ["0.4.0", "0.5.0", "0.6.0"],
+    file: "test/unit/client/options.test.ts",
+    tests: [
+      "every method > sends the same request with further fields in its options, and does not warn of them",
+      "the option tll gets one warning that names ttl",
+      "the option TTL gets one warning that names ttl",
+      "the option ttlSeconds gets one warning that names ttl",
+      "the option iff gets one warning that names if",
+      "the option leese gets one warning that names lease",
+      "the option singal gets one warning that names signal",
+      "the option or_else gets one warning that names orElse",
+    ],
+    wrong: unknownOptions,
+  },
+  {
+    versions: ["0.4.0", "0.5.0", "0.6.0"],
+    file: "test/unit/client/call-site.test.ts",
+    tests: ["a common mistake > that may be meant gets only the warning: did you mean ttl?"],
+    wrong: unknownOptions,
+  },
+  {
+    versions: ["0.6.0"],
+    file: "test/unit/client/stacks.test.ts",
+    tests: ["has the fields and the cause of an error: 2"],
+    wrong: "A job's history stored all fields of an error and of its cause, which could contain passwords and tokens.",
+  },
   {
     versions: ["0.4.0"],
     file: "test/processes/manual.test.ts",

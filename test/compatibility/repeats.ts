@@ -22,20 +22,35 @@ const codeOf = (nodes: readonly unknown[]): string =>
     return typeof value === "bigint" ? String(value) : value;
   });
 
+/** The callee of a test, such as `it` or `test.each(cases)`, but not a method of a variable named `test`. */
+const testCallee = /^(it|test)(?=$|\s*\.(concurrent|each|fails|for|runIf|skip|skipIf)\b)/;
+
 export function testsIn(text: string): readonly Test[] {
   const variables = new Map<string, Node>();
+  /** The groups and loops so far. Their `head` decides whether their tests run, and with which cases. */
+  const blocks: { readonly head: Node; readonly end: number }[] = [];
   const tests: Test[] = [];
+  const textOf = ({ start, end }: Node): string => text.slice(start, end);
+  const withTables = (node: Node): readonly Node[] => {
+    const names = textOf(node).match(/\w+/g) ?? [];
+    return [node, ...names.flatMap((name) => variables.get(name) ?? [])];
+  };
   new Visitor({
     VariableDeclarator(node) {
       if (node.id.type === "Identifier") variables.set(node.id.name, node);
     },
+    ForOfStatement({ right, end }) {
+      blocks.push({ head: right, end });
+    },
     CallExpression(node) {
-      const callee = text.slice(node.start, node.callee.end);
-      const word = /^(it|test)\b/.exec(callee)?.[0];
+      const callee = textOf(node.callee);
+      if (/^describe\s*\./.test(callee)) blocks.push({ head: node.callee, end: node.end });
+      const word = testCallee.exec(callee)?.[0];
       // A test has a title and a function, unlike the call `it.each(cases)` within it.
       if (word === undefined || node.arguments.length < 2) return;
-      const tables = (callee.match(/\w+/g) ?? []).flatMap((name) => variables.get(name) ?? []);
-      tests.push({ wordEnd: node.start + word.length, code: codeOf([node.callee, tables, node.arguments.slice(1)]) });
+      const heads = blocks.filter(({ end }) => end >= node.end).map(({ head }) => head);
+      const cases = [...heads, node.callee].flatMap(withTables);
+      tests.push({ wordEnd: node.start + word.length, code: codeOf([cases, node.arguments.slice(1)]) });
     },
   }).visit(parseSync("test.ts", text).program);
   return tests;

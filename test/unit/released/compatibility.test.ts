@@ -77,6 +77,15 @@ describe("a test of a release", () => {
     expect(stagedFor(release.replace("it(", "it.skip("))).toBe(release.replace("test.", "test.skip."));
   });
 
+  it("runs if a later group or loop around it differs", () => {
+    expect(stagedFor(`describe.skip("all", () => { ${release} });`)).toBe(release);
+    expect(stagedFor(`for (const one of []) { ${release} }`)).toBe(release);
+  });
+
+  it("is not confused with a call of the test kit", () => {
+    expect(testsIn("await test.advance(1, {});")).toEqual([]);
+  });
+
   it("runs if its later table of cases differs", () => {
     expect(stagedFor(release.replace("[1, 2]", "[1]"))).toBe(release.replace("it(", "it.skip("));
   });
