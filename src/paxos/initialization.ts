@@ -5,6 +5,7 @@
  * initializes anything. After a change of the set, an object answers `moved` with a pointer, the newest set that it
  * knows. Upholds F1-F3, F6, M13, M14, M29.
  */
+import { limits } from "../support/limits.ts";
 import { firstSet, incarnationOf, latestOf, majorityOf, membersOf } from "./membership.ts";
 import type { AcceptorSet, Members } from "./membership.ts";
 import type { InitializationRequest, Identity, ListHistory, RegionLists } from "./messages.ts";
@@ -36,6 +37,13 @@ export type InitializationResult =
   | { readonly type: "wrong-regions"; readonly storedRegions: readonly string[] }
   /** An acceptor was emptied or retired before the initialization was complete (F2). */
   | { readonly type: "conflict"; readonly region: string };
+
+/** F11: true if a search has failed by timeouts, as it does while acceptors start. A refused call fails at once. */
+export const mayBeStarting = (
+  result: InitializationResult,
+  tookMs: number,
+): result is Extract<InitializationResult, { type: "unreachable" }> =>
+  result.type === "unreachable" && tookMs >= limits.log.callMs / 2;
 
 export interface InitializationStep {
   readonly state: Initialization;

@@ -3,11 +3,12 @@
  * initializes; a read never does (SPEC F6). When a new set replaces the old one, the gateway follows it (M3),
  * and helps it to finish copying the old set's votes.
  */
-import { startInitialization, stepInitialization } from "../../../src/paxos/initialization.ts";
+import { mayBeStarting, startInitialization, stepInitialization } from "../../../src/paxos/initialization.ts";
 import type { Initialization, InitializationResult, InitializationStep } from "../../../src/paxos/initialization.ts";
 import { firstSet, isLater, latestOf, setDigest } from "../../../src/paxos/membership.ts";
 import type { AcceptorSet } from "../../../src/paxos/membership.ts";
 import type { AcceptorReply, InitializationRequest, Identity } from "../../../src/paxos/messages.ts";
+import { limits } from "../../../src/support/limits.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { RequestContext } from "../../context.ts";
@@ -25,7 +26,7 @@ export async function knownSet(
 ): Promise<KnownSet | null> {
   const usable = context.memory.sets.get(context);
   if (usable !== null && !usable.stale) return usable;
-  const result = await search(context, mode, until, usable !== null);
+  const result = await (usable === null ? firstSearch(context, mode, until) : search(context, mode, until, true));
   if (result.type === "uninitialized") return null;
   if (result.type === "unreachable" && usable !== null) return usable;
   if (result.type !== "initialized") throw refusal(result, mode);
@@ -99,6 +100,20 @@ export function followSet(context: RequestContext, current: AcceptorSet): KnownS
   context.memory.sets.set(context, "", set);
   context.onInitialized?.(context);
   return set;
+}
+
+/** F11: searches again after calls have timed out, because their acceptors may still be starting. */
+async function firstSearch(
+  context: RequestContext,
+  mode: Initialization["mode"],
+  until: number,
+): Promise<InitializationResult> {
+  const lastTryAt = Math.min(until, context.now() + limits.log.decisionMs);
+  for (;;) {
+    const startedAt = context.now();
+    const result = await search(context, mode, until, false);
+    if (context.now() >= lastTryAt || !mayBeStarting(result, context.now() - startedAt)) return result;
+  }
 }
 
 async function search(
