@@ -47,7 +47,8 @@ export const standbysOf = (regions: readonly string[], region: string): readonly
 async function armOne(context: RequestContext, region: string): Promise<void> {
   const standbys = standbysOf(regionsOf(context), region).map((by) => standbyAddress(context, region, by));
   const answers = [context.address(region), ...standbys].map(async (address) => {
-    if ((await context.transport.call("checker", address, "", limits.log.callMs)) === null)
+    // F11: a Checker that sleeps gets as long to start as a replica gets for a write.
+    if ((await context.transport.call("checker", address, "", limits.log.writeMs)) === null)
       throw new Error("no answer");
   });
   const all = Promise.allSettled(answers);

@@ -56,6 +56,18 @@ describe("while a region's Checker does not answer", () => {
   });
 });
 
+it("[F11] a registration waits for Checkers that need 3 s to start", async () => {
+  const store = new OneStore();
+  const startMs = 3_000;
+  const call: RequestContext["transport"]["call"] = async (port, to, payload, timeoutMs) => {
+    if (port !== "checker") return store.context.transport.call(port, to, payload, timeoutMs);
+    await store.pass(Math.min(startMs, timeoutMs));
+    return timeoutMs < startMs ? null : "";
+  };
+  const context = { ...store.context, transport: { call } };
+  expect(await registerAll(context, [web("web-1", [http])])).toMatchObject([{ type: "done" }]);
+});
+
 describe("while no Checker answers", () => {
   it("[S9] registered instances are renewed, and others are refused one by one", async () => {
     const store = new OneStore();
