@@ -98,6 +98,10 @@ export interface RequestContext {
   readonly ask?: ((context: RequestContext, request: ClientRequest) => Promise<ReplicaReply>) | undefined;
   /** This is a lease renewal, which the leader may delay to commit it with others (`replica-client/renewing.ts`). */
   readonly mayWait?: boolean;
+  /** A client waits, so sleeping objects are started together (`replica-client/waking.ts`). */
+  readonly wakesObjects?: boolean;
+  /** In a quiet namespace, the second replica gets its copy of a request after at most this many ms. Only for reads. */
+  readonly firstCopyMs?: number;
   /** True if this server requires no API token. */
   readonly open: boolean;
   /** How many more subrequests this request may make. Streams and WebSockets must end before none is left. */

@@ -36,7 +36,7 @@ export function refreshQuota(context: RequestContext, set: KnownSet): void {
   const known = noteQuota(context, last?.bytes ?? null);
   // A proposer needs no permission to read the quota. After a failure, the last known quota stays in force.
   const reading = read(
-    actingAs(context, root),
+    { ...actingAs(context, root), wakesObjects: false },
     { type: "local", maxAgeMs: null },
     { type: "get", key: quotaKey },
     "entry",

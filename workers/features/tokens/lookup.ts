@@ -19,6 +19,12 @@ import { Problem, problemOf } from "../../http/responses/problems.ts";
 import { changeRecords, putRecord, readRecords, unchanged } from "../../replica-client/system.ts";
 import { admitLogin, countFailedLogin } from "./failed-logins.ts";
 
+/**
+ * L38: the whole request waits for the lookup, and a copy of a read is harmless. So a replica gets only the time that
+ * its first sign of life needs to reach a nearby gateway.
+ */
+const firstCopyMs = limits.gateway.signGapMs + limits.log.silenceMarginMs;
+
 export const digestOf = async (secret: string): Promise<string> => hexDigest(utf8(secret));
 
 /**
@@ -97,7 +103,7 @@ async function lookUp(
   if (before === undefined) admitLogin(context);
   const digest = before?.digest ?? (await digestOf(secret));
   const readAt = async (consistency?: Consistency): Promise<Found> =>
-    readCredential(context, digest, before?.token.id ?? formOf(secret).id, consistency);
+    readCredential({ ...context, firstCopyMs }, digest, before?.token.id ?? formOf(secret).id, consistency);
   const confirming = shared(context, secret, async () => confirm(context, secret, readAt));
   const confirmed = await within(context, waitMs, confirming).catch(() => null);
   if (confirmed !== null) return confirmed;
