@@ -26,6 +26,8 @@ export class Cluster {
   readonly acceptors: ReadonlyMap<string, AcceptorNode>;
   readonly replicas: ReadonlyMap<string, ReplicaNode>;
   readonly gateways: ReadonlyMap<string, GatewayNode>;
+  /** The calls of gateways to this namespace's objects. */
+  gatewayCalls = 0;
   readonly #watchers: Watchers;
   /** The acceptors of later sets, by region and plan. */
   readonly #later = new Map<string, AcceptorNode>();
@@ -62,6 +64,7 @@ export class Cluster {
     return {
       call: (from, port, { namespace, region: to, plan }, message, answer, onAlive) => {
         const own = this.#others.get(namespace) ?? this;
+        own.gatewayCalls += 1;
         if (port === "acceptor") own.#toAcceptor(from, to, message, answer, plan);
         else own.#toClientPort(from, to, message, answer, onAlive);
       },
@@ -158,7 +161,22 @@ export class Cluster {
   }
 
   gateway(region: string): GatewayNode {
-    return found(this.gateways, region);
+    return this.swarm.hasNewGateways === true ? this.newGateway(region) : found(this.gateways, region);
+  }
+
+  /** A further isolate on the machine of the region's gateway. It remembers nothing. */
+  newGateway(region: string): GatewayNode {
+    const [configured = this.regions, ...earlier] = this.swarm.lists ?? [];
+    const { clock } = found(this.gateways, region);
+    const gateway = new GatewayNode(this.world, region, configured, this.#gatewayWires(), earlier, clock);
+    gateway.wakesObjects = true;
+    this.world.count("new-gateway", region);
+    return gateway;
+  }
+
+  /** The first acceptor and the replica of each region. */
+  get objects(): readonly (AcceptorNode | ReplicaNode)[] {
+    return [...this.acceptors.values(), ...this.replicas.values()];
   }
 
   /** A whole region goes down, or comes back. */

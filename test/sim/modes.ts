@@ -23,6 +23,8 @@ export const modes = {
   handlers: [],
   /** Programs that take permits of rate limits (`library/workloads/rate-limits.ts`). */
   limits: [],
+  /** Each request reaches a new gateway, and objects need time to start (`faults/sleep.ts`). */
+  cold: ["registry", "api"],
   /** The faults of Cloudflare (`platform/run.ts`). */
   platform: ["registry", "crowds"],
 } as const satisfies Readonly<Record<string, readonly ClientFlag[]>>;

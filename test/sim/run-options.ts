@@ -31,6 +31,8 @@ export interface RunOptions {
   readonly limits?: boolean;
   /** Adds the behaviour of Cloudflare, with few clients (`platform/run.ts`). */
   readonly platform?: boolean;
+  /** Each request reaches a new gateway, and objects need time to start. */
+  readonly cold?: boolean;
   /** By default the seed selects the clock mode. */
   readonly clocks?: ClockMode;
 }

@@ -41,6 +41,7 @@ import { Cluster } from "./cluster.ts";
 import { enableFaults, faultNames, heal, injectFault } from "./faults/all.ts";
 import { setClocks } from "./faults/clocks.ts";
 import { platformFaults } from "./faults/platform.ts";
+import { injectSleep } from "./faults/sleep.ts";
 import { mixAcceptorVersions } from "./faults/versions.ts";
 import { digestAtOnce, drawUuids } from "../support/gateway/http.ts";
 import { simulateJobs } from "./jobs/run.ts";
@@ -106,12 +107,13 @@ export async function run(options: RunOptions): Promise<RunResult> {
 async function simulate(options: RunOptions): Promise<RunResult> {
   const world = new World(options.seed, options.trace ?? null);
   const isPlatform = options.platform === true;
+  const isCold = options.cold === true;
   const isChanging = options.changes === true || (options.decisions === true && options.seed % 3 === 0);
   const drawn = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
   const swarm = isPlatform ? onPlatform(drawn) : isChanging ? withChanges(world, drawn) : drawn;
   const judges = new Judges();
   const tuning = options.placement === true ? { ...soon, placement: eagerPlacement } : soon;
-  const cluster = new Cluster(world, swarm, tuning, {
+  const cluster = new Cluster(world, { ...swarm, hasNewGateways: isCold }, tuning, {
     onAcceptorStep: (turn) => judges.each((checker) => checker.onAcceptorStep?.(turn)),
     onReplicaStep: (turn) => judges.each((checker) => checker.onReplicaStep?.(turn)),
   });
@@ -185,6 +187,7 @@ async function simulate(options: RunOptions): Promise<RunResult> {
     // A change brings its own faults, and cannot begin while others never stop.
     await pass(world.between(50, isChanging ? 5_000 : 1_500));
     injectFault(cluster);
+    if (isCold) injectSleep(cluster);
   }
   changes?.stop();
   heal(cluster);

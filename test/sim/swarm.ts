@@ -49,6 +49,8 @@ export interface Swarm {
   readonly clients: number;
   /** The clock of a replica never passes its next timer, as on the platform. */
   readonly clampsClocks?: boolean;
+  /** Each request reaches a gateway that remembers nothing. */
+  readonly hasNewGateways?: boolean;
 }
 
 /** @param given overrides the seed's clock mode. */

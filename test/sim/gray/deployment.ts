@@ -18,6 +18,7 @@ export const three = ["wnam", "enam", "weur"];
 const layouts: Readonly<Record<string, readonly [readonly string[], RoundTrips]>> = {
   near: [three, {}],
   distant: [three, { "wnam-enam": 60, "enam-weur": 80, "wnam-weur": 100 }],
+  atlantic: [three, { "wnam-enam": 66, "enam-weur": 84, "wnam-weur": 140 }],
   worldwide: [["wnam", "enam", "weur", "apac-se", "sam"], matrix],
   farthest: [["wnam", "apac-se", "sam"], matrix],
 };
@@ -39,7 +40,7 @@ export class Deployment {
   readonly takeovers: { readonly region: string; readonly at: number }[] = [];
   readonly cluster: Cluster;
   readonly driver: Driver;
-  readonly world = new World(1, null);
+  readonly world: World;
   readonly #timed: Timed[] = [];
   readonly #ballots = new Set<string>();
   failures = 0;
@@ -51,7 +52,9 @@ export class Deployment {
   /** Receives the pushed jobs. */
   pushTarget: PushTarget = async () => new Promise(() => undefined);
 
-  constructor(layout: string) {
+  /** @param confirmMs the mean time until a write is durable. */
+  constructor(layout: string, seed = 1, confirmMs = 0) {
+    this.world = new World(seed, null);
     const [regions = three, roundTrips = {}] = layouts[layout] ?? [];
     const watchers: Watchers = {
       onAcceptorStep: ({ request }) => {
@@ -67,7 +70,7 @@ export class Deployment {
     const pushTarget: PushTarget = async (...push) => this.pushTarget(...push);
     this.cluster = new Cluster(
       this.world,
-      { ...faultFree, regions },
+      { ...faultFree, regions, confirmMs },
       { placement: defaultPlacement, pushTarget },
       watchers,
     );

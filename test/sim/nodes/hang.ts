@@ -1,10 +1,13 @@
-/** One object that hangs while its region is well. It accepts calls, but runs no code until it continues. */
+/** One object that hangs or starts while its region is well. It accepts calls, but runs no code until it continues. */
 import type { World } from "../world.ts";
 
 export class Hang {
   readonly #world: World;
   /** Null while the object runs. */
   #waiting: { readonly work: () => void; readonly isTimer: boolean }[] | null = null;
+  /** While the object sleeps: how long its next start takes, in ms. */
+  #startMs: number | null = null;
+  #startedAt = -Infinity;
 
   constructor(world: World) {
     this.#world = world;
@@ -12,8 +15,24 @@ export class Hang {
 
   /** Runs the work now, or when the object continues. */
   run(work: () => void, isTimer = false): void {
-    if (this.#waiting === null) work();
-    else this.#waiting.push({ work, isTimer });
+    if (this.#waiting !== null) return void this.#waiting.push({ work, isTimer });
+    const world = this.#world;
+    if (this.#startMs !== null) {
+      world.count("object-start");
+      this.#startedAt = world.now + this.#startMs;
+      this.#startMs = null;
+    }
+    if (world.now < this.#startedAt) world.after(this.#startedAt - world.now, () => this.run(work, isTimer));
+    else work();
+  }
+
+  /** The next call or alarm starts the object, and all work waits for the end of that start. */
+  sleep(startMs: number): void {
+    this.#startMs = Math.round(startMs);
+  }
+
+  get isAsleep(): boolean {
+    return this.#startMs !== null;
   }
 
   begin(): void {

@@ -12,7 +12,7 @@ export interface HttpAnswer {
 }
 
 interface App {
-  answering(enter: (request: Request) => RequestContext): Answering;
+  answering(enter: (request: Request) => RequestContext | Promise<RequestContext>): Answering;
 }
 type Answering = (request: Request, env: object, execution: object) => Promise<Response> | Response;
 
@@ -20,13 +20,34 @@ type Answering = (request: Request, env: object, execution: object) => Promise<R
 const app: string = "../../../workers/app.ts";
 const routes = (await import(app)) as App;
 
+interface Authentication {
+  asToken(
+    context: RequestContext,
+    request: Request,
+    secret: string,
+    mayBeForeign: boolean,
+  ): RequestContext | Promise<RequestContext>;
+}
+const authenticationPath: string = "../../../workers/token-admission.ts";
+const authentication = (await import(authenticationPath)) as Authentication;
+
+const secrets = new WeakMap<Request, string>();
+
+/** Makes the routes check this API token for the request. Any other request runs as the principal of its context. */
+export function withToken(request: Request, secret: string): Request {
+  secrets.set(request, secret);
+  return request;
+}
+
 const surroundings = new WeakMap<Request, RequestContext>();
 
 const answer = routes.answering((request) => {
   const context = surroundings.get(request);
   if (context === undefined) throw new Error(`no client sent ${request.url}`);
   const { namespace } = partsOf(request.url);
-  return namespace === null || namespace === context.namespace ? context : inNamespace(context, namespace);
+  const own = namespace === null || namespace === context.namespace ? context : inNamespace(context, namespace);
+  const secret = secrets.get(request);
+  return secret === undefined ? own : authentication.asToken(own, request, secret, false);
 });
 
 /** @returns the whole answer, once its body has ended. */

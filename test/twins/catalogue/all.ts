@@ -3,6 +3,7 @@ import { api } from "./gateway/api.ts";
 import type { Twin } from "../twin.ts";
 import { acceptor } from "./paxos/acceptor.ts";
 import { clocks } from "./replica/clocks.ts";
+import { cold } from "./gateway/cold.ts";
 import { compaction } from "./store/compaction.ts";
 import { comparison } from "./replica/comparison.ts";
 import { counters } from "./counters.ts";
@@ -75,6 +76,7 @@ export const catalogue: readonly Twin[] = [
   ...compaction,
   ...gateway,
   ...grayFailures,
+  ...cold,
   ...decisions,
   ...decisionGroups,
   ...clocks,

@@ -1,0 +1,186 @@
+/** Requests with an API token, at new gateways, to objects that sleep or hang. Time is virtual. */
+import { beforeEach, describe, expect, it } from "vitest";
+import { limits } from "../../../src/support/limits.ts";
+import { digestAtOnce } from "../../support/gateway/http.ts";
+import { three } from "./deployment.ts";
+import { calls, home, QuietApp, type Call } from "./quiet-app.ts";
+
+beforeEach(digestAtOnce);
+
+const { proposal, lookup, put } = calls;
+const lock: Call = {
+  method: "POST",
+  path: "/locks/l",
+  body: '{"ttl":10}',
+  headers: { "content-type": "application/json" },
+};
+const mainCalls = Object.entries<Call>({ proposal, lookup, put, lock });
+const awakeIn = ({ cluster }: QuietApp): number => cluster.objects.filter(({ hang }) => !hang.isAsleep).length;
+
+describe("[L37] a sleeping deployment", () => {
+  it.each(mainCalls)("a %s waits for one start in each namespace, wherever the last leader is", async (_, call) => {
+    const startMs = 1_800;
+    for (const region of [home, "weur"]) {
+      const app = await QuietApp.deployed();
+      // Every replica has stored the set, as in an old namespace.
+      for (const one of three) await app.msOf(lookup, app.newGateway(one));
+      await app.sleep(() => startMs);
+      const tookMs = await app.msOf(call, app.newGateway(region));
+      expect(Math.floor(tookMs / startMs), "[L37] starts in a row").toBe(2);
+    }
+  });
+
+  it.each([put, lock])("$method $path wakes the last leader together with the nearest replica", async (call) => {
+    const app = await QuietApp.deployed();
+    await app.sleep(() => 1_000, app.cluster.objects);
+    await app.finish(async () => Promise.race([app.ask(call, app.newGateway("weur")), app.driver.pause(500)]));
+    expect(awakeIn(app), "[L37] objects that start").toBe(6);
+  });
+
+  it("a revoked token wakes no object of the namespace", async () => {
+    const app = await QuietApp.deployed();
+    await app.finish(async () => app.send(home, `DELETE /tokens/${app.token.id}`));
+    await app.sleep(() => 300);
+    for (const [, call] of mainCalls) expect((await app.finish(async () => app.ask(call))).status).toBe(401);
+    expect(awakeIn(app), "[L37] objects that a stranger has woken").toBe(0);
+  });
+
+  it("a token without the permission wakes no object of the namespace", async () => {
+    const app = await QuietApp.deployed();
+    await app.sleep(() => 300);
+    const { status } = await app.finish(async () => app.ask({ method: "GET", path: "/queues/q" }));
+    await app.world.run(1_000);
+    expect(status).toBe(403);
+    expect(awakeIn(app), "[L37] objects that a stranger has woken").toBe(0);
+  });
+
+  it("a local read wakes only its replica", async () => {
+    const app = await QuietApp.deployed();
+    await app.sleep(() => 300);
+    await app.msOf({ method: "GET", path: "/kv/k?consistency=local" });
+    expect(awakeIn(app)).toBe(1);
+  });
+
+  it("concurrent requests at one gateway wake the acceptors once", async () => {
+    const app = await QuietApp.deployed();
+    const gateway = app.newGateway();
+    const before = app.cluster.gatewayCalls;
+    await app.finish(async () => Promise.all(Array.from({ length: 10 }, async () => app.ask(lookup, gateway))));
+    expect(app.cluster.gatewayCalls - before, "[L37] calls of a burst").toBeLessThanOrEqual(10 + three.length);
+  });
+
+  it("a warm gateway makes one call for a put and one for its token, however slow the majority is", async () => {
+    const app = await QuietApp.deployed();
+    const gateway = app.newGateway();
+    app.cluster.network.lag(home, 250);
+    await app.msOf(put, gateway);
+    for (let round = 0; round < 4; round += 1) {
+      await app.world.run(limits.gateway.quietMs / 2);
+      const before = app.cluster.gatewayCalls + app.system.gatewayCalls;
+      await app.msOf(put, gateway);
+      expect(app.cluster.gatewayCalls + app.system.gatewayCalls - before, "[L37] calls of a warm gateway").toBe(2);
+    }
+  });
+
+  it("stays asleep after a cold request", async () => {
+    const app = await QuietApp.deployed();
+    await app.sleep(() => 300);
+    await app.msOf(put);
+    await app.sleep(() => 300);
+    await app.world.run(3_600_000);
+    expect(app.objects.filter(({ hang }) => !hang.isAsleep).length).toBe(0);
+  });
+});
+
+describe("[L38] a new gateway beside a hanging region", () => {
+  const usualWaitMs = limits.gateway.signGapMs + limits.log.slowMs;
+
+  it.each(mainCalls)("a %s waits once, and briefly", async (_, call) => {
+    const timeFrom = async (region: string): Promise<number> => {
+      const app = await QuietApp.deployed();
+      app.hangRegion(home);
+      await app.msOf(put);
+      await app.world.run(1_000);
+      return app.msOf(call, app.newGateway(region));
+    };
+    expect((await timeFrom(home)) - (await timeFrom("wnam")), "[L38] the wait in ms").toBeLessThan(usualWaitMs);
+  });
+
+  it("the replica that gets the first put takes over without a wait of its own", async () => {
+    const app = await QuietApp.deployed();
+    app.hangRegion(home);
+    const firstMs = await app.msOf(put);
+    expect(firstMs - (await app.msOf(put)), "[L38] the takeover in ms").toBeLessThan(usualWaitMs);
+    expect(app.takeovers.map(({ region }) => region)).toEqual(["wnam"]);
+  });
+
+  it("the leader stays if only the system namespace's replica hangs", async () => {
+    const app = await QuietApp.deployed();
+    app.system.replica(home).hang.begin();
+    await app.msOf(put);
+    expect(app.takeovers, "[L38] takeovers from a healthy leader").toEqual([]);
+  });
+});
+
+describe.each([2_200, 3_300])("[F11] a start of %i ms", (startMs) => {
+  it.each(mainCalls)("fails no %s", async (_, call) => {
+    const app = await QuietApp.deployed();
+    await app.sleep(() => startMs);
+    const { status } = await app.finish(async () => app.ask(call));
+    expect(status, "[F11] the status after a slow start").toBeLessThan(300);
+  });
+
+  it("fails no put at a replica that is awake, and has not stored the set", async () => {
+    const app = await QuietApp.deployed();
+    await app.sleep(() => startMs, [...app.cluster.acceptors.values()]);
+    app.cluster.replica("wnam").wipe();
+    const { status } = await app.finish(async () => app.ask(put, app.newGateway("wnam")));
+    expect(status, "[F11] the status after a slow start").toBe(200);
+  });
+});
+
+describe.each([1, 2, 3, 4, 5, 6])("with random starts, seed %i", (seed) => {
+  /** With every second seed, one region hangs. */
+  async function sleepingApp(): Promise<QuietApp> {
+    const app = await QuietApp.deployed(seed);
+    const { world } = app;
+    await app.sleep(() => world.between(0, 1_500));
+    app.noiseMs = () => world.between(0, 20);
+    if (seed % 2 === 0) app.hangRegion(world.pick(three));
+    return app;
+  }
+
+  it("[P8] 50 new gateways that propose for one id all get one of their values", async () => {
+    const app = await sleepingApp();
+    const values = Array.from({ length: 50 }, (_, at) => `value ${at}`);
+    const answers = await app.finish(async () =>
+      Promise.all(values.map(async (body) => app.ask({ ...proposal, body }, app.newGateway(app.world.pick(three))))),
+    );
+    expect(
+      answers.filter(({ status }) => status >= 300),
+      "[P8] failed proposals",
+    ).toEqual([]);
+    const winners = values.filter((_, at) => answers[at]?.status === 201);
+    expect(winners).toHaveLength(1);
+    expect([...new Set(answers.map(({ text }) => /value \d+/.exec(text)?.[0]))]).toEqual(winners);
+  });
+
+  it("[Z11] a revoked token fails at once at new gateways, and after 10 s at a warm one", async () => {
+    const app = await sleepingApp();
+    const warm = app.newGateway();
+    await app.msOf(put, warm);
+    // This replica hears nothing of the revocation, unless it asks the acceptors.
+    app.system.replica("weur").fromPeer = () => undefined;
+    await app.finish(async () => app.send(home, `DELETE /tokens/${app.token.id}`));
+    const revokedAt = app.world.now;
+    const answers = await app.finish(async () =>
+      Promise.all(three.map(async (one) => app.ask(put, app.newGateway(one)))),
+    );
+    await app.world.run(revokedAt + limits.tokens.tokenGoodMs - app.world.now);
+    answers.push(await app.finish(async () => app.ask(put, warm)));
+    expect(
+      answers.map(({ status }) => status),
+      "[Z11] answers to a revoked token",
+    ).toEqual([401, 401, 401, 401]);
+  });
+});

@@ -1,0 +1,115 @@
+/**
+ * A deployment as a quiet app finds it: requests have an API token, reach a new gateway, and may find the objects
+ * asleep. The app and both leaders are in `home`. The caller must use `digestAtOnce`.
+ */
+import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
+import { withToken, type HttpAnswer } from "../../support/gateway/http.ts";
+import { Cluster } from "../cluster.ts";
+import { putToSleep } from "../faults/sleep.ts";
+import type { GatewayNode } from "../nodes/gateway-node.ts";
+import { Deployment } from "./deployment.ts";
+
+export const home = "enam";
+const confirmMs = 20;
+/** After this time, the last alarm that follows a use has rung. */
+const restMs = 400_000;
+
+export interface Call {
+  readonly method: string;
+  readonly path: string;
+  readonly body?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+export const calls = {
+  proposal: { method: "PUT", path: "/decisions/new", body: "v" },
+  lookup: { method: "GET", path: "/services/web" },
+  time: { method: "GET", path: "/time" },
+  put: { method: "PUT", path: "/kv/k", body: "v" },
+} as const satisfies Record<string, Call>;
+
+export interface TimedAnswer extends HttpAnswer {
+  readonly tookMs: number;
+}
+
+export class QuietApp extends Deployment {
+  readonly system: Cluster;
+  token = { id: "", secret: "" };
+
+  private constructor(seed: number) {
+    super("atlantic", seed, confirmMs);
+    const swarm = { ...this.cluster.swarm, namespace: systemNamespace };
+    const watchers = { onAcceptorStep: (): void => undefined, onReplicaStep: (): void => undefined };
+    this.system = new Cluster(this.world, swarm, {}, watchers, this.cluster);
+  }
+
+  /** The namespace has a key and a service, the token has been used, and all objects are awake. */
+  static async deployed(seed = 1): Promise<QuietApp> {
+    const app = new QuietApp(seed);
+    const rules = ["keys", "decisions", "services", "locks"].map((on) => ({
+      ns: "default",
+      on,
+      may: ["read", "write"],
+    }));
+    const instance = { address: "127.0.0.1", port: 8080, checks: [{ kind: "plain", id: "ready", status: "passing" }] };
+    await app.finish(async () => {
+      await app.send(home, "PUT /services/web/a", instance);
+      app.token = await app.send(home, "POST /tokens", { name: "app", rules });
+    });
+    if (app.failures > 0) throw new Error("the service or the token was not stored");
+    await app.msOf(calls.put);
+    await app.world.run(3_000);
+    return app;
+  }
+
+  /** Lets time pass until `work` has ended. */
+  async finish<Result>(work: () => Promise<Result>): Promise<Result> {
+    const ended: { readonly result: Result }[] = [];
+    this.world.after(0, () => {
+      this.world.stir();
+      work().then(
+        (result) => ended.push({ result }),
+        (error: unknown) => this.world.fail(error),
+      );
+    });
+    while (ended[0] === undefined) await this.world.run(10);
+    return ended[0].result;
+  }
+
+  newGateway(region = home): GatewayNode {
+    const gateway = this.cluster.newGateway(region);
+    gateway.listsNamespaces = true;
+    return gateway;
+  }
+
+  /** Sends the call with the API token. @throws {Error} without a response. */
+  async ask({ path, ...init }: Call, gateway = this.newGateway()): Promise<TimedAnswer> {
+    const request = withToken(new Request(`http://127.0.0.1${path}`, init), this.token.secret);
+    const sentAt = this.world.now;
+    const heard = await this.driver.hear<HttpAnswer>((tell) => gateway.fetch(request, tell), 120_000);
+    if (heard?.type !== "answer") throw new Error(`[liveness] ${init.method} ${path} got no response`);
+    return { ...heard.answer, tookMs: this.world.now - sentAt };
+  }
+
+  /** Runs one call to its end. @throws {Error} unless it succeeds. */
+  async msOf(call: Call, gateway = this.newGateway()): Promise<number> {
+    const { status, text, tookMs } = await this.finish(async () => this.ask(call, gateway));
+    if (status >= 300) throw new Error(`${call.method} ${call.path} has failed after ${tookMs} ms: ${text}`);
+    return tookMs;
+  }
+
+  get objects(): Cluster["objects"] {
+    return [...this.cluster.objects, ...this.system.objects];
+  }
+
+  /** Waits until the deployment is idle, and evicts the objects. @param startMs gives the time of each one's next start. */
+  async sleep(startMs: () => number, objects = this.objects): Promise<void> {
+    await this.world.run(restMs);
+    for (const object of objects) putToSleep(object, startMs());
+  }
+
+  /** The region's objects of both namespaces hang for ever. */
+  hangRegion(region: string): void {
+    for (const object of this.objects) if (object.region === region) object.hang.begin();
+  }
+}
