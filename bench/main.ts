@@ -9,6 +9,7 @@ runMenu("bench", {
   jobs: entry("bench/jobs.ts", "jobs per second, beside BullMQ"),
   latency: entry("bench/latency.ts", "writes and reads in five distant regions, beside etcd"),
   outage: entry("bench/outage.ts", "how long callers wait when a region or a replica hangs, beside etcd"),
+  cold: entry("bench/cold.ts", "requests with an API token at new gateways and sleeping objects, in virtual time"),
   bursts: entry("bench/bursts.ts", "many large writes at once, beside etcd"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   start: entry("bench/start.ts", "a cold start"),

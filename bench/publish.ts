@@ -19,6 +19,7 @@ const parts = [
   "http",
   "jobs",
   "outage",
+  "cold",
   "bursts",
   "latency",
   "start",
