@@ -96,9 +96,9 @@ describe("a known secret", () => {
   it("is not restored by a late write of its last use", async () => {
     const synod = new Deployment();
     const { id, secret } = await synod.create();
-    synod.delayMs = 500;
+    synod.delayMs = 200;
     const using = synod.as(secret);
-    await synod.store.pass(250);
+    await synod.store.pass(100);
     synod.delayMs = 0;
     await revokeToken(synod.root, id, always);
     await using;
