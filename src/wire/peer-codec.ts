@@ -92,6 +92,7 @@ const round = v.object({
 const laterFields = v.object({
   round: v.exactOptional(round),
   atLeast: v.exactOptional(slotSchema),
+  acceptsGaps: v.exactOptional(v.literal(true)),
   slowMs: v.exactOptional(whole),
   lateAt: v.exactOptional(regionSchema),
   state: v.exactOptional(v.object({ slot: slotSchema, reason: v.nullable(v.picklist(reloadReasons)) })),

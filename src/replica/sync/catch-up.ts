@@ -72,7 +72,7 @@ export class CatchUp {
       step,
       { type: "snapshot", region },
       { kind: "replica", region },
-      { type: "snapshot", id, cursor, ...(reload !== null && { atLeast: reload.slot }) },
+      { type: "snapshot", id, cursor, acceptsGaps: true, ...(reload !== null && { atLeast: reload.slot }) },
       2 * limits.log.callMs,
     );
   }

@@ -6,7 +6,7 @@ import type { Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { unshared, type MemoryShare } from "../../support/memory/memory-budget.ts";
 import { randomIdentity, type Random } from "../../support/random.ts";
-import type { Snapshot } from "../../store/snapshot/snapshot.ts";
+import type { BatchForm, Snapshot } from "../../store/snapshot/snapshot.ts";
 import type { Store } from "../../store/store.ts";
 import { newCheckedSnapshot, type PeerReply, type SnapshotPage } from "../messages.ts";
 
@@ -18,6 +18,8 @@ const unreadMs = 120_000;
 const readingMs = 2 * limits.log.callMs;
 
 const refusal: PeerReply = { type: "no-snapshot" };
+
+const formOf = ({ acceptsGaps }: SnapshotPage): BatchForm => (acceptsGaps === true ? "stored" : "every-slot");
 
 type Page = Extract<ReturnType<Snapshot["page"]>, { type: "page" }>;
 
@@ -78,7 +80,7 @@ export class SnapshotServer {
 
     const isShared = earlier !== null && now - earlier.openedAt <= shareMs && earlier.snapshot.slot >= atLeast;
     const open = isShared ? earlier : this.#openNew(now, random);
-    const page = open.snapshot.page(cursor);
+    const page = open.snapshot.page(cursor, formOf(request));
     if (page.type === "page") return this.#reply(open, page, now);
     this.#close();
     // The shared snapshot has lost rows to a compaction. A new snapshot is complete.
@@ -86,11 +88,11 @@ export class SnapshotServer {
   }
 
   /** Continues the snapshot that the peer has begun to read. After a refusal, the peer starts over. */
-  #laterPage({ id, cursor }: SnapshotPage, now: Instant): PeerReply {
+  #laterPage(request: SnapshotPage, now: Instant): PeerReply {
     this.#readAt = now;
     const open = this.#open;
-    if (open === null || open.id !== id) return refusal;
-    const page = open.snapshot.page(cursor);
+    if (open === null || open.id !== request.id) return refusal;
+    const page = open.snapshot.page(request.cursor, formOf(request));
     if (page.type === "page") return this.#reply(open, page, now);
     // If a faster peer has overtaken this one, the snapshot stays open for the faster peer.
     if (page.type !== "overtaken") this.#close();

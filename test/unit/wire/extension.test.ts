@@ -23,6 +23,7 @@ it.for<readonly [PeerRequest, object]>([
   [{ type: "learn", entries: [{ slot: slot(1), value: "v" }], leader: "wnam" }, { round }],
   [{ type: "digest", applied: slot(1), knows: 3 }, { round }],
   [{ type: "snapshot", id: null, cursor: null }, { atLeast: 7 }],
+  [{ type: "snapshot", id: "s", cursor: "c" }, { acceptsGaps: true }],
 ])("[W1] a request keeps its body, and its new fields arrive: %j", ([plain, more]) => {
   const request = { ...plain, ...more };
   const text = encodePeerRequest("enam", request);

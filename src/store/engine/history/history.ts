@@ -278,12 +278,12 @@ export class History {
       }));
   }
 
-  /** True if each remaining batch row begins where the previous one ended. */
+  /** True if each remaining batch row begins at the revision of the row before it. Slots may have gaps. */
   followsOn(): boolean {
     const broken = this.#sql.all(
-      `SELECT 1 AS one FROM batches AS a LEFT JOIN batches AS b ON b.slot = a.slot + 1
-       WHERE a.slot < ? AND (b.slot IS NULL OR b.before <> a.revision OR b.stamp < a.stamp) LIMIT 1`,
-      this.#newest?.slot ?? 0,
+      `SELECT 1 AS one FROM batches AS a
+       JOIN batches AS b ON b.slot = (SELECT min(slot) FROM batches WHERE slot > a.slot)
+       WHERE b.before <> a.revision OR b.stamp < a.stamp LIMIT 1`,
     );
     return broken.length === 0;
   }

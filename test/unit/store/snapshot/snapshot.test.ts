@@ -314,7 +314,7 @@ describe("a snapshot from a peer is untrusted input", () => {
   test.each([
     ["no end", []],
     ["no batches", ['[["e",3,1,0,0]]']],
-    ["a batch is missing", ['[["b",1,1,0,1,null],["b",3,1,1,2,null],["e",3,1,0,0]]']],
+    ["a batch is missing", ['[["b",1,1,0,1,null],["b",3,1,2,3,null],["e",3,1,0,0]]']],
     ["the first batch is missing", ['[["b",2,1,1,2,null],["e",2,1,0,0]]']],
     ["one is missing where the source still has it", ['[["b",1,1,0,1,null],["b",3,1,2,3,null],["e",3,2,0,0]]']],
     ["revisions do not join", ['[["b",1,1,0,1,null],["b",2,1,2,3,null],["e",2,1,0,0]]']],
