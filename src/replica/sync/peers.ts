@@ -23,6 +23,8 @@ interface Peer {
   /** When values were last sent to the peer. */
   pushedAt: number;
   failures: number;
+  /** The consecutive answers in which the peer was behind, and had made no progress. */
+  stalls: number;
   notBefore: number;
 }
 
@@ -36,6 +38,9 @@ export interface LogSource {
 
 /** The shortest time until a failed peer is tried again, which also requires new activity. */
 const givenUpMs = 60_000;
+
+/** L35: a peer may load a snapshot, or wait to begin one, for hours. The pauses grow slowly, as most stalls are short. */
+const stallPauseMs = (stalls: number): number => pauseAfter(stalls, limits.log.gossipMs, 2 * limits.log.callMs, 1.05);
 
 export class Peers {
   readonly #self: string;
@@ -66,7 +71,7 @@ export class Peers {
    * count only after its next report (M12).
    */
   moved(regions: readonly string[], previous: readonly string[]): void {
-    const unknown = { applied: null, offered: slot(0), pushedAt: 0, failures: 0, notBefore: 0 };
+    const unknown = { applied: null, offered: slot(0), pushedAt: 0, failures: 0, stalls: 0, notBefore: 0 };
     const others = regions.filter((region) => region !== this.#self);
     const forgotten = previous.length === 0 ? {} : unknown;
     this.#peers = new Map(
@@ -133,6 +138,7 @@ export class Peers {
   observe(region: string, applied: Slot | null, knows: number | null): void {
     const peer = this.#peers.get(region);
     if (peer === undefined) return;
+    if (applied !== null && applied !== peer.applied) peer.stalls = 0;
     if (applied !== null) peer.applied = peer.offered = applied;
     if (knows !== null) peer.knows = knows;
     if (peer.failures > 0) peer.notBefore = 0;
@@ -234,7 +240,10 @@ export class Peers {
     if (reply.applied < source.applied) {
       if (moved && source.applied - reply.applied > limits.log.slotsInFlight) this.#push(step, region, peer, source);
       else if (moved) this.drive(step, source);
-      else peer.notBefore = step.now + limits.log.gossipMs;
+      else {
+        peer.notBefore = step.now + stallPauseMs(peer.stalls);
+        peer.stalls += 1;
+      }
     }
     return false;
   }

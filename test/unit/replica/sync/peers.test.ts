@@ -31,3 +31,21 @@ it("[M12] the slots of a peer that stays in a new set count only after its next 
   peers.observe("enam", slot(4), null);
   expect(peers.appliedByMajority(slot(5))).toBe(4);
 });
+
+it("[L35] a peer that makes no progress is asked less often, until it advances", () => {
+  const peers = new Peers("wnam", ["wnam", "enam"], new Calls(), seededRandom(1));
+  const source = { applied: slot(5), leading: true, entriesFrom: () => null };
+  const callsInMinute = (minute: number, applied: number): number => {
+    let calls = 0;
+    for (let ms = 0; ms < 60_000; ms += 50) {
+      const step = new Step(instant(minute * 60_000 + ms));
+      peers.drive(step, source);
+      for (let answered = 0; answered < step.sends.length; answered += 1)
+        peers.answered(step, "enam", { type: "progress", applied: slot(applied), knows: 1 }, source);
+      calls += step.sends.length;
+    }
+    return calls;
+  };
+  expect([0, 1, 2].map((minute) => callsInMinute(minute, 0)).at(-1)).toBe(15);
+  expect(callsInMinute(3, 1)).toBeGreaterThan(40);
+});
