@@ -1905,6 +1905,12 @@ export interface ReplicaStatusJson {
     readonly at: number;
     readonly keptRows?: boolean;
   };
+  /** Present if the replica has repeatedly failed to copy another replica's data. `retryAt` is the earliest time of its next attempt, and is missing during an attempt. */
+  readonly failedLoads?: {
+    readonly count: number;
+    /** A time in milliseconds since 1970. */
+    readonly retryAt?: number;
+  };
   /** The last restore from a backup. `revision` is the first revision after that restore. */
   readonly restored?: {
     readonly id: string;

@@ -25,11 +25,13 @@ export function statusOf(
 ): Status {
   const { appliedSlot: applied, revision, logTime, firstKeptSlot: firstKept } = store;
   const digest = wantsDigest && store.isDigestible ? store.digest() : null;
+  const failedLoads = store.loadAttempts.failures(store.ownSlot);
   const details = {
     version,
     reloading: store.reload?.reason ?? null,
     lastReload: lastReloadIn(store.notes),
     disputed: disputeIn(store.notes),
+    ...(failedLoads !== null && { failedLoads }),
     ...(set !== null && { set }),
     ...(!store.loading && { usage: store.usage }),
     ...(store.restores.last !== null && { restored: store.restores.last }),

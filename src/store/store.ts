@@ -34,9 +34,10 @@ import {
 } from "./engine/schema.ts";
 import { noteReloaded, reloadReasonIn, type Reload, type ReloadReason } from "./engine/meta/reload.ts";
 import { loadRestoreRow, switchIfFinished } from "./snapshot/restorer.ts";
+import { LoadAttempts } from "./snapshot/load-attempts.ts";
 import { OpenBackups, type BackupPage } from "./snapshot/open-backups.ts";
 import { StoreSpace } from "./tables/space.ts";
-import type { Usage } from "./settings/usage.ts";
+import { stateOf, type Usage } from "./settings/usage.ts";
 import { Snapshot } from "./snapshot/snapshot.ts";
 import { SnapshotLoad } from "./snapshot/snapshot-load.ts";
 import { defaultLimits, type StoreLimits } from "./shared/store-limits.ts";
@@ -54,6 +55,7 @@ export class Store extends StoreReader {
   readonly knows = SEMANTICS;
   readonly registryFormat: RegistryFormat;
   readonly backups: OpenBackups;
+  readonly loadAttempts: LoadAttempts;
   readonly #sql: Sql;
   readonly #limits: StoreLimits;
   readonly #memory: MemoryShare;
@@ -73,6 +75,7 @@ export class Store extends StoreReader {
     this.#limits = { ...defaultLimits(), ...options.limits };
     this.#memory = options.memory ?? unshared;
     this.backups = new OpenBackups(this.#memory);
+    this.loadAttempts = new LoadAttempts(sql);
     this.hasTables = prepareTables(sql);
     this.registryFormat = new RegistryFormat(sql);
     this.tables = openTables(this.#sql, this.#limits, this.hasTables);
@@ -93,6 +96,11 @@ export class Store extends StoreReader {
   /** Set while the rows are known to be wrong and await a peer's snapshot (SPEC L14). `loading` is true meanwhile. */
   get reload(): Reload | null {
     return this.#reload;
+  }
+
+  /** The applied slot, or during a `reload` the slot of the rows that were set aside. */
+  get ownSlot(): Slot {
+    return this.#reload?.slot ?? this.appliedSlot;
   }
 
   get usage(): Usage {
@@ -238,6 +246,19 @@ export class Store extends StoreReader {
     assert(this.appliedSlot > 0, "an empty store has nothing to give");
     const tables = this.tables;
     return new Snapshot(tables, () => this.tables === tables, reader);
+  }
+
+  /**
+   * L34: keeps the history that peers and open backups need, until the next call. At the quota, writes need the space.
+   * Batches that changed nothing stay even then, because they would otherwise last only five minutes.
+   * @param forPeers the first slot that a peer needs, or Infinity.
+   */
+  holdHistory(forPeers: number): void {
+    const forAll = Math.min(forPeers, this.backups.firstNeededSlot);
+    const isFull = forAll < Infinity && stateOf(this.usage) === "exceeded";
+    const { history } = this.tables;
+    if (isFull) history.hold({ unchanged: forPeers, expired: Infinity, compacted: Infinity });
+    else history.hold({ unchanged: forAll, expired: forAll, compacted: forPeers });
   }
 
   /**

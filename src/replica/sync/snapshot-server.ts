@@ -1,27 +1,20 @@
 /**
- * The snapshot that a replica supplies to its peers. There is at most one, in memory only. A peer whose snapshot no
- * longer exists must start over. Upholds L7.
+ * The snapshots that a replica supplies to its peers, in memory only. Each peer has its own, so that no peer can end
+ * that of another. The store keeps the history that a peer needs until the peer has also fetched the batches after its
+ * snapshot. A peer whose snapshot no longer exists must start over. Upholds L7 and L34.
  */
-import type { Instant } from "../../support/brand.ts";
+import type { Instant, Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { unshared, type MemoryShare } from "../../support/memory/memory-budget.ts";
 import { randomIdentity, type Random } from "../../support/random.ts";
-import type { BatchForm, Snapshot } from "../../store/snapshot/snapshot.ts";
+import type { Snapshot } from "../../store/snapshot/snapshot.ts";
 import type { Store } from "../../store/store.ts";
 import { newCheckedSnapshot, type PeerReply, type SnapshotPage } from "../messages.ts";
 
-/** How long an open snapshot is shared with further peers, in ms. */
-const shareMs = 60_000;
-/** How long a snapshot stays open without a request, in ms: several times the timeout of a page. */
-const unreadMs = 120_000;
-/** How long a peer counts as reading after its last page, in ms: the timeout of a page. */
-const readingMs = 2 * limits.log.callMs;
+/** For this long, in ms, a peer gets the same snapshot again. So a late request for a first page replaces nothing. */
+const reuseMs = 60_000;
 
 const refusal: PeerReply = { type: "no-snapshot" };
-
-const formOf = ({ acceptsGaps }: SnapshotPage): BatchForm => (acceptsGaps === true ? "stored" : "every-slot");
-
-type Page = Extract<ReturnType<Snapshot["page"]>, { type: "page" }>;
 
 interface OpenSnapshot {
   readonly id: string;
@@ -29,84 +22,99 @@ interface OpenSnapshot {
   readonly openedAt: Instant;
 }
 
+interface Reader {
+  /** Null once the peer has loaded its snapshot, and fetches the later batches. */
+  readonly open: OpenSnapshot | null;
+  /** The first slot whose batch the peer needs. */
+  readonly needs: Slot;
+  readonly askedAt: Instant;
+}
+
 export class SnapshotServer {
   readonly #store: Store;
   readonly #memory: MemoryShare;
-  #open: OpenSnapshot | null = null;
-  #readAt = 0;
-  #readingUntil = 0;
+  /** By region, in the order in which the snapshots were opened. */
+  readonly #readers = new Map<string, Reader>();
 
   constructor(store: Store, memory: MemoryShare = unshared) {
     this.#store = store;
     this.#memory = memory;
   }
 
-  /** Closes a snapshot that is unused, old or too large. An open snapshot slows writes down, and grows with them. */
+  /**
+   * Closes snapshots that are unused or too large, and holds the history back for the others. Called before each event.
+   * An open snapshot slows writes down, and grows with them.
+   */
   closeIfUnused(now: Instant): void {
     this.#store.backups.closeUnused(now);
-    if (this.#open === null) return;
-    this.#memory.hold("snapshot", this.#open.snapshot.copiedBytes);
-    if (this.#memory.isExceeded("snapshot")) return this.#close();
-    if (now - this.#open.openedAt > limits.store.snapshotLifeMs || now - this.#readAt > unreadMs) this.#close();
+    let bytes = 0;
+    let needed = Infinity;
+    for (const [peer, { open, needs, askedAt }] of this.#readers) {
+      // Earlier snapshots get the memory first, because they are nearer to their end.
+      const copiedBytes = open?.snapshot.copiedBytes ?? 0;
+      this.#memory.hold("snapshot", bytes + copiedBytes);
+      if (this.#memory.isExceeded("snapshot") || now - askedAt > limits.store.snapshotUnreadMs) {
+        this.#close(peer);
+        continue;
+      }
+      bytes += copiedBytes;
+      needed = Math.min(needed, needs);
+    }
+    this.#memory.hold("snapshot", bytes);
+    this.#store.holdHistory(needed);
   }
 
-  #close(): void {
-    this.#open?.snapshot.close();
-    this.#open = null;
-    this.#memory.hold("snapshot", 0);
+  #close(peer: string): void {
+    this.#readers.get(peer)?.open?.snapshot.close();
+    this.#readers.delete(peer);
   }
 
   /** Answers a peer's request for one page. */
-  page(request: SnapshotPage, now: Instant, random: Random): PeerReply {
+  page(request: SnapshotPage, now: Instant, random: Random, peer: string): PeerReply {
     const { reload } = this.#store;
     // L14: a replica that must reload its own rows, because they may be wrong, does not pass them on.
     if (reload !== null) return { type: "no-snapshot", state: reload };
     this.closeIfUnused(now);
     // This version always checks its rows, so both ways to ask for a new snapshot get the same one.
-    const isFirst = request.id === null || request.id === newCheckedSnapshot;
-    return isFirst ? this.#firstPage(request, now, random) : this.#laterPage(request, now);
+    if (request.id === null || request.id === newCheckedSnapshot) return this.#firstPage(request, now, random, peer);
+    const open = this.#readers.get(peer)?.open;
+    return open?.id === request.id ? this.#read(open, request, now, peer) : refusal;
   }
 
-  /** Shares the open snapshot if it is recent enough, and otherwise opens a new one. */
-  #firstPage(request: SnapshotPage, now: Instant, random: Random): PeerReply {
-    const { cursor, atLeast = 1 } = request;
+  /**
+   * Notes that a peer has asked for the batches from a slot on. If they follow its snapshot, the peer has loaded it.
+   * @param hasMore true if the peer can get further batches after this reply.
+   */
+  batchesAsked(peer: string, from: Slot, hasMore: boolean, now: Instant): void {
+    const reader = this.#readers.get(peer);
+    if (reader === undefined || from <= reader.needs) return;
+    this.#close(peer);
+    if (hasMore) this.#readers.set(peer, { open: null, needs: from, askedAt: now });
+  }
+
+  #firstPage(request: SnapshotPage, now: Instant, random: Random, peer: string): PeerReply {
+    const { atLeast = 1 } = request;
     const { loading, appliedSlot } = this.#store;
-    const earlier = this.#open;
-    // Refuses while another peer reads a snapshot that cannot be shared, or both would replace each other's for ever.
-    if (now < this.#readingUntil && earlier?.snapshot.isComplete === false) return refusal;
-    this.#readAt = now;
     if (loading) return refusal;
     if (appliedSlot < atLeast) return { type: "no-snapshot", state: { slot: appliedSlot, reason: null } };
-
-    const isShared = earlier !== null && now - earlier.openedAt <= shareMs && earlier.snapshot.slot >= atLeast;
-    const open = isShared ? earlier : this.#openNew(now, random);
-    const page = open.snapshot.page(cursor, formOf(request));
-    if (page.type === "page") return this.#reply(open, page, now);
-    this.#close();
-    // The shared snapshot has lost rows to a compaction. A new snapshot is complete.
-    return isShared ? this.#firstPage(request, now, random) : refusal;
+    const earlier = this.#readers.get(peer)?.open ?? null;
+    if (earlier !== null && now - earlier.openedAt <= reuseMs && earlier.snapshot.slot >= atLeast) {
+      const reply = this.#read(earlier, request, now, peer);
+      if (reply.type === "snapshot-page") return reply;
+    }
+    this.#close(peer);
+    const open = { id: randomIdentity(random), snapshot: this.#store.openSnapshot(), openedAt: now };
+    return this.#read(open, request, now, peer);
   }
 
-  /** Continues the snapshot that the peer has begun to read. After a refusal, the peer starts over. */
-  #laterPage(request: SnapshotPage, now: Instant): PeerReply {
-    this.#readAt = now;
-    const open = this.#open;
-    if (open === null || open.id !== request.id) return refusal;
-    const page = open.snapshot.page(request.cursor, formOf(request));
-    if (page.type === "page") return this.#reply(open, page, now);
-    // If a faster peer has overtaken this one, the snapshot stays open for the faster peer.
-    if (page.type !== "overtaken") this.#close();
+  #read(open: OpenSnapshot, { cursor, acceptsGaps }: SnapshotPage, now: Instant, peer: string): PeerReply {
+    const { id, snapshot } = open;
+    this.#readers.set(peer, { open, needs: snapshot.slot, askedAt: now });
+    const page = snapshot.page(cursor, acceptsGaps === true ? "stored" : "every-slot");
+    if (page.type === "page")
+      return { type: "snapshot-page", id, slot: snapshot.slot, rows: page.rows, next: page.next };
+    // An overtaken request is a late one. The peer has repeated it, and is reading later pages.
+    if (page.type !== "overtaken") this.#close(peer);
     return refusal;
-  }
-
-  #openNew(now: Instant, random: Random): OpenSnapshot {
-    this.#close();
-    this.#open = { id: randomIdentity(random), snapshot: this.#store.openSnapshot(), openedAt: now };
-    return this.#open;
-  }
-
-  #reply({ id, snapshot }: OpenSnapshot, { rows, next }: Page, now: Instant): PeerReply {
-    this.#readingUntil = next === null ? 0 : now + readingMs;
-    return { type: "snapshot-page", id, slot: snapshot.slot, rows, next };
   }
 }

@@ -25,6 +25,13 @@ export class OpenBackups {
     this.#memory = memory;
   }
 
+  /** The slot of the oldest open snapshot, or Infinity. */
+  get firstNeededSlot(): number {
+    let first = Infinity;
+    for (const { snapshot } of this.#open.values()) first = Math.min(first, snapshot.slot);
+    return first;
+  }
+
   /** Closes idle snapshots, because writes must copy the rows they change for each open one. Called in every event. */
   closeUnused(now: number): void {
     this.#now = now;

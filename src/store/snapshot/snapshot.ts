@@ -34,7 +34,7 @@ export interface SnapshotGone {
   readonly type: "gone";
 }
 
-/** The rows of this page were dropped after a faster peer had received them. Only the faster peer can continue. */
+/** The rows of this page were dropped when a later page was requested. Later pages can still be read. */
 export interface SnapshotOvertaken {
   readonly type: "overtaken";
 }
@@ -141,11 +141,6 @@ export class Snapshot {
     return this.#jobs.reduce((sum, { bytes }) => sum + bytes, this.#others.earlier.bytes);
   }
 
-  /** True while another peer can still read the snapshot from its start, because no rows were dropped. */
-  get isComplete(): boolean {
-    return this.#hasJobRowsFrom(firstJob);
-  }
-
   /** @param cursor `next` of the previous page, or null for the first page. A page may be requested again. */
   page(cursor: string | null, form: BatchForm = "stored"): SnapshotPage | SnapshotGone | SnapshotOvertaken | Malformed {
     const at = cursor === null ? firstJob : readCursor(cursor);
@@ -162,7 +157,6 @@ export class Snapshot {
     const isSwept = needsKeys(at) && compaction.swept > this.slot;
     if (oldest === null || oldest.slot > needed || isSwept || !this.#isCurrent()) return { type: "gone" };
     if (this.#hasLostStagedPages(at)) return { type: "gone" };
-    if (this.#reader === "peer") history.keepAfter(this.slot);
     compaction.keepFrom(this.#newest, history.newest?.stamp ?? this.time, this.#tables.limits.unchangedBatchMs);
     this.#dropJobRowsBefore(at);
     const page = new SnapshotPageText(this.#reader === "peer" ? this.#tables.limits : backupPage(this.#tables));
@@ -189,7 +183,7 @@ export class Snapshot {
     return this.#jobs.every((span, index) => index < at.span || span.continues(index === at.span ? at : span.first));
   }
 
-  /** Drops the copies that this peer has received. They are kept for other peers while they would fit one page. */
+  /** Drops the copies that the reader has received. They are kept for late requests while they would fit one page. */
   #dropJobRowsBefore(at: Position): void {
     if (this.copiedBytes <= this.#tables.limits.snapshotPageBytes) return;
     for (const [index, span] of this.#jobs.entries()) {

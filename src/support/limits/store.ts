@@ -151,8 +151,16 @@ export const storeLimits = {
   /** The largest store whose contents are hashed whole, in rows and bytes. That must fit the 30 s of one event. */
   digestRows: 500_000,
   digestBytes: 96 * MiB,
-  /** How long a snapshot can be read, in ms. Below `historyMs`, because its revision must stay readable. */
-  snapshotLifeMs: 1_800_000,
+  /** How often a call of a snapshot is repeated: for 48 to 84 s, which is below `snapshotUnreadMs`. */
+  snapshotRetries: 8,
+  /** How long a snapshot stays open without a request, in ms. */
+  snapshotUnreadMs: 120_000,
+  /**
+   * The pause after the second failed load, in ms for each page that it had loaded: about as long as that load took.
+   * Each further failure doubles the pause. At the maximum, a replica tries four times a day.
+   */
+  snapshotPausePerPageMs: 100,
+  snapshotPauseMaxMs: 6 * 3_600_000,
 
   // --- the quota ---
   /** The bytes that a namespace may store by default. With `quotaReserveBytes` it fits the 10 GB of an object. */

@@ -112,7 +112,11 @@ describe("a replica that loads a snapshot", () => {
     const harness = loading();
     expect(harness.store.loading).toBe(true);
     harness.peerAnswers(null);
-    expect([harness.store.loading, harness.store.exists, harness.sql.tables]).toEqual([false, false, ["formats"]]);
+    harness.now += limits.log.gossipMs;
+    harness.step({ type: "wake" });
+    harness.peerAnswers(null);
+    expect([harness.store.loading, harness.store.exists]).toEqual([false, false]);
+    expect(harness.sql.tables).toEqual(["formats", "load_attempts"]);
   });
 
   const full = 2 * limits.store.reloadableBytes;
@@ -131,7 +135,7 @@ describe("a replica that loads a snapshot", () => {
     answer("snapshot", "enam", page);
     answer("digest", "weur", { type: "progress", applied: slot(third), knows: 1 });
     answer("snapshot", "enam", page);
-    answer("snapshot", "enam", null);
+    answer("snapshot", "enam", { type: "no-snapshot" });
     return harness;
   }
 

@@ -77,10 +77,10 @@ it.each([
   const [budget, driver, random] = [new MemoryBudget(bytes), new Driver(), seededRandom(1)];
   driver.one(put("a", "1"));
   const snapshots = new SnapshotServer(driver.store, budget.share("a", now));
-  const first = snapshots.page({ type: "snapshot", id: null, cursor: null }, now, random);
+  const first = snapshots.page({ type: "snapshot", id: null, cursor: null }, now, random, "weur");
   if (first.type !== "snapshot-page") throw new Error("the snapshot did not open");
   for (let n = 0; n < 5; n += 1) driver.one(put("a", "2"), { fingerprint: "f" });
-  expect(snapshots.page({ type: "snapshot", id: first.id, cursor: null }, now, random).type).toBe(type);
+  expect(snapshots.page({ type: "snapshot", id: first.id, cursor: null }, now, random, "weur").type).toBe(type);
   expect(budget.bytes).toBeLessThanOrEqual(bytes);
 });
 

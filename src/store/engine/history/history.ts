@@ -60,6 +60,13 @@ export interface SweepProgress {
   readonly more: boolean;
 }
 
+/** For each reason to delete history: the first slot that readers of snapshots still need, or Infinity (SPEC L34). */
+export interface HeldHistory {
+  readonly unchanged: number;
+  readonly expired: number;
+  readonly compacted: number;
+}
+
 /** An expired batch is deleted, instead of overwritten, once it exceeds the history's limits by this percentage. */
 const overduePercent = 10;
 
@@ -75,6 +82,7 @@ export class History {
   #newest: BatchPosition | null = null;
   #firstKept = slot(1);
   #unchanged: UnchangedBatches;
+  #held: HeldHistory = { unchanged: Infinity, expired: Infinity, compacted: Infinity };
   #latest = new LatestBatches();
   readonly #old: OldestBatches;
   readonly #longValues: LongTexts;
@@ -118,7 +126,7 @@ export class History {
     return revision(this.#oldest === null || this.#oldest.slot === 1 ? 0 : this.#oldest.before + 1);
   }
 
-  /** Adds a batch, and clears old ones. That depends only on the log, so all replicas clear the same batches. */
+  /** Adds a batch, and clears old ones. */
   append(position: BatchPosition, { outcomes, changes, value, pending }: BatchContent, clearing: Clearing): void {
     const packed = this.#longValues.pack(position.slot, value);
     const row = [position.slot, position.stamp, position.before, position.revision, outcomes, changes, packed, pending];
@@ -165,7 +173,8 @@ export class History {
 
   /** Clears a few old batches without adding one. @param isEarly true for a batch that may go before it expires. */
   clearEarly(isEarly: (batch: BatchPosition) => boolean, clearing: Clearing): void {
-    const isDue = (old: BatchPosition): boolean => this.#hasExpired(old, 0) || isEarly(old);
+    const isDue = (old: BatchPosition): boolean =>
+      this.#hasExpired(old, 0) || (old.slot < this.#held.compacted && isEarly(old));
     this.#clearWhile(isDue, clearing, this.#limits.clearedBatchesPerApply);
   }
 
@@ -181,7 +190,7 @@ export class History {
   /** Clears batches that changed no key. Only lagging replicas need them. @returns how many were examined. */
   clearUnchanged(): number {
     if (this.#oldest === null || this.#newest === null) return 0;
-    return this.#unchanged.clear(this.#oldest, this.#newest, (batch) => {
+    return this.#unchanged.clear(this.#oldest, this.#newest, this.#held.unchanged, (batch) => {
       this.#old.forget(batch);
       this.#longValues.remove(batch, batch);
     });
@@ -192,9 +201,8 @@ export class History {
     return this.#longValues.countFrom(from);
   }
 
-  /** Keeps the batches after this slot, because a peer is reading the snapshot of the slot and will need them. */
-  keepAfter(at: Slot): void {
-    if (this.#newest !== null) this.#unchanged.keepAfter(at, this.#newest);
+  hold(held: HeldHistory): void {
+    this.#held = held;
   }
 
   /**
@@ -294,6 +302,7 @@ export class History {
     const longer = (limit: number): number => limit + Math.floor((limit * percent) / 100);
     return (
       newest !== null &&
+      old.slot < this.#held.expired &&
       old.revision <= newest.revision - longer(limits.historyRevisions) &&
       old.stamp <= newest.stamp - longer(limits.historyMs) &&
       old.slot <= newest.slot - longer(limits.keptSlots) &&
@@ -340,6 +349,7 @@ export class History {
       const at = slot(numberIn(row, "slot"));
       const isBeyond = "slot" in until ? at > until.slot : numberIn(row, "revision") >= until.revision;
       if (isBeyond) return { last, more: false };
+      if (at > this.#held.compacted) return { last, more: true };
       last = at;
       if (row["changes"] === null) continue;
       this.#forgetChanges(last, removeRow);

@@ -21,8 +21,6 @@ export class UnchangedBatches {
   #at: number;
   /** Batches up to this slot may have been deleted. The value is stored, so it survives a restart. */
   #mark: number;
-  /** For a peer that loads a snapshot: the batches after the slot `after` are kept until the time `until`. */
-  #needed = { after: 0, until: 0 };
 
   constructor(sql: Sql, limits: StoreLimits, exists: boolean) {
     this.#sql = sql;
@@ -37,23 +35,19 @@ export class UnchangedBatches {
     return slot(this.#mark + 1);
   }
 
-  /** Keeps the batches after a snapshot's slot. Otherwise a slow peer would need one snapshot after another. */
-  keepAfter(after: Slot, newest: BatchPosition): void {
-    this.#needed = { after, until: newest.stamp + this.#limits.unchangedBatchMs };
-  }
-
   /**
    * Examines a few batches, and deletes the old ones that changed no key. @returns how many were examined.
    * @param oldest its row is kept, as it tells where the history begins. @param deleted called for each deleted batch.
+   * @param needed the first slot that a peer needs. Without its batches, a slow peer would load one snapshot after another.
    */
-  clear(oldest: BatchPosition, newest: BatchPosition, deleted: (batch: Slot) => void): number {
+  clear(oldest: BatchPosition, newest: BatchPosition, needed: number, deleted: (batch: Slot) => void): number {
     this.#at = Math.max(this.#at, oldest.slot);
     for (let examined = 0; examined < this.#limits.clearedBatchesPerApply; examined += 1) {
       if (this.#at >= newest.slot - this.#limits.keptSlots) return examined;
       const next = this.#next();
       if (next === undefined || !this.#isOld(next, newest)) return examined;
       if (next.before === next.revision) {
-        if (next.slot > this.#mark && !this.#moveMark(next.slot, newest)) return examined;
+        if (next.slot > this.#mark && !this.#moveMark(next.slot, newest, needed)) return examined;
         this.#sql.all("DELETE FROM batches WHERE slot = ?", next.slot);
         deleted(next.slot);
       }
@@ -63,11 +57,11 @@ export class UnchangedBatches {
   }
 
   /** Storing `#mark` costs a row, so it advances in large steps. @returns false if too few batches are old enough. */
-  #moveMark(at: Slot, newest: BatchPosition): boolean {
+  #moveMark(at: Slot, newest: BatchPosition, needed: number): boolean {
     const { keptSlots } = this.#limits;
     const to = at + Math.floor(keptSlots / 10);
     if (to > newest.slot - keptSlots) return false;
-    if (to > this.#needed.after && newest.stamp < this.#needed.until) return false;
+    if (to >= needed) return false;
     this.#mark = to;
     this.#sql.all("INSERT OR REPLACE INTO store_meta (name, value) VALUES ('thinned', ?)", String(to));
     return true;

@@ -3,6 +3,7 @@ import type { Twin } from "../../twin.ts";
 
 const area = "snapshot";
 const store = "src/store/store.ts";
+const catchUp = "src/replica/sync/catch-up.ts";
 const file = "src/store/snapshot/snapshot.ts";
 
 export const snapshot: readonly Twin[] = [
@@ -60,5 +61,49 @@ export const snapshot: readonly Twin[] = [
     replace: "",
     check: "simulation",
     expected: /\[(L1|L5)\]/,
+  },
+  {
+    name: "gives-a-snapshot-up-after-one-lost-call",
+    area,
+    rule: "L34",
+    wrong: "A long snapshot never ends on a link that loses a call now and then.",
+    file: catchUp,
+    find: "Math.min(this.#store.loadAttempts.pages, limits.store.snapshotRetries)",
+    replace: "0",
+    check: "test/sim/platform/snapshots.test.ts",
+    expected: /\[L34\]/,
+  },
+  {
+    name: "clears-history-under-a-snapshot",
+    area,
+    rule: "L34",
+    wrong: "A snapshot that takes longer than the history lasts begins again for ever.",
+    file: store,
+    find: "expired: forAll",
+    replace: "expired: Infinity",
+    check: "test/sim/platform/snapshots.test.ts",
+    expected: /\[L34\]/,
+  },
+  {
+    name: "asks-any-peer-after-a-snapshot",
+    area,
+    rule: "L34",
+    wrong: "The leader has deleted the batches after the snapshot of a follower, so another snapshot begins.",
+    file: catchUp,
+    find: "this.#followSnapshot(step, region); return true;",
+    replace: "return true;",
+    check: "test/sim/platform/snapshots.test.ts",
+    expected: /\[L34\]/,
+  },
+  {
+    name: "forgets-failed-loads-in-a-restart",
+    area,
+    rule: "L35",
+    wrong: "A load that crashes its replica is repeated and billed without a pause.",
+    file: "src/store/snapshot/load-attempts.ts",
+    find: "this.#known ??= this.#read();",
+    replace: "this.#known ??= none;",
+    check: "test/sim/platform/snapshots.test.ts",
+    expected: /\[L35\]/,
   },
 ];

@@ -12,7 +12,7 @@ import { members, ReplicaHarness } from "../harness.ts";
 const random = seededRandom(1);
 
 function firstPage(server: SnapshotServer, atLeast = 1): PeerReply {
-  return server.page({ type: "snapshot", id: null, cursor: null, atLeast: slot(atLeast) }, instant(1), random);
+  return server.page({ type: "snapshot", id: null, cursor: null, atLeast: slot(atLeast) }, instant(1), random, "weur");
 }
 
 function peerAt(slots: number): Driver {
@@ -53,7 +53,7 @@ it("[L14] a replica with wrong rows supplies no further page", () => {
   const first = firstPage(server);
   peer.store.beginReload("stale");
   const id = first.type === "snapshot-page" ? first.id : "";
-  expect(server.page({ type: "snapshot", id, cursor: null }, instant(1), random)).toEqual({
+  expect(server.page({ type: "snapshot", id, cursor: null }, instant(1), random, "weur")).toEqual({
     type: "no-snapshot",
     state: { slot: 2, reason: "stale" },
   });
@@ -70,7 +70,7 @@ function reloadingAmong(knows: number, reason: ReloadReason): ReplicaHarness {
     if (message.type !== "snapshot") return { type: "progress", applied: slot(2), knows };
     // The releases know only the ids of their own snapshots.
     if (knows < 3 && message.id === newCheckedSnapshot) return { type: "no-snapshot" };
-    return server.page(message, instant(harness.now), random);
+    return server.page(message, instant(harness.now), random, "weur");
   };
   for (let second = 0; second < 20; second += 1) {
     harness.now += 1_000;

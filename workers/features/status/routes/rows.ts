@@ -1,7 +1,8 @@
-/** What `/status` shows about the version and the rows of a replica (SPEC L13, L14). Pure. */
+/** What `/status` shows about the version and the rows of a replica (SPEC L13, L14, L35). Pure. */
 import { limits } from "../../../../src/support/limits.ts";
 import type { ReplicaDetails } from "../../../../src/replica/messages.ts";
 import type { ReloadReason } from "../../../../src/store/engine/meta/reload.ts";
+import type { FailedLoads } from "../../../../src/store/snapshot/load-attempts.ts";
 import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
 export type DetailsJson = {
@@ -34,9 +35,16 @@ function digestWarnings(replicas: readonly ReplicaJson[]): readonly string[] {
   });
 }
 
+function loadWarning(region: string, { count, retryAt }: FailedLoads): string {
+  const next = retryAt === undefined ? "is trying again" : `tries again after ${new Date(retryAt).toISOString()}`;
+  const causes = "restarts, an unreliable connection, a full quota or very many writes can interrupt a snapshot";
+  return `the replica in ${region} has failed ${count} times to catch up by a snapshot, and ${next}: ${causes}`;
+}
+
 export function rowWarnings(replicas: readonly ReplicaJson[], now: number): readonly string[] {
   const warnings = new Set<string>();
-  for (const { region, reloading, lastReload, disputed } of replicas) {
+  for (const { region, reloading, lastReload, disputed, failedLoads } of replicas) {
+    if (failedLoads !== undefined) warnings.add(loadWarning(region, failedLoads));
     if (reloading !== undefined)
       warnings.add(`the replica in ${region} answers no reads until it has loaded a snapshot: ${causes[reloading]}`);
     if (

@@ -78,6 +78,10 @@ const replicaSchema = part("ReplicaStatus", {
     "The last such reload. `keptRows` is true if the replica kept its own data after all",
     fields({ reason: reasonSchema, slot: integer, at: timestamp, keptRows: v.optional(v.boolean()) }),
   ),
+  failedLoads: about(
+    "Present if the replica has repeatedly failed to copy another replica's data. `retryAt` is the earliest time of its next attempt, and is missing during an attempt",
+    fields({ count: integer, retryAt: v.optional(timestamp) }),
+  ),
   restored: about(
     "The last restore from a backup. `revision` is the first revision after that restore",
     fields({ id: text, time: timestamp, revision: integer }),

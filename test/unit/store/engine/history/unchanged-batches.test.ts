@@ -61,24 +61,25 @@ test("[L7] a replica that needs one of them is told to load a snapshot, also aft
 
 test("[L7] the batches after a snapshot are kept for as long as a peer reads it", () => {
   const driver = grown(20);
-  const snapshot = driver.store.openSnapshot();
+  const needed = driver.store.appliedSlot;
   const renewOften = (isRead: boolean): void => {
     for (let n = 0; n < 100; n += 1) {
-      if (isRead) snapshot.page(null);
+      driver.store.holdHistory(isRead ? needed : Infinity);
       driver.now += 1;
       driver.one(renew("L"));
     }
   };
   renewOften(true);
-  expect(driver.store.firstKeptSlot).toBe(snapshot.slot + 1);
+  expect(driver.store.firstKeptSlot).toBe(needed);
   renewOften(false);
-  expect(driver.store.firstKeptSlot).toBeGreaterThan(snapshot.slot + 1);
+  expect(driver.store.firstKeptSlot).toBeGreaterThan(needed + 1);
 });
 
 test("[L7] a peer gets a new snapshot if the history of the shared one is gone", () => {
   const driver = grown(20);
   const snapshots = new SnapshotServer(driver.store);
-  const open = (): unknown => snapshots.page({ type: "snapshot", id: null, cursor: null }, instant(1), seededRandom(1));
+  const open = (): unknown =>
+    snapshots.page({ type: "snapshot", id: null, cursor: null }, instant(1), seededRandom(1), "weur");
   open();
   for (let n = 0; n < 100; n += 1) {
     driver.one(put("a", "new"));

@@ -1,0 +1,125 @@
+/** A returning replica loads a long snapshot while calls fail, history expires, or the replica crashes. */
+import { expect, it, onTestFinished } from "vitest";
+import type { PeerRequest } from "../../../src/replica/messages.ts";
+import { decodePeerRequest } from "../../../src/wire/peer-codec.ts";
+import { digestAtOnce, drawUuids } from "../../support/gateway/http.ts";
+import { World } from "../world.ts";
+import { Stage } from "./stage.ts";
+
+/** What happens to a call of the returning replica. A number delays the answer by that many ms. */
+type Fate = "request-lost" | "reply-lost" | number;
+
+const limits = { historyMs: 500, historyRevisions: 5, keptSlots: 5, snapshotPageRows: 3 };
+
+/** The leader is in wnam. The replica in weur has missed so many writes that it needs a snapshot. */
+class Return {
+  readonly stage: Stage;
+  /** The requests for pages that have reached a peer. */
+  readonly pages: { readonly to: string; readonly isFirst: boolean }[] = [];
+
+  constructor() {
+    for (const putBack of [digestAtOnce(), drawUuids(1)]) onTestFinished(putBack);
+    this.stage = new Stage(new World(1), { trimming: { keptSlots: 5, step: 5 }, limits });
+  }
+
+  get starts(): number {
+    return this.pages.filter(({ isFirst }) => isFirst).length;
+  }
+
+  async write(keys: number): Promise<void> {
+    for (let at = 0; at < keys; at += 1) {
+      await this.stage.call({ method: "PUT", path: `/kv/${at}`, body: {} }, "wnam");
+      await this.stage.pass(1_000);
+    }
+  }
+
+  async begin(fateOf: (request: PeerRequest, to: string) => Fate): Promise<void> {
+    const { cluster, world, replicas } = this.stage;
+    await this.write(1);
+    cluster.replica("weur").setUp(false);
+    await this.write(70);
+    for (const node of replicas) {
+      const deliver = node.fromPeer.bind(node);
+      node.fromPeer = (message, answer) => {
+        const decoded = decodePeerRequest(message);
+        if (!decoded.ok || decoded.body.from !== "weur") return deliver(message, answer);
+        const { request } = decoded.body;
+        const fate = fateOf(request, node.region);
+        if (fate === "request-lost") return answer(null);
+        if (request.type === "snapshot") this.pages.push({ to: node.region, isFirst: request.id === null });
+        deliver(message, (reply) => {
+          if (fate !== "reply-lost") world.after(fate, () => answer(reply));
+        });
+      };
+    }
+    cluster.replica("weur").setUp(true);
+  }
+
+  async expectCaughtUp(withinMs: number): Promise<void> {
+    const { cluster, foremost } = this.stage;
+    const returned = cluster.replica("weur");
+    await this.stage.passUntil(() => returned.store.appliedSlot === foremost.store.appliedSlot, withinMs);
+    expect(returned.store.digest(), "[L34] the replica catches up").toBe(foremost.store.digest());
+  }
+}
+
+it.for(["request-lost", "reply-lost"] as const)(
+  "[L34] a snapshot writes no more rows if one call in 25 fails: %s",
+  { tags: "long" },
+  async (failure) => {
+    const rowsWith = async (fate: Fate): Promise<number> => {
+      const episode = new Return();
+      let calls = 0;
+      await episode.begin(() => {
+        calls += 1;
+        return calls % 25 === 0 ? fate : 0;
+      });
+      const { sql } = episode.stage.cluster.replica("weur");
+      const before = sql.changes;
+      await episode.expectCaughtUp(200_000);
+      expect(episode.pages.length).toBeGreaterThanOrEqual(36);
+      return sql.changes - before;
+    };
+    expect(await rowsWith(failure)).toBe(await rowsWith(0));
+  },
+);
+
+it("[L34] one snapshot from a follower is enough, although it outlasts the history", { tags: "long" }, async () => {
+  const episode = new Return();
+  await episode.begin(({ type }, to) => {
+    if (to === "wnam") return episode.starts === 0 ? "request-lost" : 0;
+    return type === "snapshot" ? 3_000 : 0;
+  });
+  await episode.write(250);
+  const sources = episode.pages.filter(({ isFirst }) => isFirst).map(({ to }) => to);
+  expect(sources, "[L34] the snapshot begins once").toEqual(["enam"]);
+  await episode.expectCaughtUp(10_000);
+  const { store } = episode.stage.cluster.replica("enam");
+  expect(store.appliedSlot - store.firstKeptSlot).toBeLessThan(50);
+});
+
+it("[L34] another peer supplies the snapshot if the source stays silent", { tags: "long" }, async () => {
+  const episode = new Return();
+  await episode.begin((_, to) => (episode.pages.length > 20 && to === episode.pages[0]?.to ? "reply-lost" : 0));
+  await episode.expectCaughtUp(300_000);
+  expect(episode.starts).toBe(2);
+});
+
+it("[L35] loads that crash their replica become rare, and /status warns until one ends", { tags: "long" }, async () => {
+  const episode = new Return();
+  const { stage } = episode;
+  const warnings = async (): Promise<string> =>
+    JSON.stringify((await stage.call({ method: "GET", path: "/status" }, "wnam"))["warnings"]);
+  let crashes = true;
+  await episode.begin(({ type }) => {
+    if (crashes && type === "snapshot" && episode.pages.length % 20 === 19) stage.cluster.replica("weur").restart();
+    return 0;
+  });
+  await stage.pass(600_000);
+  expect(episode.starts, "[L35] the pauses grow").toBeLessThanOrEqual(10);
+  expect(await warnings()).toContain(`the replica in weur has failed ${episode.starts} times to catch up`);
+  crashes = false;
+  await episode.expectCaughtUp(600_000);
+  await stage.pass(1_000);
+  expect(await warnings()).not.toContain("snapshot");
+});
