@@ -11,6 +11,16 @@ import type { StoredRow } from "../engine/keys/row.ts";
 import { decodeRows, type RestoreRow, type SnapshotRow } from "./snapshot-rows.ts";
 import type { StoreTables } from "../tables/tables.ts";
 
+/**
+ * True for a batch row that says nothing beyond its neighbours. Versions up to 0.6.0 send one for each batch that they
+ * have deleted, which makes millions after a year of lease renewals.
+ */
+function isFiller(previous: SnapshotRow | undefined, item: SnapshotRow, next: SnapshotRow | undefined): boolean {
+  if (previous?.type !== "batch" || item.type !== "batch" || next?.type !== "batch") return false;
+  const { before, revision: after, changes, stamp } = item.row;
+  return before === after && changes === null && stamp === next.row.stamp;
+}
+
 export class SnapshotLoad {
   readonly #tables: StoreTables;
   readonly #jobs: JobsRestored;
@@ -36,7 +46,7 @@ export class SnapshotLoad {
     this.#hasBegun = true;
     const rows = decodeRows(page);
     if (rows === null) return malformed("snapshot page");
-    for (const row of rows) this.#write(row);
+    for (const [index, row] of rows.entries()) if (!isFiller(rows[index - 1], row, rows[index + 1])) this.#write(row);
     this.#flush();
     return this.#isRestoreInvalid ? malformed("the snapshot's restore") : null;
   }
@@ -59,10 +69,12 @@ export class SnapshotLoad {
     if (end === null) return malformed("the snapshot has no end");
     const { history, compaction, clearedDeletions } = this.#tables;
     const remove = (key: ByteString, mod: Revision): void => this.#remove(key, mod);
+    history.fillGapAt(end.firstBatch);
     history.reload();
     if (history.newest?.slot !== end.slot) return malformed("the snapshot's batches stop elsewhere");
     // The source went on deleting old batches during the transfer. They are incomplete here, so they are deleted, too.
     history.clearBefore(end.firstBatch, remove);
+    history.skipChangedBatches();
     compaction.sweepTo(slot(Math.min(end.swept, end.slot)), history, remove);
     // The source may have compacted beyond the snapshot's slot since then. The state at the slot is readable all the
     // same. Only its history may be incomplete.

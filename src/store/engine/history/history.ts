@@ -149,6 +149,22 @@ export class History {
     this.#sql.all(insertBatch, row.slot, row.stamp, row.before, row.revision, null, row.changes, null, null);
   }
 
+  /** Gives a slot in a gap the row of a batch that changed nothing, so that a loaded history can begin there. */
+  fillGapAt(at: Slot): void {
+    this.#sql.all(
+      `INSERT OR IGNORE INTO batches (slot, stamp, before, revision) SELECT ?, stamp, revision, revision FROM batches
+       WHERE slot < ? AND ? < (SELECT max(slot) FROM batches) ORDER BY slot DESC LIMIT 1`,
+      at,
+      at,
+      at,
+    );
+  }
+
+  /** Called after a snapshot: see `UnchangedBatches.skipChanged`. */
+  skipChangedBatches(): void {
+    if (this.#oldest !== null && this.#newest !== null) this.#unchanged.skipChanged(this.#oldest, this.#newest);
+  }
+
   insertPart({ slot: at, part, rows }: ChangesPart): void {
     this.#sql.all("INSERT OR REPLACE INTO changes (slot, part, rows) VALUES (?, ?, ?)", at, part, rows);
   }

@@ -6,7 +6,7 @@
  * Clearing only their values would write each row once more, which costs far more than the space that it saves.
  */
 import { slot, type Slot } from "../../../support/brand.ts";
-import { textIn, type Sql } from "../../../support/storage/sql.ts";
+import { numberIn, textIn, type Sql } from "../../../support/storage/sql.ts";
 import { positionIn, type BatchPosition } from "./batch-position.ts";
 import { briefMs, type StoreLimits } from "../../shared/store-limits.ts";
 
@@ -62,9 +62,23 @@ export class UnchangedBatches {
     const to = at + Math.floor(keptSlots / 10);
     if (to > newest.slot - keptSlots) return false;
     if (to >= needed) return false;
+    this.#storeMark(to);
+    return true;
+  }
+
+  /**
+   * Moves the mark past the changing batches with which a loaded history begins. Each start would otherwise examine
+   * thousands of them again, and a replica that restarts often would never reach a batch to delete.
+   */
+  skipChanged(oldest: BatchPosition, newest: BatchPosition): void {
+    const statement = "SELECT slot FROM batches WHERE slot > ? AND before = revision ORDER BY slot LIMIT 1";
+    const [first] = this.#sql.all(statement, oldest.slot);
+    this.#storeMark(first === undefined ? newest.slot : numberIn(first, "slot") - 1);
+  }
+
+  #storeMark(to: number): void {
     this.#mark = to;
     this.#sql.all("INSERT OR REPLACE INTO store_meta (name, value) VALUES ('thinned', ?)", String(to));
-    return true;
   }
 
   #next(): BatchPosition | undefined {
