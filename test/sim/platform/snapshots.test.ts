@@ -65,7 +65,7 @@ class Return {
 
 it.for(["request-lost", "reply-lost"] as const)(
   "[L34] a snapshot writes no more rows if one call in 25 fails: %s",
-  { tags: "long" },
+
   async (failure) => {
     const rowsWith = async (fate: Fate): Promise<number> => {
       const episode = new Return();
@@ -84,12 +84,18 @@ it.for(["request-lost", "reply-lost"] as const)(
   },
 );
 
-it("[L34] one snapshot from a follower is enough, although it outlasts the history", { tags: "long" }, async () => {
+it("[L34] one snapshot from a follower is enough, although it outlasts the history", async () => {
   const episode = new Return();
   await episode.begin(({ type }, to) => {
     if (to === "wnam") return episode.starts === 0 ? "request-lost" : 0;
+    if (type === "digest") return "request-lost";
     return type === "snapshot" ? 3_000 : 0;
   });
+  // Only the leader tells the replica that it is behind. The follower would otherwise invite the right request.
+  const returned = episode.stage.cluster.replica("weur");
+  const deliver = returned.fromPeer.bind(returned);
+  returned.fromPeer = (message, answer) =>
+    message.includes('"from":"enam"') ? answer(null) : deliver(message, answer);
   await episode.write(250);
   const sources = episode.pages.filter(({ isFirst }) => isFirst).map(({ to }) => to);
   expect(sources, "[L34] the snapshot begins once").toEqual(["enam"]);
@@ -98,14 +104,14 @@ it("[L34] one snapshot from a follower is enough, although it outlasts the histo
   expect(store.appliedSlot - store.firstKeptSlot).toBeLessThan(50);
 });
 
-it("[L34] another peer supplies the snapshot if the source stays silent", { tags: "long" }, async () => {
+it("[L34] another peer supplies the snapshot if the source stays silent", async () => {
   const episode = new Return();
   await episode.begin((_, to) => (episode.pages.length > 20 && to === episode.pages[0]?.to ? "reply-lost" : 0));
   await episode.expectCaughtUp(300_000);
   expect(episode.starts).toBe(2);
 });
 
-it("[L35] loads that crash their replica become rare, and /status warns until one ends", { tags: "long" }, async () => {
+it("[L35] loads that crash their replica become rare, and /status warns until one ends", async () => {
   const episode = new Return();
   const { stage } = episode;
   const warnings = async (): Promise<string> =>
