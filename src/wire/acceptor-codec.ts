@@ -152,6 +152,7 @@ const protocolMore = v.object({
 });
 const refusalMore = v.object({ vote: voteSchema });
 const identityMore = v.object({ changes: v.literal(true), groups: v.exactOptional(v.literal(true)) });
+const reportMore = v.object({ repeated: v.literal(true) });
 const inquiryMore = v.object({ holdMs: whole });
 const listMore = v.object({ bounds: v.object({ prefix: decisionSchema, rows: v.pipe(whole, v.minValue(1)) }) });
 
@@ -226,6 +227,10 @@ export function encodeAcceptorReply(reply: AcceptorReply, clock: number | null =
     const { type, counter, replies, ...more } = reply;
     return withMore(encode({ type, counter, replies: replies.map((one) => one && packFields(one)) }, clock), more);
   }
+  if (reply.type === "change" && reply.body.type === "report") {
+    const { repeated, ...released } = reply.body;
+    return withMore(encode({ ...reply, body: released }, clock), repeated === undefined ? {} : { repeated });
+  }
   if (reply.type === "change") return encode({ ...reply, body: packChange(reply.body) }, clock);
   if (reply.type !== "identity") return encode(reply, clock);
   const { type, identity: released, ...more } = reply;
@@ -238,6 +243,8 @@ export function decodeAcceptorReply(message: unknown): Decoded<AcceptorReply> {
   const reply = decoded.body;
   if (reply.type === "identity") return { ...decoded, body: { ...reply, ...moreIn(decoded, identityMore) } };
   if (reply.type === "group") return { ...decoded, body: { ...reply, ...moreIn(decoded, protocolMore) } };
+  if (reply.type === "change" && reply.body.type === "report")
+    return { ...decoded, body: { ...reply, body: { ...reply.body, ...moreIn(decoded, reportMore) } } };
   if (reply.type !== "protocol") return decoded;
   const body = reply.body.type === "outranked" ? { ...reply.body, ...moreIn(decoded, refusalMore) } : reply.body;
   return { ...decoded, body: { ...reply, body, ...moreIn(decoded, protocolMore) } };

@@ -25,6 +25,7 @@ import type {
   Page,
   PageBounds,
   Part,
+  Report,
 } from "./messages.ts";
 import { compareSubjects, isComplete, nothingMissing, BEFORE_DECISIONS } from "./pages.ts";
 
@@ -56,17 +57,15 @@ const answer = (identity: Stored, body: ChangeReply, persist: readonly AcceptorC
 const memberOf = (stored: Stored): string | null =>
   stored === null || stored.members === null || stored.retired !== null ? null : setDigest(stored.members);
 
+const reportOf = (stored: Stored): Report => ({
+  type: "report",
+  member: memberOf(stored),
+  missing: stored?.missing ?? nothingMissing,
+  pointer: stored?.pointer ?? null,
+});
+
 const report = (stored: Stored, persist: readonly AcceptorChange[] = []): ChangeOutcome =>
-  answer(
-    stored,
-    {
-      type: "report",
-      member: memberOf(stored),
-      missing: stored?.missing ?? nothingMissing,
-      pointer: stored?.pointer ?? null,
-    },
-    persist,
-  );
+  answer(stored, reportOf(stored), persist);
 
 const ownSet = (stored: Stored): AcceptorSet | null =>
   stored === null || stored.members === null ? null : (stored.set ?? firstSet(stored.members));
@@ -270,7 +269,9 @@ function inherit(view: ChangeView, stored: StoredIdentity, page: Page): ChangeOu
   if (page.kind === "decision") return report(stored, [page.row].filter(isNew).flatMap(rowChanges));
   const { decisions } = missing;
   if (decisions === null || compareSubjects(page.after, decisions) > 0) return report(stored);
-  const upTo = page.upTo === null || compareSubjects(page.upTo, decisions) > 0 ? page.upTo : decisions;
+  const { upTo } = page;
+  if (upTo !== null && compareSubjects(upTo, decisions) <= 0)
+    return answer(stored, { ...reportOf(stored), repeated: true });
   return report({ ...stored, missing: { ...missing, decisions: upTo } }, page.rows.filter(isNew).flatMap(rowChanges));
 }
 

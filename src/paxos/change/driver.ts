@@ -10,6 +10,7 @@ import type { AcceptorReply, AcceptorRequest, Subject } from "../messages.ts";
 import { startChoosing, stepChoice, type Choice } from "./choice.ts";
 import { startHandingOver, stepHandover, type Handover } from "./handover.ts";
 import type { AbandonedPlan, Part } from "./messages.ts";
+import { BEFORE_DECISIONS } from "./pages.ts";
 import { startPlanning, stepPlanning, type Plan, type Planning } from "./planning.ts";
 import type { Ask, DriverResult, Move, Place, Round } from "./task.ts";
 
@@ -41,6 +42,8 @@ export interface DriverCall {
 export interface DriverStep {
   readonly state: Driver;
   readonly send: readonly DriverCall[];
+  /** How long the host waits before it sends the calls. Safety does not depend on the pause. */
+  readonly pauseMs?: number;
   /** The next acceptor set, as soon as it is chosen. It may be a set that another driver has planned. */
   readonly chosen: AcceptorSet | null;
   /** The new set, as soon as a majority of it has copied the log's votes. A proposer can run phase 1 now. */
@@ -83,6 +86,16 @@ export const startKeeping = (place: Place, { set, round }: AbandonedPlan, propos
 export const startHandover = (place: Place, chosen: AcceptorSet): DriverStep =>
   start(place, startHandingOver(chosen, place, wholeLog(chosen)));
 
+/** Like `startHandover`, for the many gateways that meet a running handover. They do not disturb its driver (M21). */
+export function startHelping(place: Place, chosen: AcceptorSet): DriverStep {
+  const move = startHandingOver(chosen, place, wholeLog(chosen));
+  return start(place, { ...move, task: { ...move.task, isHelper: true } });
+}
+
+/** The decision up to which the driver has seen the handover advance. */
+export const positionOf = ({ task }: Driver): Subject =>
+  task.type === "handover" && task.part.kind === "decisions" ? task.part.after : BEFORE_DECISIONS;
+
 /** Copies the votes on one decision (a value outside of the log) to a majority of a chosen set, out of turn (M15). */
 export const startDecisionHandover = (place: Place, chosen: AcceptorSet, subject: Subject): DriverStep =>
   start(place, startHandingOver(chosen, place, { kind: "decision", subject }));
@@ -121,7 +134,8 @@ function follow(state: Driver, move: Move<Task>): DriverStep {
   const number = state.number + 1;
   const round = { answers: [], pending: ask.map(({ role, region }) => ({ role, region })) };
   const send = ask.map((one) => callOf(place, number, one));
-  return { state: { ...state, task, number, round }, send, chosen: null, opened, result };
+  const pause = move.pauseMs === undefined ? {} : { pauseMs: move.pauseMs };
+  return { state: { ...state, task, number, round }, send, ...pause, chosen: null, opened, result };
 }
 
 function again(task: Planning | Handover, place: Place): Move<Task> {

@@ -2,13 +2,15 @@
  * Handover, the last task of a change of the acceptor set: seals the old acceptors, so that they never vote again, and
  * lets the new ones inherit (copy) their votes, one page at a time. The log comes first, at the pace of the fastest
  * majority. The decisions, single values outside of the log, follow. Any number of processes may run the handover at
- * once, and each continues where the acceptors are. Upholds M3, M4, M8, M10, M14, M15, M28.
+ * once, and each continues where the acceptors are. One of them copies the decisions, and the others watch for as long
+ * as it advances. Upholds M3, M4, M8, M10, M14, M15, M21, M28.
  */
 import { assert } from "../../support/assert.ts";
 import { slot } from "../../support/brand.ts";
+import { limits } from "../../support/limits.ts";
 import { isMajority, latestOf, majorityOf, setDigest, type AcceptorSet, type SetObjects } from "../membership.ts";
 import type { AbandonedPlan, Missing, Part } from "./messages.ts";
-import { compareSubjects, isComplete, mergePages } from "./pages.ts";
+import { BEFORE_DECISIONS, compareSubjects, isComplete, mergePages } from "./pages.ts";
 import { askAll, askFirstObjects, regionsOf, repliesOf, reportsOf, setsIn } from "./task.ts";
 import type { Ask, DriverResult, Move, Place, Round } from "./task.ts";
 
@@ -18,7 +20,9 @@ export interface Handover {
   readonly old: SetObjects;
   /** The set before the old one, once an old acceptor has named it. */
   readonly before: SetObjects | null;
-  readonly stage: "seal" | "inherit" | "finish";
+  readonly stage: "seal" | "inherit" | "watch" | "finish";
+  /** Set for a driver that watches first if another one has begun to copy the decisions. */
+  readonly isHelper?: true;
   readonly part: Part;
   /** By region: what each new acceptor still has to inherit, according to its last report. */
   readonly missing: ReadonlyMap<string, Missing>;
@@ -69,13 +73,21 @@ const isOpen = (task: Handover): boolean => majorityHas(task, ({ log }) => log =
 
 export function stepHandover(known: Handover, round: Round, place: Place, helped: boolean): Move<Handover> {
   const task = noted(known, round);
-  const move =
-    task.stage === "seal"
-      ? sealed(task, round, place, helped)
-      : task.stage === "inherit"
-        ? inherited(task, round, place)
-        : finished(task, round);
+  const move = stepStage(task, round, place, helped);
   return isOpen(task) && !isOpen(known) ? { ...move, opened: task.set } : move;
+}
+
+function stepStage(task: Handover, round: Round, place: Place, helped: boolean): Move<Handover> {
+  switch (task.stage) {
+    case "seal":
+      return sealed(task, round, place, helped);
+    case "inherit":
+      return inherited(task, round, place);
+    case "watch":
+      return watched(task, round, place);
+    case "finish":
+      return finished(task, round);
+  }
 }
 
 function noted(task: Handover, round: Round): Handover {
@@ -139,9 +151,36 @@ function inherited(task: Handover, round: Round, place: Place): Move<Handover> {
   // Until the log is inherited, clients' writes are blocked. So the next page then waits only for a majority.
   if (round.pending.length > 0 && (isOpen(task) || !isStored)) return { task };
   const next = part.kind === "decision" ? null : nextPart(task);
+  if (next?.kind === "decisions" && hasRival(task, round, next.after)) return watch(task, next);
   if (next !== null) return read(task, next, place);
   if (round.pending.length > 0) return { task };
   return majorityHas(task, isComplete) ? finish(task, place) : { task, result: resultOf(task) };
+}
+
+/**
+ * M21: whether another driver may be copying the decisions after `position`. Two drivers can each be first at some
+ * acceptors. Only one acceptor's report counts, so that one of the two continues.
+ */
+function hasRival(task: Handover, round: Round, position: string): boolean {
+  if (task.part.kind === "log") return task.isHelper === true && position !== BEFORE_DECISIONS;
+  const reports = reportsOf(round, "new");
+  const inOrder = regionsOf(task.set).map((region) => reports.get(region));
+  return inOrder.find((report) => report?.missing.decisions === position)?.repeated === true;
+}
+
+/** Asks the new acceptors after a pause whether they still lack `part`. */
+const watch = (task: Handover, part: Part): Move<Handover> => ({
+  task: { ...task, stage: "watch", part },
+  ask: present(task, askAll("new", task.set, { type: "inspect" })),
+  pauseMs: limits.log.callMs,
+});
+
+function watched(task: Handover, round: Round, place: Place): Move<Handover> {
+  if (round.pending.length > 0) return { task };
+  const next = nextPart(task);
+  if (next === null) return majorityHas(task, isComplete) ? finish(task, place) : { task, result: resultOf(task) };
+  const hasAdvanced = JSON.stringify(next) !== JSON.stringify(task.part);
+  return hasAdvanced ? watch(task, next) : read(task, next, place);
 }
 
 /** The first part that a new acceptor lacks. Until a majority has the log, only the most advanced majority counts. */

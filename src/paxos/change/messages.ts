@@ -110,6 +110,8 @@ export interface Report {
   readonly member: string | null;
   readonly missing: Missing;
   readonly pointer: AcceptorSet | null;
+  /** After `inherit`: the acceptor had this page of decisions already, and lacks later ones. Absent before 0.7.0. */
+  readonly repeated?: true;
 }
 
 export type ChangeReply =

@@ -79,6 +79,8 @@ export type DriverResult =
 export interface Move<Task> {
   readonly task: Task;
   readonly ask?: readonly Ask[];
+  /** How long the host waits before it sends `ask`. */
+  readonly pauseMs?: number;
   readonly result?: DriverResult;
   readonly chosen?: AcceptorSet;
   /** A vote on replacing the chosen set has decided to keep it (M28). */

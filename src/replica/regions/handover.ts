@@ -5,9 +5,10 @@
  */
 import { limits } from "../../support/limits.ts";
 import { randomIdentity, type Random } from "../../support/random.ts";
-import { startCompletion, startHandover, startKeeping, stepDriver } from "../../paxos/change/driver.ts";
+import { positionOf, startCompletion, startHandover, startKeeping, stepDriver } from "../../paxos/change/driver.ts";
 import type { Driver, DriverCall, DriverStep, Place } from "../../paxos/change/driver.ts";
 import type { AbandonedPlan } from "../../paxos/change/messages.ts";
+import { BEFORE_DECISIONS, compareSubjects } from "../../paxos/change/pages.ts";
 import { isLater, type AcceptorSet } from "../../paxos/membership.ts";
 import type { AcceptorReply } from "../../paxos/messages.ts";
 import type { Calls, Step } from "../step.ts";
@@ -17,7 +18,11 @@ export class ReplicaHandover {
   readonly #place: Place;
   readonly #set: AcceptorSet;
   readonly #calls: Calls;
-  readonly #retries = new Retries();
+  #retries = new Retries();
+  /** The last decision that an attempt has reached. */
+  #position = BEFORE_DECISIONS;
+  /** The driver's next step, while its calls wait for the end of a pause. */
+  #paused: { readonly next: DriverStep; readonly until: number } | null = null;
   #driver: Driver | null = null;
   /** A set that an old acceptor has voted on replacing (M28). The next attempt first proposes to keep that set. */
   #doubt: AbandonedPlan | null = null;
@@ -56,6 +61,7 @@ export class ReplicaHandover {
   }
 
   drive(step: Step, random: Random): void {
+    this.#resume(step);
     if (!this.#isWanted || this.#driver !== null || !this.#retries.isDue(step)) return;
     this.#isWanted = false;
     const [place, doubt] = [this.#place, this.#doubt];
@@ -67,7 +73,19 @@ export class ReplicaHandover {
 
   /** @returns a later set, if the answer has shown one. */
   answered(step: Step, call: DriverCall, reply: AcceptorReply | null): AcceptorSet | null {
-    return this.#driver === null ? null : this.#take(step, stepDriver(this.#driver, call, reply));
+    if (this.#driver === null) return null;
+    const next = stepDriver(this.#driver, call, reply);
+    if (next.pauseMs === undefined) return this.#take(step, next);
+    this.#paused = { next, until: step.now + next.pauseMs };
+    return this.#take(step, { ...next, send: [] });
+  }
+
+  #resume(step: Step): void {
+    if (this.#paused === null) return;
+    const { next, until } = this.#paused;
+    if (step.now < until) return step.wakeBy(until);
+    this.#paused = null;
+    this.#take(step, next);
   }
 
   #take(step: Step, { state, send, chosen, opened, result }: DriverStep): AcceptorSet | null {
@@ -83,6 +101,11 @@ export class ReplicaHandover {
     this.#driver = result === null ? state : null;
     this.#isOpening &&= opened === null && result === null;
     if (result === null) return null;
+    // Only failures without progress add up. Otherwise a long handover would use up its retries.
+    if (compareSubjects(positionOf(state), this.#position) > 0) {
+      this.#position = positionOf(state);
+      this.#retries = new Retries();
+    }
     this.#retries.failed(step);
     this.#doubt = result.type === "stalled" ? (result.doubt ?? null) : null;
     this.#isDone ||= result.type === "done";

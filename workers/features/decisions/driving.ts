@@ -1,14 +1,15 @@
 /** Runs the driver, the state machine that replaces a set of acceptors (`src/paxos/change`), and makes its calls. */
 import { limits } from "../../../src/support/limits.ts";
 import { randomIdentity } from "../../../src/support/random.ts";
-import { startCompletion, startHandover, stepDriver } from "../../../src/paxos/change/driver.ts";
+import { pauseAfter } from "../../../src/support/timing/back-off.ts";
+import { positionOf, startCompletion, startHelping, stepDriver } from "../../../src/paxos/change/driver.ts";
 import type { DriverResult, DriverStep, Place } from "../../../src/paxos/change/driver.ts";
 import type { AbandonedPlan } from "../../../src/paxos/change/messages.ts";
 import type { AcceptorReply, AcceptorRequest } from "../../../src/paxos/messages.ts";
 import { decodeAcceptorReply, encodeAcceptorRequest } from "../../../src/wire/acceptor-codec.ts";
 import { objectName, withPlan } from "../../adapters/port.ts";
 import { listsOf } from "../../config.ts";
-import { isSpent, type RequestContext } from "../../context.ts";
+import { isSpent, pause, type RequestContext } from "../../context.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { tellReplicas } from "../regions/replicas.ts";
 
@@ -55,18 +56,35 @@ export async function drive(
 ): Promise<DriverResult> {
   const { promise, resolve, reject } = Promise.withResolvers<DriverResult>();
   let { state } = first;
-  const follow = (step: DriverStep): void => {
-    ({ state } = step);
-    const end = onStep(step) === false || isSpent(context) ? -Infinity : until;
+  const send = (step: DriverStep, end: number): void => {
     for (const call of step.send) {
       void callAcceptor(context, call.region, call.plan, call.request, end)
         .then((reply) => follow(stepDriver(state, call, reply)))
         .catch(reject);
     }
+  };
+  const follow = (step: DriverStep): void => {
+    ({ state } = step);
+    const end = onStep(step) === false || isSpent(context) ? -Infinity : until;
+    const pauseMs = Math.min(step.pauseMs ?? 0, end - context.now());
+    if (pauseMs > 0) pause(context, pauseMs).then(() => send(step, end), reject);
+    else send(step, end);
     if (step.result !== null) resolve(step.result);
   };
   follow(first);
   return promise;
+}
+
+/** Where this gateway's last attempt at a set's handover ended, and how many attempts in a row ended there before. */
+const lastAttempts = new WeakMap<KnownSet, { readonly position: string; readonly failures: number }>();
+
+/** M21: delays the next attempt if this one has come no further than the last. */
+function noteAttempt(context: RequestContext, set: KnownSet, position: string): void {
+  const last = lastAttempts.get(set);
+  const failures = last?.position === position ? last.failures + 1 : 0;
+  lastAttempts.set(set, { position, failures });
+  if (failures > 0)
+    set.healsUntil = context.now() + pauseAfter(failures - 1, limits.log.decisionMs, limits.regions.changeRetryMaxMs);
 }
 
 /**
@@ -77,9 +95,11 @@ export function heal(context: RequestContext, set: KnownSet, abandoned?: Abandon
   if ((set.current.epoch === 0 && abandoned === undefined) || context.now() < set.healsUntil) return;
   set.healsUntil = context.now() + limits.log.decisionMs;
   let calls = 0;
+  let position = "";
   // Gateways that learn of the set will call its replicas, so the replicas must know that they are members.
   if (abandoned === undefined) context.afterwards(tellReplicas(context, set.current));
-  const mayCall = ({ send, chosen }: DriverStep): boolean => {
+  const mayCall = ({ state, send, chosen }: DriverStep): boolean => {
+    position = positionOf(state);
     if (chosen !== null) context.afterwards(tellReplicas(context, chosen));
     calls += send.length;
     return calls <= limits.log.healingCalls;
@@ -87,7 +107,7 @@ export function heal(context: RequestContext, set: KnownSet, abandoned?: Abandon
   const place = placeOf(context);
   const first =
     abandoned === undefined
-      ? startHandover(place, set.current)
+      ? startHelping(place, set.current)
       : startCompletion(place, abandoned, randomIdentity(context.random));
-  context.afterwards(drive(context, first, set.healsUntil, mayCall));
+  context.afterwards(drive(context, first, set.healsUntil, mayCall).then(() => noteAttempt(context, set, position)));
 }
