@@ -154,7 +154,14 @@ const refusalMore = v.object({ vote: voteSchema });
 const identityMore = v.object({ changes: v.literal(true), groups: v.exactOptional(v.literal(true)) });
 const reportMore = v.object({ repeated: v.literal(true) });
 const inquiryMore = v.object({ holdMs: whole });
-const listMore = v.object({ bounds: v.object({ prefix: decisionSchema, rows: v.pipe(whole, v.minValue(1)) }) });
+const listMore = v.object({
+  bounds: v.object({
+    prefix: decisionSchema,
+    rows: v.pipe(whole, v.minValue(1)),
+    long: v.exactOptional(v.literal(true)),
+    partial: v.exactOptional(v.literal(true)),
+  }),
+});
 
 const packBallot = (b: Ballot) => [b.round, b.proposer, b.incarnation];
 const packVote = (vote: Vote) =>
@@ -199,7 +206,7 @@ export function encodeAcceptorRequest(request: AcceptorRequest): string {
   }
   const { body } = request;
   if (body.type === "steps") return encode({ ...request, body: { ...body, steps: body.steps.map(packFields) } });
-  if (body.type === "list") {
+  if (body.type === "list" || body.type === "seal") {
     const { bounds, ...released } = body;
     return withMore(encode({ ...request, body: released }), bounds === undefined ? {} : { bounds });
   }
@@ -212,7 +219,7 @@ export function decodeAcceptorRequest(message: unknown): Decoded<AcceptorRequest
   const request = decoded.body;
   if (request.type === "protocol" && request.body.type === "inquire")
     return { ...decoded, body: { ...request, ...moreIn(decoded, inquiryMore) } };
-  if (request.type !== "change" || request.body.type !== "list") return decoded;
+  if (request.type !== "change" || (request.body.type !== "list" && request.body.type !== "seal")) return decoded;
   return { ...decoded, body: { ...request, body: { ...request.body, ...moreIn(decoded, listMore) } } };
 }
 

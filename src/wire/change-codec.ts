@@ -22,6 +22,7 @@ const decision = v.pipe(
 const rowsOf = <Row extends v.GenericSchema>(row: Row) => v.pipe(v.array(row), v.maxLength(limits.log.messagePageRows));
 
 const row = v.strictObject({ subject: decision, promised: ballotSchema, vote: v.nullable(voteSchema) });
+const decisionRows = v.pipe(v.array(row), v.maxLength(limits.log.messagePageBytes / limits.decisions.ballotBytes));
 const logPart = { kind: v.literal("log"), after: slotSchema };
 const decisionsPart = { kind: v.literal("decisions"), after: decision };
 
@@ -39,7 +40,7 @@ const page = v.variant("kind", [
     promised: v.nullable(ballotSchema),
     votes: rowsOf(voteSchema),
   }),
-  v.strictObject({ ...decisionsPart, upTo: v.nullable(decision), rows: rowsOf(row) }),
+  v.strictObject({ ...decisionsPart, upTo: v.nullable(decision), rows: decisionRows }),
   v.strictObject({ kind: v.literal("decision"), row }),
 ]);
 

@@ -10,8 +10,7 @@ import { numberIn, textIn, type Sql, type SqlValue } from "../../src/support/sto
 /** An id above those of all clients' decisions. Only the row that chooses the next acceptors sorts after it (M1). */
 export const AFTER_DECISIONS = "decision0";
 
-/** About what a row takes for its two ballots. */
-const ballotBytes = 128;
+const { ballotBytes } = limits.decisions;
 /** Null for a row without a vote. */
 const rowBytes = `octet_length(id) + octet_length(value) + ${ballotBytes}`;
 

@@ -22,7 +22,8 @@ async function requestPage(session: BackupSession, wanted: Wanted, cursor: strin
   const first = replica === null ? {} : { replica, ...(withVotes && { votes: "true" }) };
   const query = new URLSearchParams(cursor === null ? first : { cursor }).toString();
   const path = query === "" ? "/backup" : `/backup?${query}`;
-  const page = await session.send<BackupPageJson>(namespace, { method: "GET", path }).catch(async (error: unknown) => {
+  const sent = session.sendAfterHandover<BackupPageJson>(namespace, { method: "GET", path });
+  const page = await sent.catch(async (error: unknown) => {
     // Version 0.3.0 refuses the parameter `votes`, so the request is repeated without it. A recovery in the same
     // deployment still keeps the votes, because it takes them directly from the surviving regions.
     if (!withVotes || !SynodError.is(error, "invalid-query")) throw error;

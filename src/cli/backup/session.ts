@@ -4,7 +4,9 @@ import type { Archive, BackupPlace } from "../../backup/archive.ts";
 import { SynodError } from "../../client/index.ts";
 import type { StoredBackupsJson } from "../../client/json-types.ts";
 import { backOff, type Request, type Transport } from "../../client/transport/transport.ts";
+import { limits } from "../../support/limits.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
+import { handoverPhrase } from "../../support/text/phrases.ts";
 import type { Invocation } from "../command.ts";
 import { explained, line, transportOf } from "../verbs/client.ts";
 import { CommandError, explain, UsageError } from "../../program/errors.ts";
@@ -40,6 +42,23 @@ export class BackupSession {
   async send<Json>(namespace: string, request: Omit<Request, "repeatable">): Promise<Json> {
     const repeatable = request.method === "GET" ? "reads" : "same-effect";
     return (await this.transport(namespace).send({ signal: this.signal, ...request, repeatable })).json as Json;
+  }
+
+  /** Like `send`, for a request that Synod may refuse until new acceptors have copied all decisions. */
+  async sendAfterHandover<Json>(namespace: string, request: Omit<Request, "repeatable">): Promise<Json> {
+    const began = performance.now();
+    for (let failures = 0; ; failures += 1) {
+      try {
+        return await this.send<Json>(namespace, { ...request, final: ["catching-up"] });
+      } catch (error) {
+        if (!SynodError.is(error, "catching-up")) throw error;
+        const isHandover = error.message.includes(handoverPhrase);
+        const waitMs = isHandover ? limits.backup.handoverWaitMs : this.transport(namespace).timeoutMs;
+        if (performance.now() > began + waitMs) throw error;
+        if (isHandover && failures === 0) this.note(`waiting for ${namespace}: ${error.message}`);
+        await pause(backOff(failures));
+      }
+    }
   }
 
   /** Like `send`, for a response that is a file. */

@@ -158,14 +158,15 @@ export function stepChange(
       const refusal = request.type === "discard" ? null : refusalOf(view, known, request.set);
       if (refusal !== null) return refusal;
       const pointing = pointed(known ?? placeholder(where), request.set);
-      if (request.type === "seal") return handOver(view, pointing, request.set, request.part);
+      if (request.type === "seal") return handOver(view, pointing, request.set, request.part, request.bounds);
       return request.type === "point" ? report(pointing) : discard(view, pointing);
     }
     case "inherit":
       return stored === null || memberOf(stored) !== request.set ? report(stored) : inherit(view, stored, request.page);
     case "list":
     case "load": {
-      const refusal = sealedBy(stored) ?? lacksDecisions(stored);
+      const mayLack = request.type === "list" && request.bounds?.partial === true;
+      const refusal = sealedBy(stored) ?? (mayLack ? null : lacksDecisions(stored));
       if (refusal !== null) return { identity: stored, persist: [], reply: refusal };
       if (memberOf(stored) !== request.set) return report(stored);
       if (request.type === "load") return load(view, stored, request);
@@ -227,7 +228,13 @@ const emptyPage = (part: Part): Page =>
       : { ...part, upTo: null, rows: [] };
 
 /** Returns a page of votes for the new set. M4: the page is read in the event that stores the seal, or later. */
-function handOver(view: ChangeView, stored: StoredIdentity, set: AcceptorSet, part: Part): ChangeOutcome {
+function handOver(
+  view: ChangeView,
+  stored: StoredIdentity,
+  set: AcceptorSet,
+  part: Part,
+  bounds?: PageBounds,
+): ChangeOutcome {
   // The object points to another history: a restart has replaced `set`, or another restart came first.
   if (stored.pointer?.lineage !== set.lineage) return report(stored);
   if (stored.discarded === true) return report(stored);
@@ -238,7 +245,7 @@ function handOver(view: ChangeView, stored: StoredIdentity, set: AcceptorSet, pa
   // M17: a restart takes the decisions that are left, and nothing of the log.
   if (set.restart !== null) return page(isSource && part.kind !== "log" ? pageOf(view, part) : emptyPage(part));
   if (!isSource) return report(stored);
-  return lacks === null ? page(pageOf(view, part)) : { identity: stored, persist: [], reply: lacks };
+  return lacks === null ? page(pageOf(view, part, bounds)) : { identity: stored, persist: [], reply: lacks };
 }
 
 function rowOf(view: AcceptorView, subject: Subject): DecisionRow {
@@ -246,9 +253,9 @@ function rowOf(view: AcceptorView, subject: Subject): DecisionRow {
   return { subject, promised: view.subjectState(subject).promised ?? lowestBallot, vote };
 }
 
-function pageOf(view: ChangeView, part: Part): Page {
+function pageOf(view: ChangeView, part: Part, bounds?: PageBounds): Page {
   if (part.kind === "decision") return { kind: "decision", row: rowOf(view, part.subject) };
-  if (part.kind === "decisions") return view.decisions(part.after);
+  if (part.kind === "decisions") return view.decisions(part.after, bounds);
   const { promised, floor } = view.subjectState(LOG);
   const from = nextSlot(slot(Math.max(part.after, floor)));
   const { votes, next } = view.votes(LOG, from, limits.log.messagePageRows, limits.log.messagePageBytes);

@@ -60,10 +60,14 @@ export interface LoadedDecision {
   readonly ballot?: Ballot;
 }
 
-/** Ends a page of decisions early. An acceptor before version 0.5.0 ignores this. */
+/** Says where a page of decisions ends. An acceptor before version 0.5.0 ignores this. */
 export interface PageBounds {
   readonly prefix: Subject;
   readonly rows: number;
+  /** The sender can decode more than `messagePageRows` rows. An acceptor before 0.7.0 ignores this and `partial`. */
+  readonly long?: true;
+  /** In a `list`: an acceptor that is still inheriting lists what it has, as the sender reads the old set too (P12). */
+  readonly partial?: true;
 }
 
 export type ChangeRequest =
@@ -88,9 +92,15 @@ export type ChangeRequest =
   | { readonly type: "point"; readonly set: AcceptorSet }
   /**
    * To the acceptors that `set` replaces: like `point`, and asks for a page (M4). `kept`: a vote on replacing `set` has
-   * decided to keep it (M28).
+   * decided to keep it (M28). `bounds`: only for a list, whose pages nobody inherits.
    */
-  | { readonly type: "seal"; readonly set: AcceptorSet; readonly part: Part; readonly kept?: true }
+  | {
+      readonly type: "seal";
+      readonly set: AcceptorSet;
+      readonly part: Part;
+      readonly kept?: true;
+      readonly bounds?: PageBounds;
+    }
   /**
    * Gives the new acceptors, whose set has the digest `set`, one page of the old acceptors' state. The sender has read
    * that page from a majority of the old acceptors with `seal`, and has kept the highest votes and promises (M5, M6).

@@ -26,11 +26,14 @@ export function compareSubjects(a: string, b: string): number {
 }
 
 /** How many of these values fit into one page. At least one does. */
-export function fitting(values: readonly (string | undefined)[]): number {
+export function fitting(
+  values: readonly (string | undefined)[],
+  mostRows: number = limits.log.messagePageRows,
+): number {
   let bytes = 0;
   const over = values.findIndex((value, at) => {
     bytes += value?.length ?? 0;
-    return at >= limits.log.messagePageRows || (at > 0 && bytes > limits.log.messagePageBytes);
+    return at >= mostRows || (at > 0 && bytes > limits.log.messagePageBytes);
   });
   return over < 0 ? values.length : over;
 }
@@ -62,7 +65,7 @@ const mergeRows = (a: DecisionRow, b: DecisionRow): DecisionRow => ({
   vote: higherVote(a.vote, b.vote),
 });
 
-export function mergeDecisions(after: Subject, pages: readonly DecisionsPage[]): DecisionsPage {
+export function mergeDecisions(after: Subject, pages: readonly DecisionsPage[], mostRows?: number): DecisionsPage {
   const [end = null] = pages.flatMap((page) => page.upTo ?? []).toSorted(compareSubjects);
   const bySubject = new Map<Subject, DecisionRow>();
   for (const row of pages.flatMap((page) => page.rows)) {
@@ -70,7 +73,8 @@ export function mergeDecisions(after: Subject, pages: readonly DecisionsPage[]):
       bySubject.set(row.subject, mergeRows(bySubject.get(row.subject) ?? row, row));
   }
   const all = [...bySubject.values()].toSorted((a, b) => compareSubjects(a.subject, b.subject));
-  const rows = all.slice(0, fitting(all.map((row) => row.vote?.value)));
+  const values = all.map((row) => row.vote?.value);
+  const rows = all.slice(0, fitting(values, mostRows));
   return { kind: "decisions", after, upTo: rows.length < all.length ? (rows.at(-1)?.subject ?? null) : end, rows };
 }
 

@@ -18,6 +18,8 @@ export const backupLimits = {
   openBackups: 4,
   /** How long a replica keeps the state of a backup without a request, in ms. */
   backupUnreadMs: 30_000,
+  /** How long the command waits for new acceptors to copy the decisions, in ms: enough for several millions. */
+  handoverWaitMs: 3_600_000,
   /** How often a backup is started before it fails. It starts over if its replica loses the backup's state. */
   backupAttempts: 3,
   /**

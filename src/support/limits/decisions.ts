@@ -8,6 +8,8 @@ export const decisionLimits = {
   groupReplyBytes: 1 * MiB,
   /** The values of other clients' proposals in one response of `POST /decisions`. */
   responseBytes: 2 * MiB,
+  /** About what a decision takes for its two ballots, in storage and in a page. */
+  ballotBytes: 128,
   /** A refused proposer starts a new ballot once no rival has started one for between once and twice this time. */
   rivalMs: 300,
   /** A gateway uses its cache for this long after a majority has confirmed the set. A recovery waits as long. */

@@ -21,7 +21,7 @@ import { writeAs } from "../../replica-client/writes.ts";
 import { doubtSet, knownSet, rememberedSet } from "../decisions/acceptors.ts";
 import { forceSuccessor } from "../decisions/change.ts";
 import { noteRestart, outlastCaches } from "../decisions/confirming.ts";
-import { decisionPage, loadDecisions } from "../decisions/transfer.ts";
+import { confirmInherited, loadDecisions } from "../decisions/transfer.ts";
 import { addNamespace, listNamespaces } from "../tokens/namespaces.ts";
 import { tellReplicas } from "../regions/replicas.ts";
 import { armAllCheckers } from "../services/checkers.ts";
@@ -85,8 +85,8 @@ export async function replaceLostAcceptors(
   upTo: number | null = null,
 ): Promise<{ readonly closed: boolean; readonly revision: number }> {
   const position = await read(context, { type: "linearizable" }, { type: "position" }, "position")
-    // Read decisions too: the log can work although the old acceptors were lost before new ones copied the decisions.
-    .then(async (found) => (found.result.isClosed ? found : decisionPage(context, null).then(() => found)))
+    // The log can work although the old acceptors were lost before new ones copied the decisions.
+    .then(async (found) => (found.result.isClosed ? found : confirmInherited(context).then(() => found)))
     .catch((error: unknown) => {
       if (error instanceof Problem) return null;
       throw error;

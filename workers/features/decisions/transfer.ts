@@ -1,21 +1,19 @@
 /** Reads pages of decisions (write-once values) for lists and backups, and writes them in a restore (SPEC M18, Y8). */
 import { limits } from "../../../src/support/limits.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
-import type { ChangeReply, ChangeRequest, DecisionsPage } from "../../../src/paxos/change/messages.ts";
-import { fitting, lackingIn, mergeDecisions, settledVote } from "../../../src/paxos/change/pages.ts";
+import type { ChangeRequest, DecisionsPage, PageBounds } from "../../../src/paxos/change/messages.ts";
+import { fitting, mergeDecisions, settledVote } from "../../../src/paxos/change/pages.ts";
 import type { Chosen } from "../../../src/paxos/learner.ts";
 import { isLater, majorityOf, setDigest, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import { decisionSubject, type AcceptorReply, type Subject } from "../../../src/paxos/messages.ts";
 import { encodeProposal, type Decided } from "../../../src/wire/decision-value.ts";
-import { pauseAfter } from "../../../src/support/timing/back-off.ts";
-import { pause, type RequestContext } from "../../context.ts";
-import { Problem } from "../../http/responses/problems.ts";
+import type { RequestContext } from "../../context.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
-import { doubtSet, knownSet, noteRefusal, requireUnused, setKnownIn, silentAcceptor } from "./acceptors.ts";
-import { affordableDecisions } from "./call-budget.ts";
+import { setKnownIn, silentAcceptor } from "./acceptors.ts";
+import { affordableDecisions, affordableHandovers } from "./call-budget.ts";
 import { decidedBy, decisionDeadline, inquireAll } from "./decide.ts";
 import { callAcceptor } from "./driving.ts";
-import { reportMissed } from "./missed.ts";
+import { askMajority, askMember, pagesIn, shortestPage, type Majority } from "./majority.ts";
 
 /** `value` is the text that acceptors store (`src/wire/decision-value.ts`). */
 export interface StoredDecision {
@@ -33,12 +31,13 @@ export interface DecisionPage {
   readonly next: string | null;
 }
 
-const pagesIn = (replies: readonly (ChangeReply | null)[]): readonly DecisionsPage[] =>
-  replies.flatMap((reply) => (reply?.type === "page" && reply.page.kind === "decisions" ? [reply.page] : []));
-
 /** One page of a backup. @param after the `next` of the previous page, or null. @throws {Problem} like `chosenPage`. */
-export async function decisionPage(context: RequestContext, after: string | null): Promise<DecisionPage> {
-  const { found, next } = await chosenPage(context, after ?? "", "", limits.log.messagePageRows);
+export async function decisionPage(
+  context: RequestContext,
+  after: string | null,
+  mostRows: number = limits.log.messagePageRows,
+): Promise<DecisionPage> {
+  const { found, next } = await chosenPage(context, after ?? "", "", mostRows);
   return { decisions: found.map(({ id, decided }) => ({ id, value: encodeProposal(decided.proposal) })), next };
 }
 
@@ -61,16 +60,24 @@ export async function chosenPage(
   prefix: string,
   mostRows: number,
 ): Promise<ChosenPage> {
-  const [first, bounds] = [decisionSubject(after), { prefix: decisionSubject(prefix), rows: mostRows }];
+  const first = decisionSubject(after);
+  const isLong = mostRows > limits.log.messagePageRows;
+  const bounds: PageBounds = { prefix: decisionSubject(prefix), rows: mostRows, ...(isLong && { long: true }) };
   const answer = await askMajority(context, "lookup", (set) => ({ type: "list", set, after: first, bounds }));
   if (answer === null) return { found: [], next: null, set: null };
-  const merged = mergeDecisions(first, pagesIn([...answer.replies.values()]));
-  const settled = settledIn(answer);
+  const pages = answer.majorities.flatMap(({ replies }) => pagesIn([...replies.values()]));
+  const merged = mergeDecisions(first, pages, isLong ? mostRows : undefined);
+  const settled = settledIn(answer.majorities);
   const voted = merged.rows.flatMap(({ subject, vote }) =>
     vote !== null && subject.startsWith(bounds.prefix) ? [subject] : [],
   );
   // The page ends before the first unsettled decision that does not fit into one group: a read and two phases.
-  const mostOpen = Math.min(limits.decisions.groupDecisions, affordableDecisions(context, answer.set, 3));
+  const mostInherited = answer.majorities.length > 1 ? affordableHandovers(context, answer.set) : Infinity;
+  const mostOpen = Math.min(
+    limits.decisions.groupDecisions,
+    mostInherited,
+    affordableDecisions(context, answer.set, 3),
+  );
   const beyond = voted.filter((subject) => !settled.has(subject))[mostOpen];
   const taken = voted.slice(0, Math.min(mostRows, beyond === undefined ? Infinity : voted.indexOf(beyond)));
   const open = taken.filter((subject) => !settled.has(subject)).map(idOf);
@@ -84,16 +91,18 @@ export async function chosenPage(
   return { found, next: last?.startsWith(bounds.prefix) === true ? idOf(last) : null, set: answer.set };
 }
 
-/** The decisions whose value the acceptors' pages show. */
-function settledIn({ set, replies }: MajorityAnswer): ReadonlyMap<Subject, Chosen> {
-  const all = [...replies].flatMap(([region, reply]) =>
-    pagesIn([reply]).flatMap((page) => page.rows.map((row) => ({ ...row, region }))),
-  );
+/** The decisions whose value the acceptors' pages show. The votes of two sets never count together. */
+function settledIn(majorities: readonly Majority[]): ReadonlyMap<Subject, Chosen> {
   const settled = new Map<Subject, Chosen>();
-  for (const [subject, rows] of Map.groupBy(all, (row) => row.subject)) {
-    const vote = settledVote(rows, majorityOf(set.members.length));
-    const acceptors = rows.filter((row) => row.vote?.value === vote?.value).map(({ region }) => region);
-    if (vote !== null) settled.set(subject, { ...vote, acceptors });
+  for (const { set, replies } of majorities) {
+    const all = [...replies].flatMap(([region, reply]) =>
+      pagesIn([reply]).flatMap((page) => page.rows.map((row) => ({ ...row, region }))),
+    );
+    for (const [subject, rows] of Map.groupBy(all, (row) => row.subject)) {
+      const vote = settledVote(rows, majorityOf(set.members.length));
+      const acceptors = rows.filter((row) => row.vote?.value === vote?.value).map(({ region }) => region);
+      if (vote !== null) settled.set(subject, { ...vote, acceptors });
+    }
   }
   return settled;
 }
@@ -106,7 +115,8 @@ export async function pageOf(
   after: Subject,
 ): Promise<DecisionsPage | null> {
   const body = { type: "list", set: setDigest(set.members), after } as const;
-  return pagesIn([await askMember(context, set, region, body, Infinity)])[0] ?? null;
+  const reply = await askMember(context, set, region, body, Infinity);
+  return reply === "inheriting" ? null : (pagesIn([reply])[0] ?? null);
 }
 
 /**
@@ -153,7 +163,7 @@ export async function loadDecisions(
     const page = next.slice(0, fitting(next.map(({ value }) => value)));
     const decisions = page.map(({ id, ...vote }) => ({ subject: decisionSubject(id), ...vote }));
     const answer = await askMajority(context, "initialize", (set) => ({ type: "load", set, decisions }));
-    const replies = [...(answer?.replies.values() ?? [])];
+    const replies = answer?.majorities.flatMap((majority) => [...majority.replies.values()]) ?? [];
     for (const subject of replies.flatMap((reply) => (reply.type === "loaded" ? reply.kept : [])))
       kept.add(idOf(subject));
     at += page.length;
@@ -166,86 +176,13 @@ export async function loadDecisions(
  * @throws {Problem} unless a majority of the acceptors works, or every region confirms that the namespace is unused.
  */
 export async function confirmEmpty(context: RequestContext): Promise<void> {
-  // Only the fact that acceptors reply matters, so ask for a page that begins after nearly every id.
-  const after = decisionSubject("\u{10FFFF}");
-  await askMajority(context, "lookup", (set) => ({ type: "list", set, after }));
+  await askMajority(context, "lookup", (set) => ({ type: "list", set, ...shortestPage }));
 }
 
-interface MajorityAnswer {
-  readonly set: KnownSet;
-  /** By region. */
-  readonly replies: ReadonlyMap<string, ChangeReply>;
-}
-
-/** @returns the replies of a majority of the acceptors, or null if the namespace was never written (F7). */
-async function askMajority(
-  context: RequestContext,
-  mode: "lookup" | "initialize",
-  requestFor: (digest: string) => ChangeRequest,
-): Promise<MajorityAnswer | null> {
-  const until = decisionDeadline(context);
-  for (let failures = 0; context.now() < until; failures += 1) {
-    const set = await knownSet(context, mode, until);
-    if (set === null) return requireUnused(context).then(() => null);
-    const replies = await askSet(context, set, requestFor(setDigest(set.members)), until);
-    if (replies !== null) return { set, replies };
-    if (!set.sealed) await pause(context, pauseAfter(failures, limits.log.backOffMinMs, until - context.now()));
-  }
-  doubtSet(context);
-  const detail = `no majority of the acceptors answered for their decisions within ${limits.log.decisionMs} ms`;
-  throw new Problem("no-quorum", detail, { outcome: mode === "lookup" ? "not-applied" : "unknown" });
-}
-
-async function askSet(
-  context: RequestContext,
-  set: KnownSet,
-  body: ChangeRequest,
-  until: number,
-): Promise<MajorityAnswer["replies"] | null> {
-  const { promise, resolve, reject } = Promise.withResolvers<MajorityAnswer["replies"] | null>();
-  const replies = new Map<string, ChangeReply>();
-  const hasMajority = (): boolean => replies.size >= majorityOf(set.members.length);
-  const calls = set.members.map(async ({ region }) => {
-    const reply = await askMember(context, set, region, body, until);
-    if (reply !== null) replies.set(region, reply);
-    if (hasMajority()) resolve(new Map(replies));
-    else if (set.sealed) resolve(null);
-  });
-  const ended = async (): Promise<void> =>
-    hasMajority() ? reportGaps(context, body, { set, replies }) : resolve(null);
-  // P5: the response leaves after a majority's replies, and the runtime may then cancel the remaining calls.
-  context.afterwards(Promise.all(calls).then(ended, reject));
-  return promise;
-}
-
-async function askMember(
-  context: RequestContext,
-  set: KnownSet,
-  region: string,
-  body: ChangeRequest,
-  until: number,
-): Promise<ChangeReply | null> {
-  const request = { type: "change", namespace: context.namespace, region, body } as const;
-  const reply = await callAcceptor(context, region, set.current.plan, request, until);
-  if (reply?.type !== "change") noteRefusal(context, set, reply);
-  else if (reply.body.type === "report") set.lost.add(region);
-  else return reply.body;
-  return null;
-}
-
-/** P10: reports the regions that have missed a part of a restore, or whose page lacks a vote of the majority. */
-async function reportGaps(context: RequestContext, body: ChangeRequest, answer: MajorityAnswer): Promise<void> {
-  const { set, replies } = answer;
-  const loaded = body.type === "load" ? body.decisions.map(({ subject }) => subject) : [];
-  // The next page begins where the first majority's pages end, even if a later reply ends sooner.
-  const pages = pagesIn([...replies.values()].slice(0, majorityOf(set.members.length)));
-  // An acceptor before 0.5.0 lists decisions beyond the prefix, where the pages of the others have ended.
-  const prefix = body.type === "list" ? (body.bounds?.prefix ?? "") : "";
-  const gapsIn = (page: DecisionsPage): readonly Subject[] =>
-    lackingIn(page, mergeDecisions(page.after, pages)).filter((subject) => subject.startsWith(prefix));
-  for (const { region } of set.members) {
-    const reply = replies.get(region) ?? null;
-    const subjects = reply === null ? loaded : pagesIn([reply]).flatMap(gapsIn);
-    await reportMissed(context, set, { region, subjects, wasSilent: reply === null });
-  }
+/**
+ * Sends an empty load, which an acceptor refuses while it is inheriting. A list would read the previous set instead.
+ * @throws {Problem} unless a majority of the acceptors has all decisions, or the namespace is unused.
+ */
+export async function confirmInherited(context: RequestContext): Promise<void> {
+  await askMajority(context, "lookup", (set) => ({ type: "load", set, decisions: [] }));
 }

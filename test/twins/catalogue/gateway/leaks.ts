@@ -11,8 +11,8 @@ export const leaks: readonly Twin[] = [
     rule: "Z26",
     wrong: "A list of decisions checks the permission for its prefix, and then ignores that prefix.",
     file: "workers/features/decisions/listing.ts",
-    find: "justBefore(prefix), prefix, rows",
-    replace: 'justBefore(""), "", rows',
+    find: "justBefore(prefix), prefix, mostRows",
+    replace: 'justBefore(""), "", mostRows',
     expected: /\[Z26\] the responses to listDecisions differ/,
   },
   {

@@ -49,7 +49,7 @@ const listRoute = route(
         json: named("DecisionPage", fields({ decisions: v.array(decisionSchema), cursor: cursorField })),
       },
     },
-    problems: [...codes, "invalid-cursor"],
+    problems: [...codes, "invalid-cursor", "catching-up"],
     example: {
       after: ["decide"],
       url: "/decisions?prefix=col",
