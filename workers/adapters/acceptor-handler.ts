@@ -96,6 +96,7 @@ export function acceptorStatusOf(storage: AcceptorStorage, region: string, dataC
     inheriting: !isComplete(storage.storedIdentity?.missing ?? nothingMissing),
     createdAt: storage.storedIdentity?.createdAt,
     behind: storage.backlog.behind(),
+    decisionsMark: storage.decisionsMark,
     counter: storage.counter,
     promised,
     floor,

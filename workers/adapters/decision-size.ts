@@ -19,15 +19,26 @@ export class DecisionSize {
   #bytes: number;
   /** The count covers the ids up to this one. */
   #upTo: string;
+  /** How many votes were stored. Versions before 0.7.0 drop this number, and it then starts again. */
+  #votes: number;
 
   /** @param stored the last value of `packed`, or null to start the count. */
   constructor(sql: Sql, stored: SqlValue) {
     this.#sql = sql;
-    [this.#bytes, this.#upTo] = typeof stored === "string" ? (JSON.parse(stored) as [number, string]) : [0, ""];
+    const [bytes = 0, upTo = "", votes = 0] =
+      typeof stored === "string" ? (JSON.parse(stored) as [number, string, number?]) : [];
+    this.#bytes = bytes;
+    this.#upTo = upTo;
+    this.#votes = votes;
   }
 
   get packed(): string {
-    return JSON.stringify([this.#bytes, this.#upTo]);
+    return JSON.stringify([this.#bytes, this.#upTo, this.#votes]);
+  }
+
+  /** A text that changes with every vote. The size shows the votes that an older version stored during a rollback. */
+  get mark(): string {
+    return `${this.#votes}/${this.#bytes}`;
   }
 
   /** Continues the count by one step if it is incomplete. @returns the size, or null if further steps are needed. */
@@ -48,6 +59,7 @@ export class DecisionSize {
 
   /** Must be called before the row gets this value. SQL compares the ids, because JavaScript sorts text differently. */
   noteVote(id: string, value: string): void {
+    this.#votes += 1;
     const query = `SELECT coalesce(${rowBytes}, 0) AS bytes FROM decisions WHERE id = ? AND id <= ?`;
     const [before] = this.#sql.all(query, id, this.#upTo);
     if (before !== undefined) this.#bytes += utf8(id + value).length + ballotBytes - numberIn(before, "bytes");

@@ -30,6 +30,8 @@ const acceptor = v.object({
   inheriting: v.optional(v.boolean()),
   /** The regions that this acceptor knows to have missed decisions. */
   behind: v.optional(v.array(v.string())),
+  /** Changes with every vote for a decision. Absent before 0.7.0. */
+  decisionsMark: v.optional(v.string()),
   createdAt: v.optional(v.number()),
   counter: v.number(),
   promised: v.nullable(v.object({ round: v.number(), proposer: v.string(), incarnation: v.string() })),

@@ -40,6 +40,12 @@ export const backupLimits = {
   cronRunMs: 900_000,
   /** A cron run also starts no further backup if less than this fraction of its allowed calls is left. */
   scheduledCallsShare: 0.5,
+  /**
+   * The pause after the second failure in a row of a namespace's scheduled backup, in ms. It doubles up to the maximum.
+   * An hourly trigger first leaves out one run, and a daily trigger never does.
+   */
+  failedBackupPauseMs: 1.5 * 3_600_000,
+  failedBackupPauseMaxMs: 12 * 3_600_000,
   /** The old backups of one namespace that one cron run deletes. */
   deletedBackupsPerRun: 24,
   /** `/status` warns if the last scheduled backup is older, in ms. A daily trigger stays below it. */

@@ -67,13 +67,16 @@ export async function firstPage(context: RequestContext, replica: string | null,
   return { ...linesOf(state, { region, id, ...ending }, page), ...(history !== undefined && { history }) };
 }
 
-/** @throws {Problem} `backup-gone` if the replica has lost the state, `invalid-cursor`, or like `read`. */
-export async function laterPage(context: RequestContext, cursor: string): Promise<Lines> {
+/**
+ * @param mostDecisions for a page of decisions. The default is small, because a request has little processor time.
+ * @throws {Problem} `backup-gone` if the replica has lost the state, `invalid-cursor`, or like `read`.
+ */
+export async function laterPage(context: RequestContext, cursor: string, mostDecisions?: number): Promise<Lines> {
   const bytes = bytesOfBase64(cursor);
   const parsed = v.safeParse(cursorSchema, parseJson((bytes === null ? null : textOf(bytes)) ?? ""));
   if (!parsed.success) throw new Problem("invalid-cursor", "the cursor is not that of a backup");
   const { state, next } = parsed.output;
-  if (next.type !== "rows") return decisionsAfter(context, state, next);
+  if (next.type !== "rows") return decisionsAfter(context, state, next, mostDecisions);
   const { page } = (await askOne(context, next.region, next.id, next.cursor)).result;
   // Y8: if the first request was delivered again, the replica now has a newer state under the same id.
   if (page?.slot !== state.slot || page.revision !== state.revision)
@@ -105,10 +108,11 @@ async function decisionsAfter(
   context: RequestContext,
   state: Cursor["state"],
   from: Exclude<Cursor["next"], { type: "rows" }>,
+  mostDecisions: number | undefined,
 ): Promise<Lines> {
   const { decisions, next } = await (from.type === "votes"
     ? votePage(context, from.region, from.after)
-    : decisionPage(context, from.after));
+    : decisionPage(context, from.after, mostDecisions));
   const lines = decisions.map(({ id, value, ballot }) => {
     const proposal = decodeProposal(value);
     assert(proposal !== null, "a gateway has written the value of a decision");

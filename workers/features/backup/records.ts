@@ -5,6 +5,7 @@
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { systemKey } from "../../../src/store/shared/key-space.ts";
 import { limits } from "../../../src/support/limits.ts";
+import { pauseAfter } from "../../../src/support/timing/back-off.ts";
 import type { RequestContext } from "../../context.ts";
 import { changeRecords, eachRecord, putRecord, readRecord, unchanged } from "../../replica-client/system.ts";
 
@@ -12,7 +13,14 @@ export interface BackupRecord {
   /** The last good backup. `time` is when the namespace was last known to have the state in that backup. */
   readonly last?: { readonly time: number; readonly revision: number; readonly by: "command" | "schedule" };
   /** The last scheduled attempt. `failure` is absent until the attempt ends, and null if it succeeded. */
-  readonly attempt?: { readonly time: number; readonly failure?: string | null };
+  readonly attempt?: {
+    readonly time: number;
+    readonly failure?: string | null;
+    /** How many attempts in a row had failed before this one. */
+    readonly earlierFailures?: number;
+  };
+  /** The name of the last scheduled backup, and the result of `decisionsMark` just before that backup began. */
+  readonly decisions?: { readonly backup: string; readonly mark: string | null };
   /**
    * When the namespace last had its turn: a scheduled attempt that came first in its cron run, or that ended within the
    * run's limits. The next run begins with the namespace whose turn is the oldest.
@@ -66,6 +74,20 @@ export function backupStatusOf({ last, attempt }: BackupRecord, now: number): Ba
     last: last === undefined ? null : { ...last, ageMs: Math.max(0, now - last.time) },
     failure: attempt === undefined || message === null || isSuperseded ? null : { time: attempt.time, message },
   };
+}
+
+/** How many scheduled attempts in a row have failed since the last good backup. */
+export const failuresOf = (record: BackupRecord, now: number): number =>
+  backupStatusOf(record, now).failure === null ? 0 : 1 + (record.attempt?.earlierFailures ?? 0);
+
+/** Y11: when the schedule may try the namespace again after repeated failures. Null if it may now. */
+export function pausedUntil(record: BackupRecord, now: number): number | null {
+  const failures = failuresOf(record, now);
+  // An attempt in the future had a wrong clock, which must not stop the backups.
+  if (failures < 2 || record.attempt === undefined || record.attempt.time > now) return null;
+  const { failedBackupPauseMs, failedBackupPauseMaxMs } = limits.backup;
+  const until = record.attempt.time + pauseAfter(failures - 2, failedBackupPauseMs, failedBackupPauseMaxMs);
+  return now < until ? until : null;
 }
 
 function failureOf({ time, failure }: NonNullable<BackupRecord["attempt"]>, now: number): string | null {

@@ -14,9 +14,10 @@ import { read } from "../../replica-client/reads.ts";
 import { inNamespace, listRecords } from "../../replica-client/system.ts";
 import { decisionPage } from "../decisions/transfer.ts";
 import { listDefault, listNamespaces } from "../tokens/namespaces.ts";
+import { decisionsMark } from "./decisions-mark.ts";
 import { historyOf } from "./history.ts";
 import { firstPage, laterPage } from "./pages.ts";
-import { backupRecords, noteBackup } from "./records.ts";
+import { backupRecords, failuresOf, noteBackup, pausedUntil, type BackupRecord } from "./records.ts";
 import { everyTokenEver } from "./restoring.ts";
 
 export interface ScheduledRun {
@@ -52,17 +53,21 @@ export async function backUpAll(
   const records = await backupRecords(context);
   const turnOf = (namespace: string): number =>
     records.get(namespace)?.turnAt ?? records.get(namespace)?.last?.time ?? 0;
-  const run: ScheduledRun = { written: [], unchanged: [], postponed: [], failed: [] };
-  for (const [place, namespace] of namespaces.toSorted((a, b) => turnOf(a) - turnOf(b)).entries()) {
+  const { due = [], paused = [] } = Object.groupBy(namespaces, (namespace) =>
+    pausedUntil(records.get(namespace) ?? {}, context.clock()) === null ? "due" : "paused",
+  );
+  const run: ScheduledRun = { written: [], unchanged: [], postponed: paused, failed: [] };
+  for (const [place, namespace] of due.toSorted((a, b) => turnOf(a) - turnOf(b)).entries()) {
     if (context.now() > until || context.callsLeft() < fewestCalls) {
       run.postponed.push(namespace);
       continue;
     }
     const [own, time] = [inNamespace(context, namespace), context.clock()];
+    const before = records.get(namespace) ?? {};
     try {
       // The least recently tried namespace goes first. Record the try now, or after a crash it would be first again.
       if (place === 0) await noteBackup(own, { turnAt: time });
-      run[await backUp(own, archive, time, keptMs)].push(namespace);
+      run[await backUp(own, archive, before, time, keptMs)].push(namespace);
     } catch (error) {
       const message = (error instanceof Error ? error.message : String(error)).slice(0, 500).toWellFormed();
       // If earlier namespaces helped to use up the subrequests, this one keeps its place in line and its last result.
@@ -70,8 +75,8 @@ export async function backUpAll(
       if (isPostponed) run.postponed.push(namespace);
       else run.failed.push({ namespace, message });
       const record = isPostponed
-        ? { attempt: records.get(namespace)?.attempt ?? { time, failure: null } }
-        : { attempt: { time, failure: message }, turnAt: time };
+        ? { attempt: before.attempt ?? { time, failure: null } }
+        : { attempt: { time, failure: message, earlierFailures: failuresOf(before, time) }, turnAt: time };
       // A failure to write the record is ignored, because `run` reports the outcome too.
       await noteBackup(own, record).catch(() => undefined);
     }
@@ -79,7 +84,13 @@ export async function backUpAll(
   return run;
 }
 
-async function backUp(context: RequestContext, archive: WritableArchive, time: number, keptMs: number) {
+async function backUp(
+  context: RequestContext,
+  archive: WritableArchive,
+  record: BackupRecord,
+  time: number,
+  keptMs: number,
+) {
   const { namespace } = context;
   const names = (await archive.names(namespace)).filter((name) => timeOfBackup(name) !== null).toSorted();
   const isOld = (name: string): boolean => (timeOfBackup(name) ?? time) < time - keptMs;
@@ -89,27 +100,30 @@ async function backUp(context: RequestContext, archive: WritableArchive, time: n
   const current =
     newest === undefined || isOld(newest)
       ? null
-      : await ifCurrent(context, archive, { namespace, name: newest }, old.length > 0);
-  const good = current ?? (await writeNew(context, archive, time));
+      : await ifCurrent(context, archive, { namespace, name: newest }, record, old.length > 0);
+  const mark = current === null ? await decisionsMark(context) : null;
+  const good = current ?? (await writeNew(context, archive, { time, earlierFailures: failuresOf(record, time) }));
   if (good === "empty") {
     if (newest !== undefined) throw new Error("the namespace has lost its data");
     await noteBackup(context, { attempt: { time, failure: null }, turnAt: time });
     return "unchanged";
   }
   const last = { time, revision: good.manifest.revision, by: "schedule" } as const;
-  await noteBackup(context, { last, attempt: { time, failure: null }, turnAt: time });
+  const marked = current === null ? { decisions: { backup: good.place.name, mark } } : {};
+  await noteBackup(context, { last, ...marked, attempt: { time, failure: null }, turnAt: time });
   for (const name of old) await archive.remove({ namespace, name });
   return current === null ? "written" : "unchanged";
 }
 
 /**
  * @param verifies whether to check the checksums of all the backup's files, too.
- * @returns the backup if it is intact and up to date. Decisions are write-once values, so comparing counts is enough.
+ * @returns the backup if it is intact and up to date.
  */
 async function ifCurrent(
   context: RequestContext,
   archive: WritableArchive,
   place: BackupPlace,
+  record: BackupRecord,
   verifies: boolean,
 ): Promise<WrittenBackup | null> {
   try {
@@ -122,7 +136,7 @@ async function ifCurrent(
     );
     if (manifest?.slot !== result.slot || manifest.revision !== revision || result.isClosed) return null;
     if (manifest.history !== (await historyOf(context, headers["synod-region"]))) return null;
-    if ((manifest.counts["decision"] ?? 0) !== (await countDecisions(context))) return null;
+    if (!(await hasAllDecisions(context, { place, manifest }, record))) return null;
     if (verifies) await verifyChecksums(archive, place);
     return { place, manifest };
   } catch (error) {
@@ -131,35 +145,63 @@ async function ifCurrent(
   }
 }
 
-async function countDecisions(context: RequestContext): Promise<number> {
-  let page = await decisionPage(context, null);
-  let count = page.decisions.length;
-  for (; page.next !== null; count += page.decisions.length) page = await decisionPage(context, page.next);
-  return count;
+/** Reads at most one short page. @returns false also if the answer is unknown. */
+async function hasAllDecisions(
+  context: RequestContext,
+  { place, manifest }: WrittenBackup,
+  { decisions }: BackupRecord,
+): Promise<boolean> {
+  const mark = decisions?.backup === place.name ? decisions.mark : null;
+  if (mark !== null && mark === (await decisionsMark(context))) return true;
+  // Few decisions are counted, so that an outage of one region does not cause a backup of every idle namespace.
+  const saved = manifest.counts["decision"] ?? 0;
+  if (saved > limits.log.messagePageRows) return false;
+  const page = await decisionPage(context, null);
+  return page.next === null && page.decisions.length === saved;
 }
 
 async function writeNew(
   context: RequestContext,
   archive: WritableArchive,
-  time: number,
+  attempt: NonNullable<BackupRecord["attempt"]>,
 ): Promise<WrittenBackup | "empty"> {
   // Record the start of the attempt, so that `/status` shows a failure if the platform ends this run.
-  await noteBackup(context, { attempt: { time } });
-  const source: BackupSource = { namespace: context.namespace, replica: null, page: async (at) => pageOf(context, at) };
-  const written = await writeBackup(source, archive);
+  await noteBackup(context, { attempt });
+  const written = await writeBackup(sourceOf(context), archive);
   if (written === "gone")
     throw new Error(`the replica lost the state of the backup ${limits.backup.backupAttempts} times`);
   return written;
 }
 
-async function pageOf(context: RequestContext, cursor: string | null): ReturnType<BackupSource["page"]> {
+/**
+ * Each page of decisions may be twice as long as the last one, until its bytes end it. An older acceptor or many open
+ * proposals end a page early, and the other acceptors would read the rest of a long page in vain.
+ */
+function sourceOf(context: RequestContext): BackupSource {
+  let lastLines = 0;
+  const page: BackupSource["page"] = async (cursor) => {
+    const fetched = await pageOf(context, cursor, Math.max(limits.log.messagePageRows, 2 * lastLines));
+    lastLines = fetched === "gone" ? 0 : fetched.lines.length;
+    return fetched;
+  };
+  return { namespace: context.namespace, replica: null, page };
+}
+
+async function pageOf(
+  context: RequestContext,
+  cursor: string | null,
+  mostDecisions: number,
+): ReturnType<BackupSource["page"]> {
   for (let attempt = 1; ; attempt += 1) {
     if (context.callsLeft() < limits.gateway.reservedCalls)
       throw new Error("the run has used its calls: raise SYNOD_SUBREQUESTS");
+    // A long page may have been too slow for a call, so a retry asks for a short one.
+    const rows = attempt === 1 ? mostDecisions : limits.log.messagePageRows;
     try {
-      return await (cursor === null ? firstPage(context, null) : laterPage(context, cursor));
+      return await (cursor === null ? firstPage(context, null) : laterPage(context, cursor, rows));
     } catch (error) {
       if (!(error instanceof Problem) || (cursor === null && attempt === limits.backup.backupAttempts)) throw error;
+      if (error.code === "catching-up" && attempt === limits.backup.backupAttempts) throw error;
       // After "gone", `writeBackup` starts again from the first page, possibly at another replica.
       if (error.code === "backup-gone" || attempt === limits.backup.backupAttempts) return "gone";
       await pause(context, attempt * limits.log.askAgainMs);
