@@ -12,6 +12,7 @@ import { limits } from "../../support/limits.ts";
 import { counted, showProgress } from "../progress.ts";
 import { asDamaged, type Backup } from "./choose.ts";
 import { contentsOf, jsonOfBackup } from "./inspect.ts";
+import { offerDecisions } from "./offered-decisions.ts";
 import { labelOf, type BackupSession } from "./session.ts";
 
 export interface Restore {
@@ -126,29 +127,16 @@ async function sendDecisions(
   session: BackupSession,
   { decisions, target, onKept }: Restore,
 ): Promise<readonly string[]> {
-  const [sent, kept] = [new Set<string>(), new Set<string>()];
-  const owners = new Map<string, string>();
-  const isNew = (line: string, { history }: Manifest): boolean => {
-    const decision = JSON.parse(line) as { readonly id: string };
-    // Y6: two histories can have different values. The latest one counts, even if it has only a vote.
-    if (history !== undefined && !owners.has(decision.id)) owners.set(decision.id, history);
-    if (history !== undefined && owners.get(decision.id) !== history) return false;
-    // A line with a `ballot` is not a chosen value, but a surviving region's Paxos vote. It is always sent, because the
-    // server prefers a chosen value to such a vote (M18).
-    return "ballot" in decision || sent.size < sent.add(decision.id).size;
-  };
+  const kept: string[] = [];
   // The timeout is extended: the server needs up to three consecutive messages to store one request's decisions.
   const waitMs = 2 * limits.log.decisionMs;
   const timeoutMs = session.transport(target).timeoutMs + waitMs;
-  for (const { archive, place, manifest } of decisions.map(decisionParts)) {
-    for await (const { type, lines } of pagesOf(archive, place, manifest)) {
-      const body = type === "decision" ? lines.filter((line) => isNew(line, manifest)).join("\n") : "";
-      if (body === "") continue;
-      showProgress(`restoring ${target}: the decisions of ${labelOf(place)}`);
-      const request = { method: "POST", path: "/restore/decisions", headers, body, waitMs, timeoutMs } as const;
-      for (const id of (await session.send<{ readonly kept: readonly string[] }>(target, request)).kept) kept.add(id);
-    }
-  }
-  if (kept.size > 0) onKept?.(describeKept([...kept]));
-  return [...kept];
+  await offerDecisions(decisions.map(decisionParts), async (lines, { place }) => {
+    showProgress(`restoring ${target}: the decisions of ${labelOf(place)}`);
+    const body = lines.join("\n");
+    const request = { method: "POST", path: "/restore/decisions", headers, body, waitMs, timeoutMs } as const;
+    kept.push(...(await session.sendAfterHandover<{ readonly kept: readonly string[] }>(target, request)).kept);
+  });
+  if (kept.length > 0) onKept?.(describeKept(kept));
+  return kept;
 }

@@ -5,10 +5,13 @@ import { pagesOf } from "../../../backup/read.ts";
 import { SynodError } from "../../../client/index.ts";
 import type { KeyPageJson } from "../../../client/json-types.ts";
 import { readPages } from "../../../client/transport/reads.ts";
+import { compareText } from "../../../support/storage/sql.ts";
 import { systemNamespace } from "../../../support/names/system-namespace.ts";
 import { showProgress } from "../../progress.ts";
 import type { Backup } from "../choose.ts";
+import { decisionPages } from "../offered-decisions.ts";
 import { presentPages } from "../saving.ts";
+import { decisionParts } from "../sending.ts";
 import { labelOf, type BackupSession } from "../session.ts";
 
 /**
@@ -50,15 +53,14 @@ export async function lackedKinds(session: BackupSession, backup: Backup): Promi
   for await (const { lines } of pagesOf(archive, place, manifest)) {
     for (const line of lines.map((text) => JSON.parse(text) as Line)) {
       const kind = kindOf(line, place.namespace);
-      if (kind === null) continue;
+      if (kind === null || line.type === "decision") continue;
       const digest = digestOf(line);
       lacked.set(digest, kind);
       if (line.type === "key") savedKeys.push(digest);
     }
   }
-  for await (const { lines } of presentPages(session, { namespace: place.namespace, replica: null }))
-    for (const line of lines) lacked.delete(digestOf(line));
-  if (lacked.size === 0) return new Set();
+  const lackedDecisions = await compareDecisions(session, backup, (line) => lacked.delete(digestOf(line)));
+  if (lacked.size === 0) return lackedDecisions;
   const [transport, query] = [session.transport(place.namespace), { revision: manifest.revision, limit: 1_000 }];
   try {
     for await (const { keys } of readPages<KeyPageJson>(transport, "/kv", { signal: session.signal }, query))
@@ -68,5 +70,37 @@ export async function lackedKinds(session: BackupSession, backup: Backup): Promi
     // The revision may be compacted, or the API token may not read the keys.
     if (!SynodError.is(error) || error.retryable) throw error;
   }
-  return new Set(lacked.values());
+  return new Set([...lacked.values(), ...lackedDecisions]);
+}
+
+async function* savedDecisions(backup: Backup): AsyncGenerator<Line & { readonly type: "decision" }, void> {
+  for await (const lines of decisionPages(decisionParts(backup)))
+    for (const line of lines) yield JSON.parse(line) as Line & { readonly type: "decision" };
+}
+
+/**
+ * The kinds of the backup's decisions that the namespace lacks. Both have them in the order of their ids, so none stays
+ * in memory. @param onOther gets each other line of the namespace.
+ */
+async function compareDecisions(
+  session: BackupSession,
+  backup: Backup,
+  onOther: (line: Item) => unknown,
+): Promise<ReadonlySet<DataKind>> {
+  const { namespace } = backup.place;
+  const kinds = new Set<DataKind | null>();
+  const saved = savedDecisions(backup);
+  let head = await saved.next();
+  for await (const { lines } of presentPages(session, { namespace, replica: null })) {
+    for (const line of lines as readonly Item[]) {
+      if (line.type !== "decision") {
+        onOther(line);
+        continue;
+      }
+      for (; head.done !== true && compareText(head.value.id, line.id ?? "") <= 0; head = await saved.next())
+        if (digestOf(head.value) !== digestOf(line)) kinds.add(kindOf(head.value, namespace));
+    }
+  }
+  for (; head.done !== true; head = await saved.next()) kinds.add(kindOf(head.value, namespace));
+  return new Set([...kinds].filter((kind) => kind !== null));
 }
