@@ -77,6 +77,9 @@ export class BacklogWorker {
   async #try(backlog: Backlog): Promise<void> {
     const progress = await this.#step(backlog).catch((error: unknown) => {
       if (error instanceof Problem) return null;
+      // An unexpected error counts too. Otherwise each request would cause another try within a second.
+      this.#executor.storage.backlog.update({ ...backlog, failures: backlog.failures + 1 });
+      this.#triedAt = this.#platform.now();
       throw error;
     });
     const next = progress === null ? { ...backlog, failures: backlog.failures + 1 } : { ...progress, failures: 0 };

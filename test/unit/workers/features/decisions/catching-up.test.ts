@@ -3,6 +3,8 @@ import { expect, it } from "vitest";
 import { decisionSubject } from "../../../../../src/paxos/messages.ts";
 import { BacklogStorage } from "../../../../../workers/adapters/backlog-storage.ts";
 import { decisionPage, loadDecisions } from "../../../../../workers/features/decisions/transfer.ts";
+import { AcceptorExecutor } from "../../../../../workers/objects/acceptor-executor.ts";
+import { BacklogWorker } from "../../../../../workers/objects/backlog-worker.ts";
 import { NodeSql } from "../../../../support/node-sql.ts";
 import { first, five, initialized, isOfType, type Deployment, type Gateway } from "../regions/deployment.ts";
 import { decideEach, idsOf, votesIn, warmed } from "./observing.ts";
@@ -168,4 +170,22 @@ it("[P10] a try does not delete a report that was repeated after the try began",
   backlog.add({ region: "weur", subjects: [b], wasSilent: true }, 2);
   backlog.remove("weur", [a, b], 1);
   expect(backlog.missedBy("weur")).toEqual([b]);
+});
+
+it("[P10] tries that end with an unexpected error pause longer too", async () => {
+  const { deployment, gateway } = await missing(["d"]);
+  const alarms: number[] = [];
+  const platform = {
+    sql: deployment.acceptorSql("wnam"),
+    random: gateway.context.random,
+    object: "n/wnam",
+    now: () => 0,
+    transaction: <Result>(work: () => Result): Result => work(),
+    setAlarm: (at: number) => void alarms.push(at),
+    contextOf: () => expect.fail("misconfigured"),
+  };
+  const worker = new BacklogWorker(platform, new AcceptorExecutor(platform));
+  for (let tries = 0; tries < 4; tries += 1) await expect(worker.alarm()).rejects.toThrow("misconfigured");
+  worker.resume();
+  expect(alarms).toEqual([8_000]);
 });
