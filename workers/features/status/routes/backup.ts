@@ -4,7 +4,7 @@ import { limits } from "../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../context.ts";
 import { about, fields, integer, named, timestamp } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
-import { backupRecord, type BackupRecord, type BackupStatus } from "../../backup/records.ts";
+import { backupRecord, failuresOf, pausedUntil, type BackupRecord, type BackupStatus } from "../../backup/records.ts";
 import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
 const last = fields({ time: timestamp, ageMs: integer, revision: integer, by: v.picklist(["command", "schedule"]) });
@@ -46,6 +46,15 @@ export function triggerWarnings(record: BackupRecord | null, now: number): reado
   const time = new Date(record.attempt.time).toISOString();
   return [
     `the backup schedule last ran at ${time}: check the cron trigger, or remove the binding BACKUPS to end the schedule`,
+  ];
+}
+
+export function pauseWarnings(record: BackupRecord | null, now: number): readonly string[] {
+  const until = record === null ? null : pausedUntil(record, now);
+  if (record === null || until === null) return [];
+  const failed = `the ${warningPhrases.backup} has failed ${failuresOf(record, now)} times in a row`;
+  return [
+    `${failed}, and pauses until ${new Date(until).toISOString()}. \`synod backup DIR\` saves the data now, and ends the pause`,
   ];
 }
 

@@ -16,7 +16,7 @@ import { readClock, replicaLocation, checkerStatus, type AcceptorStatus } from "
 import type { ReplicaStatus } from "../../../../src/replica/messages.ts";
 import { version } from "../../../../src/support/version.ts";
 import { rowWarnings, detailsToJson } from "./rows.ts";
-import { backupWarnings, lastBackup, triggerWarnings } from "./backup.ts";
+import { backupWarnings, lastBackup, pauseWarnings, triggerWarnings } from "./backup.ts";
 import { leadsOf } from "./clocks.ts";
 import { accountWarnings, freePlanWarnings, fullDiskWarnings } from "./plan-limits.ts";
 import { namespaceStatusSchema, statusExample, type StatusJson } from "./schema.ts";
@@ -152,6 +152,7 @@ export async function namespaceStatus(
       ...leads.warnings,
       ...checkers.flatMap(checkerWarnings),
       ...backupWarnings(backup, replicas),
+      ...pauseWarnings(record, context.clock()),
       ...(env.BACKUPS === undefined ? [] : triggerWarnings(record, context.clock())),
     ],
     counters: context.memory.counters,
