@@ -16,6 +16,7 @@ runMenu("bench", {
   growth: entry("bench/growth.ts", "how latency and size grow with keys, values, watchers and the log"),
   fleet: entry("bench/fleet.ts", "10,000 service instances, in virtual time"),
   backup: entry("bench/backup.ts", "backup and restore of a million keys, beside etcd"),
+  decisions: entry("--max-old-space-size=128 bench/decisions.ts", "a scheduled backup and a move of many decisions"),
   limits: entry("--max-old-space-size=96 bench/limits.ts", "the processor time of requests at their limits"),
   memory: entry("bench/memory.ts", "the memory of a store with a million keys"),
   publish: entry("bench/publish.ts", "runs what the manual shows, and writes its tables and charts"),

@@ -1,0 +1,100 @@
+/** Scheduled backups and restores of decisions that fill many pages. Times are virtual. */
+import { expect, it } from "vitest";
+import { finishedManifest } from "../../../src/backup/read.ts";
+import { idAt, MemoryArchive, runSchedule, withDecisions } from "../workers/features/decisions/many.ts";
+import { isOfType, type Deployment } from "../workers/features/regions/deployment.ts";
+import { setUp } from "./operator.ts";
+
+const listsIn = ({ calls }: Deployment): number =>
+  calls.splice(0).filter((call) => call.port === "acceptor" && call.to.region === "enam" && isOfType(call, "list"))
+    .length;
+
+async function savedDecisions(archive: MemoryArchive): Promise<number | undefined> {
+  const name = (await archive.names()).at(-1) ?? "";
+  return (await finishedManifest(archive, { namespace: "n", name })).counts["decision"];
+}
+
+it("[Y11] a run lists the decisions once in long pages, and not at all if none is new", { tags: "long" }, async () => {
+  const deployment = await withDecisions(7_000);
+  const archive = new MemoryArchive();
+  await runSchedule(deployment, archive);
+  expect(listsIn(deployment)).toBe(4);
+  deployment.restart("enam");
+  expect((await runSchedule(deployment, archive)).unchanged).toEqual(["n"]);
+  expect(listsIn(deployment)).toBe(0);
+  await deployment.gateway("enam").must("PUT /decisions/new", "x");
+  await runSchedule(deployment, archive);
+  expect(listsIn(deployment)).toBe(4);
+  expect(await savedDecisions(archive)).toBe(7_001);
+});
+
+it("[Y11] a run notices a new decision while a region is down", { tags: "long" }, async () => {
+  const deployment = await withDecisions(600);
+  const archive = new MemoryArchive();
+  await runSchedule(deployment, archive);
+  deployment.down.add("weur");
+  await runSchedule(deployment, archive);
+  await deployment.gateway("enam").must("PUT /decisions/new", "x");
+  await runSchedule(deployment, archive);
+  expect(await savedDecisions(archive)).toBe(601);
+});
+
+it.for(["wnam", "weur"])(
+  "[P10] the short pages of an older acceptor in %s show no gaps",
+  { tags: "long" },
+  async (region) => {
+    const deployment = await withDecisions(2_000);
+    const archive = new MemoryArchive();
+    deployment.outdated.add(region);
+    deployment.fate = ({ to }) => (to.region === "weur" ? 10 : 0);
+    await runSchedule(deployment, archive);
+    expect(await savedDecisions(archive)).toBe(2_000);
+    expect(deployment.calls.filter((call) => isOfType(call, "missed"))).toEqual([]);
+  },
+);
+
+it("[P10] a long page reports more gaps than one report holds", { tags: "long" }, async () => {
+  const deployment = await withDecisions(1_200);
+  const lagging = deployment.acceptorSql("weur");
+  lagging.all("DELETE FROM decisions WHERE id > ?", `decision/${idAt(600)}`);
+  deployment.fate = ({ to }) => (to.region === "weur" ? 10 : 0);
+  await runSchedule(deployment, new MemoryArchive());
+  await deployment.pass(60_000);
+  expect(lagging.all("SELECT id FROM decisions WHERE value IS NOT NULL")).toHaveLength(1_200);
+});
+
+it(
+  "[Y11] a failing backup is tried ever less often, with a warning, until one succeeds",
+  { tags: "long" },
+  async () => {
+    const deployment = await withDecisions(2);
+    const full = new MemoryArchive();
+    full.write = async () => Promise.reject(new Error("the bucket is full"));
+    const tried: number[] = [];
+    for (let hour = 0; hour < 14; hour += 1) {
+      if ((await runSchedule(deployment, full)).failed.length > 0) tried.push(hour);
+      await deployment.pass(3_600_000);
+    }
+    expect(tried).toEqual([0, 1, 3, 6, 12]);
+    const gateway = deployment.gateway("wnam");
+    for (const path of ["/status", "/attention"])
+      expect((await gateway.must(`GET ${path}`)).text).toContain("has failed 5 times in a row, and pauses until");
+    for (let hour = 14; hour < 24; hour += 1) await deployment.pass(3_600_000);
+    expect((await runSchedule(deployment, new MemoryArchive())).written).toEqual(["n"]);
+    expect((await gateway.must("GET /status")).text).not.toContain("scheduled backup");
+  },
+);
+
+it("synod backup waits for a handover that its acceptors cannot list", { tags: "long" }, async () => {
+  const { deployment, gateway, http, run } = setUp();
+  await http("PUT n/kv/k", "v");
+  await http("PUT n/decisions/d", "x");
+  deployment.fate = (call) => (isOfType(call, "inherit") && call.message.includes('"kind":"decisions"') ? "lost" : 0);
+  const regions = ["wnam", "enam", "apac"];
+  while ((await gateway.must("POST /regions", { regions, epoch: 0, id: "operator" })).json["state"] === "loading");
+  for (const region of regions) deployment.outdated.add(region);
+  deployment.after(10_000, () => (deployment.fate = () => 0));
+  const { code, text } = await run("backup b --namespace n --no-tokens");
+  expect(code, text).toBe(0);
+  expect(text).toMatch(/waiting for n: .*still copying.*1 decision/s);
+});

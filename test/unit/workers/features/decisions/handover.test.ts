@@ -1,0 +1,86 @@
+/** Lists, copies and retries while new acceptors inherit many decisions. Times are virtual. */
+import { expect, it, onTestFinished } from "vitest";
+import { lower } from "../../../../support/lower-limits.ts";
+import { elsewhere, isOfType, load, type Call, type Deployment } from "../regions/deployment.ts";
+import { idAt, moveWhileListing, withDecisions } from "./many.ts";
+
+const isCopy = (call: Call): boolean => isOfType(call, "inherit") && call.message.includes('"kind":"decisions"');
+
+async function withPages(pages: number): Promise<Deployment> {
+  onTestFinished(lower({ messagePageRows: 4 }));
+  return withDecisions(4 * pages);
+}
+
+/** Changes the regions until the new set is chosen. The operator then leaves. */
+async function beginChange(deployment: Deployment): Promise<void> {
+  const request = { regions: elsewhere, epoch: 0, id: "operator" };
+  const gateway = deployment.gateway("wnam");
+  while ((await gateway.must("POST /regions", request)).json["state"] === "loading");
+}
+
+/** The new set has the log, and no page of decisions arrives. */
+async function stuck(): Promise<Deployment> {
+  const deployment = await withDecisions(3);
+  deployment.fate = (call) => (isCopy(call) ? "lost" : 0);
+  await beginChange(deployment);
+  return deployment;
+}
+
+it("[M21] [P12] each page is copied about once, and lists work meanwhile", { tags: "long" }, async () => {
+  const { lists, failed, copiesPerPage } = await moveWhileListing(await withPages(150), 600, elsewhere);
+  expect(copiesPerPage).toBeLessThan(1.2);
+  expect(lists.length).toBeGreaterThan(20);
+  expect(failed).toEqual([]);
+});
+
+it(
+  "[M21] the replicas finish a handover that fails more often than they retry in a row",
+  { tags: "long" },
+  async () => {
+    const deployment = await withPages(150);
+    const pagesOf = new Map<string, number>();
+    // Each replica loses every second page, at all three acceptors.
+    deployment.fate = (call) => {
+      if (!isCopy(call)) return 0;
+      const way = `${call.by} ${call.from} ${call.to.region}`;
+      const pages = (pagesOf.get(way) ?? 0) + 1;
+      pagesOf.set(way, pages);
+      return call.by === "gateway" || pages % 2 === 0 ? "lost" : 0;
+    };
+    await beginChange(deployment);
+    await deployment.pass(600_000);
+    expect(deployment.acceptorSql("weur").all("SELECT id FROM decisions WHERE id LIKE 'decision/%'")).toHaveLength(0);
+  },
+);
+
+it("[P12] a list has the decisions of both sets, also while one region of each is down", async () => {
+  const deployment = await stuck();
+  const gateway = deployment.gateway("enam");
+  await gateway.must("PUT /decisions/new", "x");
+  deployment.down.add("weur").add("oc");
+  const { json } = await gateway.must("GET /decisions");
+  expect(json["decisions"]).toMatchObject([idAt(0), idAt(1), idAt(2), "new"].map((id) => ({ id })));
+});
+
+it("[P12] a list says why it cannot work during a handover", async () => {
+  const deployment = await stuck();
+  const gateway = deployment.gateway("enam");
+  for (const region of elsewhere) deployment.outdated.add(region);
+  expect((await gateway.send("GET /decisions")).json).toMatchObject({ code: "catching-up", retryable: true });
+  deployment.down.add("weur").add("wnam");
+  const { json } = await gateway.send("GET /decisions");
+  expect(json["code"]).toBe("no-quorum");
+  expect(json["detail"]).toContain("from before the change of regions");
+});
+
+it("[M21] a busy gateway tries a stuck handover ever less often, and the console warns", { tags: "long" }, async () => {
+  const deployment = await stuck();
+  const gateway = deployment.gateway("enam");
+  const stop = load(deployment, async () => gateway.start("GET /decisions"), 2_000);
+  await deployment.pass(120_000);
+  const calls = await deployment.callsOf(async () => deployment.pass(120_000));
+  await stop();
+  const tries = calls.filter((call) => isCopy(call) && call.by === "gateway" && call.to.region === "oc");
+  expect(tries.length).toBeOneOf([1, 2]);
+  expect((await gateway.must("GET /attention")).text).toContain("have not inherited all votes");
+});
