@@ -12,6 +12,7 @@ import { isAscii } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { numberIn, textIn, type Sql, type SqlRow } from "../../support/storage/sql.ts";
 import type { Command, Outcome, Refusal } from "../shared/command.ts";
+import type { LocalNotes } from "../engine/meta/local-notes.ts";
 import type { BeforeChange } from "./earlier-rows.ts";
 import { decodeOutcome, encodeOutcome, isSmallOutcome, packOutcome, readOutcome } from "../commands/outcome-codec.ts";
 import { isName } from "../shared/stored-names.ts";
@@ -72,13 +73,17 @@ export class Outcomes {
   /** A cache that saves lookups: for the first two characters of an id (`formOf`), whether any such id has a row. */
   readonly #forms = new Map<string, boolean>();
 
-  constructor(sql: Sql, limits: StoreLimits, exists: boolean, beforeChange: BeforeChange) {
+  constructor(sql: Sql, limits: StoreLimits, exists: boolean, notes: LocalNotes, beforeChange: BeforeChange) {
     this.#sql = sql;
     this.#beforeChange = beforeChange;
     this.#limits = limits;
-    this.#sweeper = new Sweeper(sql, "stored_outcomes", "deadline", limits.clearedOutcomesPerApply, (id) =>
-      beforeChange("outcome", id),
-    );
+    this.#sweeper = new Sweeper(sql, notes, {
+      name: "stored_outcomes",
+      expiry: "deadline",
+      note: "swept-outcomes",
+      limit: limits.clearedOutcomesPerApply,
+      beforeDelete: (id) => beforeChange("outcome", id),
+    });
     this.#durable = exists && sql.all("SELECT 1 AS one FROM stored_outcomes LIMIT 1").length > 0;
   }
 

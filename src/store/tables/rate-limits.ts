@@ -26,7 +26,6 @@ interface Position {
 
 export class RateLimits {
   readonly #sql: PendingRows;
-  readonly #notes: LocalNotes;
   readonly #beforeChange: BeforeChange;
   readonly #sweeper: Sweeper;
   /** Changes of the current batch that are not in the table yet. Null: the name was reset. */
@@ -35,23 +34,19 @@ export class RateLimits {
   readonly #cache = new Lru<RateLimit>(limits.rateLimits.rememberedNames / 10);
   /** True if the table may have rows. */
   #any: boolean;
-  #hasSwept = false;
 
   constructor(sql: PendingRows, own: StoreLimits, exists: boolean, notes: LocalNotes, beforeChange: BeforeChange) {
     this.#sql = sql;
-    this.#notes = notes;
     this.#beforeChange = beforeChange;
-    const beforeDelete = (id: string): void => beforeChange("rateLimit", id);
-    const { sweepRoundMs } = limits.rateLimits;
     // Deleting an idle row from the table does not affect a pending row of the same name.
-    this.#sweeper = new Sweeper(
-      sql.unmerged,
-      "rate_limits",
-      "expires",
-      own.clearedOutcomesPerApply,
-      beforeDelete,
-      sweepRoundMs,
-    );
+    this.#sweeper = new Sweeper(sql.unmerged, notes, {
+      name: "rate_limits",
+      expiry: "expires",
+      note: "swept-limits",
+      limit: own.clearedOutcomesPerApply,
+      roundMs: limits.rateLimits.sweepRoundMs,
+      beforeDelete: (id) => beforeChange("rateLimit", id),
+    });
     this.#any = exists && sql.rateLimits.size + sql.unmerged.all("SELECT 1 AS one FROM rate_limits LIMIT 1").length > 0;
   }
 
@@ -108,13 +103,7 @@ export class RateLimits {
   sweep(now: LogTime, written = 0): boolean {
     if (!this.#any) return false;
     if (this.#sql.rateLimits.size > 0) this.#sweeper.expectRows();
-    if (this.#hasSwept) return this.#sweeper.sweep(now, written);
-    // A replica that wakes for single calls would check the same first rows each time. So it notes its first step.
-    this.#hasSwept = true;
-    this.#sweeper.position = this.#notes.get("swept-limits") ?? "";
-    const hasMore = this.#sweeper.sweep(now, written);
-    this.#notes.set("swept-limits", this.#sweeper.position);
-    return hasMore;
+    return this.#sweeper.sweep(now, written);
   }
 
   write(row: RateLimit): void {

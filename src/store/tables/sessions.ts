@@ -4,6 +4,7 @@
  */
 import { numberIn, textIn, type Sql, type SqlRow } from "../../support/storage/sql.ts";
 import type { LogTime } from "../../support/brand.ts";
+import type { LocalNotes } from "../engine/meta/local-notes.ts";
 import type { BeforeChange } from "./earlier-rows.ts";
 import type { StoreLimits } from "../shared/store-limits.ts";
 import { Sweeper } from "./sweeper.ts";
@@ -26,13 +27,17 @@ export class Sessions {
   /** True if the table may have rows. While it is empty, none need to be deleted. */
   #any: boolean;
 
-  constructor(sql: Sql, limits: StoreLimits, exists: boolean, beforeChange: BeforeChange) {
+  constructor(sql: Sql, limits: StoreLimits, exists: boolean, notes: LocalNotes, beforeChange: BeforeChange) {
     this.#sql = sql;
     this.#beforeChange = beforeChange;
     this.#lifeMs = limits.sessionLifeMs;
-    this.#sweeper = new Sweeper(sql, "sessions", "expires", limits.clearedOutcomesPerApply, (id) =>
-      beforeChange("session", id),
-    );
+    this.#sweeper = new Sweeper(sql, notes, {
+      name: "sessions",
+      expiry: "expires",
+      note: "swept-sessions",
+      limit: limits.clearedOutcomesPerApply,
+      beforeDelete: (id) => beforeChange("session", id),
+    });
     this.#any = exists && sql.all("SELECT 1 AS one FROM sessions LIMIT 1").length > 0;
   }
 

@@ -53,7 +53,8 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
   const history = new History(sql, limits, exists);
   const snapshots = new Set<BeforeChange>();
   const beforeChange: BeforeChange = (kind, id) => snapshots.forEach((keep) => keep(kind, id));
-  const outcomes = new Outcomes(sql, limits, exists, beforeChange);
+  const notes = new LocalNotes(sql, exists);
+  const outcomes = new Outcomes(sql, limits, exists, notes, beforeChange);
   const recent = history.newest === null ? [] : history.recentOutcomes(history.newest.stamp);
   for (const one of recent.flatMap(decodeBrief)) outcomes.restore(one);
   const leases = new Leases(pending, limits.maxSkewMs, beforeChange);
@@ -61,7 +62,6 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
   restoreRows(keys, history);
   const ranges = new Ranges(keys, exists);
   const semantics = new AppliedSemantics(sql, exists);
-  const notes = new LocalNotes(sql, exists);
   return {
     sql: pending,
     pending,
@@ -72,7 +72,7 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
     leases,
     jobOrder: new JobOrder(pending),
     jobRows: new JobRows(pending, keys, semantics, history.newest?.revision),
-    sessions: new Sessions(sql, limits, exists, beforeChange),
+    sessions: new Sessions(sql, limits, exists, notes, beforeChange),
     outcomes,
     rateLimits: new RateLimits(pending, limits, exists, notes, beforeChange),
     history,

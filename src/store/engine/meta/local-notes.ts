@@ -13,7 +13,9 @@ type Name =
   | "values-moved"
   | "wait-list-starts"
   | "sent-attempts"
-  | "swept-limits";
+  | "swept-limits"
+  | "swept-outcomes"
+  | "swept-sessions";
 
 export class LocalNotes {
   readonly #sql: Sql;
