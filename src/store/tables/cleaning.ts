@@ -19,7 +19,19 @@ export function appendBatch(tables: StoreTables, position: BatchPosition, conten
 
 /** @param position the position of the newest batch. @returns the number of batches and key rows that were deleted. */
 function clean(tables: StoreTables, position: BatchPosition, clearBatches: (clearing: Clearing) => void): number {
-  const { keys, history, compaction, clearedDeletions } = tables;
+  const { history, compaction } = tables;
+  let unchanged = 0;
+  const deleted = deleteRows(tables, position, (clearing) => {
+    clearBatches(clearing);
+    unchanged = history.clearUnchanged();
+    compaction.sweep(history, clearing.removeRow);
+  });
+  return deleted + unchanged;
+}
+
+/** Gives `work` the functions that delete batches and key rows safely. @returns how many it has deleted. */
+export function deleteRows(tables: StoreTables, position: BatchPosition, work: (clearing: Clearing) => void): number {
+  const { keys, clearedDeletions } = tables;
   let deleted = 0;
   const removeRow: RemoveRow = (key, mod, deletion) => {
     // L9: rows that still wait in memory are written first. Otherwise a restart would rebuild the removed row.
@@ -34,9 +46,7 @@ function clean(tables: StoreTables, position: BatchPosition, clearBatches: (clea
     if (stamp + briefMs(tables.limits) >= position.stamp) keepOutcomes(tables, batch, position);
     deleted += 1;
   };
-  clearBatches({ removeRow, mayGo });
-  deleted += history.clearUnchanged();
-  compaction.sweep(history, removeRow);
+  work({ removeRow, mayGo });
   clearedDeletions.flush();
   return deleted;
 }

@@ -1,6 +1,7 @@
-/** Measures a store's database, and frees space early while it is near the quota (SPEC O5). */
+/** Measures a store's database, and frees space early near the quota and after a compaction (SPEC O5). */
 import { limits } from "../../support/limits.ts";
 import { reclaim } from "./cleaning.ts";
+import { freeCompacted, mayFreeCompacted } from "./compacted-rows.ts";
 import type { StoreTables } from "./tables.ts";
 import { stateOf, type Usage } from "../settings/usage.ts";
 import { logSemantics } from "../shared/semantics.ts";
@@ -26,20 +27,30 @@ export class StoreSpace {
     return { usedBytes: this.#usedBytes, quotaBytes, ...(boundsDecisions && { boundsDecisions }) };
   }
 
+  /** True if `rest` has work. */
   get mayReclaim(): boolean {
+    return this.#needsSpace || mayFreeCompacted(this.#tables);
+  }
+
+  get #needsSpace(): boolean {
     if (this.#reclaiming !== "no") return this.#reclaiming === "begun";
     if (this.#tables.semantics.newest < logSemantics.administration) return false;
-    const { usage } = this;
-    const state = stateOf(usage);
-    // A peer that misses the deleted batches needs a snapshot, for which a large store may have no room. So a large
-    // store frees space only once it has exceeded the quota.
-    return state === "exceeded" || (state === "near" && usage.usedBytes <= limits.store.reloadableBytes);
+    const state = stateOf(this.usage);
+    return state === "exceeded" || (state === "near" && this.#isReloadable);
+  }
+
+  /**
+   * A peer that misses deleted batches needs a snapshot, for which a large store may have no room. So a large store
+   * deletes batches early only once it has exceeded the quota.
+   */
+  get #isReloadable(): boolean {
+    return this.usage.usedBytes <= limits.store.reloadableBytes;
   }
 
   /** Called after each batch. Frees some space if the store is near its quota. */
   applied(): void {
     if (this.#reclaiming === "done") this.#reclaiming = "no";
-    if (this.mayReclaim) {
+    if (this.#needsSpace) {
       const { history, compaction } = this.#tables;
       const hasMore = reclaim(this.#tables, limits.store.reclaimKeptMs);
       const hasRecent = (history.oldest?.before ?? Infinity) < compaction.compacted;
@@ -51,7 +62,8 @@ export class StoreSpace {
   /** Frees some space while no batches arrive. */
   rest(): void {
     if (!this.mayReclaim) return;
-    this.#reclaiming = reclaim(this.#tables, 0) ? "begun" : "done";
+    if (this.#needsSpace) this.#reclaiming = reclaim(this.#tables, 0) ? "begun" : "done";
+    else freeCompacted(this.#tables, this.#isReloadable ? "delete" : "keep");
     this.#usedBytes = null;
   }
 }

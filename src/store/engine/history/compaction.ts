@@ -1,6 +1,6 @@
 /**
  * Compaction by command. Reads below the named revision are refused at once. The rows are deleted later, a few batches
- * with each write, like expired history (`history.ts`).
+ * with each write, like expired history (`history.ts`). An idle replica deletes the rest (`tables/compacted-rows.ts`).
  *
  * There are two limits. `compacted` is the one that outcomes report. It follows from the log alone, so every replica
  * gives a command the same outcome (SPEC L3). `floor` is the first revision that this replica can read. A replica that

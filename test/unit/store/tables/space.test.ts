@@ -83,9 +83,9 @@ describe("a store at its quota", () => {
       driver.one(put("kept", "1"), { id: "first" });
       for (let at = 0; at < 12; at += 1) driver.one(put(`a${at}`, "x".repeat(50_000)));
       deleteAll(driver);
-      rest(driver);
-      driver.reopen();
     }
+    rest(full);
+    full.reopen();
     expect([full.store.firstKeptSlot, other.store.firstKeptSlot]).toEqual([full.store.appliedSlot, 1]);
     expect([full.store.digest(), loadFrom(full).store.digest()]).toEqual([other.store.digest(), other.store.digest()]);
     expect(full.one(put("kept", "1"), { id: "first" })).toMatchObject({ version: 1, revision: 3 });
@@ -167,18 +167,93 @@ describe("a store at its quota", () => {
   });
 });
 
-it("a store far below its quota keeps its batches after a compaction, and measures once for each batch", () => {
+it("a store far below its quota measures once for each batch", () => {
   let measurements = 0;
   const driver = new Driver({ usedBytes: () => (measurements += 1) });
   driver.semantics = SEMANTICS;
-  for (let at = 0; at < 5; at += 1) driver.one(put("a", String(at)));
-  driver.one(compact(driver.store.revision));
-  expect([rest(driver), driver.store.firstKeptSlot, driver.store.usage.quotaBytes]).toEqual([
-    0,
-    1,
-    limits.store.defaultQuotaBytes,
-  ]);
+  for (let at = 0; at < 6; at += 1) driver.one(put("a", String(at)));
+  expect([rest(driver), driver.store.usage.quotaBytes]).toEqual([0, limits.store.defaultQuotaBytes]);
   expect(measurements).toBe(7);
+});
+
+describe("an idle store far below its quota, after a compaction", () => {
+  function filled(keys: number, valueBytes: number): Driver {
+    const driver = measured(limits.store.defaultQuotaBytes);
+    driver.one(put("kept", "1"));
+    fill(driver, valueBytes, keys);
+    driver.now += 60_000;
+    return driver;
+  }
+
+  const rowsOf = ({ sql }: Driver): number => sql.all("SELECT key FROM entries").length;
+
+  function eventsAt({ store }: Driver, at: number, previous: boolean) {
+    const query = { range: rangeFrom("a", "b"), puts: true, deletes: true, previous, from: startOf(at) };
+    return store.events(query, { events: 1, bytes: 1, changes: 9 });
+  }
+
+  it.each([
+    [2_000, 200],
+    [10, 100_000],
+  ])("[O5] frees %i deleted values of %i bytes, with a restart after each step", (keys, valueBytes) => {
+    const driver = filled(keys, valueBytes);
+    deleteAll(driver);
+    const digest = driver.store.digest();
+    for (let step = 0; step < 40; step += 1) {
+      driver.store.rest();
+      driver.reopen();
+    }
+    expect([driver.store.mayRest, rowsOf(driver)]).toEqual([false, 2]);
+    expect(driver.store.usage.usedBytes).toBeLessThan(150_000);
+    expect([driver.store.digest(), loadFrom(driver).store.digest()]).toEqual([digest, digest]);
+  });
+
+  it("[V3] [N3] still serves the compacted revision, but not the large values that it has deleted", () => {
+    const driver = filled(10, 10_000);
+    deleteAll(driver);
+    const compacted = driver.store.revision;
+    driver.one(put("kept", "2"));
+    rest(driver);
+    for (const one of [driver, loadFrom(driver)]) {
+      expect(one.store.compactedRevision).toBe(compacted);
+      expect(eventsAt(one, compacted, false)).toMatchObject({ events: [{ type: "delete" }] });
+      expect(eventsAt(one, compacted, true)).toEqual({ type: "compacted", compactedRevision: compacted + 1 });
+    }
+  });
+
+  it("[O5] keeps small deleted values, and those of later revisions in the same batch", () => {
+    const driver = filled(2, 100_000);
+    driver.one(put("a-small", "1"));
+    driver.apply(...["a-small", "a0", "a1"].map((name) => driver.command(remove(name))));
+    const first = driver.store.revision - 2;
+    driver.one(compact(first));
+    rest(driver);
+    expect(eventsAt(driver, first, true)).toMatchObject({ events: [{ previous: { key: key("a-small") } }] });
+    driver.one(compact(first + 1));
+    rest(driver);
+    expect(eventsAt(driver, first + 2, true)).toMatchObject({ events: [{ previous: { key: key("a1") } }] });
+  });
+
+  it("[O5] waits for an open snapshot", () => {
+    const driver = filled(10, 10_000);
+    const snapshot = driver.store.openSnapshot("backup");
+    const page = snapshot.page(null);
+    deleteAll(driver);
+    rest(driver);
+    const keysIn = (one: typeof page): unknown => one.type === "page" && one.rows.match(/ka\d/g);
+    expect([keysIn(snapshot.page(null)), keysIn(page)]).toEqual([keysIn(page), expect.any(Array)]);
+    snapshot.close();
+    rest(driver);
+    expect(rowsOf(driver)).toBe(2);
+  });
+
+  it("[O5] frees the keys but keeps the batches, if a peer may have no room for a snapshot", () => {
+    const driver = sized(limits.store.reloadableBytes + 1);
+    for (let times = 0; times < 2; times += 1) fill(driver, 1_000, 100);
+    deleteAll(driver);
+    rest(driver);
+    expect([rowsOf(driver), driver.store.firstKeptSlot]).toEqual([0, 1]);
+  });
 });
 
 it.each([

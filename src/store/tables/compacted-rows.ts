@@ -1,0 +1,64 @@
+/**
+ * Frees the space of a compaction while no batches arrive, also far below the quota (SPEC O5). Unlike `reclaim`, it keeps
+ * the batch of the compacted revision, so that reads and watches can still begin at that revision.
+ */
+import { limits } from "../../support/limits.ts";
+import { eachSuperseded, type ChangedKey, type RemoveRow } from "../engine/history/changes.ts";
+import { deleteRows } from "./cleaning.ts";
+import type { StoreTables } from "./tables.ts";
+
+/** True if `freeCompacted` has work. It waits for open snapshots, whose readers may have got a part of the rows. */
+export function mayFreeCompacted({ history, compaction, snapshots, notes }: StoreTables): boolean {
+  const { compacted } = compaction;
+  if (snapshots.size > 0 || (history.oldest?.before ?? Infinity) >= compacted) return false;
+  return notes.get("freed-revision") !== String(compacted);
+}
+
+/**
+ * Deletes a bounded number of rows.
+ * @param batches whether the compacted batches go too. They have a copy of each value, but a lagging peer needs them.
+ */
+export function freeCompacted(tables: StoreTables, batches: "delete" | "keep"): void {
+  const { history, compaction, notes } = tables;
+  const { newest } = history;
+  if (newest === null) return;
+  // L30: the batches may hold pending rows.
+  tables.pending.flush();
+  let deleted = 0;
+  for (let round = 0; round < limits.store.reclaimRounds && deleted < limits.store.reclaimRows; round += 1) {
+    const { oldest } = history;
+    const { swept } = compaction;
+    deleted += deleteRows(tables, newest, (clearing) => {
+      if (batches === "delete") history.clearEarly((batch) => batch.revision < compaction.compacted, clearing);
+      // The sweep writes the row of each batch, so it handles only the batches that stay.
+      if (history.oldest === oldest) compaction.sweep(history, clearing.removeRow);
+    });
+    if (history.oldest !== oldest || compaction.swept !== swept) continue;
+    // This comes last, because a key would reappear if its deletion went before its older rows.
+    deleteRows(tables, newest, ({ removeRow }) => freeLastBatch(tables, removeRow));
+    notes.set("freed-revision", String(compaction.compacted));
+    return;
+  }
+}
+
+/**
+ * Deletes the values that the batch of the compacted revision has made obsolete. A watch from that revision then cannot
+ * get the previous entries of deletions. So the values stay if they take little space.
+ */
+function freeLastBatch(tables: StoreTables, removeRow: RemoveRow): void {
+  let bytes = 0;
+  for (const { key, previous } of compactedChanges(tables)) {
+    const entry = previous === null ? null : tables.keys.at(key, previous);
+    if (entry !== null) bytes += key.length + entry.value.length;
+    if (bytes > limits.store.keptDeletedBytes) return eachSuperseded(compactedChanges(tables), removeRow);
+  }
+}
+
+/** In the batch of the compacted revision: the changes before that revision, and the deletions at it. */
+function* compactedChanges({ history, compaction: { compacted } }: StoreTables): Generator<ChangedKey, void> {
+  const batch = history.batchOf(compacted);
+  if (batch === null) return;
+  for (const change of history.changesOf(batch.slot)) {
+    if (change.mod < compacted || (change.mod === compacted && change.deleted)) yield change;
+  }
+}
