@@ -158,6 +158,10 @@ export class AcceptorNode {
     this.restart();
   }
 
+  get sql(): SimSql {
+    return this.#instance.sql;
+  }
+
   get storage(): AcceptorStorage {
     return this.#instance.executor.storage;
   }
