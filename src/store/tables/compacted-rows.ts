@@ -7,10 +7,14 @@ import { eachSuperseded, type ChangedKey, type RemoveRow } from "../engine/histo
 import { deleteRows } from "./cleaning.ts";
 import type { StoreTables } from "./tables.ts";
 
-/** True if `freeCompacted` has work. It waits for open snapshots, whose readers may have got a part of the rows. */
+/**
+ * True if `freeCompacted` has work. It waits for open snapshots, whose readers may have got a part of the rows, and for
+ * peers that fetch the batches after their snapshots.
+ */
 export function mayFreeCompacted({ history, compaction, snapshots, notes }: StoreTables): boolean {
   const { compacted } = compaction;
-  if (snapshots.size > 0 || (history.oldest?.before ?? Infinity) >= compacted) return false;
+  if (snapshots.size > 0 || history.isSweepHeld) return false;
+  if ((history.oldest?.before ?? Infinity) >= compacted) return false;
   return notes.get("freed-revision") !== String(compacted);
 }
 

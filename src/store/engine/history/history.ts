@@ -217,6 +217,11 @@ export class History {
     return this.#longValues.countFrom(from);
   }
 
+  /** True while a peer needs history that `sweep` would otherwise delete. */
+  get isSweepHeld(): boolean {
+    return this.#held.compacted < Infinity;
+  }
+
   hold(held: HeldHistory): void {
     this.#held = held;
   }

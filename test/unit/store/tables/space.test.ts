@@ -247,6 +247,18 @@ describe("an idle store far below its quota, after a compaction", () => {
     expect(rowsOf(driver)).toBe(2);
   });
 
+  it("[O5] waits for a peer that needs the batches, and lets no deleted key reappear", () => {
+    const driver = filled(10, 10_000);
+    driver.store.holdHistory(driver.store.appliedSlot);
+    fill(driver, 10_000, 10);
+    deleteAll(driver);
+    rest(driver);
+    expect(driver.page("a").entries).toEqual([]);
+    driver.store.holdHistory(Infinity);
+    rest(driver);
+    expect(rowsOf(driver)).toBe(2);
+  });
+
   it("[O5] frees the keys but keeps the batches, if a peer may have no room for a snapshot", () => {
     const driver = sized(limits.store.reloadableBytes + 1);
     for (let times = 0; times < 2; times += 1) fill(driver, 1_000, 100);
