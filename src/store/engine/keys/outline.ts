@@ -125,7 +125,8 @@ function walk(
 
 const waitListOf = (key: ByteString): ByteString | null => folderOf(key, { prefix: "", separator: "\0" });
 
-function folderOf(
+/** The key up to the first separator after the prefix. Null if the key is in no folder. */
+export function folderOf(
   key: ByteString,
   { prefix, separator }: { readonly prefix: string; readonly separator: string | null },
 ): ByteString | null {

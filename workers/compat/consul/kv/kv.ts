@@ -10,6 +10,7 @@ import { ConsulError } from "../errors.ts";
 import { isUint64, pairOf, keyText, pairJson, wasReleased, type Pair } from "./pairs.ts";
 import { answerBlocking, consistencyIn, waitIn } from "../reading.ts";
 import type { ReadResult } from "../read-result.ts";
+import { keyNames } from "./key-names.ts";
 import { lastChanges, snapshotOf } from "./snapshot.ts";
 import { onlyKey, companionKey, companionRange, keyOfPair, pairKey, pairRange } from "./storage-keys.ts";
 import type { KvStep } from "./steps.ts";
@@ -121,26 +122,23 @@ async function tree(call: Call, prefix: ByteString): Promise<Response> {
 
 async function names(call: Call, prefix: ByteString): Promise<Response> {
   const { context } = call;
-  const separator = byteString(utf8(call.parameter("separator") ?? ""));
+  const separator = separatorIn(call);
   const ranges = [pairRange(prefix), companionRange("h", prefix)];
   return answerBlocking(call, ranges, async (consistency) => {
     const { pairs, holders, isFiltered } = readableRanges(context, prefix);
-    const requested = pairs.map((range) => ({ ...allOf(range), keysOnly: true }));
-    const { ranges: found, revision, headers } = await snapshotOf(context, consistency, requested);
-    const entries = found.flat();
-    const changes = await lastChanges(context, [...pairs, ...holders], revision);
-    const index = Math.max(...changes, ...entries.map(({ modRevision }) => modRevision));
+    const listing = { prefix: pairKey(prefix), separator, ranges: pairs };
+    const { names: found, revision, headers } = await keyNames(context, consistency, listing);
+    const index = Math.max(...(await lastChanges(context, [...pairs, ...holders], revision)));
     // As in Consul, a prefix without keys gets 404, but the empty prefix gets an empty list.
-    if (entries.length === 0 && prefix !== "") return { index, revision, headers, isFiltered, status: 404 };
-    const keys = entries.map(({ key }) => rolledUp(keyOfPair(key), prefix, separator));
-    return { index, revision, headers, isFiltered, body: [...new Set(keys)].map(keyText) };
+    if (found.length === 0 && prefix !== "") return { index, revision, headers, isFiltered, status: 404 };
+    return { index, revision, headers, isFiltered, body: found.map((name) => keyText(keyOfPair(name))) };
   });
 }
 
-/** Shortens a key to the first separator after the prefix. */
-function rolledUp(key: ByteString, prefix: ByteString, separator: ByteString): ByteString {
-  const at = separator === "" ? -1 : key.indexOf(separator, prefix.length);
-  return at < 0 ? key : (key.slice(0, at + separator.length) as ByteString);
+/** Null without a separator, and for one that is longer than any key. */
+function separatorIn(call: Call): ByteString | null {
+  const bytes = utf8(call.parameter("separator") ?? "");
+  return bytes.length === 0 || bytes.length > limits.requests.keyBytes ? null : byteString(bytes);
 }
 
 // --- writing ---

@@ -63,7 +63,7 @@ async function pageByPage(
   return { ...read, ranges: ranges.map(({ entries }) => entries) };
 }
 
-const tooLarge = (): ConsulError =>
+export const tooLarge = (): ConsulError =>
   new ConsulError(413, `the answer is too large: at most ${limits.compat.consulAnswerBytes} bytes of keys and values`);
 
 /**
