@@ -1,5 +1,12 @@
 /** `synod kv`: reads, writes and lists keys, and prints their history. Values pass through unchanged. */
-import type { AddOptions, Condition, Entry, Synod } from "../../client/index.ts";
+import {
+  SynodError,
+  type AddOptions,
+  type Condition,
+  type Entry,
+  type PrefixDeleted,
+  type Synod,
+} from "../../client/index.ts";
 import type { EntryJson, KeyPageJson } from "../../client/json-types.ts";
 import { decodeValue, percent } from "../../client/keys/value.ts";
 import { readPages } from "../../client/transport/reads.ts";
@@ -23,11 +30,12 @@ import {
 } from "../verbs/client.ts";
 import { consistencyFlags, consistencyForm, consistencyOf } from "../verbs/reads.ts";
 import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts";
+import { deleteInParts } from "./delete-in-parts.ts";
 
 const forms = [
   `get KEY [--revision N] ${consistencyForm}`,
   "put KEY [VALUE] [--if CONDITION] [--ttl SECONDS] [--keep-ttl] [--lease ID]",
-  "delete [KEY] [--if CONDITION] [--prefix PREFIX]",
+  "delete [KEY] [--if CONDITION] [--prefix PREFIX] [--in-parts]",
   `list [PREFIX] [--separator TEXT] [--keys-only] [--limit N] [--revision N] ${consistencyForm}`,
   "history [KEY] [--prefix PREFIX] [--after REVISION] [--previous] [--times]",
   "add KEY [--by N] [--min N] [--max N] [--ttl SECONDS] [--lease ID]",
@@ -46,6 +54,7 @@ const flags = {
   min: { value: "N", about: "change nothing if the sum would be lower" },
   max: { value: "N", about: "change nothing if the sum would be higher" },
   prefix: { value: "PREFIX", about: "instead of KEY: all keys that begin with it" },
+  "in-parts": { about: "delete a --prefix with any number of keys, in several writes instead of one" },
   separator: { value: "TEXT", about: "print each folder once instead of its keys, as with /" },
   "keys-only": { about: "read no values; --json then has their sizes" },
   limit: { value: "N", about: "print only the first N keys" },
@@ -129,16 +138,30 @@ async function add(synod: Synod, { values, switches, words: [, key = ""] }: Give
   return 0;
 }
 
-async function remove(synod: Synod, { values, switches, words: [, key] }: Given): Promise<number> {
-  const range = rangeOf(key, values.prefix);
+async function remove(synod: Synod, given: Given): Promise<number> {
+  const { values, switches, words } = given;
+  const range = rangeOf(words[1], values.prefix);
+  if ("key" in range && switches.has("in-parts")) throw new UsageError("--in-parts is for a --prefix, not for one KEY");
   if ("prefix" in range && values.if !== undefined) throw new UsageError("--if is for one KEY, not for a --prefix");
   // An empty prefix is refused: it may come from an unset shell variable, and would delete every key.
   if (values.prefix === "") throw new UsageError("--prefix is empty: to delete all keys, use synod txn");
   const result = await ("key" in range
     ? synod.delete(range.key, { if: conditionIn(values.if) })
-    : synod.deletePrefix(range.prefix));
+    : removePrefix(synod, given));
   if (switches.has("json")) print(line(result));
   return Number(result.deleted) > 0 ? 0 : 1;
+}
+
+async function removePrefix(synod: Synod, { values, switches }: Given): Promise<PrefixDeleted> {
+  const { prefix = "" } = values;
+  if (switches.has("in-parts")) return deleteInParts(synod, transportOf(values), prefix);
+  try {
+    return await synod.deletePrefix(prefix);
+  } catch (error) {
+    if (!SynodError.is(error) || !["too-many-keys", "too-large"].includes(error.code)) throw error;
+    const problem = `the prefix has too many keys for one write, so none was deleted (${error.code})`;
+    throw new CommandError(`${problem}. Pass --in-parts to delete them in several writes`, { cause: error });
+  }
 }
 
 async function list(synod: Synod, { values, switches, words: [, prefix = ""] }: Given): Promise<number> {

@@ -46,6 +46,23 @@ describe("synod kv", () => {
     await client().delete("tries");
   });
 
+  it("deletes a prefix in parts if it is too large for one write", { tags: "long" }, async () => {
+    const synod = new Synod(url(), { namespace: "parts" });
+    onTestFinished(async () => synod.close());
+    for (let page = 0; page < 10; page += 1)
+      await synod.batch(Array.from({ length: 1000 }, (_, at) => op.put(`logs/${page}/${at}`, "")));
+    const longest = new Uint8Array(1024).fill(255);
+    longest.set(new TextEncoder().encode("logs/"));
+    await synod.batch([longest, "logs", "logs0"].map((key) => op.put(key, "")));
+    const deletion = "kv delete --prefix logs/ --namespace parts";
+    const refused = await run(deletion.split(" "));
+    expect([refused.code, refused.stderr]).toEqual([1, expect.stringMatching(/too-many-keys.*--in-parts/)]);
+    expect(await json(`${deletion} --in-parts --json`)).toMatchObject([0, { deleted: 10_001 }]);
+    expect(await json(`${deletion} --in-parts`)).toEqual([1]);
+    expect(await json("kv delete logs --in-parts --namespace parts")).toEqual([2]);
+    expect((await synod.list("")).entries.map(({ key }) => key)).toEqual(["logs", "logs0"]);
+  });
+
   it("lists page by page up to a limit, and deletes a prefix", async () => {
     await client().batch(Array.from({ length: 1000 }, (_, at) => op.put(`many/${1000 + at}`, "")));
     await client().batch(["many/x", "many/y", "manz"].map((key) => op.put(key, "")));
