@@ -60,22 +60,27 @@ function keepOutcomes({ history, outcomes }: StoreTables, batch: Slot, { stamp: 
   }
 }
 
+export type ReclaimScope = "unused" | "old-history";
+
 /**
  * Frees space early: deletes a bounded number of rows that no read needs. That includes the batch of the compacted
  * revision itself, which is otherwise kept. A watch from that revision then gets `revision-compacted`, and so does a
  * read at it after the next change.
  * @param keptMs batches of this last span of log time stay, for peers that have not received them yet.
+ * @param scope with `old-history`, batches older than `historyMs` go too, however few revisions then remain.
  * @returns true if another step may delete more.
  */
-export function reclaim(tables: StoreTables, keptMs: number): boolean {
+export function reclaim(tables: StoreTables, keptMs: number, scope: ReclaimScope): boolean {
   const { history, compaction, outcomes, sessions, rateLimits } = tables;
   const { newest } = history;
   if (newest === null) return false;
   tables.pending.pause();
   // Y12: during a restore, batches that change no key go early, too, because they carry the backup's pages.
   const isRestoring = tables.restores.state.running !== null;
+  const isOld = (batch: BatchPosition): boolean =>
+    scope === "old-history" && batch.stamp + tables.limits.historyMs <= newest.stamp;
   const isUnused = (batch: BatchPosition): boolean =>
-    (batch.revision <= compaction.compacted || (isRestoring && batch.before === batch.revision)) &&
+    (batch.revision <= compaction.compacted || isOld(batch) || (isRestoring && batch.before === batch.revision)) &&
     batch.stamp + keptMs <= newest.stamp &&
     !compaction.keeps(batch, newest.stamp);
   for (

@@ -1,6 +1,6 @@
 /** Measures a store's database, and frees space early near the quota and after a compaction (SPEC O5). */
 import { limits } from "../../support/limits.ts";
-import { reclaim } from "./cleaning.ts";
+import { reclaim, type ReclaimScope } from "./cleaning.ts";
 import { freeCompacted, mayFreeCompacted } from "./compacted-rows.ts";
 import type { StoreTables } from "./tables.ts";
 import { stateOf, type Usage } from "../settings/usage.ts";
@@ -11,8 +11,8 @@ export class StoreSpace {
   readonly #measure: () => number;
   /** The last measured size. Null: the database has changed since. */
   #usedBytes: number | null = null;
-  /** `begun`: freeing continues even if usage has fallen again. `done`: nothing to free until the next batch. */
-  #reclaiming: "no" | "begun" | "done" = "no";
+  /** A scope: freeing has begun, and continues even if usage has fallen. `done`: nothing to free until the next batch. */
+  #reclaiming: "no" | ReclaimScope | "done" = "no";
 
   constructor(tables: StoreTables, measure: () => number = () => 0) {
     this.#tables = tables;
@@ -33,7 +33,7 @@ export class StoreSpace {
   }
 
   get #needsSpace(): boolean {
-    if (this.#reclaiming !== "no") return this.#reclaiming === "begun";
+    if (this.#reclaiming !== "no") return this.#reclaiming !== "done";
     if (this.#tables.semantics.newest < logSemantics.administration) return false;
     const state = stateOf(this.usage);
     return state === "exceeded" || (state === "near" && this.#isReloadable);
@@ -47,14 +47,23 @@ export class StoreSpace {
     return this.usage.usedBytes <= limits.store.reloadableBytes;
   }
 
+  /** Beyond the quota all old history goes. Freeing only the excess would leave no room for the next burst of writes. */
+  get #scope(): ReclaimScope {
+    return this.#reclaiming === "old-history" || stateOf(this.usage) === "exceeded" ? "old-history" : "unused";
+  }
+
   /** Called after each batch. Frees some space if the store is near its quota. */
   applied(): void {
     if (this.#reclaiming === "done") this.#reclaiming = "no";
     if (this.#needsSpace) {
       const { history, compaction } = this.#tables;
-      const hasMore = reclaim(this.#tables, limits.store.reclaimKeptMs);
+      // This batch may have exceeded the quota. Freeing at once spares the next write a refusal.
+      this.#usedBytes = null;
+      const scope = this.#scope;
+      const hasMore = reclaim(this.#tables, limits.store.reclaimKeptMs, scope);
       const hasRecent = (history.oldest?.before ?? Infinity) < compaction.compacted;
-      this.#reclaiming = hasMore || hasRecent ? "begun" : "no";
+      if (hasMore) this.#reclaiming = scope;
+      else this.#reclaiming = hasRecent ? "unused" : "no";
     }
     this.#usedBytes = null;
   }
@@ -62,7 +71,8 @@ export class StoreSpace {
   /** Frees some space while no batches arrive. */
   rest(): void {
     if (!this.mayReclaim) return;
-    if (this.#needsSpace) this.#reclaiming = reclaim(this.#tables, 0) ? "begun" : "done";
+    const scope = this.#scope;
+    if (this.#needsSpace) this.#reclaiming = reclaim(this.#tables, 0, scope) ? scope : "done";
     else freeCompacted(this.#tables, this.#isReloadable ? "delete" : "keep");
     this.#usedBytes = null;
   }

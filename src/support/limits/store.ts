@@ -106,7 +106,7 @@ export const storeLimits = {
   // --- history ---
   /** An old revision stays readable for at least this time, in ms of log time, which advances only with a write. */
   historyMs: 3_600_000,
-  /** An old revision also stays readable until there are at least this many newer revisions. */
+  /** An old revision also stays readable until there are at least this many newer revisions, or the quota is full. */
   historyRevisions: 10_000,
   /**
    * How long a batch that changed no key is kept for replicas that catch up, in ms of log time. A replica that was away

@@ -57,6 +57,29 @@ describe("a store at its quota", () => {
     expect(driver.store.usage.usedBytes).toBeLessThan(quotaBytes / 8);
   });
 
+  it("[O5] has room for a key that is rewritten for ever, and keeps the last hour of its history", () => {
+    const driver = measured();
+    for (let write = 0; write < 200; write += 1) {
+      driver.now += limits.store.historyMs / 4;
+      driver.one(put("a", "x".repeat(10_000)));
+      driver.reopen();
+      expect(stateOf(driver.store.usage)).not.toBe("exceeded");
+      expect(driver.store.compactedRevision).toBeLessThanOrEqual(driver.store.revision - 3);
+    }
+  });
+
+  it("[O5] keeps old history near the quota, and frees all of it beyond the quota", () => {
+    const driver = measured(2 * quotaBytes);
+    while (stateOf(driver.store.usage) === "ok") driver.one(put("a", "x".repeat(2_000)));
+    driver.now += limits.store.historyMs;
+    driver.apply();
+    rest(driver);
+    expect(driver.store.compactedRevision).toBe(0);
+    driver.one({ type: "quota", bytes: 1.5 * quotaBytes });
+    rest(driver);
+    expect(driver.store.usage.usedBytes).toBeLessThan(quotaBytes / 8);
+  });
+
   it("[Y12] holds a long restore about once", () => {
     const source = newStore();
     const [keys, valueBytes] = [400, 10_000];

@@ -24,7 +24,7 @@ function rowsAfterFiveDays(startsPerDay: number, batches: readonly number[], lim
 }
 
 describe("a replica that is evicted often keeps about a day of outcomes and sessions", () => {
-  it("with one write for each start", () => {
+  it("with one write for each start", { tags: "long" }, () => {
     for (const rows of rowsAfterFiveDays(200, [1], 64)) expect(rows).toBeLessThan(210);
   });
 
