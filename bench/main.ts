@@ -14,6 +14,7 @@ runMenu("bench", {
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   start: entry("bench/start.ts", "a cold start"),
   growth: entry("bench/growth.ts", "how latency and size grow with keys, values, watchers and the log"),
+  age: entry("bench/age.ts", "rows and calls of a small app at two ages, in virtual time"),
   fleet: entry("bench/fleet.ts", "10,000 service instances, in virtual time"),
   backup: entry("bench/backup.ts", "backup and restore of a million keys, beside etcd"),
   decisions: entry("--max-old-space-size=128 bench/decisions.ts", "a scheduled backup and a move of many decisions"),
