@@ -74,7 +74,7 @@ export class SnapshotLoad {
     if (history.newest?.slot !== end.slot) return malformed("the snapshot's batches stop elsewhere");
     // The source went on deleting old batches during the transfer. They are incomplete here, so they are deleted, too.
     history.clearBefore(end.firstBatch, remove);
-    history.skipChangedBatches();
+    history.markLoaded();
     compaction.sweepTo(slot(Math.min(end.swept, end.slot)), history, remove);
     // The source may have compacted beyond the snapshot's slot since then. The state at the slot is readable all the
     // same. Only its history may be incomplete.

@@ -103,7 +103,10 @@ export class History {
     this.#unchanged = new UnchangedBatches(this.#sql, this.#limits, true);
     this.#oldest = this.#position(`${selectPositions} ORDER BY slot LIMIT 1`);
     this.#newest = this.#position(`${selectPositions} ORDER BY slot DESC LIMIT 1`);
-    const [kept] = this.#sql.all("SELECT slot FROM batches WHERE value IS NOT NULL ORDER BY slot LIMIT 1");
+    const [kept] = this.#sql.all(
+      "SELECT slot FROM batches WHERE slot >= ? AND value IS NOT NULL ORDER BY slot LIMIT 1",
+      this.#unchanged.firstKept,
+    );
     this.#firstKept = slot(kept === undefined ? (this.#newest?.slot ?? 0) + 1 : numberIn(kept, "slot"));
   }
 
@@ -160,9 +163,9 @@ export class History {
     );
   }
 
-  /** Called after a snapshot: see `UnchangedBatches.skipChanged`. */
-  skipChangedBatches(): void {
-    if (this.#oldest !== null && this.#newest !== null) this.#unchanged.skipChanged(this.#oldest, this.#newest);
+  /** Called after a snapshot, whose rows lack their batches. Each start would otherwise search all of them for one. */
+  markLoaded(): void {
+    if (this.#newest !== null) this.#unchanged.storeMark(this.#newest.slot);
   }
 
   insertPart({ slot: at, part, rows }: ChangesPart): void {

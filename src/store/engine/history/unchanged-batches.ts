@@ -6,7 +6,7 @@
  * Clearing only their values would write each row once more, which costs far more than the space that it saves.
  */
 import { slot, type Slot } from "../../../support/brand.ts";
-import { numberIn, textIn, type Sql } from "../../../support/storage/sql.ts";
+import { textIn, type Sql } from "../../../support/storage/sql.ts";
 import { positionIn, type BatchPosition } from "./batch-position.ts";
 import { briefMs, type StoreLimits } from "../../shared/store-limits.ts";
 
@@ -17,17 +17,18 @@ export class UnchangedBatches {
   readonly #sql: Sql;
   readonly #limits: StoreLimits;
   #read: BatchPosition[] = [];
-  /** The slot of the last batch that was examined. */
+  /** The slot of the last batch that was examined. It is stored after every `readAtOnce` batches that stay. */
   #at: number;
+  /** The examined batches that stay, since `#at` was stored. A restart examines them again. */
+  #passed = 0;
   /** Batches up to this slot may have been deleted. The value is stored, so it survives a restart. */
   #mark: number;
 
   constructor(sql: Sql, limits: StoreLimits, exists: boolean) {
     this.#sql = sql;
     this.#limits = limits;
-    const [row] = exists ? sql.all("SELECT value FROM store_meta WHERE name = 'thinned'") : [];
-    this.#mark = row === undefined ? 0 : Number(textIn(row, "value"));
-    this.#at = this.#mark;
+    this.#mark = exists ? this.#storedSlot("thinned") : 0;
+    this.#at = exists ? this.#storedSlot("examined") : 0;
   }
 
   /** This class has deleted no batch from this slot on. */
@@ -36,24 +37,37 @@ export class UnchangedBatches {
   }
 
   /**
-   * Examines a few batches, and deletes the old ones that changed no key. @returns how many were examined.
+   * Deletes a few old batches that changed no key. @returns how many batches were examined.
    * @param oldest its row is kept, as it tells where the history begins. @param deleted called for each deleted batch.
    * @param needed the first slot that a peer needs. Without its batches, a slow peer would load one snapshot after another.
    */
   clear(oldest: BatchPosition, newest: BatchPosition, needed: number, deleted: (batch: Slot) => void): number {
     this.#at = Math.max(this.#at, oldest.slot);
-    for (let examined = 0; examined < this.#limits.clearedBatchesPerApply; examined += 1) {
-      if (this.#at >= newest.slot - this.#limits.keptSlots) return examined;
+    let examined = 0;
+    // Only deletions count. Otherwise a replica that restarts after each batch would never get past a few that stay.
+    for (let deletions = 0; deletions < this.#limits.clearedBatchesPerApply && this.#passed < readAtOnce;) {
+      if (this.#at >= newest.slot - this.#limits.keptSlots) break;
       const next = this.#next();
-      if (next === undefined || !this.#isOld(next, newest)) return examined;
+      if (next === undefined || !this.#isOld(next, newest)) break;
       if (next.before === next.revision) {
-        if (next.slot > this.#mark && !this.#moveMark(next.slot, newest, needed)) return examined;
+        if (next.slot > this.#mark && !this.#moveMark(next.slot, newest, needed)) break;
         this.#sql.all("DELETE FROM batches WHERE slot = ?", next.slot);
         deleted(next.slot);
-      }
+        deletions += 1;
+      } else this.#passed += 1;
       this.#at = next.slot;
+      examined += 1;
     }
-    return this.#limits.clearedBatchesPerApply;
+    if (this.#passed === readAtOnce) {
+      this.#sql.all("INSERT OR REPLACE INTO store_meta (name, value) VALUES ('examined', ?)", String(this.#at));
+      this.#passed = 0;
+    }
+    return examined;
+  }
+
+  #storedSlot(name: "thinned" | "examined"): number {
+    const [row] = this.#sql.all("SELECT value FROM store_meta WHERE name = ?", name);
+    return row === undefined ? 0 : Number(textIn(row, "value"));
   }
 
   /** Storing `#mark` costs a row, so it advances in large steps. @returns false if too few batches are old enough. */
@@ -62,21 +76,12 @@ export class UnchangedBatches {
     const to = at + Math.floor(keptSlots / 10);
     if (to > newest.slot - keptSlots) return false;
     if (to >= needed) return false;
-    this.#storeMark(to);
+    this.storeMark(to);
     return true;
   }
 
-  /**
-   * Moves the mark past the changing batches with which a loaded history begins. Each start would otherwise examine
-   * thousands of them again, and a replica that restarts often would never reach a batch to delete.
-   */
-  skipChanged(oldest: BatchPosition, newest: BatchPosition): void {
-    const statement = "SELECT slot FROM batches WHERE slot > ? AND before = revision ORDER BY slot LIMIT 1";
-    const [first] = this.#sql.all(statement, oldest.slot);
-    this.#storeMark(first === undefined ? newest.slot : numberIn(first, "slot") - 1);
-  }
-
-  #storeMark(to: number): void {
+  /** Records that peers cannot get the batches up to this slot. */
+  storeMark(to: number): void {
     this.#mark = to;
     this.#sql.all("INSERT OR REPLACE INTO store_meta (name, value) VALUES ('thinned', ?)", String(to));
   }

@@ -94,3 +94,15 @@ test("costs no further written rows, but for one in every tenth of the slots tha
   // Each row is deleted once in any case.
   expect(cleared.sql.changes - kept.sql.changes).toBeLessThanOrEqual(Math.ceil(1.2 * gone));
 });
+
+test.each([0, 10, 300])("a replica that restarts after each batch deletes them too, behind %i puts", (puts) => {
+  const driver = new Driver({ limits: { ...long, unchangedBatchMs: 20, keptSlots: 60, unwrittenRows: 3 } });
+  driver.one(grant("L", 1_000_000));
+  for (let n = 0; n < puts; n += 1) driver.one(put("a", String(n)));
+  for (let n = 0; n < 200; n += 1) {
+    driver.reopen();
+    driver.now += 1;
+    driver.one(renew("L"));
+  }
+  expect(rowsOf(driver)).toBeLessThan(puts + 70);
+});
