@@ -6,7 +6,7 @@ import { apps, type Round } from "./apps.ts";
 import { Deployment, rowsByTable } from "./deployment.ts";
 
 /** The rounds until the first count. They fill the history of 10,000 revisions, or the 1,000 kept slots. */
-const roundsPerAge = { mixed: 200, renewing: 1_400 };
+const roundsPerAge = { mixed: 200, renewing: 1_440 };
 /** Beyond the longest retention time, which is that of dead jobs. */
 export const ageMs = limits.jobs.deadJobsMs + 10 * 86_400_000;
 /** The short form divides the rounds, and the limits that count rows, by this number. */
