@@ -93,10 +93,12 @@ export const differing: readonly Differing[] = [
     wrong: unknownOptions,
   },
   {
-    versions: ["0.6.0"],
-    file: "test/unit/client/stacks.test.ts",
-    tests: ["has the fields and the cause of an error: 2"],
-    wrong: "A job's history stored all fields of an error and of its cause, which could contain passwords and tokens.",
+    versions: ["0.4.0", "0.5.0", "0.6.0"],
+    file: "test/processes/faults/lost-majority.test.ts",
+    tests: ["[Y1, Y13] the manual's command recovers each namespace and the API tokens from the newest source"],
+    wrong:
+      "An error advised `synod recover` also if only calls had failed. The test expects those words, but the error now " +
+      "names `synod doctor`.",
   },
   {
     versions: ["0.4.0"],
@@ -311,19 +313,30 @@ export const differing: readonly Differing[] = [
     wrong: privateCopy,
   },
   {
-    versions: ["0.5.0"],
+    versions: ["0.5.0", "0.6.0"],
     file: "types",
     tests: [
       "src/cli/verbs/client.ts:76 TS2741",
       "test/unit/client/background-failures.test.ts:116 TS2345",
       "test/unit/client/pushed.test.ts:23 TS2322",
-      "test/unit/client/replica-gone.test.ts:38 TS2345",
       "test/unit/client/snooze.test.ts:24 TS2345",
     ],
     wrong: privateCopy,
   },
   {
     versions: ["0.5.0"],
+    file: "types",
+    tests: ["test/unit/client/replica-gone.test.ts:38 TS2345"],
+    wrong: privateCopy,
+  },
+  {
+    versions: ["0.6.0"],
+    file: "types",
+    tests: ["test/unit/client/replica-gone.test.ts:43 TS2345"],
+    wrong: privateCopy,
+  },
+  {
+    versions: ["0.5.0", "0.6.0"],
     file: "types",
     tests: ["better-auth.md.1.ts:1", "express-rate-limit.md.1.ts:1", "frameworks.md.2.ts:3"].map(
       (line) => `docs/guides/${line} TS2307`,

@@ -9,6 +9,9 @@ const migrationStatements = ["^ALTER TABLE", "INTO formats"];
 /** The current version migrates this release's data when it opens it. Later data keeps its format until all regions are upgraded. */
 const migratesAtOnce = (from: Release): boolean => !includes(from, "0.3.0");
 
+/** The current version has the formats and the semantics of this release, so all regions can return to it. */
+const opensCurrentData = (from: Release): boolean => includes(from, "0.6.0");
+
 /** Starting a cluster takes long, so each scenario has several parts. */
 const upgrades: Readonly<Record<string, (operator: Operator, from: Release) => Promise<void>>> = {
   async "leader-first-and-rollback"(operator, from) {
@@ -24,6 +27,10 @@ const upgrades: Readonly<Record<string, (operator: Operator, from: Release) => P
     }
     await operator.deploy("current", ...(await operator.leaderFirst()));
     await operator.expectNewSemantics();
+    if (opensCurrentData(from)) {
+      await operator.deploy(from, ...(await operator.leaderFirst()));
+      return upgradeAtOnce(operator);
+    }
     const [leader] = await operator.leaderFirst();
     await operator.rollBack(from, leader);
     await operator.deploy("current", leader);
