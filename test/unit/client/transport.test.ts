@@ -115,6 +115,14 @@ it("a batch without an idempotency key is not repeated for one of its operations
   expect(server.requests).toHaveLength(1);
 });
 
+it("a call that times out says that an earlier attempt found Synod catching up", async () => {
+  const server = scripted(refuse(503, "catching-up"), silent);
+  expect(await within(15_000, server.client.get("k"))).toMatchObject({
+    code: "deadline",
+    message: expect.stringContaining("An earlier attempt found Synod catching up") as unknown,
+  });
+});
+
 it("a call that times out names the lost majority that an earlier attempt has met", async () => {
   const server = scripted(refuse(503, "no-quorum", { detail: "run synod recover" }), silent, silent, silent);
   expect(await within(15_000, server.client.decide("a", "1"))).toMatchObject({

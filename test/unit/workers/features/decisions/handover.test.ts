@@ -1,7 +1,12 @@
 /** Lists, copies and retries while new acceptors inherit many decisions. Times are virtual. */
 import { expect, it, onTestFinished } from "vitest";
+import { logTime } from "../../../../../src/support/brand.ts";
+import { encodeBatch } from "../../../../../src/store/commands/batch-codec.ts";
+import { forceSuccessor } from "../../../../../workers/features/decisions/change.ts";
+import { decisionPage, type DecisionPage } from "../../../../../workers/features/decisions/transfer.ts";
+import { decisionsMark } from "../../../../../workers/features/backup/decisions-mark.ts";
 import { lower } from "../../../../support/lower-limits.ts";
-import { elsewhere, isOfType, load, type Call, type Deployment } from "../regions/deployment.ts";
+import { elsewhere, first, isOfType, load, type Call, type Deployment } from "../regions/deployment.ts";
 import { idAt, moveWhileListing, withDecisions } from "./many.ts";
 
 const isCopy = (call: Call): boolean => isOfType(call, "inherit") && call.message.includes('"kind":"decisions"');
@@ -83,4 +88,56 @@ it("[M21] a busy gateway tries a stuck handover ever less often, and the console
   const tries = calls.filter((call) => isCopy(call) && call.by === "gateway" && call.to.region === "oc");
   expect(tries.length).toBeOneOf([1, 2]);
   expect((await gateway.must("GET /attention")).text).toContain("have not inherited all votes");
+});
+
+it("[M21] a watching replica continues the handover when its driver dies", { tags: "long" }, async () => {
+  const deployment = await withPages(300);
+  deployment.fate = (call) => (isCopy(call) && call.by === "gateway" ? "lost" : 0);
+  await beginChange(deployment);
+  await deployment.pass(10_000);
+  const calls = await deployment.callsOf(async () => deployment.pass(3_000));
+  const drivers = new Set(calls.filter(isCopy).map(({ from }) => from));
+  expect(drivers.size).toBe(1);
+  deployment.fate = ({ by, from }) => (by === "replica" && drivers.has(from) ? "lost" : 0);
+  await deployment.pass(90_000);
+  expect(deployment.acceptorSql("weur").all("SELECT id FROM decisions WHERE id LIKE 'decision/%'")).toHaveLength(0);
+});
+
+it("[P12] pages during a handover are complete although each old acceptor has gaps", { tags: "long" }, async () => {
+  const deployment = await withPages(10);
+  const ids = Array.from({ length: 40 }, (_, at) => idAt(at));
+  for (const [at, id] of ids.entries())
+    deployment.acceptorSql(first[at % 3] ?? "").all("DELETE FROM decisions WHERE id = ?", `decision/${id}`);
+  let copies = 0;
+  deployment.fate = (call) => (isCopy(call) && (copies += 1) > 20 ? "lost" : 0);
+  await beginChange(deployment);
+  const { context } = deployment.gateway("enam");
+  const listed: string[] = [];
+  for (let after: string | null = ""; after !== null;) {
+    const page: DecisionPage = await deployment.until(decisionPage(context, after));
+    listed.push(...page.decisions.map(({ id }) => id));
+    after = page.next;
+  }
+  expect(listed).toEqual(ids);
+});
+
+it("[Y11] sealed and inheriting acceptors give no mark of their decisions", async () => {
+  const deployment = await withDecisions(3);
+  const { context } = deployment.gateway("enam");
+  expect(await deployment.until(decisionsMark(context))).not.toBeNull();
+  deployment.fate = (call) => (isCopy(call) ? "lost" : 0);
+  await beginChange(deployment);
+  for (const asking of [context, deployment.gateway("enam").context])
+    expect(await deployment.until(decisionsMark(asking))).toBeNull();
+});
+
+it("[P12] after a restart, a page waits until the survivor's votes are inherited", async () => {
+  const deployment = await withDecisions(3);
+  deployment.wipe("wnam");
+  deployment.wipe("enam");
+  deployment.fate = (call) => (isCopy(call) ? "lost" : call.to.region === "weur" ? 10 : 0);
+  const { context } = deployment.gateway("wnam");
+  const batch = encodeBatch(logTime(deployment.now), [], 1);
+  await deployment.until(Promise.allSettled([forceSuccessor(context, first, batch)]));
+  await expect(deployment.until(decisionPage(context, null))).rejects.toMatchObject({ code: "catching-up" });
 });
