@@ -1,6 +1,9 @@
 /** Scheduled backups and restores of decisions that fill many pages. Times are virtual. */
 import { expect, it } from "vitest";
 import { finishedManifest } from "../../../src/backup/read.ts";
+import { textIn } from "../../../src/support/storage/sql.ts";
+import { DecisionSize } from "../../../workers/adapters/decision-size.ts";
+import { backUpAll } from "../../../workers/features/backup/schedule.ts";
 import { idAt, MemoryArchive, runSchedule, withDecisions } from "../workers/features/decisions/many.ts";
 import { isOfType, type Deployment } from "../workers/features/regions/deployment.ts";
 import { setUp } from "./operator.ts";
@@ -72,7 +75,8 @@ it(
     full.write = async () => Promise.reject(new Error("the bucket is full"));
     const tried: number[] = [];
     for (let hour = 0; hour < 14; hour += 1) {
-      if ((await runSchedule(deployment, full)).failed.length > 0) tried.push(hour);
+      expect((await runSchedule(deployment, full)).failed).toMatchObject([{ namespace: "n" }]);
+      if (full.calls > 0) tried.push(hour);
       await deployment.pass(3_600_000);
     }
     expect(tried).toEqual([0, 1, 3, 6, 12]);
@@ -84,6 +88,73 @@ it(
     expect((await gateway.must("GET /status")).text).not.toContain("scheduled backup");
   },
 );
+
+it("[Y11] backups do not pause if only the deletion of old ones fails", { tags: "long" }, async () => {
+  const deployment = await withDecisions(2);
+  const locked = new MemoryArchive();
+  locked.remove = async () => Promise.reject(new Error("the bucket is locked"));
+  await runSchedule(deployment, locked);
+  for (let hour = 0; hour < 8 * 24; hour += 1) await deployment.pass(3_600_000);
+  for (const count of [3, 4, 5]) {
+    await deployment.gateway("enam").must(`PUT /decisions/${count}`, "x");
+    expect((await runSchedule(deployment, locked)).failed).toHaveLength(1);
+    expect(await savedDecisions(locked)).toBe(count);
+  }
+});
+
+it("[Y11] backups pause if the platform ends each run of a frequent trigger", { tags: "long" }, async () => {
+  const deployment = await withDecisions(2);
+  let tries = 0;
+  for (let run = 0; run < 6; run += 1) {
+    const ended = Promise.withResolvers<void>();
+    const archive = new MemoryArchive();
+    archive.write = async () => {
+      tries += 1;
+      ended.resolve();
+      return new Promise(() => undefined);
+    };
+    const running = backUpAll(deployment.gateway("wnam").context, archive, ["n"], 86_400_000);
+    await deployment.until(Promise.race([running, ended.promise]));
+    await deployment.pass(300_000);
+  }
+  expect(tries).toBe(3);
+  expect((await deployment.gateway("wnam").must("GET /status")).text).toContain("in a row, and pauses until");
+});
+
+it("[Y11] a run saves a decision that was made during the last backup", { tags: "long" }, async () => {
+  const deployment = await withDecisions(2);
+  const archive = new MemoryArchive();
+  const write = archive.write.bind(archive);
+  archive.write = async (place, file, bytes) => {
+    if (file.startsWith("manifest")) await deployment.gateway("enam").start("PUT /decisions/new", "x");
+    return write(place, file, bytes);
+  };
+  for (const count of [2, 3]) {
+    await runSchedule(deployment, archive);
+    expect(await savedDecisions(archive)).toBe(count);
+  }
+});
+
+it("[Y11] a run saves the decisions again if their backup was deleted", { tags: "long" }, async () => {
+  const deployment = await withDecisions(2);
+  const archive = new MemoryArchive();
+  await runSchedule(deployment, archive);
+  await deployment.gateway("enam").must("PUT /decisions/new", "x");
+  await runSchedule(deployment, archive);
+  await archive.remove({ namespace: "n", name: (await archive.names()).at(-1) ?? "" });
+  await runSchedule(deployment, archive);
+  expect(await savedDecisions(archive)).toBe(3);
+});
+
+it("[Y11] the mark of the decisions changes with a vote of the same size", async () => {
+  const sql = (await withDecisions(2)).acceptorSql("weur");
+  const size = new DecisionSize(sql, null);
+  size.count();
+  const before = size.mark;
+  const [row = {}] = sql.all("SELECT id, value FROM decisions");
+  size.noteVote(textIn(row, "id"), textIn(row, "value"));
+  expect(new DecisionSize(sql, size.packed).mark).not.toBe(before);
+});
 
 it("synod backup waits for a handover that its acceptors cannot list", { tags: "long" }, async () => {
   const { deployment, gateway, http, run } = setUp();

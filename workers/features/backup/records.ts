@@ -77,8 +77,17 @@ export function backupStatusOf({ last, attempt }: BackupRecord, now: number): Ba
 }
 
 /** How many scheduled attempts in a row have failed since the last good backup. */
-export const failuresOf = (record: BackupRecord, now: number): number =>
-  backupStatusOf(record, now).failure === null ? 0 : 1 + (record.attempt?.earlierFailures ?? 0);
+export function failuresOf({ last, attempt }: BackupRecord, now: number): number {
+  // An attempt with the time of the last backup has saved the data. At most its deletion of old backups has failed.
+  if (attempt === undefined || (last !== undefined && last.time >= attempt.time)) return 0;
+  return (attempt.earlierFailures ?? 0) + (failureOf(attempt, now) === null ? 0 : 1);
+}
+
+/** The record of a new attempt. An unfinished one counts as failed, or a frequent trigger would hide every crash. */
+export const nextAttempt = (record: BackupRecord, time: number): NonNullable<BackupRecord["attempt"]> => ({
+  time,
+  earlierFailures: failuresOf(record, Infinity),
+});
 
 /** Y11: when the schedule may try the namespace again after repeated failures. Null if it may now. */
 export function pausedUntil(record: BackupRecord, now: number): number | null {

@@ -17,7 +17,7 @@ import { listDefault, listNamespaces } from "../tokens/namespaces.ts";
 import { decisionsMark } from "./decisions-mark.ts";
 import { historyOf } from "./history.ts";
 import { firstPage, laterPage } from "./pages.ts";
-import { backupRecords, failuresOf, noteBackup, pausedUntil, type BackupRecord } from "./records.ts";
+import { backupRecords, nextAttempt, noteBackup, pausedUntil, type BackupRecord } from "./records.ts";
 import { everyTokenEver } from "./restoring.ts";
 
 export interface ScheduledRun {
@@ -56,7 +56,9 @@ export async function backUpAll(
   const { due = [], paused = [] } = Object.groupBy(namespaces, (namespace) =>
     pausedUntil(records.get(namespace) ?? {}, context.clock()) === null ? "due" : "paused",
   );
-  const run: ScheduledRun = { written: [], unchanged: [], postponed: paused, failed: [] };
+  // A paused namespace still has no backup, so the platform must not show this run as a success.
+  const failed = paused.map((namespace) => ({ namespace, message: "paused after repeated failures: see /status" }));
+  const run: ScheduledRun = { written: [], unchanged: [], postponed: [], failed };
   for (const [place, namespace] of due.toSorted((a, b) => turnOf(a) - turnOf(b)).entries()) {
     if (context.now() > until || context.callsLeft() < fewestCalls) {
       run.postponed.push(namespace);
@@ -76,7 +78,7 @@ export async function backUpAll(
       else run.failed.push({ namespace, message });
       const record = isPostponed
         ? { attempt: before.attempt ?? { time, failure: null } }
-        : { attempt: { time, failure: message, earlierFailures: failuresOf(before, time) }, turnAt: time };
+        : { attempt: { ...nextAttempt(before, time), failure: message }, turnAt: time };
       // A failure to write the record is ignored, because `run` reports the outcome too.
       await noteBackup(own, record).catch(() => undefined);
     }
@@ -102,7 +104,7 @@ async function backUp(
       ? null
       : await ifCurrent(context, archive, { namespace, name: newest }, record, old.length > 0);
   const mark = current === null ? await decisionsMark(context) : null;
-  const good = current ?? (await writeNew(context, archive, { time, earlierFailures: failuresOf(record, time) }));
+  const good = current ?? (await writeNew(context, archive, nextAttempt(record, time)));
   if (good === "empty") {
     if (newest !== undefined) throw new Error("the namespace has lost its data");
     await noteBackup(context, { attempt: { time, failure: null }, turnAt: time });
