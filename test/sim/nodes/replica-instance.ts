@@ -70,6 +70,14 @@ export interface ReplicaEnvironment {
   committed(instance: ReplicaInstance): void;
 }
 
+/** A replica has deleted its rows (M22, M23). */
+export interface Deletion {
+  /** The last slot of the deleted rows. */
+  readonly applied: number;
+  /** The regions of the set that the replica followed at that moment. */
+  readonly members: readonly string[];
+}
+
 type Answer = (reply: string | null) => void;
 
 /** Simulated clients write constantly, so a store counts as idle after this short time. */
@@ -77,12 +85,15 @@ const restMs = 15;
 
 export class ReplicaInstance {
   readonly sql: SimSql;
+  /** Several steps are confirmed at once, so the state that checkers see may no longer show these deletions. */
+  readonly deletions: Deletion[] = [];
   readonly #around: ReplicaEnvironment;
   readonly #gate: OutputGate;
   readonly #executor: ReplicaExecutor;
   readonly #timers: ClampingTimers;
   /** A view of the stored rows, used until the replica has started. */
   #asleep: Store | null = null;
+  #startedStore: Store | null = null;
   #alive = true;
   #zombie: (() => void) | null = null;
   /** Requests that were received and not yet answered. */
@@ -153,7 +164,11 @@ export class ReplicaInstance {
       // The error also reaches `#turn`, which handles it.
       stop: () => undefined,
       othersReadRows: () => false,
-      onStarted: () => {
+      onStarted: ({ store }) => {
+        // An executor starts a second core only after it has deleted the rows of the first.
+        if (this.#startedStore !== null)
+          this.deletions.push({ applied: this.#startedStore.appliedSlot, members: this.members });
+        this.#startedStore = store;
         this.#asleep = null;
       },
       onStepped: (running, expectedQueues) => {

@@ -3,7 +3,7 @@
  * even across restarts. Log time never goes back.
  * M22: a replica that is no member may delete its rows, once a majority of the members has durably applied its slots.
  */
-import type { ReplicaInstance } from "../../nodes/replica-instance.ts";
+import type { Deletion, ReplicaInstance } from "../../nodes/replica-instance.ts";
 import type { CheckerOf } from "../checker.ts";
 import { violated } from "../../violated.ts";
 
@@ -15,12 +15,29 @@ interface Known {
   readonly rowsReplaced: number;
 }
 
+/** A restart loses the slots that were not durable. */
+const leastSlot = (before: Known, instance: ReplicaInstance): number =>
+  before.instance === instance ? before.applied : before.durable;
+
 export const application: CheckerOf = ({ cluster }) => {
   const known = new Map<string, Known>();
   /** The highest slot that each replica has had durably. */
   const had = new Map<string, number>();
+  const judgeDeletion = (region: string, { applied, members }: Deletion): void => {
+    if (members.includes(region)) violated("L1", `${region} deleted slot ${applied} as a member`);
+    const having = members.filter((member) => (had.get(member) ?? 0) >= applied).length;
+    if (2 * having <= members.length) violated("M22", `${region} deleted slot ${applied}, which ${having} members had`);
+    cluster.world.count("rows-deleted", region);
+  };
   return {
     onReplicaStep({ replica: { region, rowsReplaced }, instance }) {
+      for (const deletion of instance.deletions.splice(0)) {
+        // A store that loads a snapshot reads as empty, although it still has its earlier rows.
+        const last = known.get(region);
+        const earlier = last?.rowsReplaced === rowsReplaced ? leastSlot(last, instance) : 0;
+        judgeDeletion(region, { ...deletion, applied: Math.max(deletion.applied, earlier) });
+        known.delete(region);
+      }
       const { store } = instance;
       if (store.loading || !instance.isStarted) return;
       const { appliedSlot: applied, logTime } = store;
@@ -30,14 +47,7 @@ export const application: CheckerOf = ({ cluster }) => {
       known.set(region, { instance, applied, durable: instance.durableSlot, logTime, rowsReplaced });
       // A replica whose rows were lost or replaced starts again from its new state.
       if (before?.rowsReplaced !== rowsReplaced) return;
-      const least = before.instance === instance ? before.applied : before.durable;
-      const { members } = instance;
-      if (applied === 0 && least > 0 && members.length > 0 && !members.includes(region)) {
-        const having = members.filter((member) => (had.get(member) ?? 0) >= least).length;
-        if (2 * having <= members.length)
-          violated("M22", `${region} deleted slot ${least}, which ${having} members had`);
-        return cluster.world.count("rows-deleted", region);
-      }
+      const least = leastSlot(before, instance);
       if (applied < least) violated("L1", `${region} had applied ${least}, and now only ${applied}`);
       if (applied < before.applied) cluster.world.count("held-rows-lost", region);
       if (applied > before.applied && logTime < before.logTime)
