@@ -1740,6 +1740,8 @@ export interface RegionChangeJson {
   readonly regions: readonly string[];
   /** The regions that have not finished copying. */
   readonly waitingFor: readonly string[];
+  /** Present if a region has repeatedly failed to copy the data. */
+  readonly warnings?: readonly string[];
   /** The highest revision among the regions that responded. */
   readonly revision: number;
 }

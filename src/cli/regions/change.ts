@@ -62,7 +62,9 @@ export async function changeSet(
   }
 }
 
-export const describeProgress = ({ state, waitingFor }: RegionChangeJson): string =>
-  state === "loading"
-    ? `the replicas in ${waitingFor.join(", ")} are loading the data, and nothing is decided yet`
-    : `the new set is chosen, and is inheriting the data${waitingFor.length === 0 ? "" : `; waiting for ${waitingFor.join(", ")}`}`;
+export function describeProgress({ state, waitingFor, warnings }: RegionChangeJson): string {
+  if (warnings !== undefined) return `${warnings.join("; ")}. Nothing is decided yet`;
+  const regions = waitingFor.join(", ");
+  if (state === "loading") return `the replicas in ${regions} are loading the data, and nothing is decided yet`;
+  return `the new set is chosen, and is inheriting the data${regions === "" ? "" : `; waiting for ${regions}`}`;
+}

@@ -33,6 +33,7 @@ export interface Progress {
   readonly set: AcceptorSet;
   readonly waitingFor: readonly string[];
   readonly revision: number;
+  readonly warnings?: readonly string[];
 }
 
 /** The length of the suffix that follows the request's id in a plan's name, and makes each attempt's name unique. */
@@ -59,8 +60,10 @@ export async function changeRegions(context: RequestContext, request: ChangeRequ
   if (from.epoch !== request.epoch) return finish(context, request, from, until);
   const readiness = await loadReplicas(context, from, request.regions);
   if (readiness.type === "refused") throw refusal(readiness.detail);
-  if (readiness.type === "loading")
-    return { state: "loading", set: from, waitingFor: readiness.regions, revision: readiness.revision };
+  if (readiness.type === "loading") {
+    const { regions: waitingFor, revision, warnings } = readiness;
+    return { state: "loading", set: from, waitingFor, revision, warnings };
+  }
   const wanted = { from, regions: request.regions, floor: readiness.floor, restart: null };
   // M27: if a chosen plan has lost its new acceptors, the loop replaces it with another plan.
   for (let lost: AcceptorSet | null = null; ;) {

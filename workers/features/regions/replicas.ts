@@ -7,11 +7,17 @@ import type { ReplicaStatus } from "../../../src/replica/messages.ts";
 import { listsOf } from "../../config.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { acceptorStatus, replicaStatus } from "../../replica-client/objects.ts";
+import { loadWarning } from "./load-warning.ts";
 
 export type Readiness =
   /** A majority of the current replicas, and every planned one, has durably applied the slots up to `floor`. */
   | { readonly type: "ready"; readonly floor: Slot }
-  | { readonly type: "loading"; readonly regions: readonly string[]; readonly revision: number }
+  | {
+      readonly type: "loading";
+      readonly regions: readonly string[];
+      readonly revision: number;
+      readonly warnings: readonly string[];
+    }
   | { readonly type: "refused"; readonly detail: string };
 
 /** Makes the replicas of the planned regions fetch what the current replicas have applied, and waits briefly. */
@@ -35,6 +41,11 @@ export async function loadReplicas(
     type: "loading",
     regions,
     revision: highestRevision([...statuses.values()]),
+    // L35: `/status` cannot warn of a planned region, because it asks only the members.
+    warnings: regions.flatMap((region) => {
+      const failed = statuses.get(region)?.details?.failedLoads;
+      return failed === undefined ? [] : [loadWarning(region, failed)];
+    }),
   });
   const detail = faultOf(statuses, current, planned);
   if (detail !== null) return { type: "refused", detail };

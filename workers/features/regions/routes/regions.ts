@@ -64,6 +64,7 @@ const progressSchema = named(
       regionsSchema,
     ),
     waitingFor: about("The regions that have not finished copying", regionsSchema),
+    warnings: v.exactOptional(about("Present if a region has repeatedly failed to copy the data", v.array(v.string()))),
     revision: revisionSchema,
   }),
 );
@@ -128,8 +129,15 @@ async function show({ context }: Call<typeof showRoute>): Responds<typeof showRo
 async function change({ body, context }: Call<typeof changeRoute>): Responds<typeof changeRoute> {
   const { regions, id = randomIdentity(context.random).slice(0, 8), ...rest } = body.value;
   checkRegions(regions);
-  const { state, set, waitingFor, revision } = await changeRegions(context, { regions, id, ...rest });
-  const json = { state, epoch: set.epoch, regions: regionsOf(set), waitingFor, revision };
+  const { state, set, waitingFor, revision, warnings = [] } = await changeRegions(context, { regions, id, ...rest });
+  const json = {
+    state,
+    epoch: set.epoch,
+    regions: regionsOf(set),
+    waitingFor,
+    revision,
+    ...(warnings.length > 0 && { warnings }),
+  };
   return state === "done" ? jsonResponse(json, 200, noStore) : jsonResponse(json, 202, noStore);
 }
 

@@ -2,8 +2,8 @@
 import { limits } from "../../../../src/support/limits.ts";
 import type { ReplicaDetails } from "../../../../src/replica/messages.ts";
 import type { ReloadReason } from "../../../../src/store/engine/meta/reload.ts";
-import type { FailedLoads } from "../../../../src/store/snapshot/load-attempts.ts";
 import { warningPhrases } from "../../../../src/support/text/phrases.ts";
+import { loadWarning } from "../../regions/load-warning.ts";
 
 export type DetailsJson = {
   readonly [Field in Exclude<keyof ReplicaDetails, "usage">]?: NonNullable<ReplicaDetails[Field]>;
@@ -33,12 +33,6 @@ function digestWarnings(replicas: readonly ReplicaJson[]): readonly string[] {
     if (groups.length === 1) return [];
     return [`after slot ${comparable[0]?.applied} the replicas have different rows: ${groups.join("; ")}`];
   });
-}
-
-function loadWarning(region: string, { count, retryAt }: FailedLoads): string {
-  const next = retryAt === undefined ? "is trying again" : `tries again after ${new Date(retryAt).toISOString()}`;
-  const causes = "restarts, an unreliable connection, a full quota or very many writes can interrupt a snapshot";
-  return `the replica in ${region} has failed ${count} times to catch up by a snapshot, and ${next}: ${causes}`;
 }
 
 export function rowWarnings(replicas: readonly ReplicaJson[], now: number): readonly string[] {

@@ -1,12 +1,15 @@
 /** What a gateway concludes from the replies of replicas. */
 import { expect, it } from "vitest";
+import { describeProgress } from "../../../../../src/cli/regions/change.ts";
+import type { RegionChangeJson } from "../../../../../src/client/json-types.ts";
 import type { ReplicaStatus } from "../../../../../src/replica/messages.ts";
+import { slot } from "../../../../../src/support/brand.ts";
 import { decodeClientReply, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
 import { knownSet } from "../../../../../workers/features/decisions/acceptors.ts";
 import { loadReplicas } from "../../../../../workers/features/regions/replicas.ts";
 import { recordRegions, regionsOf } from "../../../../../workers/replica-client/current-regions.ts";
-import { Deployment, first, initialized } from "./deployment.ts";
+import { Deployment, first, initialized, isOfType } from "./deployment.ts";
 
 /** Plans the same regions again, while the replica in weur reports this about itself. */
 async function readinessWith(edit: (status: ReplicaStatus) => ReplicaStatus) {
@@ -33,6 +36,19 @@ it("[M12] a plan waits for a replica that replaces its rows", async () => {
     details: { ...(status.details ?? expect.fail("no details")), reloading: "differs" },
   });
   expect(await readinessWith(reloading)).toMatchObject({ type: "loading", regions: ["weur"] });
+});
+
+it("[L35] a change reports the failed loads of a planned region", async () => {
+  const { deployment, gateway } = await initialized();
+  deployment.fate = (call) => (isOfType(call, "catch-up") ? "lost" : 0);
+  const progress = async (): Promise<string> => {
+    const body = { regions: ["wnam", "enam", "eeur"], epoch: 0 };
+    const { text } = await deployment.until(gateway.start("POST /regions", body));
+    return describeProgress(JSON.parse(text) as RegionChangeJson);
+  };
+  expect(await progress()).toContain("the replicas in eeur are loading the data");
+  for (let n = 0; n < 3; n += 1) deployment.replica("eeur").store.loadAttempts.begin(slot(0), slot(1));
+  expect(await progress()).toContain("the replica in eeur has failed 2 times");
 });
 
 it("a plan is refused if one of its replicas has stopped", async () => {
