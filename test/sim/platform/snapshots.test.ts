@@ -3,6 +3,7 @@ import { expect, it, onTestFinished } from "vitest";
 import type { PeerRequest } from "../../../src/replica/messages.ts";
 import { decodePeerRequest } from "../../../src/wire/peer-codec.ts";
 import { digestAtOnce, drawUuids } from "../../support/gateway/http.ts";
+import { lower } from "../../support/lower-limits.ts";
 import { World } from "../world.ts";
 import { Stage } from "./stage.ts";
 
@@ -104,6 +105,31 @@ it("[L34] one snapshot from a follower is enough, although it outlasts the histo
   expect(store.appliedSlot - store.firstKeptSlot).toBeLessThan(50);
 });
 
+it("[L7] a loader accepts gaps in every page", async () => {
+  const episode = new Return();
+  const flags = new Set<boolean | undefined>();
+  await episode.begin((request) => {
+    if (request.type === "snapshot") flags.add(request.acceptsGaps);
+    return 0;
+  });
+  await episode.expectCaughtUp(200_000);
+  expect([...flags]).toEqual([true]);
+});
+
+it("[L34] the source keeps the batches after a snapshot until the last of their pages", async () => {
+  onTestFinished(lower({ messagePageRows: 4 }));
+  const episode = new Return();
+  await episode.begin(() => 1_800);
+  // Batches that the leader pushes would make the later pages needless.
+  const returned = episode.stage.cluster.replica("weur");
+  const deliver = returned.fromPeer.bind(returned);
+  returned.fromPeer = (message, answer) => (message.includes('"learn"') ? answer(null) : deliver(message, answer));
+  while (returned.store.appliedSlot <= 1) await episode.write(1);
+  await episode.write(20);
+  await episode.expectCaughtUp(100_000);
+  expect(episode.starts).toBe(1);
+});
+
 it("[L34] another peer supplies the snapshot if the source stays silent", async () => {
   const episode = new Return();
   await episode.begin((_, to) => (episode.pages.length > 20 && to === episode.pages[0]?.to ? "reply-lost" : 0));
@@ -111,11 +137,13 @@ it("[L34] another peer supplies the snapshot if the source stays silent", async 
   expect(episode.starts).toBe(2);
 });
 
-it("[L35] loads that crash their replica become rare, and /status warns until one ends", async () => {
+it("[L35] loads that crash their replica become rare, and /status and /attention warn until one ends", async () => {
   const episode = new Return();
   const { stage } = episode;
   const warnings = async (): Promise<string> =>
     JSON.stringify((await stage.call({ method: "GET", path: "/status" }, "wnam"))["warnings"]);
+  const items = async (): Promise<unknown> =>
+    (await stage.call({ method: "GET", path: "/attention" }, "wnam"))["items"];
   let crashes = true;
   await episode.begin(({ type }) => {
     if (crashes && type === "snapshot" && episode.pages.length % 20 === 19) stage.cluster.replica("weur").restart();
@@ -123,9 +151,13 @@ it("[L35] loads that crash their replica become rare, and /status warns until on
   });
   await stage.pass(600_000);
   expect(episode.starts, "[L35] the pauses grow").toBeLessThanOrEqual(10);
-  expect(await warnings()).toContain(`the replica in weur has failed ${episode.starts} times to catch up`);
+  const warning = `the replica in weur has failed ${episode.starts} times to catch up`;
+  expect(await warnings()).toContain(warning);
+  const message: unknown = expect.stringContaining(warning);
+  expect(await items()).toContainEqual({ kind: "server", severity: "warning", message, command: "synod doctor" });
   crashes = false;
   await episode.expectCaughtUp(600_000);
   await stage.pass(1_000);
   expect(await warnings()).not.toContain("snapshot");
+  expect(JSON.stringify(await items())).not.toContain("snapshot");
 });

@@ -4,6 +4,7 @@ import { LoadAttempts } from "../../../../src/store/snapshot/load-attempts.ts";
 import { instant, slot } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { NodeSql } from "../../../support/node-sql.ts";
+import { Driver, put } from "../../../support/store/driver.ts";
 
 const applied = slot(3);
 
@@ -48,4 +49,13 @@ it("[L35] failures count until the replica gets further than the last attempt", 
   expect(attempts().mayBegin(slot(20), instant(0))).toBe(false);
   expect(attempts().mayBegin(slot(21), instant(0))).toBe(true);
   expect(attempts().failures(slot(21))).toBeNull();
+});
+
+it("[L35] failures that the replica has passed do not delay a later reload", () => {
+  const driver = new Driver();
+  const { store } = driver;
+  for (let n = 0; n < 3; n += 1) store.loadAttempts.begin(store.ownSlot, slot(1));
+  for (const value of ["1", "2"]) driver.one(put("a", value));
+  store.beginReload("differs");
+  expect(store.loadAttempts.mayBegin(store.ownSlot, instant(0))).toBe(true);
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { startOf } from "../../../../src/store/engine/history/events.ts";
 import { stateOf, usageText } from "../../../../src/store/settings/usage.ts";
-import { revision } from "../../../../src/support/brand.ts";
+import { leaseId, revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { NodeSql } from "../../../support/node-sql.ts";
-import { compact, Driver, key, loadFrom, put, remove, txn } from "../../../support/store/driver.ts";
+import { compact, Driver, grant, key, loadFrom, put, remove, renew, txn } from "../../../support/store/driver.ts";
 import { backUp, commandsOf, newStore, step } from "../restore/driver.ts";
 import { deleteStep, rangeFrom, transaction } from "../../../support/store/transactions.ts";
 import { SEMANTICS } from "../../../../src/store/shared/semantics.ts";
@@ -255,6 +255,18 @@ describe("an idle store far below its quota, after a compaction", () => {
     driver.one(compact(first + 1));
     rest(driver);
     expect(eventsAt(driver, first + 2, true)).toMatchObject({ events: [{ previous: { key: key("a1") } }] });
+  });
+
+  it("[L30] loses no pending row with the batches", () => {
+    const driver = filled(1, 10);
+    driver.one(grant("L", 60_000));
+    for (let times = 0; times < 5; times += 1) driver.one(renew("L"));
+    for (const value of ["2", "3"]) driver.one(put("kept", value));
+    driver.one(compact(driver.store.revision));
+    const lease = driver.store.lease(leaseId("L"));
+    rest(driver);
+    driver.reopen();
+    expect(driver.store.lease(leaseId("L"))).toEqual(lease);
   });
 
   it("[O5] waits for an open snapshot", () => {
