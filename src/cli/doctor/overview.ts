@@ -92,7 +92,10 @@ export function regionsFinding(status: ReportedStatus): Finding {
   const runbook = "See the runbook in the manual's page on operations.";
   if (detail.includes(accountLimit)) return failed(detail, planAdvice);
   if (detail.includes(warningPhrases.noMajority))
-    return failed(detail, `${platformAdvice} If the regions can never return, see the manual's page on recovery.`);
+    return failed(
+      detail,
+      `${platformAdvice} Only if the regions can never return, run \`synod recover DIR\` as the manual's page on recovery describes.`,
+    );
   if (silent.length > 0) return failed(detail, `Synod tolerates fewer failures until it answers. ${platformAdvice}`);
   if (others.length > 0) return (isBroken ? failed : warning)(detail, runbook);
   const epoch = status.set?.epoch ?? 0;

@@ -10,6 +10,7 @@ import {
   regionsFinding,
   roundTripsFinding,
 } from "../../../src/cli/doctor/overview.ts";
+import { warningPhrases } from "../../../src/support/text/phrases.ts";
 import { Synod } from "../../../src/client/index.ts";
 import { redactor } from "../../../src/cli/doctor/redact.ts";
 import type { ReportedStatus } from "../../../src/cli/doctor/status.ts";
@@ -59,6 +60,11 @@ it.each([
   ["warning", "a warning of a later version"],
 ])("a warning of /status is %s: %s", (result, detail) => {
   expect(regionsFinding({ ...healthy, warnings: [detail] })).toMatchObject({ result, detail });
+});
+
+it("[G42] a silent majority leads to synod recover, if its regions can never return", () => {
+  const warnings = [`${warningPhrases.noMajority} can vote: bring back enam, weur`];
+  expect(JSON.stringify(regionsFinding({ ...healthy, warnings }))).toMatch(/failed.*never return, run `synod recover/);
 });
 
 it.each([
