@@ -6,7 +6,7 @@
 import { isLocationHint, type LocationHint } from "../config.ts";
 import type { RequestContext } from "../context.ts";
 import type { ReportedRegions } from "./memory.ts";
-import { nearestFirst } from "./regions.ts";
+import { nearestToCaller } from "./regions.ts";
 
 /** The regions that replicas have reported. Null if no replica has reported any, so the configured ones apply. */
 export const reportedRegions = (context: RequestContext): ReportedRegions | null => context.memory.regions.get(context);
@@ -34,5 +34,5 @@ export function replicasOf(context: RequestContext): readonly LocationHint[] {
   if (context.replicas !== undefined) return context.replicas;
   const reported = reportedRegions(context);
   if (reported === null) return context.regions;
-  return nearestFirst(reported.regions, context.config.home ?? context.regions[0] ?? null, null);
+  return nearestToCaller(context, reported.regions);
 }

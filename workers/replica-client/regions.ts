@@ -73,13 +73,26 @@ export function nearestFirst<Region extends string>(
   return origin === null ? regions : inOrder(regions, null, origin);
 }
 
-/** All regions by their distance to the caller, who may be far from those in which Synod runs. */
+type Regions = readonly LocationHint[];
+
+/** Caches the sorted regions, by the request's `origin` and the list of regions. */
+const callerOrders = new WeakMap<() => unknown, Map<Regions, Regions>>();
+
+/**
+ * Sorts regions by their distance to the caller, who may be far from the configured ones. Within a request, the same
+ * list gives the same object.
+ */
 export function nearestToCaller(
   context: Pick<RequestContext, "config" | "regions" | "origin">,
-): readonly LocationHint[] {
-  const origin = originOf(context.origin?.());
-  if (origin !== null) return inOrder(locationHints, null, origin);
-  return nearestFirst(locationHints, context.config.home ?? context.regions[0] ?? null, null);
+  regions: Regions = locationHints,
+): Regions {
+  const fromGateway = nearestFirst(regions, context.config.home ?? context.regions[0] ?? null, null);
+  if (context.origin === undefined) return fromGateway;
+  const known = callerOrders.get(context.origin) ?? new Map<Regions, Regions>();
+  callerOrders.set(context.origin, known);
+  const order = known.get(regions) ?? nearestFirst(fromGateway, null, context.origin());
+  known.set(regions, order);
+  return order;
 }
 
 /** Caches the sorted regions, by the list of regions and the home region. */

@@ -5,7 +5,9 @@ import { beforeAll, describe, expect, it } from "vitest";
 import type { LookupJson } from "../../../../src/client/json-types.ts";
 import type { Bindings } from "../../../../workers/bindings.ts";
 import gateway from "../../../../workers/gateway.ts";
+import { recordRegions, replicasOf } from "../../../../workers/replica-client/current-regions.ts";
 import { freshNamespace, postJson, putJson } from "../../api.ts";
+import { contextWith } from "../../contexts.ts";
 
 const ns = freshNamespace();
 /** Each instance has the name of its region, and its position in this list as its port, from 1 on. */
@@ -72,4 +74,13 @@ it("the distance from a node of Consul also orders the regions without Synod", a
   const node = { Node: "paris", Address: "127.0.0.1", Service: { Service: "db", Locality: { Region: "weur" } } };
   expect((await putJson(`${ns}/v1/catalog/register`, node)).status).toBe(200);
   expect(await foundByConsul(sydney, "paris")).toEqual(["weur", "eeur", "wnam", "oc"]);
+});
+
+it("the replicas of a moved namespace are asked in the order of their distance to the caller", () => {
+  const context = { ...contextWith((real) => real), origin: () => sydney };
+  recordRegions(context, "1:weur,wnam,oc");
+  const order = replicasOf(context);
+  expect(order).toEqual(["oc", "wnam", "weur"]);
+  // `chooseReplica` takes another object for a further move.
+  expect(replicasOf({ ...context })).toBe(order);
 });
