@@ -259,6 +259,24 @@ describe("measureRegions", () => {
     expect(answer.agreed?.radius_ms).toBeGreaterThan(25);
   });
 
+  it.each([
+    [2_200, 0],
+    [Infinity, 3],
+  ])("[F11] waits within its deadline for clocks that start in %d ms", async (startMs, leap) => {
+    const wall = Date.now();
+    let now = 0;
+    const context = contextWith(() => ({
+      async call(_, { region }, _message, timeoutMs) {
+        const until = now + timeoutMs;
+        await Promise.resolve();
+        now = Math.min(until, startMs);
+        return now < startMs ? null : JSON.stringify({ region, dataCentre: "X", t2: wall, t3: wall });
+      },
+    }));
+    expect(await measureRegions({ ...context, now: () => now, clock: () => wall })).toMatchObject({ leap });
+    expect(now).toBeLessThanOrEqual(limits.gateway.gatewayMs);
+  });
+
   it("does not follow a minority, nor those that are left when others are silent", async () => {
     const apart = await measured({ wnam: 0, enam: 2000, weur: 5000 });
     expect(apart.answer).toMatchObject({ leap: 3, agreed: null, refusal: "no-majority", truechimer: null });

@@ -49,12 +49,20 @@ async function bestOf(context: RequestContext, region: LocationHint, rounds: num
   return best;
 }
 
+/** F11: measures again if most calls have timed out, because their clocks may still be starting. */
 export async function measureRegions(context: RequestContext) {
   const measure = async (region: LocationHint): Promise<Measured> => ({
     region,
     best: await bestOf(context, region, limits.time.timeRounds),
   });
-  return comparisonOf(context, await Promise.all(context.config.regions.map(measure)));
+  const lastTryAt = context.now() + limits.gateway.gatewayMs - limits.log.statusMs;
+  for (;;) {
+    const startedAt = context.now();
+    const measured = await Promise.all(context.config.regions.map(measure));
+    const hasMajority = 2 * measured.filter(({ best }) => best !== null).length > measured.length;
+    const hasTimedOut = context.now() - startedAt >= limits.log.statusMs / 2;
+    if (hasMajority || !hasTimedOut || context.now() > lastTryAt) return comparisonOf(context, measured);
+  }
 }
 
 /**
