@@ -18,7 +18,7 @@ import { initializesNothing, isOperatorPath, namespaceOf, partsOf } from "./http
 import { namespaceExists } from "./features/tokens/namespaces.ts";
 import { principalOf } from "./features/tokens/lookup.ts";
 import { onlyReads } from "./only-reads.ts";
-import { avoidLateRegions } from "./replica-client/stages/replica-order.ts";
+import { avoidLateRegions } from "./replica-client/suspects.ts";
 import { systemContext } from "./replica-client/system.ts";
 
 export type Entered = RequestContext | Promise<RequestContext>;

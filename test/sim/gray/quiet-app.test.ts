@@ -1,8 +1,9 @@
 /** Requests with an API token, at new gateways, to objects that sleep or hang. Time is virtual. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { limits } from "../../../src/support/limits.ts";
-import { digestAtOnce } from "../../support/gateway/http.ts";
-import { three } from "./deployment.ts";
+import { digestAtOnce, type HttpAnswer } from "../../support/gateway/http.ts";
+import { putToSleep } from "../faults/sleep.ts";
+import { Deployment, three } from "./deployment.ts";
 import { calls, home, QuietApp, type Call } from "./quiet-app.ts";
 
 beforeEach(digestAtOnce);
@@ -35,6 +36,15 @@ describe("[L37] a sleeping deployment", () => {
     await app.sleep(() => 1_000, app.cluster.objects);
     await app.finish(async () => Promise.race([app.ask(call, app.newGateway("weur")), app.driver.pause(500)]));
     expect(awakeIn(app), "[L37] objects that start").toBe(6);
+  });
+
+  it("a gateway that has paused for 20 s wakes the objects too", async () => {
+    const app = await QuietApp.deployed();
+    const gateway = app.newGateway();
+    await app.msOf(put, gateway);
+    await app.world.run(20_000);
+    for (const object of app.objects) putToSleep(object, 1_000);
+    expect(Math.floor((await app.msOf(put, gateway)) / 1_000), "[L37] starts in a row").toBe(2);
   });
 
   it("a revoked token wakes no object of the namespace", async () => {
@@ -75,7 +85,7 @@ describe("[L37] a sleeping deployment", () => {
     app.cluster.network.lag(home, 250);
     await app.msOf(put, gateway);
     for (let round = 0; round < 4; round += 1) {
-      await app.world.run(limits.gateway.quietMs / 2);
+      await app.world.run(limits.tokens.tokenGoodMs);
       const before = app.cluster.gatewayCalls + app.system.gatewayCalls;
       await app.msOf(put, gateway);
       expect(app.cluster.gatewayCalls + app.system.gatewayCalls - before, "[L37] calls of a warm gateway").toBe(2);
@@ -119,6 +129,42 @@ describe("[L38] a new gateway beside a hanging region", () => {
     app.system.replica(home).hang.begin();
     await app.msOf(put);
     expect(app.takeovers, "[L38] takeovers from a healthy leader").toEqual([]);
+  });
+});
+
+describe.each([11_000, 100_000])("[L38] a gateway that has paused for %i ms", (pauseMs) => {
+  it.each([put, lock])("$method $path keeps the leader if the token's replica starts slowly", async (call) => {
+    const app = await QuietApp.deployed();
+    const gateway = app.newGateway();
+    await app.msOf(put, gateway);
+    await app.world.run(pauseMs);
+    putToSleep(app.system.replica(home), 1_200);
+    await app.msOf(call, gateway);
+    expect(app.takeovers, "[L38] needless takeovers").toEqual([]);
+  });
+});
+
+describe("[F11] the first put of a namespace", () => {
+  async function firstPut(startMs: number): Promise<HttpAnswer | null> {
+    const { cluster, driver, world } = new Deployment("atlantic");
+    putToSleep(cluster.acceptor("weur"), startMs);
+    const request = new Request(`http://127.0.0.1${put.path}`, put);
+    const answers: HttpAnswer[] = [];
+    driver.begin(async () => {
+      await driver.pause(0);
+      const heard = await driver.hear<HttpAnswer>((tell) => cluster.newGateway(home).fetch(request, tell), 5_000);
+      if (heard?.type === "answer") answers.push(heard.answer);
+    });
+    await world.run(6_000);
+    return answers[0] ?? null;
+  }
+
+  it.each([2_200, 3_300])("waits for one acceptor that starts in %i ms", async (startMs) => {
+    expect((await firstPut(startMs))?.status).toBe(201);
+  });
+
+  it("is not applied if that acceptor misses the deadline", async () => {
+    expect((await firstPut(60_000))?.text).toMatch(/"founding-incomplete".*"not-applied"/);
   });
 });
 

@@ -10,6 +10,8 @@ export class AnswerTimes {
   heardAt = -Infinity;
   /** True if the replica has failed to answer in time, and has sent nothing since. It probably still hangs. */
   isMissing = false;
+  /** True if its region was late in another namespace, and the replica has not been probed (`suspects.ts`). */
+  isSuspect = false;
   /** When an answer of the replica became late, if it has sent nothing since. */
   missedAt = -Infinity;
   /** When the replica last completed a write of this gateway. */
@@ -18,6 +20,7 @@ export class AnswerTimes {
 
   heard(now: number): void {
     [this.heardAt, this.isMissing, this.missedAt] = [now, false, -Infinity];
+    this.isSuspect = false;
   }
 
   /** Counts a large call as unanswered. @returns a function to call when it has ended. */

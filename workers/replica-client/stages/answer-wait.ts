@@ -33,12 +33,10 @@ export function answerTimesOf(context: RequestContext, region: string): AnswerTi
  * Another region whose replica has just been late for any request. A lock's renewal, for example, is a read and then a
  * write. If the write did not name that replica, its receiver would wait for the same leader again.
  */
-function justLateAt(context: RequestContext, receiver: string, sentAt: number): string | undefined {
+function justLateAt(context: RequestContext, receiver: string): string | undefined {
   if (context.memory.unreachable.size === 0) return undefined;
-  return replicasOf(context).find((region) => {
-    const { missedAt } = answerTimesOf(context, region);
-    return region !== receiver && missedAt > sentAt - limits.log.slowMs && missedAt <= sentAt;
-  });
+  const since = context.now() - limits.log.slowMs;
+  return replicasOf(context).find((region) => region !== receiver && answerTimesOf(context, region).missedAt > since);
 }
 
 /** How long the replica may hold a request on purpose. */
@@ -46,7 +44,8 @@ export const heldMsOf = (request: ClientRequest): number =>
   request.type === "watch" || request.type === "claim" ? request.waitMs : 0;
 
 export class AnswerWait {
-  readonly #late: AnswerWait | undefined;
+  /** The region whose replica has not answered an earlier copy of this request in time, or a request just before it. */
+  readonly lateAt: string | undefined;
   readonly #region: string;
   readonly #context: RequestContext;
   readonly #times: AnswerTimes;
@@ -63,7 +62,7 @@ export class AnswerWait {
 
   /** @param late the wait for an earlier copy, if that is late. */
   constructor(context: RequestContext, request: ClientRequest, region: string, late?: AnswerWait) {
-    this.#late = late;
+    this.lateAt = late === undefined ? justLateAt(context, region) : late.#region;
     this.#region = region;
     this.#context = context;
     this.#times = answerTimesOf(context, region);
@@ -78,11 +77,6 @@ export class AnswerWait {
     this.#patience = kind === null ? null : this.#times.patience[kind];
     // The measured wait has an upper bound. A replica that needs that long would get a copy of every request.
     this.#needsSigns = (this.#measuredMs ?? Infinity) >= limits.log.silenceMaxMs;
-  }
-
-  /** The region whose replica has not answered an earlier copy of this request in time, or a request just before it. */
-  get lateAt(): string | undefined {
-    return this.#late === undefined ? justLateAt(this.#context, this.#region, this.#sentAt) : this.#late.#region;
   }
 
   get needsSigns(): boolean {
