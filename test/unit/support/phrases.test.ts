@@ -28,6 +28,7 @@ it("the phrases keep the words that stored data and other versions of Synod have
     "replaced: ",
     "scheduled backup",
     "share the data centre",
+    "still copying the decisions",
     "synod check",
     "synod recover",
     "the Cloudflare account has reached a limit",
