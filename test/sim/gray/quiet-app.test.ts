@@ -176,10 +176,12 @@ describe.each([2_200, 3_300])("[F11] a start of %i ms", (startMs) => {
     expect(status, "[F11] the status after a slow start").toBeLessThan(300);
   });
 
-  it("fails no put at a replica that is awake, and has not stored the set", async () => {
+  it("fails no put at a replica that starts sooner, and has not stored the set", async () => {
     const app = await QuietApp.deployed();
     await app.sleep(() => startMs, [...app.cluster.acceptors.values()]);
     app.cluster.replica("wnam").wipe();
+    // After this start, the gateway has no time left to repeat the search itself.
+    app.cluster.replica("wnam").hang.sleep(450);
     const { status } = await app.finish(async () => app.ask(put, app.newGateway("wnam")));
     expect(status, "[F11] the status after a slow start").toBe(200);
   });
