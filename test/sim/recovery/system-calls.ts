@@ -20,7 +20,7 @@ export interface Terminal {
 type Call = (...args: readonly unknown[]) => unknown;
 
 const reading = ["access", "readdir", "readFile", "stat"] as const;
-const writing = ["mkdir", "rename", "rm", "rmdir"] as const;
+const writing = ["appendFile", "mkdir", "rename", "rm", "rmdir", "writeFile"] as const;
 
 function atOnce(convert: (bytes: Buffer) => Uint8Array) {
   return class extends TransformStream<Uint8Array, Uint8Array> {
@@ -53,10 +53,22 @@ export function useSystemCalls(terminal: Terminal): () => void {
     return { writeFile, sync: async () => undefined, close: async () => undefined };
   };
   const synchronous = (name: string): Call => Reflect.get(fs, `${name}Sync`) as Call;
+  // A killed command cannot remove these directories.
+  const temporary: string[] = [];
+  const mkdtemp: Call = async (prefix) =>
+    write(() => {
+      temporary.push(fs.mkdtempSync(String(prefix)));
+      return temporary.at(-1);
+    });
+  async function* createReadStream(...args: readonly unknown[]): AsyncGenerator<unknown, void> {
+    yield synchronous("readFile")(...args);
+  }
   const restorers = [
     ...reading.map((name) => simulate(fs.promises, name, async (...args) => synchronous(name)(...args))),
     ...writing.map((name) => simulate(fs.promises, name, async (...args) => write(() => synchronous(name)(...args)))),
     simulate(fs.promises, "open", open),
+    simulate(fs.promises, "mkdtemp", mkdtemp),
+    simulate(fs, "createReadStream", createReadStream),
     simulate(crypto, "randomUUID", () => globalThis.crypto.randomUUID()),
     simulate(globalThis, "fetch", async (url, init) => terminal.fetch(String(url), init as RequestInit)),
     // A killed command cannot remove its handlers of signals.
@@ -72,6 +84,7 @@ export function useSystemCalls(terminal: Terminal): () => void {
   return () => {
     for (const restore of restorers) restore();
     syncBuiltinESMExports();
+    for (const directory of temporary) fs.rmSync(directory, { recursive: true, force: true });
     process.exitCode = exitCode;
   };
 }
