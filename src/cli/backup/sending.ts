@@ -127,7 +127,8 @@ async function sendDecisions(
   session: BackupSession,
   { decisions, target, onKept }: Restore,
 ): Promise<readonly string[]> {
-  const kept: string[] = [];
+  // Several backups can have a vote for one id.
+  const kept = new Set<string>();
   // The timeout is extended: the server needs up to three consecutive messages to store one request's decisions.
   const waitMs = 2 * limits.log.decisionMs;
   const timeoutMs = session.transport(target).timeoutMs + waitMs;
@@ -135,8 +136,9 @@ async function sendDecisions(
     showProgress(`restoring ${target}: the decisions of ${labelOf(place)}`);
     const body = lines.join("\n");
     const request = { method: "POST", path: "/restore/decisions", headers, body, waitMs, timeoutMs } as const;
-    kept.push(...(await session.sendAfterHandover<{ readonly kept: readonly string[] }>(target, request)).kept);
+    const response = await session.sendAfterHandover<{ readonly kept: readonly string[] }>(target, request);
+    for (const id of response.kept) kept.add(id);
   });
-  if (kept.length > 0) onKept?.(describeKept(kept));
-  return kept;
+  if (kept.size > 0) onKept?.(describeKept([...kept]));
+  return [...kept];
 }
