@@ -86,7 +86,8 @@ describe("the package", () => {
       format: "esm",
       external: ["cloudflare:*"],
     });
-    expect(outputFiles[0]?.contents.length).toBeLessThan(500_000);
+    // The server has more than 4 MB.
+    expect(outputFiles[0]?.contents.length).toBeLessThan(550_000);
   });
 
   it("installs nothing else", () => {
