@@ -170,9 +170,9 @@ describe("a batch that one replica cannot help with", () => {
   const answering = (answers: readonly (readonly ClientReply[] | null)[]) => {
     const left = [...answers];
     return contextWith(() => ({
-      call: async (kind) => {
+      call: async (port) => {
         // A new gateway also wakes the acceptors.
-        if (kind !== "replica") return null;
+        if (port === "acceptor") return null;
         const replies = left.shift() ?? null;
         return Promise.resolve(replies === null ? null : encodeClientReply({ type: "batch", replies }));
       },
