@@ -8,11 +8,11 @@ import { cloudflareTest } from "@cloudflare/vitest-plugin";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { buildApiDocument } from "./src/launcher/api-document.ts";
 import { buildConsole } from "./src/launcher/console.ts";
 import { ephemeralTimeKey } from "./src/launcher/time-key.ts";
 import { includedIn, mixedFiles } from "./test/suites.ts";
+import { LongestFirst } from "./test/support/longest-first.ts";
 
 /** `test/suites.ts` explains the values. */
 const suite = process.env["SYNOD_TESTS"];
@@ -31,17 +31,6 @@ const withoutRepeats = (setupFiles: readonly string[]) => ({
  * wrong answer gets none.
  */
 const retry = suite === "quick" ? 0 : { count: 1, condition: /timed out/i };
-
-/** These take longest. If one of them began last, the other cores would have nothing to do meanwhile. */
-const longest =
-  /\/(sim|modes|released-data|manual|survival|chaos|bench|client|console|package|streams|etcd-grpc|hung-region|closed-sockets|greedy-clients|ntp|interop\/services|objects|locks)\.test\.ts$/;
-
-class LongestFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (longest.test(moduleId) ? 0 : 1);
-    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
-  }
-}
 
 // Tests start hundreds of Node processes. With this cache only the first one strips the types of a module and compiles it.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.cache/compiled");

@@ -4,6 +4,7 @@ import { join, relative } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { startVitest, type Reporter, type TestModule } from "vitest/node";
 import { released } from "../released/versions.ts";
+import { LongestFirst } from "../support/longest-first.ts";
 import type { Result } from "./verdict.ts";
 
 interface Failure {
@@ -79,6 +80,7 @@ export async function runTests(
     expect: { poll: { timeout: (timeoutMs * 2) / 3 } },
     testTimeout: timeoutMs,
     hookTimeout: 180_000,
+    sequence: { sequencer: LongestFirst },
     maxWorkers: 2 * availableParallelism(),
   });
   await vitest.close();

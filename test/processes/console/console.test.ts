@@ -4,8 +4,6 @@ import "./attention.ts";
 import "./keys.ts";
 import "./counters.ts";
 import "./late-responses.ts";
-import "./sizes.ts";
-import "./liveness.ts";
 import "./jobs.ts";
 import "./attempts.ts";
 import "./waiting.ts";
@@ -15,3 +13,9 @@ import "./rate-limits.ts";
 import "./tokens.ts";
 import "./every-view.ts";
 import "./cluster.ts";
+
+// These move much data or wait for real timers. The step `large` of `.ci/full` includes them.
+if (process.env["SYNOD_TESTS"] !== "gate") {
+  await import("./sizes.ts");
+  await import("./liveness.ts");
+}
