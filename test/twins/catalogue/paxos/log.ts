@@ -91,6 +91,17 @@ export const log: readonly Twin[] = [
     expected: /\[L5\]/,
   },
   {
+    name: "stores-its-own-slot-as-the-floor",
+    area,
+    rule: "L5",
+    wrong: "After a restart, the leader lets acceptors delete votes that other replicas still need.",
+    file: "src/replica/replica.ts",
+    find: "storeFloor(this.#store.notes, this.#group.set, floor);",
+    replace: "storeFloor(this.#store.notes, this.#group.set, this.#store.appliedSlot);",
+    check: "simulation",
+    expected: /\[L5\]/,
+  },
+  {
     name: "keeps-no-tail",
     area,
     rule: "L5",
