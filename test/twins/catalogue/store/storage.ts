@@ -125,7 +125,7 @@ export const storage: readonly Twin[] = [
     find: "restoreRows(keys, history);",
     replace: "void restoreRows;",
     check: "simulation",
-    expected: /\[(L2|L3|R1|R3|X1|V1|V2|K1|N1|N2)\]/,
+    expected: /\[(L2|L3|L13|R1|R3|X1|V1|V2|K1|N1|N2)\]/,
   },
   {
     name: "holds-back-half-a-turn",
