@@ -86,11 +86,11 @@ export const corrections: readonly AnyCorrection[] = [
     now: { "headers.cache-control": "no-cache" },
     reason: "a browser answered from its cache for a year, also after the local data was deleted",
   })),
-  {
-    request: "jobs: the job is pushed",
+  ...["jobs: the job is pushed", "all-killed: jobs, the job is pushed"].map((request) => ({
+    request,
     now: { "headers.synod-consistency": "~string" },
     reason: "the header says whether the request had to wait, and the push may be over before it arrives",
-  },
+  })),
   { version: "0.2.0", group: "order of jobs", joined: [7], reason: emptyClaim },
   { request: "order of jobs: next job of the group", now: { "body.jobs.0.token": 8 }, reason: emptyClaim },
   {
