@@ -58,6 +58,7 @@ await Promise.all([buildConsole(), buildApiDocument()]);
 
 export default defineConfig({
   test: {
+    reporters: ["default", "./test/support/failure-summary.ts"],
     sequence: { sequencer: LongestFirst },
     maxWorkers: availableParallelism(),
     coverage: {

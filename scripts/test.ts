@@ -34,7 +34,8 @@ const flags = (projects: readonly string[]): readonly string[] => projects.map((
 /** Prints one line if the tests pass. Otherwise prints the failures with their logs, and all output of the runtime. */
 async function runQuietly(projects: readonly string[]): Promise<boolean> {
   const began = performance.now();
-  const { passed, output } = await run([...flags(projects), "--reporter=minimal", "--silent=passed-only"], "pipe");
+  const reporters = ["--reporter=minimal", "--reporter=./test/support/failure-summary.ts"];
+  const { passed, output } = await run([...flags(projects), ...reporters, "--silent=passed-only"], "pipe");
   const count = /^ +Tests +(\d+) passed/m.exec(stripVTControlCharacters(String(output)))?.[1] ?? "all";
   const seconds = Math.round((performance.now() - began) / 1000);
   if (!passed) process.stdout.write(output);
