@@ -213,12 +213,9 @@ export abstract class StoreReader {
     const first = this.#firstWatchable;
     if (query.from.revision < first) return { type: "compacted", compactedRevision: first };
     const { keys, history, jobRows } = this.tables;
-    const ofRows = rowEvents(jobRows, query, this.revision);
-    if (ofRows !== null) return ofRows;
-    const found = new EventReader(keys, history).read(query, this.revision, bounds);
-    // O5: the values that the compacted revision itself has deleted may be gone.
-    const lacksValues = query.previous && found.events.some((one) => one.type === "delete" && one.previous === null);
-    return lacksValues ? { type: "compacted", compactedRevision: revision(first + 1) } : found;
+    return (
+      rowEvents(jobRows, query, this.revision) ?? new EventReader(keys, history).read(query, this.revision, bounds)
+    );
   }
 
   /** When a revision was made. Null if its history was cleared. */

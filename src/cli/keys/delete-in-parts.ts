@@ -15,9 +15,11 @@ export async function deleteInParts(synod: Synod, transport: Transport, prefix: 
   let revision = 0;
   try {
     for await (const page of pagesOf(transport, prefix)) {
-      const part = await deletePage(synod, page);
-      deleted += part.deleted;
-      revision = Math.max(revision, part.revision);
+      for (const keys of partsOf(page)) {
+        const part = await deletePage(synod, { ...page, keys });
+        deleted += part.deleted;
+        revision = Math.max(revision, part.revision);
+      }
       showProgress(`deleted ${counted(deleted, "key")}`);
     }
   } catch (error) {
@@ -41,6 +43,10 @@ async function* pagesOf(transport: Transport, prefix: string): AsyncGenerator<Ke
     }
   }
 }
+
+/** The last key gets a write of its own, because a compaction keeps the values that its revision has deleted (SPEC O5). */
+const partsOf = ({ keys, cursor }: KeyPageJson): readonly KeyPageJson["keys"][] =>
+  cursor === null ? [keys.slice(0, -1), keys.slice(-1)] : [keys];
 
 /** Deletes a range instead of single keys, because a namespace beyond its reserve accepts only small commands. */
 async function deletePage(synod: Synod, page: KeyPageJson): Promise<PrefixDeleted> {

@@ -84,7 +84,7 @@ export const compact = command({
   usage: ["REVISION"],
   words: [1, 1],
   flags: { ...alwaysJson, ...connectionFlags },
-  notes: `Synod deletes old history by itself. Watches that are behind REVISION end.\n${connectionNotes}`,
+  notes: `Synod deletes old history by itself. Watches that are behind REVISION end.\nThe values that REVISION itself has deleted may stay stored. To free them, compact a later revision.\n${connectionNotes}`,
   run: async ({ values, words: [revision = ""] }) =>
     explained(async () =>
       printResponse({ compactedRevision: await clientOf(values).compact(readInteger("REVISION", revision, 1)) }),

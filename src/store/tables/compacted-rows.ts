@@ -3,7 +3,7 @@
  * the batch of the compacted revision, so that reads and watches can still begin at that revision.
  */
 import { limits } from "../../support/limits.ts";
-import { eachSuperseded, type ChangedKey, type RemoveRow } from "../engine/history/changes.ts";
+import { eachSuperseded, type ChangedKey } from "../engine/history/changes.ts";
 import { deleteRows } from "./cleaning.ts";
 import type { StoreTables } from "./tables.ts";
 
@@ -39,30 +39,17 @@ export function freeCompacted(tables: StoreTables, batches: "delete" | "keep"): 
     });
     if (history.oldest !== oldest || compaction.swept !== swept) continue;
     // This comes last, because a key would reappear if its deletion went before its older rows.
-    deleteRows(tables, newest, ({ removeRow }) => freeLastBatch(tables, removeRow));
+    deleteRows(tables, newest, ({ removeRow }) => eachSuperseded(compactedChanges(tables), removeRow));
     notes.set("freed-revision", String(compaction.compacted));
     return;
   }
 }
 
-/**
- * Deletes the values that the batch of the compacted revision has made obsolete. A watch from that revision then cannot
- * get the previous entries of deletions. So the values stay if they take little space.
- */
-function freeLastBatch(tables: StoreTables, removeRow: RemoveRow): void {
-  let bytes = 0;
-  for (const { key, previous } of compactedChanges(tables)) {
-    const entry = previous === null ? null : tables.keys.at(key, previous);
-    if (entry !== null) bytes += key.length + entry.value.length;
-    if (bytes > limits.store.keptDeletedBytes) return eachSuperseded(compactedChanges(tables), removeRow);
-  }
-}
-
-/** In the batch of the compacted revision: the changes before that revision, and the deletions at it. */
+/** The changes before the compacted revision that share its batch. A watch can still ask for the later ones. */
 function* compactedChanges({ history, compaction: { compacted } }: StoreTables): Generator<ChangedKey, void> {
   const batch = history.batchOf(compacted);
   if (batch === null) return;
   for (const change of history.changesOf(batch.slot)) {
-    if (change.mod < compacted || (change.mod === compacted && change.deleted)) yield change;
+    if (change.mod < compacted) yield change;
   }
 }

@@ -200,11 +200,6 @@ export const storeLimits = {
   reclaimRows: 2_000,
   /** While batches arrive, a compaction keeps the batches of this many recent ms, so that no peer needs a snapshot. */
   reclaimKeptMs: 5_000,
-  /**
-   * The keys and values that the compacted revision itself has deleted stay up to this size, in bytes. A watch from that
-   * revision gets them as previous entries.
-   */
-  keptDeletedBytes: 32 * KiB,
 
   // --- leases ---
   /** The largest difference between two machines' clocks with which no lease ends early, in ms. */

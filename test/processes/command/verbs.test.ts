@@ -63,6 +63,14 @@ describe("synod kv", () => {
     expect((await synod.list("")).entries.map(({ key }) => key)).toEqual(["logs", "logs0"]);
   });
 
+  it("deletes the last key of a prefix in a write of its own, so that a compaction frees the others", async () => {
+    await client().batch(["old/a", "old/b", "old/c"].map((key) => op.put(key, "")));
+    await run("kv delete --prefix old/ --in-parts".split(" "));
+    const { entries, revision } = await client().list("old/");
+    const before = await client().list("old/", { revision: revision - 1 });
+    expect([entries, before.entries.map(({ key }) => key)]).toEqual([[], ["old/c"]]);
+  });
+
   it("lists page by page up to a limit, and deletes a prefix", async () => {
     await client().batch(Array.from({ length: 1000 }, (_, at) => op.put(`many/${1000 + at}`, "")));
     await client().batch(["many/x", "many/y", "manz"].map((key) => op.put(key, "")));

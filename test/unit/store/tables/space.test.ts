@@ -208,6 +208,13 @@ describe("an idle store far below its quota, after a compaction", () => {
     return driver;
   }
 
+  /** Compacts to the revision after the deletion, which shares its batch. That revision adds one row. */
+  function deleteAndPass(driver: Driver): void {
+    const deletion = txn(transaction([], [deleteStep("a", "b")]));
+    driver.apply(driver.command(deletion), driver.command(put("later", "1")));
+    driver.one(compact(driver.store.revision));
+  }
+
   const rowsOf = ({ sql }: Driver): number => sql.all("SELECT key FROM entries").length;
 
   function eventsAt({ store }: Driver, at: number, previous: boolean) {
@@ -220,18 +227,18 @@ describe("an idle store far below its quota, after a compaction", () => {
     [10, 100_000],
   ])("[O5] frees %i deleted values of %i bytes, with a restart after each step", (keys, valueBytes) => {
     const driver = filled(keys, valueBytes);
-    deleteAll(driver);
+    deleteAndPass(driver);
     const digest = driver.store.digest();
     for (let step = 0; step < 40; step += 1) {
       driver.store.rest();
       driver.reopen();
     }
-    expect([driver.store.mayRest, rowsOf(driver)]).toEqual([false, 2]);
+    expect([driver.store.mayRest, rowsOf(driver)]).toEqual([false, 3]);
     expect(driver.store.usage.usedBytes).toBeLessThan(150_000);
     expect([driver.store.digest(), loadFrom(driver).store.digest()]).toEqual([digest, digest]);
   });
 
-  it("[V3] [N3] still serves the compacted revision, but not the large values that it has deleted", () => {
+  it("[V3] [N3] still serves the compacted revision, with the values that it has deleted", () => {
     const driver = filled(10, 10_000);
     deleteAll(driver);
     const compacted = driver.store.revision;
@@ -240,11 +247,11 @@ describe("an idle store far below its quota, after a compaction", () => {
     for (const one of [driver, loadFrom(driver)]) {
       expect(one.store.compactedRevision).toBe(compacted);
       expect(eventsAt(one, compacted, false)).toMatchObject({ events: [{ type: "delete" }] });
-      expect(eventsAt(one, compacted, true)).toEqual({ type: "compacted", compactedRevision: compacted + 1 });
+      expect(eventsAt(one, compacted, true)).toMatchObject({ events: [{ previous: { key: key("a0") } }] });
     }
   });
 
-  it("[O5] keeps small deleted values, and those of later revisions in the same batch", () => {
+  it("[O5] keeps the deleted values of the compacted revision, and of later revisions in its batch", () => {
     const driver = filled(2, 100_000);
     driver.one(put("a-small", "1"));
     driver.apply(...["a-small", "a0", "a1"].map((name) => driver.command(remove(name))));
@@ -273,33 +280,33 @@ describe("an idle store far below its quota, after a compaction", () => {
     const driver = filled(10, 10_000);
     const snapshot = driver.store.openSnapshot("backup");
     const page = snapshot.page(null);
-    deleteAll(driver);
+    deleteAndPass(driver);
     rest(driver);
     const keysIn = (one: typeof page): unknown => one.type === "page" && one.rows.match(/ka\d/g);
     expect([keysIn(snapshot.page(null)), keysIn(page)]).toEqual([keysIn(page), expect.any(Array)]);
     snapshot.close();
     rest(driver);
-    expect(rowsOf(driver)).toBe(2);
+    expect(rowsOf(driver)).toBe(3);
   });
 
   it("[O5] waits for a peer that needs the batches, and lets no deleted key reappear", () => {
     const driver = filled(10, 10_000);
     driver.store.holdHistory(driver.store.appliedSlot);
     fill(driver, 10_000, 10);
-    deleteAll(driver);
+    deleteAndPass(driver);
     rest(driver);
     expect(driver.page("a").entries).toEqual([]);
     driver.store.holdHistory(Infinity);
     rest(driver);
-    expect(rowsOf(driver)).toBe(2);
+    expect(rowsOf(driver)).toBe(3);
   });
 
   it("[O5] frees the keys but keeps the batches, if a peer may have no room for a snapshot", () => {
     const driver = sized(limits.store.reloadableBytes + 1);
     for (let times = 0; times < 2; times += 1) fill(driver, 1_000, 100);
-    deleteAll(driver);
+    deleteAndPass(driver);
     rest(driver);
-    expect([rowsOf(driver), driver.store.firstKeptSlot]).toEqual([0, 1]);
+    expect([rowsOf(driver), driver.store.firstKeptSlot]).toEqual([1, 1]);
   });
 });
 
