@@ -8,6 +8,7 @@ import type { Leadership } from "./consensus/leadership.ts";
 import type { ClientReply } from "./messages.ts";
 import { disputeIn } from "./sync/comparison.ts";
 import type { LogSource } from "./sync/peers.ts";
+import { unfinishedCopiesIn } from "./sync/unfinished-copies.ts";
 import type { StorePosition } from "./writes/pending-commands.ts";
 
 type Status = Extract<ClientReply, { readonly type: "status" }>["status"];
@@ -26,12 +27,14 @@ export function statusOf(
   const { appliedSlot: applied, revision, logTime, firstKeptSlot: firstKept } = store;
   const digest = wantsDigest && store.isDigestible ? store.digest() : null;
   const failedLoads = store.loadAttempts.failures(store.ownSlot);
+  const unfinishedCopies = unfinishedCopiesIn(store.notes);
   const details = {
     version,
     reloading: store.reload?.reason ?? null,
     lastReload: lastReloadIn(store.notes),
     disputed: disputeIn(store.notes),
     ...(failedLoads !== null && { failedLoads }),
+    ...(unfinishedCopies.length > 0 && { unfinishedCopies }),
     ...(set !== null && { set }),
     ...(!store.loading && { usage: store.usage }),
     ...(store.restores.last !== null && { restored: store.restores.last }),

@@ -30,6 +30,7 @@ const details = v.object({
   disputed: v.nullable(v.object({ slot: whole, regions: v.array(regionSchema) })),
   set: v.exactOptional(setSchema),
   failedLoads: v.exactOptional(v.object({ count: whole, retryAt: v.exactOptional(whole) })),
+  unfinishedCopies: v.exactOptional(v.array(v.object({ region: regionSchema, beganAt: whole }))),
   restored: v.exactOptional(v.object({ id: text(256), time: whole, revision: whole })),
   restoring: v.exactOptional(text(256)),
   closed: v.exactOptional(v.literal(true)),

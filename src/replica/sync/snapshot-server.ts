@@ -10,6 +10,7 @@ import { randomIdentity, type Random } from "../../support/random.ts";
 import type { Snapshot } from "../../store/snapshot/snapshot.ts";
 import type { Store } from "../../store/store.ts";
 import { newCheckedSnapshot, type PeerReply, type SnapshotPage } from "../messages.ts";
+import { noteCopyBegun, noteCopyFinished } from "./unfinished-copies.ts";
 
 /** For this long, in ms, a peer gets the same snapshot again. So a late request for a first page replaces nothing. */
 const reuseMs = 60_000;
@@ -90,6 +91,7 @@ export class SnapshotServer {
     if (reader === undefined || from <= reader.needs) return;
     this.#close(peer);
     if (hasMore) this.#readers.set(peer, { open: null, needs: from, askedAt: now });
+    else if (from >= this.#store.firstKeptSlot) noteCopyFinished(this.#store.notes, peer);
   }
 
   #firstPage(request: SnapshotPage, now: Instant, random: Random, peer: string): PeerReply {
@@ -103,6 +105,7 @@ export class SnapshotServer {
       if (reply.type === "snapshot-page") return reply;
     }
     this.#close(peer);
+    noteCopyBegun(this.#store.notes, peer, now);
     const open = { id: randomIdentity(random), snapshot: this.#store.openSnapshot(), openedAt: now };
     return this.#read(open, request, now, peer);
   }

@@ -41,7 +41,6 @@ export async function loadReplicas(
     type: "loading",
     regions,
     revision: highestRevision([...statuses.values()]),
-    // L35: `/status` cannot warn of a planned region, because it asks only the members.
     warnings: regions.flatMap((region) => {
       const failed = statuses.get(region)?.details?.failedLoads;
       return failed === undefined ? [] : [loadWarning(region, failed)];

@@ -13,6 +13,7 @@ type Name =
   | "values-moved"
   | "wait-list-starts"
   | "sent-attempts"
+  | "unfinished-copies"
   | "vote-floor"
   | "freed-revision"
   | "swept-limits"

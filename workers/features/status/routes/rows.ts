@@ -5,13 +5,17 @@ import type { ReloadReason } from "../../../../src/store/engine/meta/reload.ts";
 import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 import { loadWarning } from "../../regions/load-warning.ts";
 
+const hidden = ["usage", "unfinishedCopies"] as const;
+
 export type DetailsJson = {
-  readonly [Field in Exclude<keyof ReplicaDetails, "usage">]?: NonNullable<ReplicaDetails[Field]>;
+  readonly [Field in Exclude<keyof ReplicaDetails, (typeof hidden)[number]>]?: NonNullable<ReplicaDetails[Field]>;
 };
 
 /** Only the fields that have a value. Replicas before version 0.3.0 report none. */
 export const detailsToJson = (details: ReplicaDetails | undefined): DetailsJson =>
-  Object.fromEntries(Object.entries(details ?? {}).filter(([name, value]) => value !== null && name !== "usage"));
+  Object.fromEntries(
+    Object.entries(details ?? {}).filter(([name, value]) => value !== null && !hidden.some((one) => one === name)),
+  );
 
 const causes: Readonly<Record<ReloadReason, string>> = {
   differs: "its rows differed from those of the majority",

@@ -10,6 +10,7 @@ import { flagParameter } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { backupStatusOf } from "../../backup/records.ts";
+import { plannedRegionWarnings } from "../../regions/planned-warnings.ts";
 import { setToJson, survey } from "../../regions/survey.ts";
 import { replicasOf } from "../../../replica-client/current-regions.ts";
 import { readClock, replicaLocation, checkerStatus, type AcceptorStatus } from "../../../replica-client/objects.ts";
@@ -144,6 +145,7 @@ export async function namespaceStatus(
       ...setWarnings(set),
       ...backlogWarnings(found.acceptors),
       ...rowWarnings(replicas, context.clock()),
+      ...(await plannedRegionWarnings(context, found)),
       ...fullDiskWarnings(reports.map(({ fullDisks }) => fullDisks)),
       ...(context.open ? [] : freePlanWarnings(storage)),
       ...storageWarnings(storage),

@@ -3,7 +3,9 @@ import { expect, it } from "vitest";
 import { describeProgress } from "../../../../../src/cli/regions/change.ts";
 import type { RegionChangeJson } from "../../../../../src/client/json-types.ts";
 import type { ReplicaStatus } from "../../../../../src/replica/messages.ts";
-import { slot } from "../../../../../src/support/brand.ts";
+import { SnapshotServer } from "../../../../../src/replica/sync/snapshot-server.ts";
+import { instant, slot } from "../../../../../src/support/brand.ts";
+import { seededRandom } from "../../../../../src/support/random.ts";
 import { decodeClientReply, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
 import { knownSet } from "../../../../../workers/features/decisions/acceptors.ts";
@@ -49,6 +51,24 @@ it("[L35] a change reports the failed loads of a planned region", async () => {
   expect(await progress()).toContain("the replicas in eeur are loading the data");
   for (let n = 0; n < 3; n += 1) deployment.replica("eeur").store.loadAttempts.begin(slot(0), slot(1));
   expect(await progress()).toContain("the replica in eeur has failed 2 times");
+});
+
+it.each([
+  { copy: "recent", hoursAgo: 7, warnings: [expect.stringContaining("the replica in eeur has failed 2 times")] },
+  { copy: "abandoned", hoursAgo: 13, warnings: [] },
+  { copy: "finished", hoursAgo: 0, warnings: [] },
+])("[L35] the warnings of /status after a planned region's $copy copy", async ({ copy, hoursAgo, warnings }) => {
+  const { deployment, gateway } = await initialized();
+  const { store } = deployment.replica("wnam");
+  // The replica's own server knows nothing of this one, as after a restart.
+  const source = new SnapshotServer(store);
+  const then = instant(store.logTime - hoursAgo * 3_600_000);
+  source.page({ type: "snapshot", id: null, cursor: null }, then, seededRandom(1), "eeur");
+  if (copy === "finished") source.batchesAsked("eeur", slot(store.appliedSlot + 1), false, then);
+  for (let n = 0; n < 3; n += 1) deployment.replica("eeur").store.loadAttempts.begin(slot(0), slot(1));
+  const { json, text } = await gateway.must("GET /status");
+  expect(json["warnings"]).toEqual(warnings);
+  expect(text).not.toContain("unfinishedCopies");
 });
 
 it("a plan is refused if one of its replicas has stopped", async () => {
