@@ -3,6 +3,8 @@
  * poll each time source, and this class does the I/O. Modelled on TrueTime (`now`, `before`, `after`, commit wait) and
  * ClockBound (status, `voidAfter`). Wide bounds make callers wait, but never give a wrong answer. Without bounds
  * `before` and `after` are false.
+ *
+ * Timers and fetches stop when a Worker's request ends. So each reading does the work that is overdue (SPEC G38).
  */
 import { defaultSettings, type TimeSettings } from "../time/settings.ts";
 import type { SyncPlan } from "../time/plan.ts";
@@ -14,6 +16,7 @@ import type { TimeSource } from "./time-source.ts";
 import { withResolvers } from "./lifetime/limited.ts";
 import { is, knownOptions, warnOfUnknown } from "./arguments/options.ts";
 import { countArguments, warnOfSurplus } from "./arguments/surplus.ts";
+import { isInWorker, keepRunning } from "./transport/runtime.ts";
 
 export interface SynodClockOptions {
   /**
@@ -44,8 +47,8 @@ const observeMs = 1000;
 
 /**
  * A clock that tells you the earliest and the latest that the true time can be. These two times are its bounds. The
- * clock polls several time sources in the background, so reading it sends no request. One poll of all sources is called
- * a round. A round succeeds if more than half of the sources agree on the time.
+ * clock polls several time sources in the background, so a reading never waits. One poll of all sources is called a
+ * round. A round succeeds if more than half of the sources agree on the time. A reading starts an overdue round.
  *
  * Synod never announces a leap second, but your own `TimeSource` can. If most sources announce one, the bounds widen by
  * one second at the following midnight UTC. `earliest` can then be one second lower than in the previous reading.
@@ -62,7 +65,8 @@ export class SynodClock {
   readonly #onRound: ((conclusion: Conclusion) => void) | undefined;
   /** Called when a round ends, and when the clock is stopped. */
   readonly #waiting = new Set<() => void>();
-  #stopping = new AbortController();
+  /** One controller for each open question. The requests of a Worker cannot share a signal. */
+  readonly #asking = new Set<AbortController>();
   #running = false;
   #cancelTimer: () => void = () => undefined;
 
@@ -104,7 +108,6 @@ export class SynodClock {
   start(): void {
     if (this.#running) return;
     this.#running = true;
-    this.#stopping = new AbortController();
     this.#wake();
   }
 
@@ -115,13 +118,14 @@ export class SynodClock {
   stop(): void {
     this.#running = false;
     this.#cancelTimer();
-    this.#stopping.abort();
+    this.#abortQuestions();
     this.#resumeWaiting();
   }
 
   /** Returns the earliest and the latest that the true time can be now, and a best estimate. */
   now(): Reading {
     this.#observe();
+    if (this.#running && this.#synchroniser.demand(this.#platform.base())) this.#wake();
     return this.#synchroniser.read(this.#platform.base());
   }
 
@@ -166,6 +170,17 @@ export class SynodClock {
     forget();
   }
 
+  #abortQuestions(): void {
+    for (const question of this.#asking) {
+      try {
+        question.abort();
+      } catch {
+        // A Worker may not abort the fetch of another request. That fetch ends with its timeout or its request.
+      }
+    }
+    this.#asking.clear();
+  }
+
   #resumeWaiting(): void {
     for (const notify of [...this.#waiting]) notify();
   }
@@ -179,11 +194,16 @@ export class SynodClock {
   }
 
   #wake(): void {
+    // In a Worker, `stop` cannot cancel the timer of another request.
+    if (!this.#running) return;
     this.#execute(this.#synchroniser.wake(this.#platform.base()));
+    if (isInWorker() && this.#synchroniser.isInRound)
+      keepRunning(this.#pause(this.#timeoutMs, undefined), this.#platform.waitUntil);
   }
 
   #execute({ ask, wakeAt, concluded }: SynchroniserStep): void {
     if (!this.#running) return;
+    if (concluded !== null) this.#abortQuestions();
     for (const question of ask) void this.#ask(question);
     this.#cancelTimer();
     const wait = wakeAt - this.#platform.base();
@@ -202,7 +222,9 @@ export class SynodClock {
     const { base, after } = this.#platform;
     const giveUp = new AbortController();
     const forget = after(this.#timeoutMs, () => giveUp.abort());
-    const result = await source.ask(base, AbortSignal.any([giveUp.signal, this.#stopping.signal]));
+    this.#asking.add(giveUp);
+    const result = await source.ask(base, giveUp.signal);
+    this.#asking.delete(giveUp);
     forget();
     if (!this.#running) return;
     // The machine may have slept during the exchange.

@@ -19,6 +19,11 @@ export interface ClockPlatform {
   readonly after: (ms: number, run: () => void) => () => void;
   /** The source of random numbers. */
   readonly random: Random;
+  /**
+   * In a Worker, lets a poll go on after the request that has started it. Pass `(work) => ctx.waitUntil(work)`. A Worker
+   * with Node.js compatibility does not need it.
+   */
+  readonly waitUntil?: ((work: Promise<unknown>) => void) | undefined;
 }
 
 /** The longest delay that timers accept on all platforms. */

@@ -5,10 +5,11 @@ import { exchange } from "../time/exchange.ts";
 import type { Reading } from "../time/reading.ts";
 import type { TimeSettings } from "../time/settings.ts";
 import { SynodClock } from "./clock.ts";
+import { ClockWarnings } from "./clock-warnings.ts";
 import { SynodError } from "./error.ts";
 import type { ClocksJson } from "./json-types.ts";
 import { asyncDispose } from "./lifetime/dispose.ts";
-import { limited, withResolvers, type Lifetime } from "./lifetime/limited.ts";
+import { limited, withResolvers } from "./lifetime/limited.ts";
 import { usualPlatform } from "./platform.ts";
 import { RegionTimes, type RegionTime } from "./region-times.ts";
 import type { TimeSource } from "./time-source.ts";
@@ -19,14 +20,17 @@ import type { ReceivedResponse, Transport } from "./transport/transport.ts";
  * shows the time of that Worker's last I/O, because Cloudflare's clock stands still while code runs.
  */
 export interface RunningClock {
-  /** Returns the earliest and the latest that the true time can be now, and a best estimate. It sends no request. */
+  /**
+   * Returns the earliest and the latest that the true time can be now, and a best estimate. If a measurement is overdue,
+   * this call starts it in the background.
+   */
   now(): Reading;
   /** Returns true only if the current time is certainly before `unixMs`. */
   before(unixMs: number): boolean;
   /** Returns true only if the current time is certainly after `unixMs`. */
   after(unixMs: number): boolean;
   /**
-   * Resolves when `unixMs` is certainly in the past.
+   * Resolves when `unixMs` is certainly in the past. `waitUntilAfter(0)` waits only while the time is unknown.
    * @throws {Error} If the clock is closed or `signal` aborts before that time has passed.
    */
   waitUntilAfter(unixMs: number, signal?: AbortSignal): Promise<void>;
@@ -35,6 +39,9 @@ export interface RunningClock {
   /** Closes the clock at the end of an `await using` block. */
   [asyncDispose](): Promise<void>;
 }
+
+/** The regions' times from each successful request of a round. */
+type Exchanges = readonly (readonly RegionTime[])[];
 
 /** The time for each of a round's two requests, in ms. A gateway waits up to 1.5 s for the regions. */
 const requestMs = 4000;
@@ -63,7 +70,7 @@ export async function startClock(transport: Transport, signal: AbortSignal | und
   const began = performance.now();
   for (let waitedMs = 0; waitedMs < transport.timeoutMs; waitedMs = performance.now() - began) {
     const first = await times.exchange({ signal, waitedMs, accept: requireMajority });
-    const clock = await afterFirstRound(sourcesOf(times, first, transport.lifetime), transport.lifetime, signal);
+    const clock = await afterFirstRound(times, first, transport, signal);
     const { latest, voidAfter } = clock.now();
     if (voidAfter > latest + untilNextRoundMs) return clock;
     // After round trips of about 2 s, the bounds are so wide that they become unknown before the next round.
@@ -76,12 +83,23 @@ export async function startClock(transport: Transport, signal: AbortSignal | und
 
 /** @throws {SynodError} if the regions disagree, or the reason of `signal`. */
 async function afterFirstRound(
-  sources: readonly TimeSource[],
-  lifetime: Lifetime,
+  times: RegionTimes,
+  first: readonly RegionTime[],
+  transport: Transport,
   signal: AbortSignal | undefined,
 ): Promise<RunningClock> {
   const firstRound = withResolvers<Conclusion>();
-  const clock = new SynodClock({ sources, platform: usualPlatform(), settings, onRound: firstRound.resolve });
+  const { lifetime, waitUntil } = transport;
+  const warnings = new ClockWarnings();
+  const clock = new SynodClock({
+    sources: sourcesOf(times, first, transport, warnings),
+    platform: { ...usualPlatform(), waitUntil },
+    settings,
+    onRound: (round) => {
+      firstRound.resolve(round);
+      warnings.roundEnded(round);
+    },
+  });
   const forget = lifetime.add(() => clock.stop());
   const close = (): void => {
     forget();
@@ -113,25 +131,45 @@ function requireMajority({ json }: ReceivedResponse): void {
  * A source stands for a position in the list of regions, so that the clock survives a change of the regions.
  * @param first the exchange that began the first round.
  */
-function sourcesOf(times: RegionTimes, first: readonly RegionTime[], lifetime: Lifetime): readonly TimeSource[] {
+function sourcesOf(
+  times: RegionTimes,
+  first: readonly RegionTime[],
+  transport: Transport,
+  warnings: ClockWarnings,
+): readonly TimeSource[] {
   let unused: readonly RegionTime[] | null = first;
-  let running: Promise<readonly (readonly RegionTime[])[]> | null = null;
+  let shared: Promise<Exchanges> | null = null;
 
   /** The first request may open a connection, wait for a preflight or wake a region. The second is the precise one. */
-  const measure = async (signal: AbortSignal): Promise<readonly (readonly RegionTime[])[]> => {
-    const limits = { lifetime, signal, ms: requestMs, late: () => undefined };
+  const measure = async (signal: AbortSignal): Promise<Exchanges> => {
+    const limits = { lifetime: transport.lifetime, signal, ms: requestMs, late: () => transport.late(requestMs) };
     // With a short timeout of its own, the transport would send copies of a slow request, which count for the limit.
-    const request = { timeoutMs: Infinity, final: ["rate-limited"] } as const;
-    const ask = async () => limited(limits, (own) => times.exchangeNext({ ...request, signal: own })).catch(() => []);
-    const opening = unused ?? (await ask());
+    const request = { timeoutMs: Infinity, final: ["rate-limited", "network"] } as const;
+    const exchanges = unused === null ? [] : [unused];
     unused = null;
-    return opening.length === 0 ? [] : [opening, await ask()];
+    for (let sent = exchanges.length; sent < 2; sent += 1) {
+      try {
+        exchanges.push(await limited(limits, (own) => times.exchangeNext({ ...request, signal: own })));
+      } catch (error) {
+        if (SynodError.is(error)) warnings.requestFailed(error);
+        // An idle connection may have broken. The second request then opens a new one.
+        if (!SynodError.is(error, "network")) break;
+      }
+    }
+    return exchanges;
+  };
+
+  /** Only the questions of one instant share. An earlier measurement may have stopped with its request of a Worker. */
+  const measureOnce = async (signal: AbortSignal): Promise<Exchanges> => {
+    shared ??= measure(signal);
+    void Promise.resolve().then(() => (shared = null));
+    return shared;
   };
 
   return first.map((_, at) => ({
     name: String(at),
     ask: async (_base, signal) => {
-      const exchanges = await (running ??= measure(signal).finally(() => (running = null)));
+      const exchanges = await measureOnce(signal);
       const [answer] = exchanges.flatMap((regions) => regions[at]?.answer ?? []).toSorted(byDelay);
       return answer === undefined ? { type: "lost" } : { type: "answer", answer };
     },

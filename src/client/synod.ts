@@ -473,8 +473,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
 
   /**
    * Starts a clock, and resolves when that clock is synchronised. The clock follows the majority of the regions. It
-   * measures them every 64 seconds in the background, so reading it sends no request. A script does not exit until you
-   * close the clock or the client. `await using` closes the clock at the end of the block.
+   * measures them every 64 seconds in the background, and when a reading finds that overdue. A script does not exit
+   * until you close the clock or the client. `await using` closes the clock at the end of the block.
    * @throws {SynodError} `clock-unreachable` or `deadline` if no majority of the regions has responded in time.
    * @throws {SynodError} `clock-unsynchronised` if no majority of the regions agrees on the time.
    */

@@ -51,7 +51,7 @@ interface Planned {
 /** A round that confirms or replaces another one begins after 2 to 6 s. */
 const soonMs = 2000;
 const soonSpreadMs = 4000;
-/** The least pause before a round that a clock jump triggers, so that jumps cannot cause endless rounds. */
+/** The least pause before a round that a clock jump or a reader triggers, so that neither causes endless rounds. */
 const leastPauseMs = 4000;
 
 export class Synchroniser {
@@ -67,6 +67,10 @@ export class Synchroniser {
   #running = false;
   #nextRound = -Infinity;
   #begun = -Infinity;
+  /** From this time on, a reader that finds no bounds starts a round. Infinity if another round would not help. */
+  #readerRetryAt = Infinity;
+  /** The pause after the next round that leaves the time unknown. It doubles with each such round. */
+  #retryMs = soonMs;
   /** How much our monotonic clock's offset may have changed since the last round was due. */
   #shiftedMs = 0;
   /** True if a clock jumped during this round, so that the next round must begin soon. */
@@ -96,6 +100,25 @@ export class Synchroniser {
     return this.#estimator.read(now);
   }
 
+  get isInRound(): boolean {
+    return this.#running;
+  }
+
+  /**
+   * Records that a caller needs the time. While the time is unknown, this shortens the pause after a failed round.
+   * @returns true if a call of `wake` is due.
+   */
+  demand(now: number): boolean {
+    if (this.#running) return [...this.#open.values()].some((planned) => now >= this.#dueAt(planned));
+    if (this.#estimator.knownFor(now) <= 0) this.#nextRound = Math.min(this.#nextRound, this.#readerRetryAt);
+    return now >= this.#nextRound;
+  }
+
+  /** When the question must be sent, or when its answer is too late. */
+  #dueAt({ at, isSent }: Planned): number {
+    return isSent ? at + this.#settings.timeoutMs : at;
+  }
+
   /**
    * Compares our monotonic clock with the machine's wall clock. A difference widens the bounds at once, and the sources
    * are asked again. Call it before `read`, `wake`, `answer` and `failure`.
@@ -112,6 +135,7 @@ export class Synchroniser {
     if (this.#shiftedMs > stepThresholdMs) this.#askSoon(now);
     if (jump > jumpMs) {
       this.#estimator.disrupt();
+      this.#retryMs = soonMs;
       for (const { id, isSent } of [...this.#open.values()]) if (isSent) this.#open.delete(id);
       return true;
     }
@@ -128,9 +152,24 @@ export class Synchroniser {
   }
 
   wake(now: number): SynchroniserStep {
+    if (this.#isAbandoned(now)) {
+      this.#open.clear();
+      const concluded = this.#end(now);
+      if (concluded.type === "refused" || this.#plan.type === "periodic") this.#begin(now);
+      return { ...this.#step(now), concluded };
+    }
     if (!this.#running && now >= this.#nextRound) this.#begin(now);
     for (const { id, at } of [...this.#open.values()]) if (now >= at + this.#settings.timeoutMs) this.#open.delete(id);
     return this.#step(now);
+  }
+
+  /**
+   * Whether the caller's timers stopped during the round, as they do when a Worker's request ends. Such a round says
+   * nothing about the present, so no pause follows it.
+   */
+  #isAbandoned(now: number): boolean {
+    const open = [...this.#open.values()];
+    return open.length > 0 && open.every(({ at }) => now >= at + 2 * this.#settings.timeoutMs);
   }
 
   answer(id: number, answer: Answer, now: number): SynchroniserStep {
@@ -210,7 +249,7 @@ export class Synchroniser {
         planned.isSent = true;
         ask.push({ id, source: source.name });
       }
-      wakeAt = Math.min(wakeAt, planned.isSent ? at + this.#settings.timeoutMs : at);
+      wakeAt = Math.min(wakeAt, this.#dueAt(planned));
     }
     if (this.#running && this.#open.size > 0) return { ask, wakeAt, concluded: null };
     const concluded = this.#running ? this.#end(now) : null;
@@ -231,7 +270,18 @@ export class Synchroniser {
     } else if (isDoubt(concluded.reason)) this.#poll.hurry();
     this.#nextRound = now + (this.#again ? this.#soon() : this.#pause(now, concluded, pause));
     this.#nextCheck = this.#plan.type === "periodic" ? now + this.#settings.checkMs : Infinity;
+    this.#planRetry(now, concluded);
     return concluded;
+  }
+
+  /** Lost or slow answers must not leave the time unknown for a whole pause: a network may need seconds after a sleep. */
+  #planRetry(now: number, concluded: Conclusion): void {
+    const isUnknown = this.#estimator.knownFor(now) <= 0;
+    const mayHelp =
+      concluded.type === "refused" ? lacksAnswers(concluded.reason) : isUnknown && this.#plan.type === "periodic";
+    this.#readerRetryAt = mayHelp ? now + leastPauseMs : Infinity;
+    if (mayHelp && isUnknown) this.#nextRound = Math.min(this.#nextRound, now + this.#retryMs);
+    this.#retryMs = isUnknown ? 2 * this.#retryMs : soonMs;
   }
 
   #soon(): number {
@@ -271,6 +321,8 @@ export class Synchroniser {
     return estimate === null ? this.#poll.milliseconds : untilDaily(atMs, estimate);
   }
 }
+
+const lacksAnswers = (reason: Refusal): boolean => reason === "no-answers" || reason === "too-few-answers";
 
 /** True if the majority of the sources contradicts the known time, so that further rounds must confirm the new time. */
 const isDoubt = (reason: Refusal): boolean => reason === "contradiction" || reason === "panic";
