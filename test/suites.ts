@@ -70,6 +70,7 @@ const gate = [
     "faults/decisions",
     "faults/hung-region",
     "faults/service-callers",
+    "in-worker/clock",
     "manual",
     "released-commands",
     "released-data",
