@@ -314,6 +314,15 @@ describe("a web page", () => {
     expect((await sent("/kv/a", asked, { method: "OPTIONS", body: null }, bindings)).status).toBe(status);
   });
 
+  it("that is not listed is told of SYNOD_ORIGINS in the refusal of its preflight", async () => {
+    const asked = { origin: "http://127.0.0.1:5173", "access-control-request-method": "PUT" };
+    for (const bindings of [open, closed]) {
+      const response = await sent("/kv/a", asked, { method: "OPTIONS", body: null }, bindings);
+      expect([response.status, response.headers.get("access-control-allow-origin")]).toEqual([401, null]);
+      expect(await response.text()).toContain("SYNOD_ORIGINS");
+    }
+  });
+
   it("gets a preflight answer without a token", async () => {
     const asked = {
       "access-control-request-method": "PUT",

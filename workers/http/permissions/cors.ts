@@ -1,10 +1,10 @@
 /**
  * Access control for web pages (CORS). Without a token, any page in a browser on this machine could write. So requests
  * from other origins are refused, and so are unknown host names, because a page's host name may resolve to this machine
- * (DNS rebinding). Origins in SYNOD_ORIGINS may read and write, and every page may read the time. Pure.
+ * (DNS rebinding). Origins in SYNOD_ORIGINS may read and write, and every page may read the time.
  */
 import { partsOf } from "../routing/paths.ts";
-import { Problem } from "../responses/problems.ts";
+import { answerProblem, Problem } from "../responses/problems.ts";
 
 export interface Variables {
   readonly SYNOD_OPEN?: string;
@@ -90,6 +90,23 @@ function sharedWith(origin: string, url: string, env: Variables): Readonly<Recor
   return isForTime(url) ? { "access-control-allow-origin": "*", "access-control-expose-headers": "*" } : null;
 }
 
+/** Whether a browser hides the response without CORS headers. Behind a proxy, only the browser knows Synod's origin. */
+const needsSharing = (origin: string, { url, headers }: Request): boolean =>
+  origin !== hostOf(url).origin && headers.get("sec-fetch-site") !== "same-origin" && !headers.has("upgrade");
+
+const unlistedAdvice = "the origin of a web page is not allowed: to allow it, add it to SYNOD_ORIGINS";
+
+/** Anyone can send any origin, so an isolate logs only this many. */
+const maxLoggedOrigins = 100;
+const loggedOrigins = new Set<string>();
+
+/** A browser tells the page only "Failed to fetch", so the log names the cause, once for each origin. */
+function logUnlisted(origin: string): void {
+  if (loggedOrigins.has(origin) || loggedOrigins.size === maxLoggedOrigins) return;
+  loggedOrigins.add(origin);
+  console.error(JSON.stringify({ message: unlistedAdvice, origin }));
+}
+
 /** Answers preflight requests, and adds the headers that allow a page to read the response. */
 export async function answerPage(
   request: Request,
@@ -98,9 +115,15 @@ export async function answerPage(
 ): Promise<Response> {
   const { url, method, headers } = request;
   const origin = headers.get("origin");
-  const shared = origin === null ? null : sharedWith(origin, url, env);
-  if (shared === null) return answer();
-  if (method === "OPTIONS" && headers.has("access-control-request-method")) return preflight(headers, shared);
+  if (origin === null) return answer();
+  const shared = sharedWith(origin, url, env);
+  const isPreflight = method === "OPTIONS" && headers.has("access-control-request-method");
+  if (shared === null) {
+    if (!needsSharing(origin, request)) return answer();
+    logUnlisted(origin);
+    return isPreflight ? answerProblem(new ForeignPage(unlistedAdvice), method) : answer();
+  }
+  if (isPreflight) return preflight(headers, shared);
   const response = await answer();
   // A page cannot read the headers of a WebSocket's handshake response.
   if (response.status === 101) return response;
