@@ -96,10 +96,10 @@ it("the example page follows a key, shows markup as text, writes, and explains a
   await page.goto(`${origin}/page.html?synod=${server.url}`);
   await shown("#state").toBe("The key does not exist.");
   await synod.put("banner", "Grüße, <b>world</b>");
-  await shown("output").toBe("Grüße, <b>world</b>");
+  await shown("#banner").toBe("Grüße, <b>world</b>");
   await page.getByLabel("New text").fill("from the page");
-  await page.getByRole("button").click();
-  await shown("output").toBe("from the page");
+  await page.getByRole("button", { name: "Publish" }).click();
+  await shown("#banner").toBe("from the page");
   expect((await synod.get("banner"))?.text()).toBe("from the page");
   await synod.delete("banner");
   await shown("#state").toBe("The key does not exist.");
