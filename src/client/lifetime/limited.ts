@@ -18,6 +18,10 @@ export class Lifetime {
     return () => this.#endings.delete(end);
   }
 
+  get isClosed(): boolean {
+    return this.#reason !== null;
+  }
+
   throwIfClosed(): void {
     if (this.#reason !== null) throw this.#reason;
   }

@@ -19,6 +19,10 @@ interface Platform {
 const platformWaitUntil = (): WaitUntil | undefined =>
   isInWorker() ? (globalThis as Platform).process?.getBuiltinModule?.("cloudflare:workers")?.waitUntil : undefined;
 
+/** False in a Worker that has no `waitUntil`. */
+export const canKeepRunning = (given: WaitUntil | undefined): boolean =>
+  !isInWorker() || Boolean(platformWaitUntil() ?? given);
+
 /**
  * Asks the platform to let `work` go on after the current request.
  * @param given the program's function. It comes second, because it may belong to an earlier request.
