@@ -25,7 +25,7 @@ export type { OnceOptions, OnceResultOptions, OnceWork } from "./once/once.ts";
 export type { LimitOptions, LimitResult, PeekLimitOptions, RefundLimitOptions } from "./rate-limits/options.ts";
 export type { ReadOptions } from "./transport/reads.ts";
 export type { LockOptions, StandOptions } from "./locks/wait-list.ts";
-export type { ServiceFetchOptions } from "./services/calling.ts";
+export type { ServiceFetchOptions } from "./services/call-arguments.ts";
 export type { DrainOptions, RegisterOptions, Registration, RegistrationState } from "./services/registration.ts";
 export type { WaitOptions } from "./transport/resource.ts";
 export type { Schedule, ScheduleClient, ScheduleSettings, ScheduleShown } from "./jobs/schedule.ts";

@@ -1,57 +1,44 @@
 /**
- * `service.fetch`: sends an HTTP request to an instance, and to another one if that fails (SPEC S18). Uses the global
- * `fetch`, and never the client's transport, which adds Synod's token.
+ * `service.fetch`: sends an HTTP request to an instance, and to another one if that fails (SPEC S18). Never uses
+ * the client's transport, which adds Synod's token.
  */
-import {
-  callRules,
-  checkArgument,
-  checkedOptions,
-  is,
-  orDigits,
-  warnOfUnknown,
-  type Rule,
-} from "../arguments/options.ts";
 import { invalid, SynodError } from "../error.ts";
 import { withAdvice } from "../errors/own-advice.ts";
 import type { InstanceJson } from "../json-types.ts";
-import { limited, type Lifetime } from "../lifetime/limited.ts";
+import { limited, onEnd, type Lifetime } from "../lifetime/limited.ts";
 import { isNextInterruption } from "../transport/next-js.ts";
-import { placeOf, type Failures, type Test } from "./balancing.ts";
-
-/**
- * The options of the global `fetch`, and two more. The default of `redirect` is `"manual"`, because a redirect can lead
- * to another host.
- */
-export interface ServiceFetchOptions extends RequestInit {
-  /**
-   * How long each instance may take to receive the request and to begin its response, in seconds. To limit the whole
-   * call and the reading of the response's body, pass `signal`. Default: 5.
-   */
-  readonly timeout?: number | undefined;
-  /**
-   * True if the request may be sent again although an instance may have received it. Default: true for `GET`, `HEAD`,
-   * `OPTIONS`, `PUT` and `DELETE`.
-   */
-  readonly idempotent?: boolean | undefined;
-}
-
-type OwnOptions = Pick<ServiceFetchOptions, "signal" | "timeout" | "idempotent">;
+import { isInWorker } from "../transport/runtime.ts";
+import type { Fetch } from "../transport/transport.ts";
+import type { Test } from "./balancing.ts";
+import type { Call } from "./call-arguments.ts";
+import { endpointOf, placeOf, type Failures, type Report } from "./failures.ts";
+import type { Renewal } from "./instance-list.ts";
+import { AttemptTimer } from "./upload.ts";
 
 /** What a call needs of its service. */
 export interface Balancer {
   readonly name: string;
   readonly lifetime: Lifetime;
   readonly failures: Failures;
+  /** Sends a request to an instance. */
+  readonly fetch: Fetch;
   /** @returns an allowed instance, if possible a preferred one. */
-  readonly pick: (isAllowed: Test, isPreferred: Test, signal?: AbortSignal) => Promise<InstanceJson | undefined>;
-  /** Makes the next `pick` look the instances up again. */
-  readonly expire: () => void;
+  readonly pick: (
+    endpoint: string,
+    isAllowed: Test,
+    isPreferred: Test,
+    signal?: AbortSignal,
+  ) => Promise<InstanceJson | undefined>;
+  /** Waits for a new list of instances. */
+  readonly renew: (renewal: Renewal) => Promise<unknown>;
   readonly notFound: () => SynodError;
 }
 
 interface Failure {
   readonly instance: InstanceJson;
   readonly cause: unknown;
+  /** What has failed, as far as this attempt shows. */
+  readonly scope: "instance" | "endpoint" | "caller";
   readonly isLate: boolean;
   readonly mayHaveArrived: boolean;
 }
@@ -60,16 +47,6 @@ interface Failure {
 const mostArrivals = 3;
 /** The most instances that one call tries. Limits the work of each call while a large service is down. */
 const mostAttempts = 32;
-const defaultTimeout = 5;
-const pathRule: Rule = ["a text that begins with /", (value) => typeof value === "string" && value.startsWith("/")];
-const fetchRules = { ...callRules, timeout: orDigits(is.number(0.001)), idempotent: is.boolean };
-const fetchNames = [
-  Object.keys(fetchRules),
-  ["method", "headers", "body", "redirect", "cache", "credentials", "duplex", "integrity", "keepalive", "mode"],
-  ["priority", "referrer", "referrerPolicy", "window"],
-  // The additions of Node, Workers, Next.js, Deno and Bun.
-  ["dispatcher", "cf", "encodeResponseBody", "next", "client", "proxy", "tls", "decompress", "verbose"],
-].flat();
 
 /** Failures before a connection exists, as Node, Deno and Bun name them. Browsers and Workers hide the cause. */
 const notConnected =
@@ -80,14 +57,15 @@ const wrongRequest = /UND_ERR_(INVALID_ARG|NOT_SUPPORTED|REQ_CONTENT_LENGTH_MISM
 const wrongRedirect = /^(unexpected redirect|redirect count exceeded)/;
 /** Cloudflare responds with these statuses in place of a server that it cannot reach. */
 const unreachableStatuses = [521, 522, 523];
+/** A proxy sends these statuses for a dead instance. A live one may send them too, so the caller gets the response. */
+const isGatewayError = (status: number): boolean =>
+  (status >= 502 && status <= 504) || (status >= 520 && status <= 530);
 
-export async function callService(
-  balancer: Balancer,
-  path: string,
-  given: ServiceFetchOptions = {},
-): Promise<Response> {
-  const call = callOf(path, given);
+export async function callService(balancer: Balancer, call: Call): Promise<Response> {
+  const { signal, timeoutMs } = call;
+  const endpoint = endpointOf(call.init.method, call.path);
   const failed: Failure[] = [];
+  const timedOut: Report[] = [];
   const isUntried: Test = ({ address, port }) =>
     !failed.some(({ instance }) => instance.port === port && instance.address === address);
   // A whole region may be down. So the call leaves a region after one timeout, or after two other failures.
@@ -95,52 +73,38 @@ export async function callService(
     const there = failed.filter(({ instance }) => instance.region === region);
     return there.length < 2 && !there.some(({ isLate }) => isLate);
   };
-  const pick = async () => balancer.pick(isUntried, isInLiveRegion, call.signal);
   let hasNewFailure = false;
-  for (let instance = await pick(); instance !== undefined;) {
-    call.signal?.throwIfAborted();
-    balancer.failures.noteAttempt(instance, call.timeoutMs);
-    const result = await attempt(call, instance, balancer.lifetime);
+  const pick = async (): Promise<InstanceJson | undefined> => {
+    const known = await balancer.pick(endpoint, isUntried, isInLiveRegion, signal);
+    if (known !== undefined) return known;
+    // The instances may have been replaced. Known failures cause no lookup, so a dead service does not flood Synod.
+    await balancer.renew({ when: hasNewFailure ? "always" : "if-late", signal, timeoutMs });
+    return balancer.pick(endpoint, isUntried, isInLiveRegion, signal);
+  };
+  for (let instance = await pick(); instance !== undefined; instance = await pick()) {
+    signal?.throwIfAborted();
+    const report = balancer.failures.beginAttempt(instance, endpoint, timeoutMs);
+    const result = await attempt(balancer, call, instance);
     if (!("cause" in result)) {
-      balancer.failures.noteSuccess(instance);
+      if (isGatewayError(result.status)) report.failed("endpoint");
+      else {
+        report.answered();
+        // The endpoint works here, so it was not the cause of the timeouts.
+        for (const earlier of timedOut) earlier.failed("instance");
+      }
       return result;
     }
     failed.push(result);
-    hasNewFailure = balancer.failures.noteFailure(instance) || hasNewFailure;
-    call.signal?.throwIfAborted();
+    if (result.scope === "endpoint") timedOut.push(report);
+    if (result.scope !== "caller") hasNewFailure = report.failed(result.scope) || hasNewFailure;
+    signal?.throwIfAborted();
     const arrivals = failed.filter(({ mayHaveArrived }) => mayHaveArrived).length;
     if (call.isStreamed || arrivals === (call.isIdempotent ? mostArrivals : 1) || failed.length === mostAttempts) break;
-    instance = await pick();
-    if (instance !== undefined) continue;
-    // The instances may have been replaced. Known failures cause no lookup, so a dead service does not flood Synod.
-    if (hasNewFailure) balancer.expire();
-    instance = await pick();
+    // The last attempt must not be spent on a list from before a deployment.
+    const hasOneLeft = (result.mayHaveArrived && arrivals === mostArrivals - 1) || failed.length === mostAttempts - 1;
+    if (hasOneLeft) await balancer.renew({ when: "if-late", signal, timeoutMs });
   }
   throw failed.length === 0 ? balancer.notFound() : errorOf(balancer.name, call, failed);
-}
-
-type Call = ReturnType<typeof callOf>;
-
-/** @throws {SynodError} `invalid-argument`. A fault of the request must not count as a failure of an instance. */
-function callOf(path: string, given: ServiceFetchOptions) {
-  checkArgument("fetch: the path", path, pathRule);
-  const { signal, timeout = defaultTimeout, idempotent } = checkedOptions<OwnOptions>("fetch", given, fetchRules);
-  warnOfUnknown("fetch", given, fetchNames);
-  // These are read by name, because a `Request` in the place of the options has them as getters.
-  const { method = "GET", headers = {}, body = null, timeout: _, idempotent: __, ...rest } = given;
-  // A `Request` says `follow` although nobody has asked for that. So its getter does not count.
-  const { redirect = "manual" } = rest;
-  const isStreamed = Symbol.asyncIterator in Object(body) || "getReader" in Object(body);
-  if (Reflect.get(Object(body) as object, "locked") === true) throw invalid("fetch: the body is already in use");
-  const init = { ...rest, method, headers, body, redirect, ...(isStreamed && { duplex: "half" as const }) };
-  try {
-    void new Request("http://instance/", { ...init, body: body === null ? null : "", signal: null });
-  } catch (error) {
-    // The message of a wrong header would quote its value, which may be a secret.
-    throw invalid(`fetch: the request is invalid: ${String(error).replaceAll(/"[^]*"/g, "a value")}`);
-  }
-  const isIdempotent = idempotent ?? /^(GET|HEAD|OPTIONS|PUT|DELETE)$/i.test(method);
-  return { path, init, signal: signal ?? undefined, timeoutMs: timeout * 1000, isStreamed, isIdempotent };
 }
 
 /** @returns null for an address that is no host, which Consul's API allows. */
@@ -150,31 +114,47 @@ function originOf({ address, port, meta }: InstanceJson): string | null {
   return /^[\w.:-]+$/.test(address) && URL.canParse(origin) ? origin : null;
 }
 
-/** Keeps signals alive as long as a body. Node would otherwise collect an `AbortSignal.timeout` before it has fired. */
-const signalsOfBody = new WeakMap<object, readonly AbortSignal[]>();
+/**
+ * Keeps signals and their `Request` alive as long as a body. Node would otherwise collect an `AbortSignal.timeout`
+ * before it has fired.
+ */
+const signalsOfBody = new WeakMap<object, readonly unknown[]>();
 
-/** Calls `fetch`. The caller's signal still aborts the response's body after the call has returned. */
-async function send(url: string, { init, signal }: Call, own: AbortSignal): Promise<Response> {
-  // `AbortSignal.any` refuses the signal of a polyfill. Such a signal aborts only the call.
-  if (!(signal instanceof AbortSignal)) return fetch(url, { ...init, signal: own });
-  const either = AbortSignal.any([own, signal]);
-  const response = await fetch(url, { ...init, signal: either });
-  if (response.body) signalsOfBody.set(response.body, [signal, either]);
-  return response;
+/**
+ * `fetch` decompresses a body, but keeps the headers of the compressed one. Only a Worker compresses the body again
+ * when it passes such a response on.
+ */
+function forwardable(response: Response): Response {
+  const isCompressed = /^(gzip|x-gzip|deflate|br)$/i.test(response.headers.get("content-encoding") ?? "");
+  // A response without a URL does not come from the platform's `fetch`.
+  if (!isCompressed || isInWorker() || response.body === null || response.url === "") return response;
+  const copy = new Response(response.body, response);
+  copy.headers.delete("content-encoding");
+  copy.headers.delete("content-length");
+  // The getter also keeps the original alive. Node cancels the body of a response that it collects.
+  return Object.defineProperty(copy, "url", { get: () => response.url });
 }
 
-async function attempt(call: Call, instance: InstanceJson, lifetime: Lifetime): Promise<Response | Failure> {
-  const { path, init, signal, timeoutMs: ms } = call;
+async function attempt({ lifetime, fetch }: Balancer, call: Call, instance: InstanceJson): Promise<Response | Failure> {
+  const { path, request, init, signal, timeoutMs } = call;
   const origin = originOf(instance);
-  if (origin === null) return { instance, cause: "the address is no host", isLate: false, mayHaveArrived: false };
-  const late = `no response within ${ms / 1000} s`;
+  if (origin === null)
+    return { instance, cause: "the address is no host", scope: "instance", isLate: false, mayHaveArrived: false };
+  const late = `no response within ${timeoutMs / 1000} s`;
+  const ended = new AbortController();
+  const stopListening = onEnd(lifetime, signal, (reason) => ended.abort(reason));
+  const timer = new AttemptTimer(timeoutMs, () => ended.abort(late));
+  // The caller's signal also aborts the response's body, unless it is a polyfill, which `AbortSignal.any` refuses.
+  const either = signal instanceof AbortSignal ? AbortSignal.any([ended.signal, signal]) : ended.signal;
   try {
-    const response = await limited({ lifetime, signal, ms, late: () => late }, async (own) =>
-      send(origin + path, call, own),
+    const response = await limited({ lifetime, signal: ended.signal, ms: Infinity, late: () => undefined }, async () =>
+      fetch(origin + path, { ...init, body: timer.start(init.body, call.length), signal: either }),
     );
-    if (!unreachableStatuses.includes(response.status)) return response;
-    void response.body?.cancel().catch(() => undefined);
-    return { instance, cause: `the status ${response.status}`, isLate: response.status === 522, mayHaveArrived: true };
+    const { status, body } = response;
+    if (body && signal) signalsOfBody.set(body, [request, signal, either]);
+    if (!unreachableStatuses.includes(status)) return request === undefined ? response : forwardable(response);
+    void body?.cancel().catch(() => undefined);
+    return { instance, cause: `the status ${status}`, scope: "instance", isLate: status === 522, mayHaveArrived: true };
   } catch (cause) {
     // The caller's own time limit counts as a failure. If it is below `timeout`, nothing else notices a hanging instance.
     if (Reflect.get(Object(signal?.reason) as object, "name") !== "TimeoutError") signal?.throwIfAborted();
@@ -183,7 +163,13 @@ async function attempt(call: Call, instance: InstanceJson, lifetime: Lifetime): 
     if (wrongRequest.test(text)) throw invalid(`fetch: the request is invalid: ${text}`);
     // After a redirect, the connection that failed may be the second one.
     const mayHaveArrived = init.redirect === "follow" || !notConnected.test(text);
-    return { instance, cause, isLate: cause === late, mayHaveArrived };
+    const failure = { instance, cause, isLate: cause === late, mayHaveArrived };
+    if (timer.hasBodyFailed) return { ...failure, scope: "caller" };
+    if (!ended.signal.aborted) return { ...failure, scope: "instance" };
+    return { ...failure, scope: timer.awaitsCaller ? "caller" : "endpoint" };
+  } finally {
+    timer.stop();
+    stopListening();
   }
 }
 

@@ -7,26 +7,61 @@ import { warnOfFailure } from "../errors/warning.ts";
 import type { InstanceJson, LookupJson } from "../json-types.ts";
 import { after, Lifetime, limited, withResolvers } from "../lifetime/limited.ts";
 import { hasNextFetch } from "../transport/next-js.ts";
-import { isInWorker, keepRunning } from "../transport/runtime.ts";
+import { canKeepRunning, isInWorker, keepRunning } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
 import { lookUp, withParameters, type Lookup, type Reading } from "./lookup.ts";
 
 type Instances = readonly InstanceJson[];
+
+/** What a caller does with the list. */
+type Freshness =
+  /** The caller takes the list. */
+  | "fresh"
+  /** `maxAge` ends soon. The caller takes the list, and begins the one refresh that spares later callers a wait. */
+  | "expiring"
+  /** The caller waits for a refresh. */
+  | "expired"
+  /** The list has expired, but Synod is slow. The caller takes the list, while a refresh runs. */
+  | "tolerated";
+
+/** How the latest lookups went. Unless the list is `confirmed`, a lookup may fall back on the nearest region. */
+type Standing =
+  /** There is no list, or it comes from that fallback. */
+  | "unconfirmed"
+  | "confirmed"
+  /** A refresh is late, so a newer list may arrive soon. */
+  | "late"
+  /** A refresh has failed, and Synod has been slow since. */
+  | "unreachable";
+
+/** The wait of a call for a new list, after the known instances have failed. */
+export interface Renewal {
+  /** With `if-late`, the call waits only if it has got the old list because a refresh was late. */
+  readonly when: "always" | "if-late";
+  readonly signal: AbortSignal | undefined;
+  readonly timeoutMs: number;
+}
 
 interface Refresh {
   readonly transport: Transport;
   /** When its request was sent. Infinity until then. */
   sentAt: number;
   /** False if the platform may stop the refresh with the request that began it. */
-  outlastsRequest: boolean;
+  readonly outlastsRequest: boolean;
   /** Settles when the refresh has ended, or when it is late and there is an earlier list. */
   readonly result: Promise<Instances>;
+  /** Resolves when the refresh has ended, however late and with whatever result. */
+  readonly ended: Promise<void>;
 }
 
 /** A lookup that takes longer is late, in ms. */
 const lateMs = 1_000;
+/** An early refresh gets twice the time of the last lookup, and this time for a call to come and begin it, in ms. */
+const earlyMs = 100;
 
-export const isOutage = (error: unknown): boolean => SynodError.is(error) && error.retryable;
+/** Only for an address that has given a list before. There, another server's page does not mean a wrong address. */
+export const isOutage = (error: unknown): boolean =>
+  SynodError.is(error) && (error.retryable || error.code === "not-synod" || error.code === "network");
 
 const untilAborted = async <Result>({ lifetime, signal }: Reading, work: () => Promise<Result>): Promise<Result> =>
   limited({ lifetime, signal, ms: Infinity, late: () => undefined }, work);
@@ -40,8 +75,9 @@ export class InstanceList {
   readonly #lookup: Lookup;
   readonly #maxAgeMs: number;
   #known: LookupJson | null = null;
-  /** True until a lookup succeeds, and again from the moment when a refresh is late or has failed. */
-  #isInDoubt = true;
+  #standing: Standing = "unconfirmed";
+  /** From then on, a call begins an early refresh. Infinity once a refresh has begun. */
+  #expiringAt = Infinity;
   /** When the list needs a refresh. */
   #dueAt = -Infinity;
   /** Until then, callers do not wait for a refresh. */
@@ -61,30 +97,28 @@ export class InstanceList {
 
   /** Returns the cached instances while they are fresh or Synod is slow. Otherwise waits for a refresh. */
   async current(transport: Transport, signal: AbortSignal | undefined): Promise<Instances> {
-    const [known, now] = [this.#known, performance.now()];
-    if (known !== null && now < this.#dueAt) return known.instances;
     const { lifetime } = transport;
+    const known = this.#known?.instances ?? [];
+    const freshness = this.#freshness();
+    if (freshness === "fresh" || (freshness === "expiring" && !this.#mayRefreshEarly(transport))) return known;
     signal?.throwIfAborted();
     lifetime.throwIfClosed();
-    const isSlow = known !== null && now < this.#slowUntil;
-    // In a Worker or Next.js, no request waits for the refresh of another one (G14), or relies on its end.
-    const isAlone = isInWorker() || hasNextFetch();
-    const joinableMs = isAlone ? 0 : isSlow ? Infinity : this.#maxAgeMs;
-    let refresh = this.#refresh;
-    if (refresh?.transport !== transport || now - refresh.sentAt >= joinableMs) {
-      refresh = this.#begin(transport);
-      // With a short `maxAge`, each request of a Worker would otherwise leave its own retries behind.
-      if (isSlow) this.#dueAt = now + Math.max(this.#maxAgeMs, lateMs);
-    }
-    if (isSlow && refresh.outlastsRequest) return known.instances;
-    const { result } = refresh;
-    return untilAborted({ lifetime, signal }, async () => result);
+    const refresh = this.#joinOrBegin(transport, freshness);
+    if (freshness !== "expired" && refresh.outlastsRequest) return known;
+    return untilAborted({ lifetime, signal }, async () => refresh.result);
   }
 
-  /** Makes the next call wait for a refresh, even if Synod has been slow. */
-  expire(): void {
-    this.#dueAt = -Infinity;
-    this.#slowUntil = -Infinity;
+  /** Waits for the end of a refresh, even if that is late. Other callers go on with the known list. */
+  async renew(transport: Transport, { when, signal, timeoutMs }: Renewal): Promise<void> {
+    if (when === "if-late" && this.#standing !== "late") return;
+    const { lifetime } = transport;
+    const timeout = withResolvers<void>();
+    const cancel = after(timeoutMs, timeout.resolve);
+    await untilAborted({ lifetime, signal }, async () => {
+      const { result, ended } = this.#joinOrBegin(transport, this.#freshness());
+      await result;
+      await Promise.race([ended, timeout.promise]);
+    }).finally(cancel);
   }
 
   /**
@@ -93,15 +127,19 @@ export class InstanceList {
    */
   async read(transport: Transport, reading: Reading, patienceMs = lateMs): Promise<LookupJson> {
     const isStrict = this.#maxAgeMs === 0 || this.#lookup.parameters["consistency"] !== undefined;
-    const mayBeLocal = this.#isInDoubt && !isStrict && reading.index === undefined;
+    const mayBeLocal = this.#standing !== "confirmed" && !isStrict && reading.index === undefined;
     const before = this.#known;
+    const sentAt = performance.now();
     const found = await (mayBeLocal
       ? this.#readExactOrLocal(transport, reading, patienceMs)
       : this.#readExact(transport, reading));
     // Another lookup may have overtaken this one. Otherwise a lower revision counts, because a restore can cause it.
     if (this.#known !== before && (this.#known?.revision ?? 0) > found.revision) return found;
     this.#known = found;
-    this.#dueAt = transport.isTested ? -Infinity : performance.now() + this.#maxAgeMs;
+    if (this.#standing !== "confirmed") this.#standing = "unconfirmed";
+    const now = performance.now();
+    this.#dueAt = transport.isTested ? -Infinity : now + this.#maxAgeMs;
+    this.#expiringAt = this.#dueAt - Math.min(2 * (now - sentAt) + earlyMs, this.#maxAgeMs / 2);
     return found;
   }
 
@@ -111,7 +149,7 @@ export class InstanceList {
 
   async #readExact(transport: Transport, reading: Reading): Promise<LookupJson> {
     const found = await lookUp(transport, this.#lookup, reading);
-    this.#isInDoubt = false;
+    this.#standing = "confirmed";
     return found;
   }
 
@@ -142,17 +180,48 @@ export class InstanceList {
     });
   }
 
+  #freshness(): Freshness {
+    const now = performance.now();
+    if (this.#known === null) return "expired";
+    if (now < this.#dueAt) return now < this.#expiringAt ? "fresh" : "expiring";
+    return now < this.#slowUntil ? "tolerated" : "expired";
+  }
+
+  /** Without `waitUntil`, the caller must wait for the refresh. That pays only if other requests share the list. */
+  #mayRefreshEarly({ lifetime, waitUntil }: Transport): boolean {
+    return !lifetime.isClosed && (this.isShared || canKeepRunning(waitUntil));
+  }
+
+  #joinOrBegin(transport: Transport, freshness: Freshness): Refresh {
+    const now = performance.now();
+    const running = this.#refresh;
+    if (running?.transport === transport && now - running.sentAt < this.#joinableMs()) return running;
+    // With a short `maxAge`, each request of a Worker would otherwise leave its own retries behind.
+    if (freshness === "tolerated") this.#dueAt = now + Math.max(this.#maxAgeMs, lateMs);
+    // Synod may have recovered while nobody has asked.
+    if (freshness === "expired" && this.#standing === "unreachable") this.#standing = "unconfirmed";
+    return this.#begin(transport);
+  }
+
+  /** How long further callers may join a refresh after it was sent. */
+  #joinableMs(): number {
+    // In a Worker or Next.js, no request waits for the refresh of another one (G14), or relies on its end.
+    if (isInWorker() || hasNextFetch()) return 0;
+    return this.#known !== null && performance.now() < this.#slowUntil ? Infinity : this.#maxAgeMs;
+  }
+
   #begin(transport: Transport): Refresh {
     const { promise: result, resolve, reject } = withResolvers<Instances>();
     // Nobody may be waiting.
     result.catch(() => undefined);
-    const refresh: Refresh = { transport, sentAt: Infinity, outlastsRequest: false, result };
-    this.#refresh = refresh;
     // The calls that begin before the next microtask get a list that is newer than each of them.
-    const running = Promise.resolve()
+    const ended: Promise<void> = Promise.resolve()
       .then(async () => this.#run(refresh, resolve))
       .catch(reject);
-    refresh.outlastsRequest = keepRunning(running, transport.waitUntil);
+    const outlastsRequest = keepRunning(ended, transport.waitUntil);
+    const refresh: Refresh = { transport, sentAt: Infinity, outlastsRequest, result, ended };
+    this.#refresh = refresh;
+    this.#expiringAt = Infinity;
     return refresh;
   }
 
@@ -161,37 +230,42 @@ export class InstanceList {
     const { transport } = refresh;
     refresh.sentAt = performance.now();
     const giveKnown = (cause: unknown): void => {
-      this.#isInDoubt = true;
       if (this.#known === null) return;
       this.warn(cause);
       give(this.#known.instances);
     };
     // If a Worker stops a late refresh, the next one gets more time. Otherwise the list would never change.
-    const waitMs = this.#isInDoubt && !refresh.outlastsRequest ? 2 * lateMs : lateMs;
+    const waitMs = this.#standing !== "confirmed" && !refresh.outlastsRequest ? 2 * lateMs : lateMs;
     const cancel = after(waitMs, () => {
       this.#slowUntil = performance.now() + transport.timeoutMs;
+      if (this.#standing !== "unreachable") this.#standing = "late";
       giveKnown(transport.late(waitMs));
     });
     // A Worker may close its client after each request, but later requests need this refresh.
     const lifetime = this.isShared && isInWorker() ? new Lifetime() : transport.lifetime;
-    let isSlow = false;
     try {
       give((await this.read(transport, { lifetime })).instances);
-      isSlow = performance.now() - refresh.sentAt >= lateMs;
+      if (performance.now() - refresh.sentAt >= lateMs) this.#tolerate();
+      else this.#slowUntil = -Infinity;
     } catch (error) {
-      isSlow = this.#known !== null && isOutage(error);
-      if (!isSlow) {
+      if (this.#known === null || !isOutage(error)) {
+        this.#slowUntil = -Infinity;
         this.#dueAt = -Infinity;
         throw error;
       }
       // Synod may have recovered since an overtaken refresh began, so its failure does not delay the next one.
       if (this.#refresh === refresh) this.#dueAt = performance.now() + this.#maxAgeMs;
+      this.#standing = "unreachable";
+      this.#tolerate();
       giveKnown(error);
     } finally {
       cancel();
-      // A caller that comes much later waits again, because Synod may have recovered.
-      this.#slowUntil = isSlow ? this.#dueAt + this.#maxAgeMs : -Infinity;
       if (this.#refresh === refresh) this.#refresh = null;
     }
+  }
+
+  /** Spares callers the wait for the next refresh. One that comes much later waits again: Synod may have recovered. */
+  #tolerate(): void {
+    this.#slowUntil = this.#dueAt + this.#maxAgeMs;
   }
 }

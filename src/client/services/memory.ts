@@ -3,7 +3,7 @@ import { Lru } from "../../support/memory/lru.ts";
 import { testEpoch } from "../../support/test-hooks.ts";
 import { sharedMemory } from "../transport/shared-memory.ts";
 import type { Transport } from "../transport/transport.ts";
-import { Failures } from "./balancing.ts";
+import { Failures } from "./failures.ts";
 import type { InstanceList } from "./instance-list.ts";
 
 /** The most lookups whose lists are shared. */

@@ -1,5 +1,6 @@
 /** The public face of one service: its options, its lookups, the choice of an instance, and changes of its instances. */
 import { nameText, traceMethods } from "../errors/call-site.ts";
+import { warnOnce } from "../errors/warning.ts";
 import { nullIf, SynodError } from "../error.ts";
 import type { CheckStatusJson, InstanceJson } from "../json-types.ts";
 import { pause } from "../lifetime/limited.ts";
@@ -16,9 +17,11 @@ import { read, readRules, type ReadOptions } from "../transport/reads.ts";
 import type { Released } from "../released.ts";
 import { resourceAt } from "../transport/resource.ts";
 import { Stream } from "../transport/stream.ts";
-import { backOff, segment, type Transport } from "../transport/transport.ts";
+import { backOff, segment, type Fetch, type Transport } from "../transport/transport.ts";
 import { choose, trafficTests, type Test } from "./balancing.ts";
-import { callService, type ServiceFetchOptions } from "./calling.ts";
+import { callOf, pathOf, timeoutRule, type ServiceFetchOptions } from "./call-arguments.ts";
+import { callService, type Balancer } from "./calling.ts";
+import { endpointOf } from "./failures.ts";
 import { InstanceList, isOutage } from "./instance-list.ts";
 import { withParameters } from "./lookup.ts";
 import { memoryOf } from "./memory.ts";
@@ -61,8 +64,15 @@ export interface ServiceOptions {
    * region. Default: the region nearest to this client.
    */
   readonly near?: string | undefined;
-  /** How long the cached instances are used before a lookup sends a new request, in seconds. Default: 2. */
+  /** How long the cached instances are used, in seconds. A call shortly before the end refreshes them. Default: 2. */
   readonly maxAge?: number | undefined;
+  /** How long each instance may take to begin its response to `fetch`, in seconds. Default: 5. */
+  readonly timeout?: number | undefined;
+  /**
+   * Sends the requests to the instances: a function like `fetch`, or an object with such a method, such as a Workers
+   * VPC binding. Lookups do not use it. Default: the global `fetch`.
+   */
+  readonly fetch?: Fetch | { readonly fetch: Fetch } | undefined;
 }
 
 export interface PickOptions {
@@ -79,6 +89,20 @@ export interface CheckReport extends CallOptions {
   readonly output?: string | undefined;
 }
 
+/** A wrong value only causes a warning, because programs for 0.6.0 may pass an object with any field of this name. */
+function orIgnored(name: string, [expected, holds, convert = (same) => same]: Rule): Rule {
+  const convertOrDrop = (given: unknown): unknown => {
+    const value = convert(given);
+    if (value === undefined || holds(value)) return value;
+    warnOnce(`service: the option ${name} is ignored, because it is not ${expected}`);
+    return undefined;
+  };
+  return [expected, holds, convertOrDrop];
+}
+
+const hasFetch = (value: unknown): value is { readonly fetch: Fetch } =>
+  typeof Reflect.get(Object(value) as object, "fetch") === "function";
+
 const strings = is.listOf(is.string);
 const serviceRules = {
   ...callRules,
@@ -91,6 +115,8 @@ const serviceRules = {
   consistency: is.oneOf("linearizable", "local"),
   near: is.string,
   maxAge: orDigits(is.number(0)),
+  timeout: orIgnored("timeout", timeoutRule),
+  fetch: orIgnored("fetch", is.either(is.function, ["a binding", hasFetch])),
 };
 const instanceRule: Rule = ["an instance", (value) => "instance" in Object(value)];
 
@@ -125,7 +151,7 @@ export function wantedInstance(health: ServiceOptions["health"], filters: readon
 export class Service {
   static {
     // A query may contain a secret.
-    traceMethods(this.prototype, { fetch: { argumentText: (path) => nameText(String(path).split("?")[0]) } });
+    traceMethods(this.prototype, { fetch: { argumentText: (input) => nameText(String(pathOf(input)).split("?")[0]) } });
   }
 
   /** The name of the service. */
@@ -135,6 +161,8 @@ export class Service {
   readonly #wanted: string;
   /** The regions of the option `failover` that the option `regions` allows. */
   readonly #failover: readonly string[];
+  readonly #timeout: number;
+  readonly #send: Fetch;
   #list: InstanceList;
   /** The instances of all `failover` regions. Synod leaves them out of `#list` until it knows of a region's failure. */
   #reserve: InstanceList | null;
@@ -151,9 +179,16 @@ export class Service {
       consistency,
       near,
       maxAge = 2,
+      timeout = 5,
+      fetch: carrier = globalThis,
     } = knownOptions("service", given, serviceRules);
     this.name = name;
     this.#transport = transport;
+    this.#timeout = timeout;
+    this.#send = hasFetch(carrier) ? async (url, init) => carrier.fetch(url, init) : carrier;
+    // HTTP libraries call `fetch` without its object.
+    const bound: Service["fetch"] = async (...args) => Service.prototype.fetch.apply(this, args);
+    Object.defineProperty(this, "fetch", { value: bound, writable: true, configurable: true });
     const parameters = {
       near,
       tag: tags,
@@ -181,29 +216,33 @@ export class Service {
   /**
    * Sends an HTTP request to an instance that `pick` would choose. If the connection fails or the instance does not
    * respond in time, the call tries another instance where that is safe, and later calls avoid the first one. The call
-   * uses HTTPS if the instance has `meta: { scheme: "https" }` or the port 443.
-   * @param path The path and the query, such as `/charges/7`.
+   * uses HTTPS if the instance has `meta: { scheme: "https" }` or the port 443. The method needs no `bind`, so an
+   * HTTP library can use it in place of the global `fetch`.
+   * @param input A path such as `/charges/7?full`, a URL or a `Request`. A URL's scheme, host and port are ignored.
    * @returns The instance's response, whatever its status.
    * @throws {SynodError} `instance-not-found` if the service has no healthy instance.
    * @throws {SynodError} `network` or `deadline` if no instance has responded. `outcome` is `not-applied` if the request
    * has certainly reached none.
    */
-  async fetch(path: string, options?: ServiceFetchOptions): Promise<Response> {
+  async fetch(input: string | URL | Request, options?: ServiceFetchOptions): Promise<Response> {
+    const call = await callOf(input, options === undefined ? {} : options, this.#timeout, this.#transport.lifetime);
     const memory = memoryOf(this.#transport);
     this.#list = memory.share(this.#list);
     this.#reserve &&= memory.share(this.#reserve);
-    const balancer = {
+    const balancer: Balancer = {
       name: this.name,
       lifetime: this.#transport.lifetime,
       failures: memory.failures,
       pick: this.#pick.bind(this),
-      expire: () => {
-        this.#list.expire();
-        this.#reserve?.expire();
-      },
+      fetch: this.#send,
+      renew: async (renewal) =>
+        Promise.all([
+          this.#list.renew(this.#transport, renewal),
+          this.#reserve?.renew(this.#transport, renewal).catch(() => undefined),
+        ]),
       notFound: () => this.#notFound(),
     };
-    return callService(balancer, path, options);
+    return callService(balancer, call);
   }
 
   /**
@@ -229,7 +268,7 @@ export class Service {
     });
     const excluded = new Set([not].flat().map(({ instance }) => instance));
     const isAllowed: Test = ({ instance }) => !excluded.has(instance);
-    const found = await this.#pick(isAllowed, () => true, signal);
+    const found = await this.#pick(endpointOf("GET", "/"), isAllowed, () => true, signal);
     if (found === undefined) throw this.#notFound();
     return found;
   }
@@ -241,7 +280,7 @@ export class Service {
    */
   avoid(instance: Pick<Instance, "address" | "port">): void {
     checkArgument("avoid: the argument", instance, locatedRule);
-    memoryOf(this.#transport).failures.noteFailure(instance);
+    memoryOf(this.#transport).failures.avoid(instance);
   }
 
   /**
@@ -303,9 +342,14 @@ export class Service {
     return call(body === undefined ? "DELETE" : "PUT", rest, options, body);
   }
 
-  async #pick(isAllowed: Test, isPreferred: Test, signal?: AbortSignal): Promise<InstanceJson | undefined> {
+  async #pick(
+    endpoint: string,
+    isAllowed: Test,
+    isPreferred: Test,
+    signal?: AbortSignal,
+  ): Promise<InstanceJson | undefined> {
     const { failures } = memoryOf(this.#transport);
-    const tests = [(one: InstanceJson) => !failures.isAvoided(one), ...trafficTests, isPreferred];
+    const tests = [(one: InstanceJson) => !failures.isAvoided(one, endpoint), ...trafficTests, isPreferred];
     // The reserve is kept current before it is needed, because Synod may fail together with a region.
     const reserve = this.#reserve?.current(this.#transport, signal).catch(() => []);
     const near = (await this.#list.current(this.#transport, signal)).filter(isAllowed);

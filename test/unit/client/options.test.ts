@@ -196,7 +196,7 @@ it.each<[string, readonly unknown[], string]>([
   ["service", ["a", { tags: "blue" }], "an array"],
   ["service.pick", [{ not: "web-1" }], "an instance"],
   ["service.avoid", ["web-1"], "an instance"],
-  ["service.fetch", ["http://127.0.0.1/a"], "the path must be a text that begins with /"],
+  ["service.fetch", ["ftp://127.0.0.1/a"], "the path must be a text that begins with /"],
   ["service.fetch", ["/a", { body: "a" }], "the request is invalid"],
   ["service.maintenance", ["a", false], "the reason"],
   ["compact", ["3"], "an integer"],

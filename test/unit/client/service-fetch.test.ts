@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { gzipSync } from "node:zlib";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Synod, type ServiceFetchOptions } from "../../../src/client/index.ts";
 import { ScriptedServer } from "./scripted-server.ts";
@@ -19,6 +20,7 @@ const behaviours = {
   fails: (_request, response) => response.writeHead(500).end(),
   unreachable: (_request, response) => response.writeHead(521).end(),
   redirects: (_request, response) => response.writeHead(307, { location: "/elsewhere" }).end(),
+  compresses: (_request, response) => response.setHeader("content-encoding", "gzip").end(gzipSync("ok")),
   streams: (_request, response) => void response.write("first"),
 } satisfies Record<string, RequestListener>;
 type Behaviour = keyof typeof behaviours;
@@ -50,7 +52,7 @@ async function serviceOf(...regions: readonly (readonly Behaviour[])[]) {
   const instances = started.map(({ json }) => json);
   const list = { index: 1, revision: 1, instances };
   const synod = new ScriptedServer(() => list, { token: "secret", headers: { authorization: "secret" } });
-  const call = async (path = "/", options: ServiceFetchOptions = {}): Promise<Response> =>
+  const call = async (path: string | URL | Request = "/", options: ServiceFetchOptions = {}): Promise<Response> =>
     synod.client.service("web", { maxAge: 600 }).fetch(path, { timeout: 600, ...options });
   return { call, received, synod, list };
 }
@@ -133,8 +135,48 @@ describe("[S18] a request", () => {
     const { call, received } = await serviceOf(["works"]);
     for (const path of ["//127.0.0.1:1/a", "/\\127.0.0.1:1/a", "/..//127.0.0.1:1/a"]) await call(path);
     expect(received).toEqual(Array(3).fill("works GET //127.0.0.1:1/a"));
-    for (const path of ["@127.0.0.1:1/", "0/", "", "http://127.0.0.1:1/"])
+    for (const path of ["@127.0.0.1:1/", "0/", "", "ftp://127.0.0.1:1/"])
       await expect(call(path)).rejects.toMatchObject({ code: "invalid-argument" });
+  });
+
+  it("takes only the path and the query from a URL or a Request", async () => {
+    const { call, received } = await serviceOf(["works"]);
+    const url = "HTTPS://127.0.0.1:1//127.0.0.1:1/a?b#c";
+    for (const input of [url, new URL(url), new Request(url)]) await call(input);
+    expect(received).toEqual(Array(3).fill("works GET //127.0.0.1:1/a?b"));
+  });
+
+  it("as a Request fails over with a small body, unless it is a POST that may have arrived", async () => {
+    const send = async (fault: Behaviour, method: string, body: string): Promise<readonly string[]> => {
+      const { call, received } = await serviceOf([fault], ["works"]);
+      const headers = { authorization: "b", "transfer-encoding": "chunked", "keep-alive": "timeout=5" };
+      await call(new Request("http://127.0.0.1:1/", { method, body, headers })).catch(() => undefined);
+      return received;
+    };
+    expect(await send("refuses", "POST", "a")).toEqual(["works POST / a b"]);
+    expect(await send("resets", "POST", "a")).toEqual(["resets POST / a b"]);
+    expect(await send("resets", "PUT", "a")).toEqual(["resets PUT / a b", "works PUT / a b"]);
+    const large = "a".repeat(2 ** 20 + 1);
+    expect(await send("resets", "PUT", large)).toEqual([`resets PUT / ${large} b`]);
+  });
+
+  it("as a Request has its signal, unless the options replace that", async () => {
+    const { call, received } = await serviceOf(["works"]);
+    const request = new Request("http://127.0.0.1:1/", {
+      method: "PUT",
+      body: "a",
+      signal: AbortSignal.abort("ended"),
+    });
+    await expect(call(request)).rejects.toBe("ended");
+    await call(request, { method: "POST", signal: null });
+    await expect(call(request, { signal: null })).rejects.toThrow("already in use");
+    expect(received).toEqual(["works POST / a"]);
+  });
+
+  it("as a Request gets a response whose headers fit its decompressed body", async () => {
+    const response = await (await serviceOf(["compresses"])).call(new Request("http://127.0.0.1:1/"));
+    expect([...response.headers.keys()].filter((name) => name.startsWith("content-"))).toEqual([]);
+    expect(await response.text()).toBe("ok");
   });
 
   it("takes method, headers and body from a Request", async () => {
