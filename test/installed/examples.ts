@@ -1,9 +1,11 @@
 /** Runs the library's examples, and the parts of the library that they leave out. */
+import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync, globSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
 import { until } from "../../scripts/package/new-project.ts";
+import { expectedResponses, startInstances } from "../support/http-libraries/instances.ts";
 import type { Scenarios, Shell } from "./installation.ts";
 
 const folder = join(import.meta.dirname, "../../examples");
@@ -44,6 +46,12 @@ await clock.waitUntilAfter(0);
 clock.stop();
 console.log(stock, once);`;
 
+const libraries = `import { Synod } from "synod";
+import { callThroughLibraries } from "./callers.mjs";
+const registry = { fetch: async () => new Response(process.env.LIST) };
+const newService = () => new Synod(registry).service("payments", { timeout: 600 });
+console.log(JSON.stringify(await callThroughLibraries(newService)));`;
+
 export const examples: Scenarios = {
   async "examples of locks"(shell) {
     await shell.run("node nightly.js", /^cleaned up$/);
@@ -67,6 +75,18 @@ export const examples: Scenarios = {
       }),
     );
     await service.stop();
+  },
+
+  async "HTTP libraries with service.fetch"(shell) {
+    const entryPoints = [join(import.meta.dirname, "../support/http-libraries/callers.ts")];
+    buildSync({ entryPoints, bundle: true, format: "esm", outfile: join(shell.directory, "callers.mjs") });
+    shell.write("libraries.mjs", libraries);
+    const { list, stop } = await startInstances();
+    const output = await shell
+      .with({ LIST: JSON.stringify(list) })
+      .run("node libraries.mjs")
+      .finally(stop);
+    assert.deepEqual(JSON.parse(output), expectedResponses);
   },
 
   async "examples of jobs"(shell) {
