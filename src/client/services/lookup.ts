@@ -39,8 +39,6 @@ export async function lookUp(transport: Transport, lookup: Lookup, reading: Read
     const request = { method: "GET", path: `${lookup.path}?${query.toString()}`, repeatable: "reads" } as const;
     const timeoutMs = transport.timeoutMs + waitMs;
     const { json } = await transport.send({ ...request, lifetime, signal, waitMs, timeoutMs });
-    // An error page may be JSON with the status 200. It must not replace the last list.
-    if (!("instances" in Object(json))) throw transport.foreign({ status: 200 });
     return json as LookupJson;
   };
   const first = await (index === undefined

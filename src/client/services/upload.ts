@@ -85,8 +85,8 @@ export async function keptIfSmall(body: Body, length: number | null, signal: Abo
   } finally {
     cancel();
   }
-  reads.reverse();
-  return streamOf(source, async () => reads.pop() ?? source.next());
+  const unsent = reads.toReversed();
+  return streamOf(source, async () => unsent.pop() ?? source.next());
 }
 
 /** A byte stream of a Worker may know its length, as that of an R2 object does. A copy would lose `Content-Length`. */

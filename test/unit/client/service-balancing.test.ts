@@ -9,7 +9,7 @@ afterEach(() => void vi.unstubAllGlobals());
 
 const pause = async (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const never = async (): Promise<never> => new Promise(() => undefined);
-const ok = { status: 200 };
+const ok = { ok: true };
 
 /** Each instance has its own region. The first is the nearest. */
 function listOf(...ports: readonly number[]): Response {
