@@ -100,6 +100,9 @@ function orIgnored(name: string, [expected, holds, convert = (same) => same]: Ru
   return [expected, holds, convertOrDrop];
 }
 
+/** Looks `fetch` up for each call, because a framework or a test may replace it. */
+const globalFetch: Fetch = async (url, init) => fetch(url, init);
+
 const hasFetch = (value: unknown): value is { readonly fetch: Fetch } =>
   typeof Reflect.get(Object(value) as object, "fetch") === "function";
 
@@ -180,7 +183,7 @@ export class Service {
       near,
       maxAge = 2,
       timeout = 5,
-      fetch: carrier = globalThis,
+      fetch: carrier = globalFetch,
     } = knownOptions("service", given, serviceRules);
     this.name = name;
     this.#transport = transport;
