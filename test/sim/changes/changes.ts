@@ -150,12 +150,20 @@ export class Changes implements Checker {
     });
   }
 
+  /** F2, F3: an initialization needs every acceptor. So a loss stops it for ever, unless another one knows of its end. */
+  #isInitializedWithout(region: string): boolean {
+    if ((this.#sets.open?.epoch ?? 0) > 0) return true;
+    const others = [...this.#cluster.acceptors.values()].filter((node) => node.region !== region);
+    return others.some(({ storage }) => storage.storedIdentity?.open === true);
+  }
+
   #loseStorage(region: string): void {
     const cluster = this.#cluster;
     const nodes = cluster.acceptorsIn(region);
     if (!cluster.replica(region).up || !this.#canLose(nodes)) return;
     // An acceptor that has stored no set yet has promised nothing, so F2 lets it join the first set after the loss.
     if (cluster.acceptor(region).storage.storedIdentity?.members === null) return;
+    if (!this.#isInitializedWithout(region)) return;
     cluster.world.count("storage-lost", region);
     for (const node of nodes) if (node.storage.storedIdentity !== null) node.empty();
     cluster.replica(region).wipe();
