@@ -10,6 +10,7 @@
  */
 import { isWrite } from "../../../src/replica/batches.ts";
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
+import { assertNever } from "../../../src/support/assert.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { patienceMs, workMs, type Patience } from "../../../src/support/timing/patience.ts";
 import type { RequestContext } from "../../context.ts";
@@ -43,6 +44,15 @@ function justLateAt(context: RequestContext, receiver: string): string | undefin
 export const heldMsOf = (request: ClientRequest): number =>
   request.type === "watch" || request.type === "claim" ? request.waitMs : 0;
 
+/** What a gateway waits for. `patience` has the answer times of similar requests, and gets this answer's time. */
+type Expectation =
+  /** A small request: its answer is due after the measured wait. */
+  | { readonly type: "measured"; readonly patience: Patience }
+  /** A small request without a usable measurement: signs of life extend the wait. */
+  | { readonly type: "measuring"; readonly patience: Patience }
+  /** A request whose answer time says nothing about the replica: only signs of life count. */
+  | { readonly type: "signs-only" };
+
 export class AnswerWait {
   /** The region whose replica has not answered an earlier copy of this request in time, or a request just before it. */
   readonly lateAt: string | undefined;
@@ -51,11 +61,9 @@ export class AnswerWait {
   readonly #times: AnswerTimes;
   readonly #sentAt: number;
   readonly #isWrite: boolean;
-  /** How long even a replica that is alive may take. It may be cut off from the other regions. */
+  /** How long even a replica that gives signs of life may take. One of 0.6.0 gives them while it is cut off. */
   readonly #longestMs: number;
-  /** Null unless the request is small. */
-  #patience: Patience | null;
-  #needsSigns: boolean;
+  #expectation: Expectation;
   #nextSignBy = -Infinity;
   /** The time after which the answer was late, if it was. */
   #missedMs = Infinity;
@@ -74,25 +82,28 @@ export class AnswerWait {
         : Math.max(late.#sentAt + late.#longestMs - this.#sentAt, limits.gateway.hedgeAgainMs);
     // The answer to a later copy may include a takeover, so it is neither expected nor counted as usual.
     const kind = late !== undefined || isMarkedWrite(context, request) ? null : kindOf(request);
-    this.#patience = kind === null ? null : this.#times.patience[kind];
+    this.#expectation = kind === null ? { type: "signs-only" } : this.#expectationOf(this.#times.patience[kind]);
+  }
+
+  #expectationOf(patience: Patience): Expectation {
     // The measured wait has an upper bound. A replica that needs that long would get a copy of every request.
-    this.#needsSigns = (this.#measuredMs ?? Infinity) >= limits.log.silenceMaxMs;
+    const isUsable = (this.#measuredMs(patience) ?? Infinity) < limits.log.silenceMaxMs;
+    return { type: isUsable ? "measured" : "measuring", patience };
   }
 
   get needsSigns(): boolean {
-    return this.#needsSigns;
+    return this.#expectation.type !== "measured";
   }
 
   /** Null if no recent answer was measured. It grows during this wait if earlier requests turn out to be slow. */
-  get #measuredMs(): number | null {
-    if (this.#patience === null) return null;
-    const longestMs = this.#times.isMissing ? 0 : this.#patience.longestMs(this.#sentAt);
+  #measuredMs(patience: Patience): number | null {
+    const longestMs = this.#times.isMissing ? 0 : patience.longestMs(this.#sentAt);
     return longestMs === null ? null : patienceMs(longestMs);
   }
 
   /** The encoded request has turned out to be large. */
   markLarge(): void {
-    [this.#patience, this.#needsSigns] = [null, true];
+    this.#expectation = { type: "signs-only" };
   }
 
   /** The replica has given a sign of life, and will give the next one by the time `nextAt`. */
@@ -108,22 +119,44 @@ export class AnswerWait {
   answered(reply: ClientReply | null): void {
     if (reply === null || reply.type === "failed") return;
     const now = this.#context.now();
-    this.#patience?.answered(now, now - this.#sentAt, this.#missedMs);
+    if (this.#expectation.type !== "signs-only")
+      this.#expectation.patience.answered(now, now - this.#sentAt, this.#missedMs);
     if (this.#isWrite) this.#times.wroteAt = now;
   }
 
   /** When the answer is late, unless the replica gives a further sign of life. */
   get dueAt(): number {
-    const [context, times] = [this.#context, this.#times];
-    const forBytesMs = workMs(times.unansweredBytes(context.now()), replicasOf(context).length);
-    const expectedAt = this.#sentAt + (this.#measuredMs ?? firstSignMs);
-    if (!this.#needsSigns) return expectedAt + forBytesMs;
+    const expectation = this.#expectation;
+    switch (expectation.type) {
+      case "measured":
+        return this.#expectedAt(expectation.patience) + this.#forBytesMs;
+      case "measuring":
+        return this.#dueWithSigns(this.#expectedAt(expectation.patience));
+      case "signs-only":
+        return this.#dueWithSigns(this.#sentAt + firstSignMs);
+      default:
+        return assertNever(expectation, "expectation");
+    }
+  }
+
+  #expectedAt(patience: Patience): number {
+    return this.#sentAt + (this.#measuredMs(patience) ?? firstSignMs);
+  }
+
+  /** The time that the replica needs for this gateway's unanswered large requests. */
+  get #forBytesMs(): number {
+    return workMs(this.#times.unansweredBytes(this.#context.now()), replicasOf(this.#context).length);
+  }
+
+  /** @param expectedAt when the answer or the first sign of life is due. */
+  #dueWithSigns(expectedAt: number): number {
+    const times = this.#times;
     // A replica that completes writes is only busy, and a copy would add to its work.
     const latestAt = Math.max(this.#sentAt, this.#isWrite ? times.wroteAt : 0) + this.#longestMs;
     if (!times.givesSignsOfLife) return latestAt;
     // Under load, a call can wait long for its turn. Other calls then show that the replica is alive.
     const silentAt = Math.min(times.heardAt + firstSignMs, this.#sentAt + this.#longestMs);
-    return Math.min(latestAt, Math.max(expectedAt, this.#nextSignBy, silentAt) + forBytesMs);
+    return Math.min(latestAt, Math.max(expectedAt, this.#nextSignBy, silentAt) + this.#forBytesMs);
   }
 }
 
