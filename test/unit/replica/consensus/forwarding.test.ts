@@ -35,7 +35,7 @@ it("all forwards to a late leader return to the queue, but none to another leade
   forward("b", { region: "wnam" });
   forward("c", { region: "enam" });
   forward("d", { region: "wnam" });
-  expect(forwarding.takeLate(at(limits.log.writeMs))).toBe("wnam");
+  expect(forwarding.takeLate(at(limits.log.writeMs))).toEqual({ region: "wnam" });
   expect(new Set(queue.take().map(({ encoded }) => encoded))).toEqual(new Set(["b", "d"]));
 });
 
@@ -55,5 +55,5 @@ it("a doubt shortens the wait only for its region", () => {
   forwarding.doubt(instant(0), "enam");
   expect(forwarding.takeLate(at(1))).toBeNull();
   forwarding.doubt(instant(1), "wnam");
-  expect(forwarding.takeLate(at(2))).toBe("wnam");
+  expect(forwarding.takeLate(at(2))).toEqual({ region: "wnam" });
 });
