@@ -17,6 +17,9 @@ export interface Watchers {
   onReplicaStep(turn: ReplicaStepRecord): void;
 }
 
+/** The method of the network that carries a caller's messages and their answers. */
+type Carrier = "carry" | "carryBetweenObjects";
+
 export class Cluster {
   readonly world: World;
   readonly swarm: Swarm;
@@ -49,7 +52,7 @@ export class Cluster {
     const each = <T>(make: (region: string) => T): ReadonlyMap<string, T> =>
       new Map(regions.map((region) => [region, make(region)]));
     const wires = {
-      acceptor: this.#toAcceptor.bind(this),
+      acceptor: this.#toAcceptor.bind(this, "carryBetweenObjects"),
       peer: this.#toReplica.bind(this),
     };
     this.acceptors = each((region) => this.#newAcceptor(region));
@@ -60,13 +63,13 @@ export class Cluster {
       first?.gateways ?? each((region) => new GatewayNode(world, region, configured, this.#gatewayWires(), earlier));
   }
 
-  #gatewayWires(): GatewayWires {
+  #gatewayWires(carrier: Carrier = "carry"): GatewayWires {
     return {
       call: (from, port, { namespace, region: to, plan }, message, answer, onAlive) => {
         const own = this.#others.get(namespace) ?? this;
         own.gatewayCalls += 1;
-        if (port === "acceptor") own.#toAcceptor(from, to, message, answer, plan);
-        else own.#toClientPort(from, to, message, answer, onAlive);
+        if (port === "acceptor") own.#toAcceptor(carrier, from, to, message, answer, plan);
+        else own.#toClientPort(carrier, from, to, message, answer, onAlive);
       },
       status: (from, { namespace, region: to, plan }, answer) =>
         this.network.carry(from, to, () => {
@@ -82,7 +85,7 @@ export class Cluster {
     const [configured = this.regions, ...earlier] = swarm.lists ?? [];
     const call: GatewayWires["call"] = (...message) => {
       world.count("acceptor-call", region);
-      this.#gatewayWires().call(...message);
+      this.#gatewayWires("carryBetweenObjects").call(...message);
     };
     return new AcceptorNode(
       world,
@@ -94,9 +97,16 @@ export class Cluster {
     );
   }
 
-  #toAcceptor(from: string, to: string, message: string, answer: (reply: string | null) => void, plan?: string): void {
-    this.network.carry(from, to, () => {
-      this.acceptor(to, plan).receive(message, (reply) => this.network.carry(to, from, () => answer(reply)));
+  #toAcceptor(
+    carrier: Carrier,
+    from: string,
+    to: string,
+    message: string,
+    answer: (reply: string | null) => void,
+    plan?: string,
+  ): void {
+    this.network[carrier](from, to, () => {
+      this.acceptor(to, plan).receive(message, (reply) => this.network[carrier](to, from, () => answer(reply)));
     });
   }
 
@@ -106,22 +116,23 @@ export class Cluster {
     const deliver = (): void =>
       this.replica(to).fromPeer(message, (reply) => {
         this.world.show(() => `replica-turn ${from} to ${to}: ${typeOf(message)} > ${typeOf(reply)}`);
-        this.network.carry(to, from, () => answer(reply));
+        this.network.carryBetweenObjects(to, from, () => answer(reply));
       });
-    this.network.carry(from, to, deliver, once);
+    this.network.carryBetweenObjects(from, to, deliver, once);
   }
 
   #toClientPort(
+    carrier: Carrier,
     from: string,
     to: string,
     message: string,
     answer: (reply: string | null) => void,
     onAlive?: OnAlive,
   ): void {
-    const sign = onAlive && ((nextMs: number) => this.network.carry(to, from, () => onAlive(nextMs), true));
+    const sign = onAlive && ((nextMs: number) => this.network[carrier](to, from, () => onAlive(nextMs), true));
     const deliver = (): void =>
-      this.replica(to).fromClient(message, (reply) => this.network.carry(to, from, () => answer(reply)), sign);
-    this.network.carry(from, to, deliver, true);
+      this.replica(to).fromClient(message, (reply) => this.network[carrier](to, from, () => answer(reply)), sign);
+    this.network[carrier](from, to, deliver, true);
   }
 
   replica(region: string): ReplicaNode {

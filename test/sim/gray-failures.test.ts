@@ -4,11 +4,6 @@
  */
 import { describe, expect, it } from "vitest";
 import { defaultSettings } from "../../src/store/jobs/storage/record.ts";
-import { userKey } from "../../src/store/shared/key-space.ts";
-import { utf8 } from "../../src/support/bytes.ts";
-import type { RequestContext } from "../../workers/context.ts";
-import { fromNow, readEvents } from "../../workers/replica-client/watching/watching.ts";
-import { changesIn } from "../../workers/replica-client/watching/read-until.ts";
 import { Deployment, three } from "./gray/deployment.ts";
 
 type Action = (deployment: Deployment) => void;
@@ -42,13 +37,6 @@ const every = (deployment: Deployment, gapMs: () => number, work: () => void): v
   work();
   deployment.world.after(gapMs(), () => void (deployment.driver.running && every(deployment, gapMs, work)));
 };
-
-const filter = changesIn([{ key: userKey(utf8("k")), end: null }]);
-/** Waits for the next put. */
-async function watch({ driver, cluster }: Deployment, region: string): Promise<unknown> {
-  const read = async (context: RequestContext) => readEvents(context, filter, await fromNow(context, filter));
-  return driver.hear((tell) => cluster.gateway(region).serve(read, tell), 30_000);
-}
 
 const hangsInTurn: Action = (one) => {
   one.hang("wnam", true, 1_500);
@@ -163,8 +151,7 @@ describe.each([
   const late = "[L32] the wait in ms";
 
   it("a watch gets its event", async () => {
-    const wait = async (one: Deployment) =>
-      expect(await watch(one, region)).toMatchObject({ answer: { events: [{}] } });
+    const wait = async (one: Deployment) => expect(await one.watch(region)).toMatchObject({ answer: { events: [{}] } });
     expect(await noticedAfterMs(wait, async (one) => one.put("enam")), late).toBeLessThanOrEqual(1_000);
   });
 
@@ -219,7 +206,7 @@ describe.each([
 it("[L32] an idle worker and an idle watch stay at a healthy replica, and write nothing", async () => {
   const idle: Action = (one) => {
     one.repeat(0, async () => one.send("weur", "POST /queues/q/claims", { wait: 20 }));
-    one.repeat(0, async () => watch(one, "enam"));
+    one.repeat(0, async () => one.watch("enam"));
   };
   let applied = 0;
   const deployment = await after(60_000, idle, (one) => {

@@ -5,12 +5,15 @@
 import type { NetworkConditions } from "./swarm.ts";
 import type { World } from "./world.ts";
 
+/** Whose messages a cut drops. With `objects`, gateways still reach every region. */
+export type CutScope = "all" | "objects";
+
 export class Network {
   readonly #world: World;
   readonly #networkConditions: NetworkConditions;
   /** One-way delay in ms, by `from>to`. */
   readonly #delays = new Map<string, number>();
-  readonly #cuts = new Set<string>();
+  readonly #cuts = { all: new Set<string>(), objects: new Set<string>() } as const;
   readonly #slow = new Map<string, number>();
   readonly #lags = new Map<string, number>();
   #calm = false;
@@ -29,10 +32,10 @@ export class Network {
     }
   }
 
-  /** Drops all messages from one region to the other, in that direction only. */
-  cut(from: string, to: string): void {
-    this.#world.count("cut", `${from}>${to}`);
-    this.#cuts.add(`${from}>${to}`);
+  /** Drops messages from one region to the other, in that direction only. */
+  cut(from: string, to: string, scope: CutScope = "all"): void {
+    this.#world.count(scope === "all" ? "cut" : "cut-between-objects", `${from}>${to}`);
+    this.#cuts[scope].add(`${from}>${to}`);
   }
 
   /** Multiplies the delay of all messages to and from this region. */
@@ -57,7 +60,8 @@ export class Network {
   }
 
   heal(): void {
-    this.#cuts.clear();
+    this.#cuts.all.clear();
+    this.#cuts.objects.clear();
     this.#slow.clear();
   }
 
@@ -78,13 +82,19 @@ export class Network {
    */
   carry(from: string, to: string, deliver: () => void, once = false): void {
     const world = this.#world;
-    if (this.#cuts.has(`${from}>${to}`)) return world.count("blocked");
+    if (this.#cuts.all.has(`${from}>${to}`)) return world.count("blocked");
     if (!this.#calm && world.chance(this.#networkConditions.loss)) return world.count("lost");
     world.after(this.#travelMs(from, to), deliver);
     if (!once && !this.#calm && world.chance(this.#networkConditions.duplication)) {
       world.count("duplicated");
       world.after(this.#travelMs(from, to), deliver);
     }
+  }
+
+  /** Like `carry`, for a message that is neither from nor to a gateway. */
+  carryBetweenObjects(from: string, to: string, deliver: () => void, once = false): void {
+    if (this.#cuts.objects.has(`${from}>${to}`)) return this.#world.count("blocked-between-objects");
+    this.carry(from, to, deliver, once);
   }
 
   #travelMs(from: string, to: string): number {

@@ -14,6 +14,7 @@ const happened = [
   "lost",
   "duplicated",
   "blocked",
+  "blocked-between-objects",
   "slow-region",
   "region-down",
   "replica-restart",

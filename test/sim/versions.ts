@@ -7,10 +7,10 @@ import type { Decoded, Undecodable } from "../../src/wire/envelope.ts";
 const ours = '{"v":1,';
 const theirs = '{"v":2,';
 
-/** Version 0.1.0, which has semantics 1, reports none to gateways. No earlier version has the hints of L25 and L32. */
+/** Version 0.1.0, which has semantics 1, reports none to gateways. No earlier version has the hints of L25, L32 and L42. */
 const withSemanticsUpTo = (message: string, most: number): string =>
   message
-    .replace(/,"signs":true|,"lateAt":"[a-z-]+"|"lateAt":"[a-z-]+",?/g, "")
+    .replace(/,"signs":true|,"cutOff":true|,"lateAt":"[a-z-]+"|"lateAt":"[a-z-]+",?/g, "")
     .replace(/"knows":(\d+)/, (_, knows: string) => `"knows":${Math.min(Number(knows), most)}`)
     .replace(/"semantics":\d+,/, most === 1 ? "" : `"semantics":${most},`);
 

@@ -1,5 +1,20 @@
 /** Network faults: links cut in one or both directions, isolated regions and slow regions. */
+import type { Cluster } from "../cluster.ts";
+import type { CutScope } from "../network.ts";
 import { anyRegion, type Fault } from "./fault.ts";
+
+const scopes: readonly CutScope[] = ["all", "objects"];
+
+/** A deaf region receives nothing, and a mute one sends nothing. */
+export const isolations = ["deaf", "mute", "both"] as const;
+export type Isolation = (typeof isolations)[number];
+
+export function cutOff({ network, regions }: Cluster, region: string, how: Isolation, scope: CutScope): void {
+  for (const other of regions.filter((name) => name !== region)) {
+    if (how !== "mute") network.cut(other, region, scope);
+    if (how !== "deaf") network.cut(region, other, scope);
+  }
+}
 
 export const cutLink: Fault = {
   name: "cut-link",
@@ -8,8 +23,9 @@ export const cutLink: Fault = {
     const { world, network } = cluster;
     const from = anyRegion(cluster);
     const to = anyRegion(cluster);
-    network.cut(from, to);
-    if (world.chance(0.5)) network.cut(to, from);
+    const scope = world.pick(scopes);
+    network.cut(from, to, scope);
+    if (world.chance(0.5)) network.cut(to, from, scope);
   },
 };
 
@@ -18,13 +34,8 @@ export const isolate: Fault = {
   name: "isolate",
   weight: 1,
   inject(cluster) {
-    const { world, network, regions } = cluster;
-    const region = anyRegion(cluster);
-    const how = world.pick(["deaf", "mute", "both"] as const);
-    for (const other of regions.filter((name) => name !== region)) {
-      if (how !== "mute") network.cut(other, region);
-      if (how !== "deaf") network.cut(region, other);
-    }
+    const { world } = cluster;
+    cutOff(cluster, anyRegion(cluster), world.pick(isolations), world.pick(scopes));
   },
 };
 

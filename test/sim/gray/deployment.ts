@@ -6,6 +6,9 @@ import matrix from "../../support/wan-matrix.json" with { type: "json" };
 import { defaultPlacement } from "../../../src/replica/consensus/leader-placement.ts";
 import { userKey } from "../../../src/store/shared/key-space.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
+import type { RequestContext } from "../../../workers/context.ts";
+import { fromNow, readEvents } from "../../../workers/replica-client/watching/watching.ts";
+import { changesIn } from "../../../workers/replica-client/watching/read-until.ts";
 import type { HttpAnswer } from "../../support/gateway/http.ts";
 import { Driver } from "../actors/driver.ts";
 import { Cluster, type Watchers } from "../cluster.ts";
@@ -118,6 +121,13 @@ export class Deployment {
       this.driver.hear((tell) => this.cluster.gateway(region).ask(get, tell), 6_000),
     );
     if (heard?.type !== "answer") this.failures += 1;
+  }
+
+  /** Waits for the next put. */
+  async watch(region: string): Promise<unknown> {
+    const filter = changesIn([{ key, end: null }]);
+    const read = async (context: RequestContext) => readEvents(context, filter, await fromNow(context, filter));
+    return this.driver.hear((tell) => this.cluster.gateway(region).serve(read, tell), 30_000);
   }
 
   /** Sends a request of the public API, such as `POST /leases`. @returns its JSON. Any error counts as a failure. */

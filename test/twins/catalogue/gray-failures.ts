@@ -1,8 +1,9 @@
-/** Twins of the waits for a replica that hangs. */
+/** Twins of the waits for a replica that hangs or is cut off. */
 import type { Twin } from "../twin.ts";
 
 const area = "gray-failures";
 const check = "test/sim/gray-failures.test.ts";
+const cuts = "test/sim/gray/cuts.test.ts";
 const holders = "test/sim/gray/holders.test.ts";
 const [forwarding, leadership] = ["src/replica/consensus/forwarding.ts", "src/replica/consensus/leadership.ts"];
 
@@ -83,5 +84,93 @@ export const grayFailures: readonly Twin[] = [
     replace: "undefined : late.#region",
     check: holders,
     expected: /\[G15\] what the holder has lost/,
+  },
+  {
+    name: "gives-signs-while-cut-off",
+    area,
+    rule: "L42",
+    wrong: "A watch stays at a replica that learns nothing.",
+    file: "workers/objects/replica-executor.ts",
+    find: "if (!this.#isCutOff) onAlive(nextMs);",
+    replace: "onAlive(nextMs);",
+    check: cuts,
+    expected: /\[L42\] the longest watch/,
+  },
+  {
+    name: "trusts-a-reply-of-a-cut-off-replica",
+    area,
+    rule: "L42",
+    wrong: "A local read brings the gateway's writes back to a replica that is cut off.",
+    file: "workers/replica-client/stages/call.ts",
+    find: "if (decoded.cutOff !== true) ",
+    replace: "",
+    check: cuts,
+    expected: /\[L42\] the longest put/,
+  },
+  {
+    name: "checks-no-contact-while-relaying",
+    area,
+    rule: "L42",
+    wrong: "A follower notices a cut only after its relay has failed.",
+    file: "src/replica/replica.ts",
+    find: "if (this.#leadership.awaitsRelay) this.#group.checkContact(step);",
+    replace: "",
+    check: cuts,
+    expected: /\[L42\] the longest watch/,
+  },
+  {
+    name: "stays-cut-off",
+    area,
+    rule: "L42",
+    wrong: "Gateways avoid a follower whose links work again.",
+    file: "src/replica/replica.ts",
+    find: "if (this.isCutOff(step.clock)) this.#group.checkContact(step);",
+    replace: "",
+    check: cuts,
+    expected: /\[L42\] the reply after the cut/,
+  },
+  {
+    name: "takes-over-without-hearing-a-majority",
+    area,
+    rule: "L33",
+    wrong: "A region that hears nothing deposes the healthy leader.",
+    file: "src/replica/consensus/leadership.ts",
+    find: 'relayFailed(region, lateAt);\n      this.#search = "not-asked";',
+    replace: "relayFailed(region, lateAt);",
+    check: cuts,
+    expected: /\[L33\] ballots beside/,
+  },
+  {
+    name: "doubts-a-leader-for-completed-commands",
+    area,
+    rule: "L33",
+    wrong: "A region that hears nothing makes its relay depose the healthy leader.",
+    file: "src/replica/writes/admission.ts",
+    find: "else if (!isCompleted) ",
+    replace: "else ",
+    check: cuts,
+    expected: /\[L33\] ballots beside/,
+  },
+  {
+    name: "waits-for-the-timeout-of-a-relay",
+    area,
+    rule: "L25",
+    wrong: "A relay that hangs costs each caller 2 s.",
+    file: "src/replica/consensus/forwarding.ts",
+    find: "Math.max(2 * directMs, limits.log.stalledMs)",
+    replace: "limits.log.callMs",
+    check: cuts,
+    expected: /\[L25\] the longest put/,
+  },
+  {
+    name: "asks-for-one-page-again-and-again",
+    area,
+    rule: "L43",
+    wrong: "A returning replica fetches the same votes every 50 ms.",
+    file: "src/replica/sync/missing-slots.ts",
+    find: "isFarBehind ? Math.min(stuckMs, limits.log.callMs) : ",
+    replace: "",
+    check: cuts,
+    expected: /\[L43\] rounds of calls/,
   },
 ];

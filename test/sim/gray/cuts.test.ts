@@ -1,0 +1,115 @@
+/** Links between regions are cut, while gateways still reach every region. wnam leads at first. Time is virtual. */
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { encodeClientRequest } from "../../../src/wire/client-codec.ts";
+import { anyRead } from "../../../workers/replica-client/renewing.ts";
+import { digestAtOnce } from "../../support/gateway/http.ts";
+import { lower } from "../../support/lower-limits.ts";
+import { cutOff, isolations } from "../faults/links.ts";
+import { useVirtualGlobals } from "../library/globals.ts";
+import { Deployment, three } from "./deployment.ts";
+import { startProgram } from "./library.ts";
+
+beforeEach(digestAtOnce);
+
+/** @returns a deployment in which the regions have written for 2 s, and go on. */
+async function inUse(writers: readonly string[], pauseMs = 300, layout = "distant"): Promise<Deployment> {
+  const deployment = await Deployment.ledBy("wnam", layout);
+  deployment.load(writers, pauseMs);
+  await deployment.world.run(2_000);
+  return deployment;
+}
+
+function keepWatching(deployment: Deployment, region: string): void {
+  deployment.repeat(0, async () => deployment.time("watch", region, async () => deployment.watch(region)));
+}
+
+describe.each(["wnam", "weur"])("[L42] beside the replica in %s", (region) => {
+  it.each(isolations)("puts stay fast and a lock is kept, if the cut is: %s", async (how) => {
+    const deployment = await inUse([region]);
+    const { world, cluster } = deployment;
+    onTestFinished(useVirtualGlobals((error) => world.fail(error)));
+    const events: string[] = [];
+    startProgram(deployment, region, async (synod) => {
+      const { signal } = await synod.lock("l", { ttl: 5 });
+      events.push("held");
+      signal.addEventListener("abort", () => events.push(String(signal.reason)));
+    });
+    await world.run(1_000);
+    cutOff(cluster, region, how, "objects");
+    await world.run(25_000);
+    expect(deployment.longestMs("put", region), "[L42] the longest put in ms").toBeLessThanOrEqual(700);
+    expect(events).toEqual(["held"]);
+    expect(deployment.failures).toBe(0);
+  });
+
+  it.each(isolations)("a watch goes on, if the cut is: %s", async (how) => {
+    const deployment = await inUse([region]);
+    keepWatching(deployment, region);
+    await deployment.world.run(1_000);
+    cutOff(deployment.cluster, region, how, "objects");
+    await deployment.world.run(12_000);
+    // The time includes the writer's pause.
+    expect(deployment.longestMs("watch", region), "[L42] the longest watch in ms").toBeLessThanOrEqual(300 + 2_000);
+  });
+});
+
+it("[L42] a follower that only learns slots notices the end of a cut", async () => {
+  const deployment = await inUse(["wnam"]);
+  const { world, cluster, driver } = deployment;
+  cutOff(cluster, "weur", "both", "objects");
+  driver.begin(async () => deployment.get("weur"));
+  await world.run(6_000);
+  expect(await hintsOf(deployment, "weur")).toMatchObject({ signs: true, cutOff: true });
+  cluster.network.heal();
+  await world.run(6_000);
+  expect(await hintsOf(deployment, "weur"), "[L42] the reply after the cut").not.toHaveProperty("cutOff");
+});
+
+/** The envelope of a replica's reply to a local read. */
+async function hintsOf({ world, cluster }: Deployment, region: string): Promise<unknown> {
+  let reply = "";
+  cluster.replica(region).fromClient(encodeClientRequest(anyRead), (text) => void (reply = text ?? ""));
+  await world.run(100);
+  return JSON.parse(reply);
+}
+
+it.each([
+  ["only that region writes", ["weur"], 300],
+  ["all regions write", three, 500],
+  ["two followers write rarely", ["enam", "weur"], 1_000],
+])("[L33] a region that hears nothing causes no ballot if %s", async (_, writers, pauseMs) => {
+  const deployment = await inUse(writers, pauseMs);
+  cutOff(deployment.cluster, "weur", "deaf", "objects");
+  await deployment.world.run(40_000);
+  expect(deployment.takeovers, "[L33] ballots beside a healthy leader").toEqual([]);
+  expect(deployment.failures).toBe(0);
+});
+
+it.each(["enam", "weur"])("[L25] a put outlasts a leader and a relay that hang, seen from %s", async (region) => {
+  const deployment = await inUse([region], 300, "worldwide");
+  for (const hung of three.filter((other) => other !== region)) deployment.hang(hung, true);
+  await deployment.world.run(6_000);
+  expect(deployment.longestMs("put", region), "[L25] the longest put in ms").toBeLessThanOrEqual(2_000);
+  expect(deployment.failures).toBe(0);
+});
+
+it("[L43] a replica that is far behind asks the acceptors once for each page", async () => {
+  const [slots, messagePageRows] = [100, 10];
+  onTestFinished(lower({ messagePageRows }));
+  const deployment = await Deployment.ledBy("wnam", "distant");
+  const { world, cluster, driver } = deployment;
+  cutOff(cluster, "weur", "both", "objects");
+  driver.begin(async () => {
+    for (let at = 0; at < slots; at += 1) await deployment.put("wnam");
+  });
+  await world.run(10_000);
+  cluster.network.heal();
+  cluster.network.lag("weur", 300);
+  const callsBefore = deployment.acceptorCalls;
+  driver.begin(async () => deployment.get("weur"));
+  await world.run(6_000);
+  expect(cluster.replica("weur").store.appliedSlot).toBeGreaterThan(slots);
+  const rounds = (deployment.acceptorCalls - callsBefore) / three.length;
+  // The barriers and the last few slots take further rounds.
+  expect(rounds, "[L43] rounds of calls").toBeLessThanOrEqual((2 * slots) / messagePageRows);
+});
