@@ -19,10 +19,6 @@ async function inUse(writers: readonly string[], pauseMs = 300, layout = "distan
   return deployment;
 }
 
-function keepWatching(deployment: Deployment, region: string): void {
-  deployment.repeat(0, async () => deployment.time("watch", region, async () => deployment.watch(region)));
-}
-
 describe.each(["wnam", "weur"])("[L42] beside the replica in %s", (region) => {
   it.each(isolations)("puts stay fast and a lock is kept, if the cut is: %s", async (how) => {
     const deployment = await inUse([region]);
@@ -43,13 +39,24 @@ describe.each(["wnam", "weur"])("[L42] beside the replica in %s", (region) => {
   });
 
   it.each(isolations)("a watch goes on, if the cut is: %s", async (how) => {
-    const deployment = await inUse([region]);
-    keepWatching(deployment, region);
-    await deployment.world.run(1_000);
-    cutOff(deployment.cluster, region, how, "objects");
-    await deployment.world.run(12_000);
-    // The time includes the writer's pause.
-    expect(deployment.longestMs("watch", region), "[L42] the longest watch in ms").toBeLessThanOrEqual(300 + 2_000);
+    const deployment = await Deployment.ledBy("wnam", "distant");
+    const { world, cluster, driver } = deployment;
+    let eventAt = Infinity;
+    driver.begin(async () => {
+      await deployment.put(region);
+      expect(await deployment.watch(region)).toMatchObject({ answer: { events: [{}] } });
+      eventAt = world.now;
+    });
+    await world.run(2_000);
+    expect(eventAt).toBe(Infinity);
+    cutOff(cluster, region, how, "objects");
+    let writtenAt = -Infinity;
+    driver.begin(async () => {
+      await deployment.put(region);
+      writtenAt = world.now;
+    });
+    await world.run(4_000);
+    expect(eventAt - writtenAt, "[L42] the watch's delay in ms").toBeLessThanOrEqual(2_000);
   });
 });
 

@@ -94,7 +94,7 @@ export const grayFailures: readonly Twin[] = [
     find: "if (!this.#isCutOff) onAlive(nextMs);",
     replace: "onAlive(nextMs);",
     check: cuts,
-    expected: /\[L42\] the longest watch/,
+    expected: /\[L42\] the watch's delay/,
   },
   {
     name: "trusts-a-reply-of-a-cut-off-replica",
@@ -116,7 +116,7 @@ export const grayFailures: readonly Twin[] = [
     find: "if (this.#leadership.awaitsRelay) this.#group.checkContact(step);",
     replace: "",
     check: cuts,
-    expected: /\[L42\] the longest watch/,
+    expected: /\[L42\] the watch's delay/,
   },
   {
     name: "stays-cut-off",
