@@ -207,6 +207,32 @@ describe("SYNOD_PUBLIC_TIME", () => {
   });
 });
 
+describe("[Z15] the limit of an address on requests for the time", () => {
+  const spent = { TIME_RATE: { limit: async () => Promise.resolve({ success: false }) } };
+  const withToken = { "cf-connecting-ip": "203.0.113.1", authorization: "Bearer right" };
+
+  it.each(["/time", "/time?region=weur", "/time/regions"])("spares %s with a token", async (path) => {
+    expect((await at({ ...closed, ...spent }, path, { headers: withToken })).status).toBe(200);
+  });
+
+  it("spares the messages of a WebSocket with a token", async () => {
+    const headers = { ...withToken, upgrade: "websocket" };
+    const { status, webSocket } = await at({ ...closed, ...spent }, "/time", { headers });
+    expect(status).toBe(101);
+    webSocket?.accept();
+    const answer = new Promise((resolve) => webSocket?.addEventListener("message", ({ data }) => resolve(data)));
+    webSocket?.send("{}");
+    expect(await answer).toContain('"t2":');
+    webSocket?.close();
+  });
+
+  it.each(["127.0.0.1", "::1", "172.17.0.1"])("spares %s only if the server needs no token", async (address) => {
+    const headers = { "cf-connecting-ip": address };
+    expect((await at(spent, "/time", { headers })).status).toBe(200);
+    expect((await at({ ...closed, ...spent, SYNOD_PUBLIC_TIME: "true" }, "/time", { headers })).status).toBe(429);
+  });
+});
+
 describe("a web page", () => {
   const open = { SYNOD_OPEN: "true", SYNOD_HOSTS: "synod.test,synod.example" };
   const foreign = { origin: "https://elsewhere.test" };

@@ -43,3 +43,9 @@ export function isInRanges(inner: string, ranges: readonly string[]): boolean {
     ([first, least]) => first.kind() === address.kind() && bits >= least && address.match(first, least),
   );
 }
+
+const localRanges: readonly string[] = ["loopback", "private", "uniqueLocal"];
+
+/** True for an address of this machine, or of a private network. */
+export const isLocalAddress = (text: string): boolean =>
+  ipaddr.isValid(text) && localRanges.includes(ipaddr.process(text).range());

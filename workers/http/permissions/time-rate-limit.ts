@@ -1,7 +1,7 @@
 /**
- * Limits how often one address may ask for the time. Cloudflare's rate limiter counts the requests if `[[ratelimits]]`
- * is configured. Otherwise a token bucket in this isolate's memory does. Without a known address (a local Synod)
- * requests are not limited. Each socket has its own bucket.
+ * Limits how often one address may ask for the time without an API token. Cloudflare's rate limiter counts the requests
+ * if `[[ratelimits]]` is configured. Otherwise a token bucket in this isolate's memory does. Without a known address
+ * (`npm start`) requests are not limited. Each socket has its own bucket.
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { Lru } from "../../../src/support/memory/lru.ts";

@@ -13,7 +13,8 @@ import type { Query } from "../../../http/routing/query.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { wantsSocket } from "../../../http/streams/sockets.ts";
 import { answer, reading } from "./response.ts";
-import { addressOf, counterKey, spend } from "../../../http/permissions/time-rate-limit.ts";
+import { counterKey, spend } from "../../../http/permissions/time-rate-limit.ts";
+import { countedAddress } from "./counted-address.ts";
 import { keySetOf, timeKeyOf } from "./keys.ts";
 import { packetAnswer, packetRefusal, packetType, requestIn } from "./packet.ts";
 import {
@@ -227,7 +228,8 @@ const uncached = { "cache-control": "no-store" };
 
 /** @throws {Problem} if the client has sent too many requests. */
 async function spendOne({ request, env, context, arrived }: Call, region: string | null = null): Promise<void> {
-  await spend(counterKey(addressOf(request.headers), region), env.TIME_RATE, context.memory.timeBudgets, arrived);
+  const key = counterKey(countedAddress(context, request.headers), region);
+  await spend(key, env.TIME_RATE, context.memory.timeBudgets, arrived);
 }
 
 function refuseNamed(query: Query, parameters: readonly Parameter<unknown>[], where: string): void {

@@ -11,7 +11,8 @@ import type { Conversation, SocketSink } from "../../../http/streams/socket-sink
 import { strictJson } from "../../../http/bodies/strict-json.ts";
 import { isSpent, type RequestContext } from "../../../context.ts";
 import { answer } from "./response.ts";
-import { addressOf, Budget, counterKey, rateLimited, spend } from "../../../http/permissions/time-rate-limit.ts";
+import { Budget, counterKey, rateLimited, spend } from "../../../http/permissions/time-rate-limit.ts";
+import { countedAddress } from "./counted-address.ts";
 import { packetAnswer, packetRefusal, requestIn } from "./packet.ts";
 import { requestOf, readRequest } from "./request.ts";
 import { ownReading } from "./reading.ts";
@@ -37,7 +38,7 @@ export function openTimeSocket(context: RequestContext, env: Bindings, headers: 
     headers,
     sockets,
     limits.time.timeSockets,
-    (sink) => new TimeSocket(context, env, sink, addressOf(headers)),
+    (sink) => new TimeSocket(context, env, sink, countedAddress(context, headers)),
   );
 }
 
