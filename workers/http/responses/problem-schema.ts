@@ -86,7 +86,7 @@ export const problemSchema = named(
       v.optional(v.boolean()),
     ),
     value: about(
-      "For the error `not-elected`, the value that the current leader has published. The field is absent if your API token may not read the election",
+      "For the error `not-elected`, the value that the current leader has published. The field is absent if your API token may not read the election. For the error `idempotency-key-reused` of a proposal, the chosen value",
       v.optional(v.string()),
     ),
     encoding: base64Mark("value"),

@@ -44,6 +44,32 @@ describe("PUT /decisions/{id}", () => {
     expect((await put(`${ns}/decisions/a`, "y", { "idempotency-key": "attempt-2" })).status).toBe(200);
   });
 
+  it.each([
+    ["at 10:00", { value: "at 10:00" }],
+    [Uint8Array.of(0xff), { value: "/w==", encoding: "base64" }],
+  ])("[X1] tells a winner that retries with another value the chosen one: %s", async (value, chosen) => {
+    const ns = freshNamespace();
+    const key = { "idempotency-key": "k" };
+    await put(`${ns}/decisions/a`, value, key);
+    const retried = await put(`${ns}/decisions/a`, "at 10:01", key);
+    expect(await retried.json()).toMatchObject({ code: "idempotency-key-reused", ...chosen });
+  });
+
+  it("[X1] knows the proposals of a POST, whose header is their default key", async () => {
+    const ns = freshNamespace();
+    const post = async (key: string): Promise<Response> =>
+      send("POST", `${ns}/decisions`, {
+        headers: { "idempotency-key": key, "content-type": "application/json" },
+        body: '{"proposals":[{"id":"a","value":"1"},{"id":"b","value":"2","idempotencyKey":"own"},{"id":"c","value":"3"}]}',
+      });
+    const results = (...won: readonly boolean[]) => ({ results: won.map((yours) => ({ yours })) });
+    expect(await jsonIn(await post("k"))).toMatchObject(results(true, true, true));
+    expect(await jsonIn(await post("k"))).toMatchObject(results(true, true, true));
+    expect(await jsonIn(await post("rival"))).toMatchObject(results(false, true, false));
+    expect((await put(`${ns}/decisions/c`, "3", { "idempotency-key": "k" })).status).toBe(201);
+    await expectProblem(await post("a b"), 400, "invalid-header", "not-applied");
+  });
+
   it("takes bytes that are not text, nothing at all, and ids with slashes", async () => {
     const ns = freshNamespace();
     const bytes = await put(`${ns}/decisions/a/b%2Fc`, Uint8Array.of(0xff));

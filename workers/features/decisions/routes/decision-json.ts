@@ -13,7 +13,7 @@ export const decisionFields = {
   value: about("The chosen value", v.string()),
   encoding: base64Mark("value"),
   ballot: about(
-    "Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. The field is only for diagnosis, and can differ between two responses for the same decision",
+    "Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. `round` is its number, and `proposer` is the random id of the proposer that ran it. The field is only for diagnosis, and can differ between two responses for the same decision",
     fields({ round: integer, proposer: v.string() }),
   ),
   acceptors: about(
@@ -56,9 +56,13 @@ export const proposalOf = (context: RequestContext, key: string | null, value: U
   value,
 });
 
-/** Whether this proposal was chosen. @throws {Problem} if the client has reused its idempotency key. */
-export function isChosen(proposal: Proposal, decided: Decided): boolean {
-  if (decided.proposal.id !== proposal.id) return false;
-  if (encodeProposal(decided.proposal) === encodeProposal(proposal)) return true;
-  throw new Problem("idempotency-key-reused", "the chosen proposal has the same key and another value");
+export const isChosen = (proposal: Proposal, decided: Decided): boolean =>
+  decided.proposal.id === proposal.id && encodeProposal(decided.proposal) === encodeProposal(proposal);
+
+/** @throws {Problem} with the chosen value, if that value has won under the idempotency key of the lost proposal. */
+export function refuseReusedKey(lost: Proposal, { proposal: chosen }: Decided): void {
+  if (chosen.id !== lost.id) return;
+  throw new Problem("idempotency-key-reused", "the chosen proposal has the same key and another value", {
+    extra: bytesField("value", "encoding", chosen.value),
+  });
 }

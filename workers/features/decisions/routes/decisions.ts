@@ -13,7 +13,7 @@ import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { decisionCacheControl } from "../decision-cache.ts";
 import { decide, lookUp } from "../decisions.ts";
-import { codes, decisionSchema, example, isChosen, proposalOf, toJson } from "./decision-json.ts";
+import { codes, decisionSchema, example, isChosen, proposalOf, refuseReusedKey, toJson } from "./decision-json.ts";
 import { listServed } from "./list.ts";
 import { proposalsServed } from "./proposals.ts";
 
@@ -94,6 +94,7 @@ async function put({
   const proposal = proposalOf(context, key, value);
   const decided = await decide(context, id, proposal);
   const yours = isChosen(proposal, decided);
+  if (!yours) refuseReusedKey(proposal, decided);
   return jsonResponse({ ...toJson(id, decided), yours }, yours ? 201 : 200, { "cache-control": "no-store" });
 }
 

@@ -7,7 +7,7 @@ import type { RequestContext } from "../../../context.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";
 import { bytesFrom, encodingSchema } from "../../../http/bodies/fields.ts";
 import { about, fields, named, type Json } from "../../../http/bodies/schemas.ts";
-import { isKeyText, keyText } from "../../../http/identity.ts";
+import { idempotencyKey, isKeyText, keyText } from "../../../http/identity.ts";
 import { permit } from "../../../http/permissions/permit.ts";
 import { failureFields } from "../../../http/responses/problem-schema.ts";
 import { Problem, problemDocument, problemOf } from "../../../http/responses/problems.ts";
@@ -16,7 +16,7 @@ import { decisionIdOf } from "../../../http/routing/names.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { decideAll, type Proposed } from "../decisions.ts";
-import { codes, decisionFields, example, isChosen, proposalOf, toJson } from "./decision-json.ts";
+import { codes, decisionFields, example, isChosen, proposalOf, refuseReusedKey, toJson } from "./decision-json.ts";
 
 const { groupDecisions, responseBytes } = limits.decisions;
 const { decisionValueBytes } = limits.requests;
@@ -26,7 +26,7 @@ const proposalSchema = v.strictObject({
   value: about("The proposed value", v.string()),
   encoding: about("With `base64`, `value` is the Base64 of the value's bytes", encodingSchema),
   idempotencyKey: about(
-    "A unique text for this proposal, like the header `Idempotency-Key`. A retry with the same text gets the same `yours`",
+    "A unique text for this proposal. The default is the header `Idempotency-Key`. A retry with the same text gets the same `yours`",
     v.optional(v.pipe(v.string(), v.check(isKeyText, `must have ${keyText}`))),
   ),
 });
@@ -44,6 +44,8 @@ const proposeRoute = route(
     path: "/decisions",
     about: `propose values for up to ${groupDecisions} decisions in one request. Each proposal has its own result`,
     permission: needs("body", "decisions:write"),
+    headers: ["Idempotency-Key"],
+    precheck: idempotencyKey,
     body: jsonBody(v.strictObject({ proposals: proposalsSchema }), limits.requests.keysBodyBytes),
     counts: ({ body }) => body.value.proposals.length,
     responses: {
@@ -76,19 +78,29 @@ function orProblem<Result>(work: () => Result): Result | Problem {
   }
 }
 
-function proposedIn(context: RequestContext, json: v.InferOutput<typeof proposalSchema>, at: string): Proposed {
+function proposedIn(
+  context: RequestContext,
+  json: v.InferOutput<typeof proposalSchema>,
+  defaultKey: string | null,
+  at: string,
+): Proposed {
   const id = decisionIdOf(bytesFrom(json.id, undefined, `${at}.id`));
   if (id === "." || id === "..")
     throw new Problem("invalid-name", `${at}.id: no URL can name the decision "${id}", so nobody could read it`);
   const value = bytesFrom(json.value, json.encoding, `${at}.value`);
   if (value.length > decisionValueBytes)
     throw new Problem("body-too-large", `${at}.value: a value may have at most ${decisionValueBytes} bytes`);
-  return { id, proposal: proposalOf(context, json.idempotencyKey ?? null, value) };
+  return { id, proposal: proposalOf(context, json.idempotencyKey ?? defaultKey, value) };
 }
 
-async function proposeMany({ body, refusals, context }: Call<typeof proposeRoute>): Responds<typeof proposeRoute> {
+async function proposeMany({
+  body,
+  checked: key,
+  refusals,
+  context,
+}: Call<typeof proposeRoute>): Responds<typeof proposeRoute> {
   const items = body.value.proposals.map(
-    (json, at) => refusals[at] ?? orProblem(() => proposedIn(context, json, `proposals.${at}`)),
+    (json, at) => refusals[at] ?? orProblem(() => proposedIn(context, json, key, `proposals.${at}`)),
   );
   const valid = items.filter((item) => "proposal" in item);
   // A limited API token reaches the acceptors only through a context that has passed a check.
@@ -104,8 +116,10 @@ async function proposeMany({ body, refusals, context }: Call<typeof proposeRoute
     if (result instanceof Error) throw result;
     if (isChosen(item.proposal, result)) return { status: 201, ...toJson(item.id, result), yours: true };
     foreignBytes += result.proposal.value.length;
-    if (foreignBytes <= responseBytes) return { status: 200, ...toJson(item.id, result), yours: false };
-    throw new Problem("too-large", "another proposal was chosen, but its value does not fit the response: ask again");
+    if (foreignBytes > responseBytes)
+      throw new Problem("too-large", "another proposal was chosen, but its value does not fit the response: ask again");
+    refuseReusedKey(item.proposal, result);
+    return { status: 200, ...toJson(item.id, result), yours: false };
   };
   const answers = items.map((item) => {
     const result = item instanceof Problem ? item : orProblem(() => resultOf(item));

@@ -45,6 +45,18 @@ describe("[P6] a group", () => {
     ]);
   });
 
+  it("counts the values in refusals of a reused key against the size of the response", async () => {
+    const { gateway } = await warmed();
+    const value = "x".repeat(limits.requests.decisionValueBytes);
+    await post(gateway, [{ id: "a", value, idempotencyKey: "k" }]);
+    const length = limits.decisions.responseBytes / value.length + 1;
+    const retries = Array.from({ length }, () => ({ id: "a", value: "other", idempotencyKey: "k" }));
+    expect((await post(gateway, retries)).slice(-2)).toMatchObject([
+      { problem: { code: "idempotency-key-reused", value } },
+      { problem: { code: "too-large" } },
+    ]);
+  });
+
   it("[U1] gives each proposal its own outcome", async () => {
     const { deployment, gateway } = await warmed();
     await deployment.gateway("weur").must("PUT /decisions/old", "first");
