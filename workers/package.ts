@@ -8,6 +8,7 @@ import type { Bindings } from "./bindings.ts";
 import { complete, type Given } from "./defaults.ts";
 import gateway from "./gateway.ts";
 import { answerProblem, problemOf } from "./http/responses/problems.ts";
+import { noteMount } from "./http/routing/mount.ts";
 import { jobs as jobsWithBinding } from "./jobs.ts";
 import { Acceptor as AcceptorObject } from "./objects/acceptor.ts";
 import { Checker as CheckerObject } from "./objects/checker.ts";
@@ -84,6 +85,7 @@ export function under(prefix: string, request: Request, env: Given, ctx: Context
   if (pathname !== start && !pathname.startsWith(`${start}/`)) return null;
   const rest = request.url.slice(origin.length + start.length);
   const passed = new Request(`${origin}${rest.startsWith("/") ? "" : "/"}${rest}`, request);
+  noteMount(passed, start);
   return respond(passed, env, ctx);
 }
 

@@ -1,6 +1,7 @@
 /** `GET /openapi.json`. The document takes too long to compute in a request, so the build generates it. */
 import * as v from "valibot";
 import { answerWith } from "../../../http/responses/responses.ts";
+import { mountOf } from "../../../http/routing/mount.ts";
 import { route, served, type ResponseOf, type Served } from "../../../http/routing/routes.ts";
 import { openApiText } from "./document.js";
 
@@ -16,6 +17,18 @@ const documentRoute = route({
 
 const headers = { "content-type": "application/json", "cache-control": "no-cache" };
 
+/** Puts `mount` before the URL of each server. The text has `servers` in one line, so the rest need not be parsed. */
+function documentBelow(mount: string): string {
+  if (mount === "") return openApiText;
+  return openApiText.replace(/(?<=^"servers":)\[.*\]/m, (line) => {
+    const servers = JSON.parse(line) as readonly { readonly url: string }[];
+    return JSON.stringify(servers.map((server) => ({ ...server, url: mount + server.url.replace(/\/$/, "") })));
+  });
+}
+
 export const openApiRoutes: readonly Served[] = [
-  served(documentRoute, () => answerWith(openApiText, 200, headers) as ResponseOf<typeof documentRoute>),
+  served(
+    documentRoute,
+    ({ request }) => answerWith(documentBelow(mountOf(request)), 200, headers) as ResponseOf<typeof documentRoute>,
+  ),
 ];
