@@ -35,6 +35,8 @@ export interface Bindings extends Variables {
   readonly SYNOD_TIME_KEY?: string;
   /** "true" if a local server has generated `SYNOD_TIME_KEY` for this run only. */
   readonly SYNOD_TIME_KEY_EPHEMERAL?: string;
+  /** "true" in Miniflare: without `SYNOD_TIME_KEY`, the isolate generates a key. A deployment has many isolates. */
+  readonly SYNOD_TIME_KEY_GENERATE?: string;
   /** The bucket for scheduled backups. Absent: there are none. */
   readonly BACKUPS?: R2Bucket;
   /** For how many days scheduled backups are kept. */

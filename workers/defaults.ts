@@ -41,7 +41,9 @@ function defaultsFor(objects: DurableObjectNamespace): Given {
     SYNOD_REGIONS: "wnam,enam,weur",
     SYNOD_CLUSTER: "synod",
     SYNOD_GATHER: String(sharesPromises),
-    ...(isLocal(objects) ? { SYNOD_HIBERNATE: "false" } : { SYNOD_TRACE_URL: "https://cloudflare.com/cdn-cgi/trace" }),
+    ...(isLocal(objects)
+      ? { SYNOD_HIBERNATE: "false", SYNOD_TIME_KEY_GENERATE: "true" }
+      : { SYNOD_TRACE_URL: "https://cloudflare.com/cdn-cgi/trace" }),
   };
 }
 

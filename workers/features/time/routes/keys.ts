@@ -15,16 +15,31 @@ export interface TimeKey {
   sign(bytes: Uint8Array): Promise<string>;
 }
 
-type KeyEnv = Pick<Bindings, "SYNOD_TIME_KEY" | "SYNOD_TIME_KEY_EPHEMERAL">;
+type KeyEnv = Pick<Bindings, "SYNOD_TIME_KEY" | "SYNOD_TIME_KEY_EPHEMERAL" | "SYNOD_TIME_KEY_GENERATE">;
 
 /** The last imported key. Not a promise, because a Worker's request must not wait for another request's I/O. */
 let known: { readonly secret: string; readonly key: TimeKey } | null = null;
 
-export const isEphemeral = (env: KeyEnv): boolean => env.SYNOD_TIME_KEY_EPHEMERAL === "true";
+const isGenerated = (env: KeyEnv): boolean => !env.SYNOD_TIME_KEY && env.SYNOD_TIME_KEY_GENERATE === "true";
+
+export const isEphemeral = (env: KeyEnv): boolean => env.SYNOD_TIME_KEY_EPHEMERAL === "true" || isGenerated(env);
+
+let generated: string | null = null;
+
+async function generatedSecret(): Promise<string> {
+  if (generated !== null) return generated;
+  const { privateKey } = (await crypto.subtle.generateKey("Ed25519", true, ["sign", "verify"])) as {
+    readonly privateKey: CryptoKey;
+  };
+  const pkcs8 = (await crypto.subtle.exportKey("pkcs8", privateKey)) as ArrayBuffer;
+  // A concurrent request may have finished first, and may have signed with its key.
+  generated ??= base64Of(new Uint8Array(pkcs8));
+  return generated;
+}
 
 /** @throws {Problem} if the key is missing or invalid. */
 export async function timeKeyOf(env: KeyEnv): Promise<TimeKey> {
-  const secret = env.SYNOD_TIME_KEY;
+  const secret = isGenerated(env) ? await generatedSecret() : env.SYNOD_TIME_KEY;
   if (secret === undefined || secret === "") {
     throw new Problem(
       "time-key-not-set",
