@@ -605,7 +605,7 @@ export interface DecisionJson {
   readonly value: string;
   /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
   readonly encoding?: "base64";
-  /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. The field is only for diagnosis, and can differ between two responses for the same decision. */
+  /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. `round` is its number, and `proposer` is the random id of the proposer that ran it. The field is only for diagnosis, and can differ between two responses for the same decision. */
   readonly ballot: {
     readonly round: number;
     readonly proposer: string;
@@ -631,7 +631,7 @@ export type DecisionResultJson =
       readonly value: string;
       /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
       readonly encoding?: "base64";
-      /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. The field is only for diagnosis, and can differ between two responses for the same decision. */
+      /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. `round` is its number, and `proposer` is the random id of the proposer that ran it. The field is only for diagnosis, and can differ between two responses for the same decision. */
       readonly ballot: {
         readonly round: number;
         readonly proposer: string;
@@ -1438,7 +1438,7 @@ export interface ProblemJson {
   readonly kept?: boolean;
   /** For the error `lock-lost`, why a waiting request lost its entry in the wait list. True means that a client deleted the entry. False means that the entry may have expired. The field is present only if the request had an `Idempotency-Key`. */
   readonly removed?: boolean;
-  /** For the error `not-elected`, the value that the current leader has published. The field is absent if your API token may not read the election. */
+  /** For the error `not-elected`, the value that the current leader has published. The field is absent if your API token may not read the election. For the error `idempotency-key-reused` of a proposal, the chosen value. */
   readonly value?: string;
   /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
   readonly encoding?: "base64";
