@@ -7,7 +7,7 @@ HEADERS = {"Authorization": "Bearer " + os.environ.get("SYNOD_TOKEN", "none"), "
 
 def send(method, path, body=None, more={}):
     once = {"Idempotency-Key": str(uuid.uuid4()), "Content-Type": "application/json"}
-    data = None if body is None else body.encode()
+    data = body.encode() if isinstance(body, str) else body
     for _ in range(20):
         request = urllib.request.Request(SYNOD + path, data, {**HEADERS, **once, **more}, method=method)
         try:
@@ -15,7 +15,11 @@ def send(method, path, body=None, more={}):
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as refused:
             if refused.code < 500 and refused.code != 429:
-                return refused.code, refused.read().decode()
+                text = refused.read().decode()
+                # A few routes, such as POST /limits, cannot recognise a retry, and so refuse the key.
+                if '"code":"invalid-header"' in text and once.pop("Idempotency-Key", None):
+                    continue
+                return refused.code, text
             time.sleep(int(refused.headers.get("Retry-After", 0)))
         except (OSError, http.client.HTTPException) as error:
             print(method, path, error, file=sys.stderr)

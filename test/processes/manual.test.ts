@@ -42,7 +42,7 @@ beforeAll(async () => {
     mkdirSync(join(directory, nameOf(page)));
     for (const [at, block] of blocksOf(page).entries()) {
       if (block.kind === "ts") write(`${nameOf(page)}/${programName(block) ?? `fragment-${at + 1}.ts`}`, block.text);
-      const script = block.kind === "python" ? /^# ([\w-]+\.py):/.exec(block.text)?.[1] : undefined;
+      const script = block.kind === "python" ? /^# ([\w-]+\.py)[ :]/.exec(block.text)?.[1] : undefined;
       if (script !== undefined) write(`${nameOf(page)}/${script}`, block.text);
     }
   }

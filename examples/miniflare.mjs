@@ -1,0 +1,60 @@
+// miniflare.mjs [PORT] [DIRECTORY]: runs Synod in Miniflare, tries the three main jobs, and serves until Ctrl-C.
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
+import { convertV4MiniflareOptions, Miniflare } from "miniflare";
+
+const [port = "8787", directory = ".wrangler/miniflare"] = process.argv.slice(2);
+const token = process.env.SYNOD_TOKEN ?? "";
+const worker = fileURLToPath(import.meta.resolve("synod/worker"));
+
+const miniflare = new Miniflare(
+  convertV4MiniflareOptions({
+    name: "synod", // The stored data belongs to this name.
+    host: "127.0.0.1",
+    port: Number(port),
+    resourcePersistencePath: directory,
+    cf: false, // Otherwise Miniflare fetches this machine's location from the internet.
+    modulesRoot: dirname(worker),
+    modules: [{ type: "ESModule", path: worker }],
+    compatibilityDate: "2026-11-01",
+    compatibilityFlags: ["enable_request_signal", "no_web_socket_compression", "no_nodejs_global_timers"],
+    durableObjects: {
+      ACCEPTOR: { className: "Acceptor", useSQLite: true },
+      REPLICA: { className: "Replica", useSQLite: true },
+      CLOCK: { className: "Clock", useSQLite: true },
+      CHECKER: { className: "Checker", useSQLite: true },
+    },
+    bindings: {
+      SYNOD_TOKEN: token,
+      SYNOD_OPEN: String(token === ""),
+      SYNOD_HOSTS: "", // Without a token, Synod then accepts only local host names.
+      // These four are as under `npm start`.
+      SYNOD_HOME: "wnam",
+      SYNOD_DATACENTER: "local",
+      SYNOD_CHECK_ADDRESSES: "true",
+      SYNOD_RENEWALS_WAIT: "never",
+    },
+  }),
+);
+const { origin } = await miniflare.ready;
+
+async function send(method, path, body) {
+  const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
+  const response = await fetch(`${origin}/ns/example${path}`, { method, headers, body });
+  if (!response.ok) throw new Error(await response.text());
+  return response.json();
+}
+
+const { value, yours } = await send("PUT", "/decisions/first-start", new Date().toISOString());
+console.log(`first start: ${value} (${yours ? "this one" : "an earlier one"})`);
+
+await send("PUT", "/services/web/web-1", JSON.stringify({ address: "127.0.0.1", port: 8080, ttl: 600 }));
+const { instances } = await send("GET", "/services/web");
+console.log(`web: ${instances[0].address}:${instances[0].port}`);
+
+const t1 = Date.now();
+const { t2, t3 } = await send("GET", "/time");
+const t4 = Date.now();
+console.log(`offset: ${(t2 - t1 + (t3 - t4)) / 2} ms, delay: ${t4 - t1 - (t3 - t2)} ms`);
+
+console.log(`Synod listens on ${origin}`);
