@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 
-const [port = "8787", directory = ".wrangler/miniflare"] = process.argv.slice(2);
+const [ownPort = "8787", directory = ".wrangler/miniflare"] = process.argv.slice(2);
 const token = process.env.SYNOD_TOKEN ?? "";
 const worker = fileURLToPath(import.meta.resolve("synod/worker"));
 
@@ -11,7 +11,7 @@ const miniflare = new Miniflare(
   convertV4MiniflareOptions({
     name: "synod", // The stored data belongs to this name.
     host: "127.0.0.1",
-    port: Number(port),
+    port: Number(ownPort),
     resourcePersistencePath: directory,
     cf: false, // Otherwise Miniflare fetches this machine's location from the internet.
     modulesRoot: dirname(worker),
@@ -38,22 +38,24 @@ const miniflare = new Miniflare(
 );
 const { origin } = await miniflare.ready;
 
-async function send(method, path, body) {
+/** @param {string} path @param {RequestInit} [options] */
+async function send(path, options) {
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
-  const response = await fetch(`${origin}/ns/example${path}`, { method, headers, body });
+  const response = await fetch(`${origin}/ns/example${path}`, { ...options, headers });
   if (!response.ok) throw new Error(await response.text());
   return response.json();
 }
 
-const { value, yours } = await send("PUT", "/decisions/first-start", new Date().toISOString());
+const { value, yours } = await send("/decisions/first-start", { method: "PUT", body: new Date().toISOString() });
 console.log(`first start: ${value} (${yours ? "this one" : "an earlier one"})`);
 
-await send("PUT", "/services/web/web-1", JSON.stringify({ address: "127.0.0.1", port: 8080, ttl: 600 }));
-const { instances } = await send("GET", "/services/web");
-console.log(`web: ${instances[0].address}:${instances[0].port}`);
+const instance = { address: "127.0.0.1", port: 8080, ttl: 600 };
+await send("/services/web/web-1", { method: "PUT", body: JSON.stringify(instance) });
+const { instances } = await send("/services/web");
+for (const { address, port } of instances) console.log(`web: ${address}:${port}`);
 
 const t1 = Date.now();
-const { t2, t3 } = await send("GET", "/time");
+const { t2, t3 } = await send("/time");
 const t4 = Date.now();
 console.log(`offset: ${(t2 - t1 + (t3 - t4)) / 2} ms, delay: ${t4 - t1 - (t3 - t2)} ms`);
 
