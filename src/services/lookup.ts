@@ -107,6 +107,11 @@ function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceSnapshot
   if (known?.at === at) return known;
   const changed = reads.lastChange(keys.serviceRange(service));
   const reader = new Reader(reads);
+  // S5: equal indexes mean equal answers. The same views are returned, so they need not be encoded again.
+  if (known?.changed === changed && reader.index(known.ranges) === known.index) {
+    cache.set(service, { ...known, at });
+    return known;
+  }
   const found = known?.changed === changed ? known.found : reader.found(service);
   const bytes = found === known?.found ? known.bytes : reader.bytes;
   const views = reader.views(service, found);

@@ -3,9 +3,10 @@
  * replica returns the same answer for the same question. Pure.
  */
 import { limits } from "../support/limits.ts";
+import { onceForEach } from "../support/memory/once-for-each.ts";
 import { seededRandom } from "../support/random.ts";
 import { matchesHealth } from "./health.ts";
-import type { InstanceView, Lookup } from "./model.ts";
+import type { InstanceView, Lookup, NodeView } from "./model.ts";
 
 export interface Selected {
   readonly instances: readonly InstanceView[];
@@ -110,14 +111,8 @@ function bounded(found: readonly InstanceView[], { order, after, limit }: Lookup
   return { instances, more: false };
 }
 
-/** The JSON size of each instance. It is remembered because lookups return the same cached objects many times. */
-const sizes = new WeakMap<InstanceView, number>();
-
-function sizeOf(instance: InstanceView): number {
-  const size = sizes.get(instance) ?? JSON.stringify(instance).length;
-  sizes.set(instance, size);
-  return size;
-}
+/** The JSON size of each view. It is remembered because lookups return the same cached objects many times. */
+export const sizeOf = onceForEach((view: InstanceView | NodeView): number => JSON.stringify(view).length);
 
 function isAfter({ node, instance }: InstanceView, after: NonNullable<Lookup["after"]>): boolean {
   const [own, last] = [node.toLowerCase(), after.node.toLowerCase()];

@@ -1,14 +1,17 @@
 /**
  * Codec for lookups of the service registry and their results, as parts of messages between the gateway and a replica.
- * Instances are encoded as they are stored, next to the states of their health checks. Upholds W1.
+ * Instances are encoded as they are stored, next to the states of their health checks. Upholds W1 and S25.
  */
 import * as v from "valibot";
 import { textOf, utf8 } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
+import { Lru } from "../support/memory/lru.ts";
+import { onceForEach } from "../support/memory/once-for-each.ts";
 import { checkDefinition, checkStatuses, storedDefinition } from "../services/checks/checks.ts";
 import { checkName, instanceName, isServicePrefix, nodeName, serviceName } from "../services/keys.ts";
 import type { LocatedCheck, CheckView, InstanceView, Lookup, NodeView } from "../services/model.ts";
 import { decodeInstance, decodeNode, encodeInstance, encodeNode } from "../services/records.ts";
+import { sizeOf } from "../services/selection.ts";
 import type { ServiceQuery, ServiceQueryResult } from "../replica/messages.ts";
 import { packRange, readRange } from "../store/engine/transactions/transaction-codec.ts";
 import { byteStringSchema, pageLimit, readBy, regionNameSchema, revisionSchema, text, whole } from "./envelope.ts";
@@ -188,6 +191,33 @@ const packInstance = (one: InstanceView) => [
   one.modRevision,
 ];
 
+/** A replica returns the same views until their service changes. Its cache holds more views than are kept encoded. */
+const packInstanceOnce = onceForEach(packInstance, { maxWeight: 2 * limits.services.lookupBytes, weightOf: sizeOf });
+
+/** The instances of recent lookups. The key is an instance's whole encoding, so an entry cannot be stale. */
+const decodedInstances = new Lru<InstanceView>(Infinity, limits.services.lookupBytes);
+
+/** Returns the same view for the same encoding, so that the gateway can also keep what it derives from the view. */
+const instanceDecodedOnce = readBy((packed): InstanceView | null => {
+  const encoding = encodingOf(packed);
+  if (encoding === null) return null;
+  const known = decodedInstances.get(encoding);
+  if (known !== null) return known;
+  const parsed = v.safeParse(instance, packed, { abortEarly: true });
+  if (!parsed.success) return null;
+  decodedInstances.set(encoding, parsed.output, encoding.length);
+  return parsed.output;
+}, "an instance");
+
+/** Null if the value is nested so deeply that the stack overflows. */
+function encodingOf(packed: unknown): string | null {
+  try {
+    return JSON.stringify(packed);
+  } catch {
+    return null;
+  }
+}
+
 const nodeRecord = readBy((value) => (typeof value === "string" ? decodeNode(utf8(value)) : null), "a node");
 const nodeView = v.pipe(
   v.strictTuple([nodeRecord, revisionSchema, revisionSchema]),
@@ -233,10 +263,16 @@ const packBasis = (result: ServiceQueryResult): object => ({ ...result, ranges: 
 
 export const serviceResultCodecs: ObjectCodecTable<ServiceQueryResult> = {
   instances: {
-    schema: v.strictObject({ type: v.literal("instances"), instances: v.array(instance), nodes, more, ...basis }),
+    schema: v.strictObject({
+      type: v.literal("instances"),
+      instances: v.array(instanceDecodedOnce),
+      nodes,
+      more,
+      ...basis,
+    }),
     pack: (result) => ({
       ...packBasis(result),
-      instances: result.instances.map(packInstance),
+      instances: result.instances.map(packInstanceOnce),
       nodes: result.nodes.map(packNode),
     }),
   },

@@ -3,6 +3,7 @@
  * passes every result for a limited API token through here, so no API can show them or filter by them. Upholds Z28.
  */
 import { onAll, onName } from "../../../src/tokens/needs.ts";
+import { onceForEach } from "../../../src/support/memory/once-for-each.ts";
 import { hidden, maskedUrl } from "../../../src/support/text/hidden-values.ts";
 import { asRegistered, probeOf } from "../../../src/services/checks/probes.ts";
 import type {
@@ -41,15 +42,14 @@ const isOfRegistry = (result: QueryResult): result is Extract<QueryResult, { typ
 export function withoutSecrets(context: RequestContext, result: QueryResult): QueryResult {
   if (context.access === null || !isOfRegistry(result)) return result;
   if (may(context, onAll("services:read")) && may(context, onAll("services:write"))) return result;
-  const instanceOf = (view: InstanceView): InstanceView => shownInstance(context, view);
+  const instanceOf = (view: InstanceView): InstanceView => maskFor(context, view.service)(view);
   const nodesOf = (nodes: readonly NodeView[], of: InstanceView | null | undefined): readonly NodeView[] =>
     of && showsNode(context, of.service) ? nodes : nodes.map(withoutDetails);
   if (result.type === "instances") {
-    return {
-      ...result,
-      instances: result.instances.map(instanceOf),
-      nodes: nodesOf(result.nodes, result.instances[0]),
-    };
+    // All instances belong to one service.
+    const [first] = result.instances;
+    const instances = first === undefined ? [] : result.instances.map(maskFor(context, first.service));
+    return { ...result, instances, nodes: nodesOf(result.nodes, first) };
   }
   if (result.type === "instance") {
     const { instance, nodes } = result;
@@ -72,11 +72,26 @@ export function withoutSecrets(context: RequestContext, result: QueryResult): Qu
   return { ...result, checks };
 }
 
-function shownInstance(context: RequestContext, view: InstanceView): InstanceView {
-  const nodeStates = view.nodeStates.map(showsNode(context, view.service) ? withoutCredentials : statusOnly);
-  if (seesCredentials(context, view.service)) return { ...view, nodeStates };
-  return { ...view, nodeStates, checks: view.checks.map(maskedCheck), states: view.states.map(withoutCredentials) };
+type Mask = (view: InstanceView) => InstanceView;
+
+/** Requests share views, so a mask returns a copy. It keeps that copy for later requests with the same rights (S25). */
+function maskFor(context: RequestContext, service: ServiceName): Mask {
+  const maskNode = showsNode(context, service) ? withoutNodeCredentials : withNodeStatusOnly;
+  return seesCredentials(context, service) ? maskNode : (view) => withoutOwnCredentials(maskNode(view));
 }
+
+const maskOfNodeChecks = (maskCheck: (check: CheckView) => CheckView): Mask =>
+  onceForEach((view) =>
+    view.nodeStates.length === 0 ? view : { ...view, nodeStates: view.nodeStates.map(maskCheck) },
+  );
+
+const withoutNodeCredentials = maskOfNodeChecks(withoutCredentials);
+const withNodeStatusOnly = maskOfNodeChecks(statusOnly);
+const withoutOwnCredentials: Mask = onceForEach((view) => ({
+  ...view,
+  checks: view.checks.map(maskedCheck),
+  states: view.states.map(withoutCredentials),
+}));
 
 /** Reduces a check to its name and status. The kinds `ttl` and `alias` stay visible: `critical-since.ts` needs them. */
 function statusOnly(view: CheckView): CheckView {

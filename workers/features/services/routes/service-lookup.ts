@@ -6,14 +6,16 @@
 import * as v from "valibot";
 import { regionName, revision, type ByteString, type RegionName } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
+import { Lru } from "../../../../src/support/memory/lru.ts";
+import { onceForEach } from "../../../../src/support/memory/once-for-each.ts";
 import { integerBetween } from "../../../../src/support/random.ts";
 import { byteString, bytesOf, textOf, utf8 } from "../../../../src/support/bytes.ts";
 import { instanceName, nodeName } from "../../../../src/services/keys.ts";
-import type { Lookup, ServiceName } from "../../../../src/services/model.ts";
+import type { InstanceView, Lookup, ServiceName } from "../../../../src/services/model.ts";
 import type { Consistency } from "../../../../src/replica/messages.ts";
 import { isLocationHint, locationHints, type LocationHint } from "../../../config.ts";
 import { about, cursorField, fields, named } from "../../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../../http/responses/responses.ts";
+import { answerWith, type JsonResponse } from "../../../http/responses/responses.ts";
 import { isKnown, knownTags } from "../../../http/conditions.ts";
 import { cursorParameter, encodeCursor, foreignCursor } from "../../../http/routing/cursors.ts";
 import { hexDigest } from "../../../http/identity.ts";
@@ -37,7 +39,7 @@ import { nearestFirst, nearestToCaller } from "../../../replica-client/regions.t
 import { lookUp } from "../services.ts";
 import { confirmSoon, isStale } from "../staleness.ts";
 import { readResponseHeaders, readCodes } from "../../../replica-client/route-parts.ts";
-import { isWaitOver, type RequestContext } from "../../../context.ts";
+import { isWaitOver, memoryPart, type RequestContext } from "../../../context.ts";
 import { changesIn, readUntil } from "../../../replica-client/watching/read-until.ts";
 import { instanceToJson } from "./service-json.ts";
 import { lookupFields } from "./service-schemas.ts";
@@ -207,7 +209,7 @@ async function answerLookup({
   const { result, revision: at } = found;
   const stale = isStale(consistency, found);
   if (stale) confirmSoon(context);
-  const tag = isDrawn(lookup) ? null : `W/"${result.index}-${await digestOf(lookup, stale)}"`;
+  const tag = isDrawn(lookup) ? null : `W/"${result.index}-${await digestOf(context, lookup, stale)}"`;
   const headers = {
     ...found.headers,
     "synod-index": String(result.index),
@@ -218,16 +220,34 @@ async function answerLookup({
   if (tag !== null && isKnown(known, tag)) return new Response(null, { status: 304, headers });
   const last = result.instances.at(-1);
   const after = last === undefined ? null : byteString(utf8(`${last.node}\0${last.instance}`));
-  const json = {
-    service,
-    instances: result.instances.map(instanceToJson),
+  const rest = {
     more: result.more,
     ...(lookup.order.type === "name" ? { cursor: result.more && after !== null ? cursorAt(at, after) : null } : {}),
     index: result.index,
     revision: at,
     ...(stale ? { stale } : {}),
   };
-  return jsonResponse(json, 200, headers);
+  return lookupResponse(service, result.instances, rest, headers);
+}
+
+const instanceText = onceForEach((view: InstanceView): string => JSON.stringify(instanceToJson(view)));
+
+type LookupResponse<Rest> = JsonResponse<
+  Rest & { service: string; instances: ReturnType<typeof instanceToJson>[] },
+  200
+>;
+
+/** Like `jsonResponse`, but reuses the JSON of each unchanged instance. @param rest the members after `instances`. */
+function lookupResponse<Rest extends { readonly more: boolean }>(
+  service: ServiceName,
+  instances: readonly InstanceView[],
+  rest: Rest,
+  headers: Readonly<Record<string, string>>,
+): LookupResponse<Rest> {
+  const list = instances.map(instanceText).join(",");
+  const members = JSON.stringify(rest).slice(1, -1);
+  const body = `{"service":${JSON.stringify(service)},"instances":[${list}],${members}}\n`;
+  return answerWith(body, 200, headers, { "content-type": "application/json" }) as LookupResponse<Rest>;
 }
 
 const cursorAt = (at: number, after: ByteString): string => encodeCursor({ revision: revision(at), after });
@@ -241,8 +261,17 @@ function cacheControl(lookup: Lookup, consistency: Consistency): string {
   return consistency.type === "local" ? `private, max-age=${limits.services.lookupMaxAgeSeconds}` : "no-cache";
 }
 
-const digestOf = async (lookup: Lookup, stale: boolean): Promise<string> =>
-  (await hexDigest(utf8(JSON.stringify([lookup, stale])))).slice(0, 16);
+/** The digests of recent lookups. Clients repeat a few lookups, and the runtime's hash costs more than finding one here. */
+const digestsOf = memoryPart(() => new Lru<string>(limits.gateway.rememberedObjects, limits.services.lookupBytes));
+
+async function digestOf(context: RequestContext, lookup: Lookup, stale: boolean): Promise<string> {
+  const text = JSON.stringify([lookup, stale]);
+  const known = digestsOf(context).get(text);
+  if (known !== null) return known;
+  const digest = (await hexDigest(utf8(text))).slice(0, 16);
+  digestsOf(context).set(text, digest, text.length);
+  return digest;
+}
 
 interface Wait {
   readonly index: number;
