@@ -1,4 +1,5 @@
 /** Finds the entries of keys in a reply, to measure them and to tell when they expire (SPEC E15). */
+import { sizeOf } from "../services/selection.ts";
 import type { Entry } from "../store/shared/entry.ts";
 import type { TxnResponse } from "../store/shared/transaction.ts";
 import type { Store } from "../store/store.ts";
@@ -35,9 +36,12 @@ export function entriesIn(reply: ClientReply): readonly Entry[] {
   return reply.outcome.responses?.flatMap(inResponse) ?? [];
 }
 
-/** The bytes of the keys and values in a result. */
-export const bytesRead = (result: QueryResult): number =>
-  inResult(result).reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
+/** The bytes of the keys and values in a result, or of the instances and nodes of a lookup. */
+export function bytesRead(result: QueryResult): number {
+  if (result.type === "instances")
+    return [...result.instances, ...result.nodes].reduce((bytes, view) => bytes + sizeOf(view), 0);
+  return inResult(result).reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
+}
 
 /** Adds the times at which the reply's keys expire. Called at once, because a later write may end their leases. */
 export function withExpiries(store: Store, reply: ClientReply | PeerReply): ClientReply | PeerReply {
