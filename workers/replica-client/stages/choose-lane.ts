@@ -1,7 +1,7 @@
 /** Decides which requests may share a call to a replica, and in which lane (the queue in `lane.ts`) they wait. */
 import type { ClientRequest, Query } from "../../../src/replica/messages.ts";
 import { isCoalesced } from "../../../src/store/commands/operation-table.ts";
-import { isWaitListKey } from "../../../src/store/shared/key-space.ts";
+import { isWaitListKey, lockSpace } from "../../../src/store/shared/key-space.ts";
 import { queryTable } from "../../../src/wire/query-table.ts";
 
 /**
@@ -27,8 +27,18 @@ export function kindOf(request: ClientRequest): Kind | null {
 export const laneKindOf = ({ coalesces }: { readonly coalesces: boolean }, request: ClientRequest): Kind | null =>
   coalesces && request.type !== "batch" ? kindOf(request) : null;
 
-/** Of all ranges, only the key of a lock's holder is known to be short and cheap to read. */
-const isShort = (query: Query): boolean =>
-  query.type === "range"
-    ? query.range.limit === 1 && query.range.keysOnly && isWaitListKey(query.range.range.key)
-    : queryTable[query.type].coalesces;
+/**
+ * The name of the lane for a lookup of a service, or null for other requests. A lookup's reply may be large, so no other
+ * read waits for it. Each consistency has its own lane, because a replica may have to catch up for only one of them.
+ */
+export function lookupLaneOf({ coalesces }: { readonly coalesces: boolean }, request: ClientRequest): string | null {
+  const isLookup = request.type === "read" && request.query.type === "instances";
+  return coalesces && isLookup ? JSON.stringify(request.consistency) : null;
+}
+
+/** Of all ranges, only a lock's holder and the key of an election's leader are known to be short and cheap to read. */
+function isShort(query: Query): boolean {
+  if (query.type !== "range") return queryTable[query.type].coalesces;
+  const { limit, keysOnly, range } = query.range;
+  return limit === 1 && (keysOnly ? isWaitListKey(range.key) : range.key.startsWith(lockSpace));
+}

@@ -2,7 +2,7 @@
  * Stage 5 of `../stages.ts`: combines small requests of this isolate to the same replica into one call, because each
  * call has a fixed cost for the platform, the replica and the customer. A request that arrives during a call waits a
  * moment for others, and one of them then sends all. No request depends on another: if its answer is late, it asks the
- * next replica under the same id (SPEC X1).
+ * next replica under the same id (SPEC X1). Lookups of services share calls too (R16, R17).
  */
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import { failed } from "../../../src/replica/replies.ts";
@@ -11,26 +11,32 @@ import { encodeClientBody } from "../../../src/wire/client-codec.ts";
 import { memoryPart, type RequestContext } from "../../context.ts";
 import { replicasOf } from "../current-regions.ts";
 import { ByNamespace } from "../memory.ts";
+import type { AnswerWait } from "./answer-wait.ts";
 import { callReplica, type EncodedRequest } from "./call.ts";
-import { laneKindOf, type Kind } from "./choose-lane.ts";
-import { Lane } from "./lane.ts";
+import { laneKindOf, lookupLaneOf } from "./choose-lane.ts";
+import { Lane, type SendGroup } from "./lane.ts";
+import { lookupsPerCall } from "./lookups-per-call.ts";
 import type { SendToOne } from "./stage.ts";
 
 /** The reply is null if the call failed. `isShared` is true if the call carried other requests, too. */
-type ReplicaLane = Lane<EncodedRequest, { readonly reply: ClientReply | null; readonly isShared: boolean } | Error>;
+type Result = { readonly reply: ClientReply | null; readonly isShared: boolean } | Error;
+type ReplicaLane = Lane<EncodedRequest, Result>;
 
 /** The lanes by kind and region. */
 const lanesOf = memoryPart(() => new ByNamespace<ReplicaLane>());
+/** Kept apart, because each revision that a `session` lookup names has a lane, which must not evict a lane of writes. */
+const lookupLanesOf = memoryPart(() => new ByNamespace<ReplicaLane>());
 
 export const coalesce: SendToOne = (context, request, until, region, wait) => {
-  const kind = laneKindOf(context, request);
   const body = encodeClientBody(request);
   // Refused here, because a replica could not decode so large a message, and would then count as unreachable.
   if (body.length > limits.log.messageBytes - envelopeCharacters) return Promise.resolve(tooLarge(request));
-  const [encoded, isLarge] = [{ request, body, wait }, body.length > limits.gateway.coalescedBytes];
+  const encoded = { request, body, waits: wait === undefined ? [] : [wait] };
+  const isLarge = body.length > limits.gateway.coalescedBytes;
   if (isLarge) wait?.markLarge();
-  if (kind === null || isLarge) return sendAlone(context, region, encoded, until);
-  const work = sendInLane(context, region, laneOf(context, region, kind), encoded, until);
+  const lane = isLarge ? null : laneOf(context, region, request);
+  if (lane === null) return sendAlone(context, region, encoded, until);
+  const work = sendInLane(context, region, lane, encoded, until);
   // Keeps the call running if this client disconnects. Other requests may depend on the call, and the runtime logs a
   // warning for each answer to a cancelled request.
   context.afterwards(work);
@@ -71,22 +77,61 @@ async function sendInLane(
   return lackedRoom ? sendAlone(context, region, encoded, until) : reply;
 }
 
-function laneOf(context: RequestContext, region: string, kind: Kind): ReplicaLane {
+/** Null if the request must be sent alone. */
+function laneOf(context: RequestContext, region: string, request: ClientRequest): ReplicaLane | null {
+  const lookupLane = lookupLaneOf(context, request);
+  const kind = lookupLane ?? laneKindOf(context, request);
+  if (kind === null) return null;
+  const lanes = lookupLane === null ? lanesOf(context) : lookupLanesOf(context);
   // Requests with another nearest replica are sent separately, because their answers are cached for that replica.
   const [nearest = region] = replicasOf(context);
   const name = `${kind} ${nearest} ${region}`;
-  const known = lanesOf(context).get(context, name);
+  const known = lanes.get(context, name);
   if (known !== null) return known;
-  const lane = laneTo(region);
-  lanesOf(context).set(context, name, lane);
+  const lane =
+    lookupLane === null
+      ? new Lane(limits.gateway.coalescedRequests, inOneCall(region))
+      : new Lane(limits.gateway.coalescedLookups, asDistinctLookups(region));
+  lanes.set(context, name, lane);
   return lane;
 }
 
-const laneTo = (region: string): ReplicaLane =>
-  new Lane(limits.gateway.coalescedRequests, (sender, requests, until, settle) => {
+const inOneCall =
+  (region: string): SendGroup<EncodedRequest, Result> =>
+  (sender, requests, until, settle) => {
     const settleAll = (replies: readonly ClientReply[]): void =>
       requests.forEach((_, at) => settle(at, { reply: replies[at] ?? null, isShared: requests.length > 1 }));
     const failAll = (error: unknown): void =>
       requests.forEach((_, at) => settle(at, error instanceof Error ? error : new Error(String(error))));
     void callReplica(sender, region, requests, until - sender.now()).then(settleAll, failAll);
-  });
+  };
+
+/** Equal lookups are sent once, and get the same reply. All have arrived before the call leaves, so R1 holds for each. */
+const asDistinctLookups =
+  (region: string): SendGroup<EncodedRequest, Result> =>
+  (sender, requests, until, settle) => {
+    const unsent = distinctLookups(requests);
+    while (unsent.length > 0) {
+      const lookups = unsent.splice(0, lookupsPerCall(sender, region));
+      inOneCall(region)(sender, lookups, until, (at, result) => {
+        for (const position of lookups[at]?.positions ?? []) settle(position, result);
+      });
+    }
+  };
+
+interface DistinctLookup extends EncodedRequest {
+  readonly waits: AnswerWait[];
+  /** The positions of the equal requests in their group. */
+  readonly positions: number[];
+}
+
+function distinctLookups(requests: readonly EncodedRequest[]): DistinctLookup[] {
+  const byBody = new Map<string, DistinctLookup>();
+  for (const [position, { request, body, waits }] of requests.entries()) {
+    const lookup = byBody.get(body) ?? { request, body, waits: [], positions: [] };
+    lookup.waits.push(...waits);
+    lookup.positions.push(position);
+    byBody.set(body, lookup);
+  }
+  return [...byBody.values()];
+}
