@@ -15,6 +15,7 @@ import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
 import { decisionDeadline, inquire, inquireAll, type Learned } from "./decide.ts";
 import { rememberDecision, rememberedDecision } from "./decision-cache.ts";
 import { noRoomIn, refreshQuota } from "./quota.ts";
+import { inquireShared } from "./shared-reads.ts";
 import { propose } from "./sharing.ts";
 import { awaitDecision } from "./waiting.ts";
 
@@ -90,17 +91,15 @@ export async function lookUp(
   id: string,
   wait?: Wait,
 ): Promise<{ readonly decided: Decided; readonly wasKept: boolean } | null> {
-  let until = decisionDeadline(context);
+  const until = decisionDeadline(context);
   const set = await knownSet(context, "lookup", until);
-  if (set === null && wait === undefined) return null;
   const kept = set === null ? null : rememberedDecision(context, set, id);
   if (set !== null && kept !== null && (await mayUseCache(context, set))) return { decided: kept, wasKept: true };
   let learned: Learned | null = null;
   if (wait !== undefined) {
     learned = await awaitDecision(context, id, wait);
-    until = decisionDeadline(context);
-  }
-  learned ??= await inquire(context, id, until);
+    learned ??= await inquire(context, id, decisionDeadline(context));
+  } else if (set !== null) learned = await inquireShared(context, set, id, until);
   return learned === null ? null : { decided: remember(context, id, learned), wasKept: false };
 }
 
