@@ -38,6 +38,7 @@ import { queues } from "./jobs/queues.ts";
 import { serviceDiscovery } from "./services/service-discovery.ts";
 import { snapshot } from "./store/snapshot.ts";
 import { storage } from "./store/storage.ts";
+import { sharedReads } from "./gateway/shared-reads.ts";
 import { leaks } from "./gateway/leaks.ts";
 import { takeover } from "./paxos/takeover.ts";
 import { transactions } from "./store/transactions.ts";
@@ -68,6 +69,7 @@ export const catalogue: readonly Twin[] = [
   ...keyTtl,
   ...locks,
   ...leaks,
+  ...sharedReads,
   ...jobs,
   ...queues,
   ...jobClusters,
