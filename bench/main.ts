@@ -6,6 +6,7 @@ const entry = (args: string, summary: string) => ({ summary, command: node(args)
 runMenu("bench", {
   library: entry("bench/library.ts", "calls per second through the library, beside etcd3 and BullMQ"),
   http: entry("bench/http.ts", "requests per second over HTTP and through the gRPC bridge, beside etcd"),
+  lookups: entry("bench/lookups.ts", "lookups, undecided ids and the time over HTTP, beside etcd and Consul"),
   jobs: entry("bench/jobs.ts", "jobs per second, beside BullMQ"),
   latency: entry("bench/latency.ts", "writes and reads in five distant regions, beside etcd"),
   outage: entry("bench/outage.ts", "how long callers wait when a region or a replica hangs, beside etcd"),

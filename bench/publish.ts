@@ -10,13 +10,14 @@ import { readChoice, readFlags, readList } from "../src/cli/flags.ts";
 import { CommandError, explain } from "../src/program/errors.ts";
 import { machine, print } from "../test/support/measuring/report.ts";
 import { pause } from "../test/support/processes/gateway.ts";
-import { filesOf, outageRounds, type Conditions, type Part } from "./publish/pages.ts";
+import { filesOf, filesOfPart, outageRounds, type Conditions, type Part } from "./publish/pages.ts";
 import { progress, timed, whole, type Report } from "./run.ts";
 
 /** Those that need other programs come first, so that a missing one is noticed early. */
 const parts = [
   "library",
   "http",
+  "lookups",
   "jobs",
   "outage",
   "cold",
@@ -47,6 +48,7 @@ Needs the npm registry, and: apt-get install etcd-server etcd-client wrk redis-s
 A part whose result is in ${directory}, from the same code and machine, does not run again.
 
   --only A,B   run these parts, even if they have a result: ${parts.join(", ")}
+  --alone A    run one part, and write only its tables, each with a note on this run. Charts and summaries stay
   --quick      a short, inexact run. The pages then say so`;
 
 const git = (...args: readonly string[]): string =>
@@ -90,19 +92,34 @@ async function runPart(name: string, conditions: Conditions): Promise<void> {
 }
 
 async function publish(): Promise<void> {
-  const given = readFlags(["only"], process.argv.slice(2), 0, ["quick"]);
+  const given = readFlags(["only", "alone"], process.argv.slice(2), 0, ["quick"]);
   if (given.help) return print(help);
   const only = readList("--only", given.values.only)?.flatMap((name) => readChoice("--only", name, parts) ?? []);
   const conditions = conditionsNow(given.switches.has("quick"));
   const missing = (): readonly string[] => parts.filter((name) => savedPart(name, conditions) === null);
   mkdirSync(directory, { recursive: true });
+  const alone = readChoice("--alone", given.values.alone, parts);
+  if (alone !== undefined) return publishAlone(alone, conditions);
   for (const name of only ?? missing()) await runPart(name, conditions);
   if (missing().length > 0)
     throw new CommandError(
       `no page was changed, because these parts have no result: ${missing().join(", ")}. To run them, repeat the command without --only`,
     );
   const results = parts.flatMap((name) => savedPart(name, conditions) ?? []);
-  for (const [path, text] of filesOf(conditions, results, (page) => readFileSync(page, "utf8"))) {
+  writeAll(filesOf(conditions, results, readPage));
+}
+
+async function publishAlone(name: string, conditions: Conditions): Promise<void> {
+  await runPart(name, conditions);
+  const part = savedPart(name, conditions);
+  if (part === null) throw new CommandError(`no page was changed, because ${name} has no result`);
+  writeAll(filesOfPart(name, part, readPage));
+}
+
+const readPage = (path: string): string => readFileSync(path, "utf8");
+
+function writeAll(files: ReadonlyMap<string, string>): void {
+  for (const [path, text] of files) {
     writeFileSync(path, text);
     print(`wrote ${path}`);
   }

@@ -83,7 +83,7 @@ function batch(language: Api, first: number): string {
 }
 
 /** All of it is ASCII, so characters are bytes. */
-function http(method: string, path: string, body?: string): string {
+export function http(method: string, path: string, body?: string): string {
   const length = body === undefined ? "" : `Content-Length: ${body.length}\r\n`;
   return `${method} ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\n${length}\r\n${body ?? ""}`;
 }

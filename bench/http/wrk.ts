@@ -24,12 +24,16 @@ export interface Turn {
   readonly round: number;
 }
 
-/** Fails unless all requests succeed, because fast errors would inflate the throughput. */
+/**
+ * Fails unless all requests succeed, because fast errors would inflate the throughput.
+ * @param status the status of every response, if it is one that wrk counts as an error.
+ */
 export async function runWrk(
   resources: Resources,
   gateways: readonly string[],
   requests: readonly string[],
   { connections, seconds, round }: Turn,
+  status?: number,
 ): Promise<Answered> {
   const threads = connections % gateways.length === 0 ? gateways.length : 1;
   if (threads === 1 && connections > 1 && gateways.length > 1) {
@@ -37,7 +41,7 @@ export async function runWrk(
   }
   const ports = gateways.map((_, index) => new URL(gateways[(index + round) % gateways.length] ?? "").port);
   const script = join(resources.directory, `load-${ports.join("-")}.lua`);
-  writeFileSync(script, lua(ports, requests));
+  writeFileSync(script, lua(ports, requests, status));
   const args = [`-t${threads}`, `-c${connections}`, `-d${seconds}s`, `--timeout=${timeLimitSeconds}s`, "-s", script];
   const child = resources.spawn("wrk", [...args, gateways[0] ?? ""], ["ignore", "pipe", "pipe"], "SIGKILL");
   let text = "";
@@ -51,11 +55,13 @@ export async function runWrk(
 }
 
 /** JSON's escapes of ASCII are Lua's too. */
-const lua = (ports: readonly string[], requests: readonly string[]): string => `local ports = { ${ports
+const lua = (ports: readonly string[], requests: readonly string[], status?: number): string => `local ports = { ${ports
   .map((port) => JSON.stringify(port))
   .join(", ")} }
 local started = 0
+local threads = {}
 function setup(thread)
+  table.insert(threads, thread)
   thread.addr = wrk.lookup("127.0.0.1", ports[started % #ports + 1])[1]
   thread:set("offset", started * 333)
   thread:set("prefix", "${randomBytes(4).toString("hex")}" .. started)
@@ -77,8 +83,19 @@ function request()
   names = names + 1
   return (requests[last]:gsub("${freshName}", string.format("%s%07x", prefix, names)))
 end
+local expected = ${status ?? "nil"}
+unexpected = 0
+if expected then
+  function response(status)
+    if status ~= expected then unexpected = unexpected + 1 end
+  end
+end
 function done(summary, latency)
   local errors = summary.errors
+  if expected then
+    errors.status = 0
+    for _, thread in ipairs(threads) do errors.status = errors.status + thread:get("unexpected") end
+  end
   print(string.format("RESULT %d %d %d %d", summary.requests, summary.duration, latency:percentile(50),
     errors.connect + errors.read + errors.write + errors.status + errors.timeout))
 end

@@ -58,38 +58,55 @@ function headline(ratios: readonly Ratio[], pauses: readonly Pause[]): string {
     .join("\n");
 }
 
-/** @returns the new text of each file. @throws {CommandError} unless each block has a result, and each result a block. */
-export function filesOf(
-  { commit, machine, isQuick }: Conditions,
-  parts: readonly Part[],
-  read: (path: string) => string,
-): ReadonlyMap<string, string> {
-  const reports = parts.map(({ report }) => report);
-  const ratios = reports.flatMap((report) => report.ratios ?? []);
-  const pauses = reports.flatMap((report) => report.pauses ?? []);
-  const programs = new Intl.ListFormat("en-GB").format(new Set(reports.flatMap((report) => report.programs ?? [])));
+/** Empty if the run was exact. */
+function warningOf(isQuick: boolean, parts: readonly Part[]): string {
   const doubts = [
     isQuick && "was a short one",
     parts.some(({ wasBusy }) => wasBusy) && "shared the machine with other programs",
   ];
   const doubt = doubts.filter((one) => one !== false).join(", and ");
-  const warning = doubt === "" ? "" : `These figures are rough: the run ${doubt}.`;
+  return doubt === "" ? "" : `These figures are rough: the run ${doubt}.`;
+}
+
+/** Names the command, the commit, the machine and the other programs. */
+function originOf(words: string, { commit, machine, isQuick }: Conditions, parts: readonly Part[]): string {
+  const programs = new Intl.ListFormat("en-GB").format(new Set(parts.flatMap(({ report }) => report.programs ?? [])));
+  const command = `npm run bench -- ${words}${isQuick ? " --quick" : ""}`;
+  const origin = `\`${command}\` measured commit ${commit} on a Linux machine with ${machine}.`;
+  return programs === "" ? origin : `${origin} It compared Synod with ${programs}.`;
+}
+
+/** @returns the new text of each page. Only the tables of this part change, and each names the run that it is from. */
+export function filesOfPart(name: string, part: Part, read: (path: string) => string): ReadonlyMap<string, string> {
+  const { conditions, report } = part;
+  const origin = originOf(`publish --alone ${name}`, conditions, [part]);
+  const note = wrapped(`This table is from a separate run. ${origin} ${warningOf(conditions.isQuick, [part])}`);
+  const fill = (old: string, start: string, table: string, end: string): string => {
+    const rows = report.tables[table];
+    return rows === undefined ? old : [start, markdownOf(rows), note, end].join("\n\n");
+  };
+  return new Map(pages.map((path) => [path, read(path).replaceAll(block, fill)]));
+}
+
+/** @returns the new text of each file. @throws {CommandError} unless each block has a result, and each result a block. */
+export function filesOf(
+  conditions: Conditions,
+  parts: readonly Part[],
+  read: (path: string) => string,
+): ReadonlyMap<string, string> {
+  const { machine, isQuick } = conditions;
+  const reports = parts.map(({ report }) => report);
+  const ratios = reports.flatMap((report) => report.ratios ?? []);
+  const pauses = reports.flatMap((report) => report.pauses ?? []);
+  const warning = warningOf(isQuick, parts);
   const warned = (text: string): string => (warning === "" ? text : `**${warning}**\n\n${text}`);
-  const command = `npm run bench -- publish${isQuick ? " --quick" : ""}`;
   const hangs = `Each kind of hang was measured ${isQuick ? "once" : `${outageRounds} times`}.`;
   const place = `These figures are from one machine with ${machine.split(" (")[0]}, which runs the clients and all servers.`;
   const blocks = new Map([
     ...reports.flatMap(({ tables }) => Object.entries(tables).map(([name, rows]) => [name, markdownOf(rows)] as const)),
     ["headline", warned(`${wrapped(`${place} ${hangs}`)}\n\n${headline(ratios, pauses)}`)],
     ["warning", warned("").trimEnd()],
-    [
-      "run",
-      warned(
-        wrapped(
-          `\`${command}\` measured commit ${commit} on a Linux machine with ${machine}. It compared Synod with ${programs}. ${hangs}`,
-        ),
-      ),
-    ],
+    ["run", warned(wrapped(`${originOf("publish", conditions, parts)} ${hangs}`))],
   ]);
   const unused = new Set(blocks.keys());
   const fill = (_: string, start: string, name: string, end: string): string => {

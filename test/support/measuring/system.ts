@@ -14,7 +14,7 @@ export interface System {
 }
 
 /** The processor time so far and the memory of all processes of a system. */
-export function used({ roots }: System): { readonly cpuMs: number; readonly residentMiB: number } {
+export function used({ roots }: Pick<System, "roots">): { readonly cpuMs: number; readonly residentMiB: number } {
   const trees = treesOf(roots.map(({ pid }) => pid));
   return {
     cpuMs: trees.reduce((sum, { cpuMs }) => sum + cpuMs, 0),

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { Comparison } from "../../../bench/comparison.ts";
 import { outageChart, throughputChart } from "../../../bench/publish/charts.ts";
-import { filesOf } from "../../../bench/publish/pages.ts";
+import { filesOf, filesOfPart } from "../../../bench/publish/pages.ts";
 import type { Report } from "../../../bench/run.ts";
 
 const conditions = { commit: "abc", machine: "2 cores", isQuick: false };
@@ -17,7 +17,7 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
   ),
 );
 const names =
-  "cold outage other-outages latency library http resident bridge enqueue jobs bursts start growth limits backup fleet";
+  "cold outage other-outages latency library http lookups resident bridge enqueue jobs bursts start growth limits backup fleet";
 const tables = Object.fromEntries(names.split(" ").map((name) => [name, [["Name"], [`$& ${name}`]]]));
 const report: Report = { tables, ratios, pauses, programs: ["etcd 1"] };
 
@@ -45,6 +45,15 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
   expect(files.get("docs/operating/performance.md")).toContain("commit abc");
   expect(files.get("README.md")?.replaceAll(/\s+/g, " ")).toContain("longest put takes 0.50 s, and 1.5 s in etcd");
   expect(publish({}, false, (path) => files.get(path) ?? "")).toEqual(files);
+});
+
+test("a part that runs alone replaces only its table, and names its run", () => {
+  const page = "docs/operating/performance.md";
+  const part = { conditions, wasBusy: true, report: { tables: { lookups: [["Name"], ["new"]] } } };
+  const text = filesOfPart("lookups", part, readPage).get(page) ?? "";
+  const own = /<!-- measured: lookups[^]*?<!-- end -->/;
+  expect(text.replace(own, "")).toBe(readPage(page).replace(own, ""));
+  expect(own.exec(text)?.[0]).toMatch(/\| new \|[^]*--alone lookups` measured commit abc[^]*rough/);
 });
 
 test("the pages and the charts say if the machine was busy", () => {
