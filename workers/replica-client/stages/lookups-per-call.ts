@@ -1,7 +1,7 @@
 /** Decides how many different lookups of services a replica gets in one call (SPEC R17). */
 import type { ClientReply } from "../../../src/replica/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { boundsLookups, hasLookup } from "../../../src/wire/client-codec.ts";
+import { boundsLookups, isBatchWithLookup } from "../../../src/wire/client-codec.ts";
 import type { Decoded } from "../../../src/wire/envelope.ts";
 import { memoryPart, type RequestContext } from "../../context.ts";
 import { ByNamespace } from "../memory.ts";
@@ -21,5 +21,5 @@ export const lookupsPerCall = (context: RequestContext, region: string): number 
 /** @param reply null if the call failed. The replica may then have restarted with an older version. */
 export function recordLookupBound(context: RequestContext, region: string, reply: Decoded<ClientReply> | null): void {
   if (reply?.ok !== true) announcementsOf(context).delete(context, region);
-  else if (hasLookup(reply.body)) announcementsOf(context).set(context, region, boundsLookups(reply));
+  else if (isBatchWithLookup(reply.body)) announcementsOf(context).set(context, region, boundsLookups(reply));
 }

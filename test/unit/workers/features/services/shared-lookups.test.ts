@@ -7,7 +7,7 @@ import type { Transport } from "../../../../../workers/adapters/port.ts";
 import { lookUp } from "../../../../../workers/features/services/services.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
 import { lower } from "../../../../support/lower-limits.ts";
-import { checks, recordOf, refOf, register, serviceOf } from "../../../../support/store/service-examples.ts";
+import { checks, nodeOf, recordOf, refOf, register, serviceOf } from "../../../../support/store/service-examples.ts";
 import { initialized } from "../regions/deployment.ts";
 
 const address = { address: "127.0.0.1", port: 80, ttl: 3_600 };
@@ -40,6 +40,9 @@ it.each([
   gateway.context = { ...gateway.context, transport: { call } };
   const names = Array.from({ length: 10 }, (_, at) => `s${at}`);
   for (const name of names) await root.must(`PUT /services/${name}/${name}`, address);
+  // The first shared calls show what the replica announces.
+  await Promise.all(names.map(async (name) => find(root, name)));
+  await store.pass(1_000);
   store.asked.length = 0;
   const asked = [...names, ...names];
   const found = await Promise.all(asked.map(async (name) => find(root, name)));
@@ -64,7 +67,7 @@ it("[R17] the lookups that exceed the limit of a shared reply are sent alone", a
 it("[R16] [Z28] callers that share a reply each see only what their token may", async () => {
   const gateway = sharingGateway();
   const { root, store } = gateway;
-  const ref = refOf("web", "web-1", "host");
+  const ref = refOf("web", "web-1", nodeOf("host"));
   const nodeCheck = { Name: "disk", Status: "passing", Output: "node-detail" };
   await root.must("PUT /v1/catalog/register", { Node: "host", Address: "127.0.0.1", Check: nodeCheck });
   const record = recordOf({ checks: [{ ...checks[1], headers: { authorization: "password" } }] });
