@@ -2,7 +2,6 @@
 import { expect, it, onTestFinished } from "vitest";
 import type { ClientRequest } from "../../../../../src/replica/messages.ts";
 import { wholeService } from "../../../../../src/services/lookup.ts";
-import { limits } from "../../../../../src/support/limits.ts";
 import type { Transport } from "../../../../../workers/adapters/port.ts";
 import { lookUp } from "../../../../../workers/features/services/services.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
