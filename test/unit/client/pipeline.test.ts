@@ -197,14 +197,14 @@ describe("a pipeline", () => {
     client.close();
   });
 
-  it("[G40] keeps calls back while 4 MiB are unanswered", async () => {
+  it("[G40] keeps calls back while 2 MiB are unanswered", async () => {
     const client = pipeline();
     for (let count = 0; count < 8; count += 1) void client.put("k", "x".repeat(1_000_000)).catch(() => undefined);
     await turn();
     at(0).open();
-    expect(at(0).requests).toHaveLength(5);
+    expect(at(0).requests).toHaveLength(3);
     at(0).answer([done(1), done(2)]);
-    expect(at(0).requests).toHaveLength(7);
+    expect(at(0).requests).toHaveLength(5);
     client.close();
   });
 
@@ -218,7 +218,7 @@ describe("a pipeline", () => {
     await vi.advanceTimersByTimeAsync(400);
     void codeOf(client.put("k", "later"));
     await turn();
-    expect(at(0).requests).toHaveLength(6);
+    expect(at(0).requests).toHaveLength(4);
     client.close();
   });
 
@@ -252,6 +252,7 @@ describe("a pipeline", () => {
     for (const length of [longest, 1]) void client.put("k", "x".repeat(length)).catch(() => undefined);
     await turn();
     sockets.at(-1)?.open();
+    sockets.at(-1)?.answer([done(1)]);
     expect(sockets.at(-1)?.lengths).toEqual([limits.requests.keysBodyBytes, lengthOf(["k", 1])]);
     const tooLong = client.put("k", "x".repeat(longest + 1));
     expect(await codeOf(tooLong)).toEqual(["too-large", "not-applied"]);
@@ -408,4 +409,68 @@ it("fails its calls if there is no global WebSocket, as on Node 20", async () =>
   }
   expect(client.unanswered).toBe(0);
   client.close();
+});
+
+describe("[G43] a call that is refused as overloaded", () => {
+  const overloaded = (id: number, outcome = "not-applied"): object => ({
+    id,
+    status: 503,
+    problem: { code: "overloaded", detail: "", outcome },
+  });
+  const sentIds = (): readonly number[] => sockets.flatMap(({ requests }) => requests.map(({ id }) => id));
+
+  async function opened(count: number, options: Partial<PipelineOptions> = {}) {
+    const client = pipeline(options);
+    onTestFinished(() => client.close());
+    const calls = Array.from({ length: count }, async () => codeOf(client.put("k", "v")));
+    await turn();
+    at(0).open();
+    return { client, calls };
+  }
+
+  it("is repeated after a second, in the order of the calls", async () => {
+    const { calls } = await opened(3, { window: 2 });
+    at(0).answer([overloaded(1)]);
+    at(0).answer([overloaded(2)]);
+    await vi.advanceTimersByTimeAsync(999);
+    expect(sentIds()).toEqual([1, 2]);
+    await vi.advanceTimersByTimeAsync(1);
+    at(0).answer([done(1)]);
+    expect([await calls[0], sentIds()]).toEqual(["answered", [1, 2, 1, 2, 3]]);
+  });
+
+  it.each(["last", "lost"])("keeps its turn in a window of 1 if the connection is %s", async (end) => {
+    await opened(2, { window: 1 });
+    at(0).answer([overloaded(1)], { last: end === "last" });
+    if (end === "lost") at(0).lose();
+    await vi.advanceTimersByTimeAsync(1_000);
+    at(1).open();
+    at(1).answer([done(1)]);
+    expect(sentIds()).toEqual([1, 1, 2]);
+  });
+
+  it.each([
+    ["unknown", 15_000],
+    ["not-applied", 5_000],
+  ])("fails with the outcome %s and %i ms left", async (outcome, timeoutMs) => {
+    const { calls } = await opened(1, { timeoutMs });
+    at(0).answer([overloaded(1, outcome)]);
+    expect(await calls[0]).toEqual(["overloaded", outcome]);
+  });
+
+  it("is not applied if the pipeline closes during the pause", async () => {
+    const { client, calls } = await opened(1);
+    at(0).answer([overloaded(1)]);
+    client.close();
+    expect([await calls[0], vi.getTimerCount()]).toEqual([["closed", "not-applied"], 0]);
+  });
+
+  it("stays unknown if an earlier copy has had no answer", async () => {
+    const { calls } = await opened(1, { resend: true, timeoutMs: 5_000 });
+    at(0).lose();
+    await vi.advanceTimersByTimeAsync(1_000);
+    at(1).open();
+    at(1).answer([overloaded(1)]);
+    expect(await calls[0]).toEqual(["overloaded", "unknown"]);
+  });
 });
