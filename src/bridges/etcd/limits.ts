@@ -42,7 +42,7 @@ export const etcdLimits = {
 
   /** Connections to Synod for short calls. Further calls wait for a free connection. */
   upstreamConnections: 256,
-  /** How long a large write waits for earlier ones. Most clients set a shorter deadline themselves. */
+  /** How long a write waits for earlier ones. Most clients set a shorter deadline themselves. */
   windowWaitMs: 60_000,
   /**
    * How long Synod may send nothing in a unary call. Without a majority it responds earlier, and while a call waits for

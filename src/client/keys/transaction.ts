@@ -38,6 +38,7 @@ export class Transaction {
 
   readonly #transport: Transport;
   readonly #signal: AbortSignal;
+  readonly #callBegan: number;
   /** The revision that the first read saw. All later reads use this revision. */
   #revision: Promise<number> | null = null;
   readonly #comparisons = new Map<string, object>();
@@ -47,7 +48,8 @@ export class Transaction {
   #mayHaveReadExpired = false;
 
   /** @internal */
-  constructor(transport: Transport, signal: AbortSignal, waitsForExpiry = false) {
+  constructor(transport: Transport, signal: AbortSignal, callBegan: number, waitsForExpiry: boolean) {
+    this.#callBegan = callBegan;
     this.#waitsForExpiry = waitsForExpiry;
     this.#transport = transport;
     this.#signal = signal;
@@ -142,14 +144,15 @@ export class Transaction {
   }
 
   /** @internal @returns false after a conflict. */
-  async commit(fence: Fence | undefined): Promise<boolean> {
+  async commit(fence: Fence | undefined, onSend: () => void): Promise<boolean> {
     if (this.#mayHaveReadExpired) return false;
     if (this.#writes.size === 0) return true;
     const parts = { if: [...this.#comparisons.values()], then: [...this.#writes.values()] };
     if (parts.if.length > mostParts || parts.then.length > mostParts) {
       throw invalid(`a transaction reads and writes at most ${mostParts} keys`);
     }
-    const { succeeded } = await sendTxn(this.#transport, parts, { fence, signal: this.#signal });
+    const limits = { fence, signal: this.#signal, callBegan: this.#callBegan, onSend };
+    const { succeeded } = await sendTxn(this.#transport, parts, limits);
     return succeeded;
   }
 
@@ -164,7 +167,8 @@ export class Transaction {
   }
 
   async #readAt(selected: object, revision: number | undefined): Promise<Read> {
-    const send = async (body: object): Promise<TxnResult> => sendTxn(this.#transport, body, { signal: this.#signal });
+    const limits = { signal: this.#signal, callBegan: this.#callBegan };
+    const send = async (body: object): Promise<TxnResult> => sendTxn(this.#transport, body, limits);
     const get = { ...selected, revision };
     if (revision === undefined || this.#waitsForExpiry) {
       const read = await send(this.#waitsForExpiry ? { then: [{ get }] } : readOnly(get));
@@ -194,28 +198,31 @@ export async function transact<Result>(
 ): Promise<Result> {
   const { lifetime, timeoutMs: ms } = transport;
   let conflicts = 0;
-  let isCommitting = false;
+  let phase: "working" | "commit-waits" | "commit-sent" = "working";
+  const onSend = (): void => void (phase = "commit-sent");
+  const began = performance.now();
   const late = (): SynodError => {
-    const parts = { retryable: !isCommitting, outcome: isCommitting ? "unknown" : "not-applied" } as const;
-    return conflicts === 0 || isCommitting
+    const isInDoubt = phase === "commit-sent";
+    const parts = { retryable: !isInDoubt, outcome: isInDoubt ? "unknown" : "not-applied" } as const;
+    return conflicts === 0 || isInDoubt
       ? new SynodError("deadline", `the transaction took longer than ${ms / 1000} s`, parts)
       : new SynodError("conflict", `the transaction met ${conflicts} conflicts in ${ms / 1000} s`, parts);
   };
   return limited({ lifetime, signal, ms, late }, async (own) => {
     for (let waitsForExpiry = false; ; conflicts += 1) {
-      const transaction: Transaction = new Transaction(transport, own, waitsForExpiry);
+      const transaction: Transaction = new Transaction(transport, own, began, waitsForExpiry);
       try {
         const result = await callUser(async () => work(transaction));
-        isCommitting = true;
-        if (await transaction.commit(fence)) return result;
+        phase = "commit-waits";
+        if (await transaction.commit(fence, onSend)) return result;
       } catch (error) {
         // A failed commit may have been applied, so a read that ends late must not repeat it.
-        if (isCommitting) throw error;
+        if (phase !== "working") throw error;
         // The revision of the first read was compacted in the meantime. That is retried like a conflict.
         if (!SynodError.is(error, "revision-compacted") && !transaction.mayHaveReadExpired) throw error;
       }
       waitsForExpiry ||= transaction.mayHaveReadExpired;
-      isCommitting = false;
+      phase = "working";
       await pause(backOff(conflicts), lifetime, own);
     }
   });

@@ -32,7 +32,7 @@ export const readOnly = (get: object): object => ({ then: [{ get }], else: [{ tx
 export async function sendTxn(
   transport: Transport,
   body: object,
-  more: Pick<Request, "fence" | "signal" | "timeoutMs">,
+  more: Pick<Request, "fence" | "signal" | "timeoutMs" | "callBegan" | "onSend">,
   query = "",
 ): Promise<TxnResult> {
   try {

@@ -26,6 +26,7 @@ import { learner } from "./paxos/learner.ts";
 import { rateLimits } from "./rate-limits.ts";
 import { grayFailures } from "./gray-failures.ts";
 import { library } from "./library.ts";
+import { sendWindow } from "./send-window.ts";
 import { locks } from "./store/locks.ts";
 import { log } from "./paxos/log.ts";
 import { outcomes } from "./store/outcomes.ts";
@@ -89,6 +90,7 @@ export const catalogue: readonly Twin[] = [
   ...serviceDiscovery,
   ...api,
   ...library,
+  ...sendWindow,
   ...rateLimits,
 ];
 
