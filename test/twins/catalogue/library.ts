@@ -115,7 +115,7 @@ const twins: readonly Omit<Twin, "area" | "check">[] = [
     rule: "G6",
     wrong: "A release has neither a key nor its owner's id (S15), so a late copy removes the next registration.",
     file: "src/client/services/registration.ts",
-    find: 'exchange(this.#transport, "DELETE", path, undefined, { timeoutMs: releaseMs, headers })',
+    find: 'exchange(this.#transport, "DELETE", path, undefined, { timeoutMs: releaseMs, headers, isUrgent: true })',
     replace: 'this.#transport.send({ method: "DELETE", path, repeatable: "same-effect", timeoutMs: releaseMs })',
     expected: /\[G6\] an earlier release/,
   },
