@@ -10,8 +10,10 @@
  * The deadline comes first, so that a write with a new deadline is authorized and audited like any other. Features use
  * the stages through `reads.ts`, `writes.ts`, `batches.ts`, `held-claim.ts` and `watching/`.
  */
+import { isWrite } from "../../src/replica/batches.ts";
 import type { ClientRequest } from "../../src/replica/messages.ts";
 import type { RequestContext } from "../context.ts";
+import { roomOf } from "../http/bodies/large-bodies.ts";
 import { authorizeAndAudit } from "./stages/authorize.ts";
 import { chooseReplica } from "./stages/choose-replica.ts";
 import { chooseVersion } from "./stages/choose-version.ts";
@@ -28,5 +30,9 @@ const allStages: SendToAny = setDeadline(authorizeAndAudit(chooseReplica(askOneR
  * @param until the time by which the caller needs an answer. By default, and at most, the gateway's own limit.
  * @throws {Problem} if the API token lacks a permission, or if no replica could answer in time.
  */
-export const askReplicas = (context: RequestContext, request: ClientRequest, until = Infinity): Promise<ReplicaReply> =>
-  context.ask?.(context, request) ?? allStages(context, request, until);
+export function askReplicas(context: RequestContext, request: ClientRequest, until = Infinity): Promise<ReplicaReply> {
+  const reply = context.ask?.(context, request) ?? allStages(context, request, until);
+  // G41: once a body is written, other bodies must not wait while its request waits for a lock or a job.
+  const room = context.client !== undefined && isWrite(request) ? roomOf(context.client.request) : undefined;
+  return room === undefined ? reply : reply.finally(() => room.release());
+}
