@@ -49,6 +49,12 @@ export interface Access {
   readonly permitted: readonly Need[];
 }
 
+/**
+ * The kinds of requests that a burst of other requests must not hold up. Each has its own lane for bodies (SPEC G41).
+ * Those that keep something alive also have an API token's rate to themselves (Z15). `leases` includes locks.
+ */
+export type Traffic = "leases" | "attempts" | "services" | "nodes" | "decisions" | "limits";
+
 export interface Client {
   readonly request: { readonly method: string; readonly url: string; readonly signal?: { readonly aborted: boolean } };
   /** Whether this request is written to the audit log. */
@@ -71,6 +77,8 @@ export interface ReplicaReply {
 export interface RequestContext {
   readonly config: Config;
   readonly namespace: string;
+  /** What the request's route declares. Set only where a limit needs it: for an API token, and for a body's room. */
+  readonly traffic?: Traffic | undefined;
   /** Who the request runs as. Set it with `actingAs`. */
   readonly principal: Principal;
   /** The API token's state and checked permissions. Null for the root token and for Synod's own work. */

@@ -11,6 +11,7 @@ import { afterBody } from "./http/bodies/unread-body.ts";
 import { partsOf } from "./http/routing/paths.ts";
 import { isolateMemory } from "./replica-client/memory.ts";
 import { scheduled } from "./scheduled.ts";
+import { trafficOf } from "./traffic.ts";
 import type { Bindings } from "./bindings.ts";
 
 // Exported as `Door`, because the configuration of a cluster's processes uses that name (`src/launcher/cluster.ts`).
@@ -34,6 +35,7 @@ export default {
 function respond(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> {
   const bodyContext = (): BodyContext => ({
     namespace: partsOf(request.url).namespace ?? "default",
+    traffic: trafficOf(request),
     memory: isolateMemory,
     coalesces: env.SYNOD_GATHER !== "false",
     clock: () => Date.now(),

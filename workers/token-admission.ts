@@ -20,6 +20,7 @@ import { principalOf } from "./features/tokens/lookup.ts";
 import { onlyReads } from "./only-reads.ts";
 import { avoidLateRegions } from "./replica-client/suspects.ts";
 import { systemContext } from "./replica-client/system.ts";
+import { trafficOf } from "./traffic.ts";
 
 export type Entered = RequestContext | Promise<RequestContext>;
 
@@ -49,9 +50,10 @@ export function asToken(context: RequestContext, request: Request, secret: strin
   }, refuse);
 }
 
-function admit(unlimited: RequestContext, request: Request, principal: TokenPrincipal): Entered {
+function admit(arrived: RequestContext, request: Request, principal: TokenPrincipal): Entered {
   const { url } = request;
   const [{ path }, namespace] = [partsOf(url), namespaceOf(url)];
+  const unlimited = { ...arrived, traffic: trafficOf(request) };
   const context = actingAs(unlimited, principal);
   if (namespace === systemNamespace) {
     throw auditRefusal(context, new Problem("forbidden", "only the root token may use the system namespace"));

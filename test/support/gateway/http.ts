@@ -22,6 +22,7 @@ const routes = (await import(app)) as App;
 
 interface Authentication {
   asToken(
+    this: void,
     context: RequestContext,
     request: Request,
     secret: string,
@@ -30,6 +31,13 @@ interface Authentication {
 }
 const authenticationPath: string = "../../../workers/token-admission.ts";
 const authentication = (await import(authenticationPath)) as Authentication;
+
+export const { asToken } = authentication;
+
+const trafficPath: string = "../../../workers/traffic.ts";
+export const { trafficOf } = (await import(trafficPath)) as {
+  readonly trafficOf: (request: Pick<Request, "method" | "url">) => RequestContext["traffic"];
+};
 
 const secrets = new WeakMap<Request, string>();
 
@@ -47,7 +55,7 @@ const answer = routes.answering((request) => {
   const { namespace } = partsOf(request.url);
   const own = namespace === null || namespace === context.namespace ? context : inNamespace(context, namespace);
   const secret = secrets.get(request);
-  return secret === undefined ? own : authentication.asToken(own, request, secret, false);
+  return secret === undefined ? own : asToken(own, request, secret, false);
 });
 
 /** @returns the whole answer, once its body has ended. */

@@ -21,6 +21,7 @@ import { sessionEndpoints } from "./kv/session.ts";
 import { statusEndpoints } from "./status.ts";
 import { txnEndpoints } from "./kv/txn.ts";
 import type { GatewayEnv } from "../../arrival.ts";
+import type { Traffic } from "../../context.ts";
 import type { App } from "../../http/routing/dispatch.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { needsOfScope, type Permission } from "../../http/routing/permissions.ts";
@@ -51,6 +52,22 @@ const open = Object.keys(endpoints)
   .filter((name) => name.endsWith("/"))
   .toSorted((a, b) => b.length - a.length);
 
+const nameOf = (path: string): string | null =>
+  Object.hasOwn(endpoints, path) ? path : (open.find((one) => path.startsWith(one)) ?? null);
+
+const traffic: ReadonlyMap<string | null, Traffic> = new Map<keyof typeof table, Traffic>([
+  ["session/renew/", "leases"],
+  ["agent/check/pass/", "services"],
+  ["agent/check/warn/", "services"],
+  ["agent/check/fail/", "services"],
+  ["agent/check/update/", "services"],
+]);
+
+export function consulTrafficOf(path: string): Traffic | undefined {
+  const found = consulPathOf(path);
+  return found === null ? undefined : traffic.get(nameOf(found.endpoint));
+}
+
 export function addConsulRoutes(app: App): void {
   for (const path of ["/v1", "/v1/*", "//v1/*", "/agent/:node/v1", "/agent/:node/v1/*", "/agent/:node//v1/*"])
     app.all(path, answerCall);
@@ -61,7 +78,7 @@ async function answerCall({ req, env, var: variables }: Context<GatewayEnv>): Pr
   if (agent === null) return plainText("Invalid node name in /agent/{node}/v1", 400);
   // `GET /v1/kv?recurse` is served like `/v1/kv/?recurse`, to which Consul would redirect it.
   const path = endpoint === "kv" && req.method === "GET" ? "kv/" : endpoint;
-  const name = Object.hasOwn(endpoints, path) ? path : (open.find((one) => path.startsWith(one)) ?? null);
+  const name = nameOf(path);
   const methods = name === null ? undefined : endpoints[name];
   if (name === null || methods === undefined) return redirectToCleanPath(req.raw) ?? unsupportedEndpoint(path);
   const allow = Object.keys(methods).join(",");

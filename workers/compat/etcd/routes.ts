@@ -6,6 +6,7 @@ import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { auth } from "./auth.ts";
 import { batch } from "./batch.ts";
+import type { Traffic } from "../../context.ts";
 import type { EtcdCall } from "./calls.ts";
 import { campaign, leader, proclaim, resign } from "./locks/election.ts";
 import { failing } from "./errors.ts";
@@ -126,6 +127,13 @@ const streamPaths = new Set(roots.flatMap((root) => Object.keys(streaming).map((
 
 /** True if a client may leave its body open at this path. */
 export const isEtcdStream = (path: string): boolean => streamPaths.has(path);
+
+const traffic: ReadonlyMap<string, Traffic> = new Map<StreamName, Traffic>([["lease/keepalive", "leases"]]);
+
+export function etcdTrafficOf(path: string): Traffic | undefined {
+  const root = roots.find((one) => path.startsWith(`${one}/`));
+  return root === undefined ? undefined : traffic.get(path.slice(root.length + 1));
+}
 
 export function addEtcdRoutes(app: App): void {
   for (const root of roots) app.all(`${root}/*`, async (c) => answerCall(c, c.req.path.slice(root.length + 1)));

@@ -1,9 +1,8 @@
 /** Enforces an API token's allowed addresses, rate and size limit (SPEC Z14, Z15). The root token has no limits. */
 import { limits } from "../../../src/support/limits.ts";
 import type { TokenRecord } from "../../../src/tokens/token-record.ts";
-import type { RequestContext } from "../../context.ts";
+import type { RequestContext, Traffic } from "../../context.ts";
 import { Problem } from "../responses/problems.ts";
-import { partsOf } from "../routing/paths.ts";
 import { isInRanges } from "./addresses.ts";
 import { auditRefusal } from "./audit.ts";
 import { tooOften, type Rate } from "./rates.ts";
@@ -55,20 +54,17 @@ const rateOf = (rate: number): Rate => ({
   debt: rate * limits.tokens.rateDebtSeconds - 1,
 });
 
-/**
- * The routes that keep locks and leases, attempts at jobs, and service instances alive. Each of the three kinds has a
- * bucket of its own, so that a burst of other requests lets nothing expire.
- */
-const renewalRoutes: readonly RegExp[] = [
-  /^(PUT|DELETE) \/(locks|elections|leases|v1\/session\/renew)\/|^POST \/v3\w*\/lease\/keepalive$/,
-  /^POST \/attempts$/,
-  /^(PUT|POST) \/(services|nodes)(\/|$)|^\w+ \/v1\/agent\/check\/(pass|warn|fail|update)\//,
-];
+/** Traffic that keeps something alive has buckets of its own, so that a burst of other requests lets nothing expire. */
+const renewalBuckets: Readonly<Partial<Record<Traffic, string>>> = {
+  leases: "leases",
+  attempts: "attempts",
+  services: "instances",
+  nodes: "instances",
+};
 
-function bucketOf({ client }: RequestContext, id: string): string {
-  const line = client === undefined ? "" : `${client.request.method} ${partsOf(client.request.url).path}`;
-  const kind = renewalRoutes.findIndex((routes) => routes.test(line));
-  return kind < 0 ? id : `${id} renewals ${kind}`;
+function bucketOf({ traffic }: RequestContext, id: string): string {
+  const bucket = traffic && renewalBuckets[traffic];
+  return bucket === undefined ? id : `${id} ${bucket}`;
 }
 
 /** The most recently read record of the request's API token, so that changed limits apply to open WebSockets too. */

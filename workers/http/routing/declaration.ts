@@ -3,7 +3,7 @@
  * client's JSON types and the tables of the reference all follow from them. Responses are compared with their
  * declarations by the compiler and by tests, never at run time.
  */
-import type { RequestContext } from "../../context.ts";
+import type { RequestContext, Traffic } from "../../context.ts";
 import type { RequestBody } from "../bodies/bodies.ts";
 import type { AnySchema } from "../bodies/schemas.ts";
 import type { ProblemCode } from "../responses/problems.ts";
@@ -69,6 +69,8 @@ export interface Declaration {
   readonly body?: RequestBody<unknown>;
   /** How many requests this one counts as for an API token's rate. It counts at least once (Z15). */
   readonly counts?: (call: never) => number;
+  /** Keeps the route's requests apart from bursts of other kinds. */
+  readonly traffic?: Traffic;
   readonly responses: Readonly<Record<number, DeclaredResponse>>;
   /** Problem codes, besides those that follow from the other fields (`codesOf`). */
   readonly problems?: readonly ProblemCode[];

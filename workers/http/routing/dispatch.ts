@@ -89,7 +89,8 @@ function paramsReader({ path: pattern, segments = {} }: Route): (path: string) =
   };
 }
 
-const routerPath = (path: string): string => path.replaceAll(/\{\+(\w+)\}/g, ":$1{.*}").replaceAll(/\{(\w+)\}/g, ":$1");
+export const routerPath = (path: string): string =>
+  path.replaceAll(/\{\+(\w+)\}/g, ":$1{.*}").replaceAll(/\{(\w+)\}/g, ":$1");
 
 /** The value of the header `Allow`. A route for GET also serves HEAD. */
 const allowOf = (routes: readonly Route[]): string =>

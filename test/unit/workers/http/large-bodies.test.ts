@@ -9,6 +9,7 @@ import { bodyOf, lengthOf } from "../../../../workers/http/bodies/bodies.ts";
 import { roomOf, withRoom } from "../../../../workers/http/bodies/large-bodies.ts";
 import { askReplicas } from "../../../../workers/replica-client/stages.ts";
 import { contextWithTimers } from "../../../support/gateway/context.ts";
+import { trafficOf } from "../../../support/gateway/http.ts";
 
 const [KiB, MiB] = [1024, 1024 * 1024];
 const digits = new Uint8Array(3 * MiB).fill(0x31);
@@ -61,7 +62,7 @@ class Gateway {
   #begin(sent: number, { announced = sent, namespace = "n", path = "/kv/k", read }: Options): Upload {
     const { readable: body, writable } = new TransformStream<Uint8Array, Uint8Array>();
     const headers = announced === null ? {} : { "content-length": String(announced) };
-    const init = { method: "PUT", headers, body, duplex: "half" } as RequestInit;
+    const init = { method: path.startsWith("/kv/") ? "PUT" : "POST", headers, body, duplex: "half" } as RequestInit;
     const request = new Request(`http://synod.invalid${path}`, init);
     const upload: Upload = { request, sender: writable.getWriter(), response: Promise.withResolvers(), state: "waits" };
     const handle = async (): Promise<void> => {
@@ -70,7 +71,9 @@ class Gateway {
       await upload.response.promise;
       upload.state = "answered";
     };
-    Promise.resolve(withRoom(request, () => ({ ...this.context, namespace }), handle)).catch(
+    Promise.resolve(
+      withRoom(request, () => ({ ...this.context, namespace, traffic: trafficOf(request) }), handle),
+    ).catch(
       ({ code, options }: { code: string; options?: { outcome: string } }) =>
         (upload.state = `${code} ${options?.outcome}`),
     );
@@ -139,7 +142,7 @@ describe("[G41] a body", () => {
   it.each([
     ["/kv/k", "/decisions"],
     ["/kv/k", "/services"],
-    ["/kv/k", "/nodes/a"],
+    ["/kv/k", "/nodes/a/results"],
     ["/kv/k", "/limits"],
     ["/attempts", "/services"],
     ["/attempts", "/limits"],

@@ -1,6 +1,7 @@
 /** The room of a body in the real routes, in virtual time. */
 import { expect, it, onTestFinished } from "vitest";
 import { Room, withRoom } from "../../../../workers/http/bodies/large-bodies.ts";
+import { trafficOf } from "../../../support/gateway/http.ts";
 import { lower } from "../../../support/lower-limits.ts";
 import { Gateway, initialized, type Deployment } from "../features/regions/deployment.ts";
 
@@ -13,7 +14,7 @@ async function post(deployment: Deployment, { context }: Gateway, path: string, 
   const gateway = new Gateway(deployment, { ...context, client: { request, isAudited: false, address: () => null } });
   return withRoom(
     request,
-    () => context,
+    () => ({ ...context, traffic: trafficOf(request) }),
     async () => gateway.fetch(request),
   );
 }
@@ -31,10 +32,23 @@ it("[G41] a candidate that waits delays no other body", async () => {
   expect([response.status, other.waitedMs]).toEqual([409, 0]);
 });
 
+it("[G41] a report whose claim waits delays no other report", async () => {
+  onTestFinished(lower({ laneWindowBytes: value.length }));
+  const { deployment, gateway } = await initialized();
+  const attempts = [{ id: "q:2-0", token: 3, done: value }];
+  const began = deployment.now;
+  const [waiting, other] = await Promise.all([
+    post(deployment, gateway, "/attempts", { attempts, claim: { queue: "q", wait: 4 } }),
+    deployment.sleep(1_000).then(async () => post(deployment, gateway, "/attempts", { attempts })),
+  ]);
+  expect([waiting.status, other.status]).toEqual([200, 200]);
+  expect(deployment.now - began).toBeGreaterThanOrEqual(4_000);
+});
+
 it("[G41] a proposal has only the time that the wait of its body has left", async () => {
   const { deployment, gateway } = await initialized();
   await gateway.must("PUT /decisions/first", "v");
-  const earlier = new Room(gateway.context, "decisions");
+  const earlier = new Room({ ...gateway.context, traffic: "decisions" });
   await earlier.turn(3 * 1024 * 1024);
   deployment.after(2_000, () => earlier.release());
   deployment.fate = () => 60_000;

@@ -58,6 +58,7 @@ const putRoute = route({
   id: "decide",
   method: "PUT",
   path,
+  traffic: "decisions",
   segments,
   about: "propose a value. The response has the chosen value, which can come from another client's proposal",
   permission: needs("path", "decisions:write"),

@@ -42,6 +42,7 @@ const proposeRoute = route(
     id: "decideMany",
     method: "POST",
     path: "/decisions",
+    traffic: "decisions",
     about: `propose values for up to ${groupDecisions} decisions in one request. Each proposal has its own result`,
     permission: needs("body", "decisions:write"),
     headers: ["Idempotency-Key"],

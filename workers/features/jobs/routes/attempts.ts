@@ -165,6 +165,7 @@ const reportRoute = route(
     id: "reportAttempts",
     method: "POST",
     path: "/attempts",
+    traffic: "attempts",
     about:
       "report that claimed jobs are still running, are done, have failed, or should return to the queue. The " +
       "same request can claim further jobs",

@@ -85,6 +85,7 @@ const refundRoute = route({
   id: "refundLimit",
   method: "PATCH",
   path,
+  traffic: "limits",
   segments,
   about: "give back permits that an allowed call has taken",
   permission: needs("path", "limits:reset"),

@@ -144,6 +144,7 @@ const reportRoute = route(
     id: "reportHostResults",
     method: "POST",
     path: "/nodes/{node}/results",
+    traffic: "nodes",
     segments,
     about: "report the results of health checks that have run on a host",
     permission: needs("body", "services:write"),

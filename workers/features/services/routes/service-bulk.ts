@@ -72,6 +72,7 @@ const bulkRoute = route(
     id: "changeInstances",
     method: "POST",
     path: "/services",
+    traffic: "services",
     about: "register, renew or remove up to 1,000 instances",
     permission: also(needs("body", "services:write", "services:check"), forAlias),
     headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Registration", "Synod-Renewal"],

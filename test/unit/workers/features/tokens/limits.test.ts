@@ -6,7 +6,9 @@ import { seededRandom } from "../../../../../src/support/random.ts";
 import { addressRangeIn, clientAddressOf } from "../../../../../workers/http/permissions/addresses.ts";
 import { clientOf } from "../../../../../workers/http/permissions/fair-scheduler.ts";
 import { charge, chargeMore } from "../../../../../workers/http/permissions/token-limits.ts";
+import { problemOf } from "../../../../../workers/http/responses/problems.ts";
 import { rotateToken } from "../../../../../workers/features/tokens/changes.ts";
+import { asToken } from "../../../../support/gateway/http.ts";
 import { always, Deployment } from "./deployment.ts";
 
 it("a secret has its id, 32 random characters and a CRC-32, which reveals every changed character", () => {
@@ -115,18 +117,26 @@ describe("[Z15] a token", () => {
     ["POST /nodes/a/results", "POST /batch"],
     ["PUT /v1/session/renew/a", "PUT /v1/kv/a"],
     ["GET /v1/agent/check/pass/a", "GET /v1/kv/a"],
+    ["PUT /agent/web-1/v1/session/renew/a", "PUT /agent/web-1/v1/kv/a"],
+    ["PUT /ns/shop/agent/web-1/v1/agent/check/update/a", "PUT /v1/session/renew/a"],
+    ["PUT //v1/session/renew/a", "PUT /v1/kv/v1/session/renew/a"],
+    ["GET /v3/lease/keepalive", "GET /v3/watch"],
     ["POST /v3/lease/keepalive", "POST /v3/kv/range"],
   ])("has its rate for %s after a burst of %s", async (renewal, burst) => {
     const synod = new Deployment();
-    const context = await synod.as((await synod.create({ rate: 2 })).secret);
-    const sending = (line: string): typeof context => {
+    const { secret } = await synod.create({ rate: 2 });
+    const gateway = synod.gateway();
+    const answers: string[] = [];
+    for (const line of [burst, burst, burst, renewal, renewal, renewal]) {
       const [method = "", path] = line.split(" ");
-      const request = { method, url: `http://synod.test${path}` };
-      return { ...context, client: { request, isAudited: false, address: () => null } };
-    };
-    chargeMore(sending(burst), 200);
-    const accepted = [burst, renewal, renewal, renewal].map((line) => charge(sending(line), 0) === null);
-    expect(accepted).toEqual([false, true, true, false]);
+      try {
+        await asToken(gateway, new Request(`http://synod.test${path}`, { method }), secret, false);
+        answers.push("accepted");
+      } catch (error) {
+        answers.push(problemOf(error).code);
+      }
+    }
+    expect(answers).toEqual(["accepted", "accepted", "rate-limited", "accepted", "accepted", "rate-limited"]);
   });
 
   it("sends at most maxBytes, and a larger request does not use its rate", async () => {
