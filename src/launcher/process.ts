@@ -98,6 +98,13 @@ export class RuntimeProcess {
     return this.#alive;
   }
 
+  /** True if the process has failed by itself after it ran out of file descriptors. */
+  get hasRunOutOfFiles(): boolean {
+    const { exitCode, signalCode } = this.#child;
+    const hasFailed = (exitCode ?? 0) !== 0 || signalCode === "SIGABRT";
+    return hasFailed && this.#printed.includes("Too many open files");
+  }
+
   get lastOutput(): string {
     return this.#printed.trimEnd();
   }

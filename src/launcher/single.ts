@@ -13,6 +13,7 @@ import { RuntimeProcess } from "./process.ts";
 import { untilAnswering } from "./ready.ts";
 import { listsOf } from "./regions.ts";
 import { settingsBindings, type LauncherSettings } from "./settings.ts";
+import { Supervisor } from "./supervisor.ts";
 import { ephemeralTimeKey } from "./time-key.ts";
 
 export interface SingleOptions extends LauncherSettings, Omit<Requested, "spare"> {
@@ -25,6 +26,8 @@ export interface SingleOptions extends LauncherSettings, Omit<Requested, "spare"
   readonly entry?: string;
   /** The files of built modules that the entry imports as `./NAME`. */
   readonly imports?: readonly string[];
+  /** Whether a runtime that has run out of file descriptors is started again. Default: true. */
+  readonly restarts?: boolean;
   readonly log?: (line: string) => void;
 }
 
@@ -33,7 +36,7 @@ export interface Single {
   readonly pid: number;
   readonly dataDir: string;
   readonly regions: readonly string[];
-  /** Resolves with a description when the runtime has ended for any reason. */
+  /** Resolves with a description when the runtime has ended for any reason, and is not restarted. */
   readonly ended: Promise<string>;
   readonly lastOutput: () => string;
   /** The runtime and its keeper. */
@@ -69,7 +72,14 @@ async function startIn(
   options: SingleOptions,
   settings: Readonly<Record<string, string>>,
 ): Promise<Single> {
-  const { host = "127.0.0.1", port, entry = gatewayEntry, imports = [], log = () => undefined } = options;
+  const {
+    host = "127.0.0.1",
+    port,
+    entry = gatewayEntry,
+    imports = [],
+    restarts = true,
+    log = () => undefined,
+  } = options;
   const hostInUrl = isIPv6(host) ? `[${host}]` : host;
   const storageDirectory = join(data.path, "objects");
   const runtimeDirectory = join(data.path, "runtime");
@@ -77,7 +87,7 @@ async function startIn(
   await bundleWorker(entry, join(runtimeDirectory, "gateway.js"));
   for (const file of imports) writeFile(join(runtimeDirectory, basename(file)), readFileSync(file));
   const configFile = join(runtimeDirectory, "synod.capnp");
-  const config = writeConfig({
+  const config = {
     compatibilityDate: compatibilityDate(),
     module: "gateway.js",
     imports: imports.map((file) => basename(file)),
@@ -90,34 +100,42 @@ async function startIn(
       ...settings,
       ...ephemeralTimeKey(),
     },
-    sockets: [{ name: "gateway", address: `${hostInUrl}:${port}` }],
     peers: {},
-  });
-  // The file contains secrets, so only this user may read it.
-  writeFile(configFile, config, 0o600);
-
-  const { keeper } = data;
-  const runtime = await start({ configFile, storageDirectory, keeper, log }, `${host}:${port}`);
-  const url = `http://${reachable(host)}:${runtime.port("gateway")}`;
-  const stop = async (): Promise<void> => {
-    await runtime.stop();
-    await keeper.release();
   };
+  const { keeper } = data;
+  const startAt = async (at: number): Promise<RuntimeProcess> => {
+    const sockets = [{ name: "gateway", address: `${hostInUrl}:${at}` }];
+    // The file contains secrets, so only this user may read it.
+    writeFile(configFile, writeConfig({ ...config, sockets }), 0o600);
+    return start({ configFile, storageDirectory, keeper, log }, `${host}:${at}`);
+  };
+
+  const runtime = await startAt(port);
+  const boundPort = runtime.port("gateway");
+  const url = `http://${reachable(host)}:${boundPort}`;
   try {
     await untilAnswering(url, runtime);
   } catch (error) {
     await runtime.stop();
     throw error;
   }
+  const supervisor = new Supervisor(runtime, restarts ? async () => startAt(boundPort) : null, log);
   return {
     url,
-    pid: runtime.pid,
+    get pid() {
+      return supervisor.runtime.pid;
+    },
     dataDir: options.dataDir ?? data.path,
     regions: data.regions,
-    ended: runtime.ended,
-    lastOutput: () => runtime.lastOutput,
-    children: [runtime.child, keeper.child],
-    stop,
+    ended: supervisor.ended,
+    lastOutput: () => supervisor.runtime.lastOutput,
+    get children() {
+      return [supervisor.runtime.child, keeper.child];
+    },
+    stop: async () => {
+      await supervisor.stop();
+      await keeper.release();
+    },
   };
 }
 

@@ -42,6 +42,8 @@ export async function startSynod(...args: readonly unknown[]): Promise<TestSynod
     checkPrivate: true,
     entry: beside("testing-server.js"),
     imports: [beside("worker.js")],
+    // A new runtime would silently forget how far the test has moved the time.
+    restarts: false,
   });
   // A test that forgets `stop` must still end. The keeper then ends the runtime.
   for (const handle of handlesOf(server)) handle?.unref();
