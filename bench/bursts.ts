@@ -1,11 +1,13 @@
-/** `npm run bench -- bursts`: `Promise.all` of many large writes, beside etcd. */
+/** `npm run bench -- bursts`: `Promise.all` of many large writes beside etcd, of small transactions, and over a slow line. */
 import { Synod } from "../src/client/index.ts";
+import { startSingle } from "../src/launcher/single.ts";
 import { limits } from "../src/support/limits.ts";
 import { startEtcdMembers } from "../test/support/measuring/etcd.ts";
 import { median } from "../test/support/measuring/report.ts";
 import type { Resources } from "../test/support/measuring/resources.ts";
 import { pause } from "../test/support/processes/gateway.ts";
 import type { Burst, Sent } from "./bursts/sender.ts";
+import { startUplink } from "./bursts/uplink.ts";
 import { startChild } from "./child.ts";
 import { keysOf, progress, runBenchmark, timed, whole, withResources, type Report, type Run } from "./run.ts";
 import { control, startControlled } from "./servers/controlled.ts";
@@ -19,8 +21,26 @@ const loads = {
   "50x1024": { count: 50, kib: 1_024, timeout },
   "10000x16": { count: 10_000, kib: 16 },
 } as const;
+
+interface LocalLoad {
+  readonly title: string;
+  readonly burst: Burst;
+  /** The rate of the sender's uplink, in Mbit/s. Absent: unlimited. */
+  readonly mbit?: number;
+}
+
+/** These bursts go to the one process of `synod start`, and have no counterpart in etcd. */
+const localLoads = {
+  transactions: { title: "`transact`, 15,000 small ones", burst: { call: "transact", count: 15_000, kib: 0, timeout } },
+  "slow-line": {
+    title: "`put`, 200 × 16 KiB over 2 Mbit/s",
+    burst: { call: "put", count: 200, kib: 16, timeout: 45 },
+    mbit: 2,
+  },
+} as const satisfies Record<string, LocalLoad>;
+const loadNames = [...keysOf(loads), ...keysOf(localLoads)];
 const calls = ["put", "enqueue"] as const;
-const flags = { loads: `of ${keysOf(loads).join(", ")}: calls x KiB (all)`, calls: "of put, enqueue (both)" };
+const flags = { loads: `of ${loadNames.join(", ")}; numbers are calls x KiB (all)`, calls: "of put, enqueue (both)" };
 
 /** The other client's pause between its puts. */
 const otherPauseMs = 100;
@@ -63,6 +83,33 @@ async function measureSynod(resources: Resources, burst: Burst): Promise<Measure
   return { ...(await sending), copies, otherLongestMs, otherFailures };
 }
 
+async function measureLocal(resources: Resources, { burst, mbit }: LocalLoad) {
+  const { url, stop } = await startSingle({ dataDir: null, port: 0 });
+  resources.add(stop);
+  const uplink = mbit === undefined ? null : await startUplink(resources, url, mbit);
+  const send = await startSender(resources, "synod", uplink?.url ?? url, burst);
+  const other = new Synod(url);
+  resources.add(() => other.close());
+  const { signal } = await other.lock("other", { ttl: 5 });
+  const before = uplink?.bytes() ?? 0;
+  const sent = await send();
+  const copies = uplink === null ? 0 : (uplink.bytes() - before) / (burst.count * burst.kib * 1024);
+  for (const message of sent.messages) progress(message);
+  return { ...sent, copies, isLockLost: signal.aborted };
+}
+
+async function localRowOf(load: LocalLoad, rounds: number): Promise<readonly string[]> {
+  const all = [];
+  for (let round = 0; round < rounds; round += 1) all.push(await withResources(async (own) => measureLocal(own, load)));
+  return [
+    load.title,
+    median(all.map(({ ms }) => ms / 1e3)).toFixed(1),
+    whole(Math.max(...all.map(({ failures }) => failures.length))),
+    load.mbit === undefined ? "" : Math.max(...all.map(({ copies }) => copies)).toFixed(2),
+    all.some(({ isLockLost }) => isLockLost) ? "lost" : "kept",
+  ];
+}
+
 function rowOf(burst: Burst, rounds: readonly Measured[], etcdMs: readonly number[]): readonly string[] {
   const { call, count, kib } = burst;
   const fixed = (values: readonly number[]): string => (values.some(Number.isNaN) ? "" : median(values).toFixed(1));
@@ -88,7 +135,11 @@ async function measure({ isQuick, rounds, choices }: Run<keyof typeof flags>): P
   const head = ["Burst", "Synod, s", "etcd, s", "Times as long", "Useful MiB/s", "Failed: `not-applied`; `unknown`"];
   const rows: (readonly string[])[] = [[...head, "Copies", "Another client's longest put, s"]];
   const wanted = choices("calls", calls) ?? calls;
-  for (const name of choices("loads", keysOf(loads)) ?? keysOf(loads).slice(0, isQuick ? 2 : undefined)) {
+  const names = choices("loads", loadNames) ?? [
+    ...keysOf(loads).slice(0, isQuick ? 2 : undefined),
+    ...keysOf(localLoads),
+  ];
+  for (const name of keysOf(loads).filter((one) => names.includes(one))) {
     const load = loads[name];
     const isForJobs = "timeout" in load && load.kib * 1024 <= limits.jobs.jobDataBytes;
     const measured = new Map(
@@ -105,13 +156,17 @@ async function measure({ isQuick, rounds, choices }: Run<keyof typeof flags>): P
     }
     for (const [call, all] of measured) rows.push(rowOf({ ...load, call }, all, etcdMs));
   }
-  return { tables: { bursts: rows }, programs };
+  const local: (readonly string[])[] = [["Burst", "Time, s", "Failed", "Copies on the line", "Another client's lock"]];
+  for (const name of keysOf(localLoads).filter((one) => names.includes(one)))
+    local.push(await localRowOf(localLoads[name], rounds));
+  return { tables: { bursts: rows, "local-bursts": local }, programs };
 }
 
 await runBenchmark({
   name: "bursts",
   method: `One program begins all calls at once, with a timeout of ${timeout} s. Each burst gets three new processes. etcd gets puts from etcd3.
 Copies: the bytes that replicas receive from gateways, for each byte of the values. Another client puts 5 bytes every ${otherPauseMs} ms.
+The second table uses one process, and another client holds a lock with a ttl of 5 s. Calls over the slow line have 45 s.
 Times and rates are medians of the rounds. The other columns show the worst round.`,
   rounds: 1,
   flags,

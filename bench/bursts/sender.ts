@@ -6,8 +6,9 @@ import { Synod, SynodError } from "../../src/client/index.ts";
 import { timed, times } from "../run.ts";
 
 export interface Burst {
-  readonly call: "put" | "enqueue";
+  readonly call: "put" | "enqueue" | "transact";
   readonly count: number;
+  /** Ignored for transactions, each of which reads a key and writes one byte. */
   readonly kib: number;
   /** In seconds. Absent: the library's default. */
   readonly timeout?: number;
@@ -29,6 +30,13 @@ function open(): (key: string, value: string) => Promise<unknown> {
     return async (key, value) => etcd.put(key).value(value).exec();
   }
   const synod = new Synod(url, { timeout });
+  if (call === "transact") {
+    return async (key) =>
+      synod.transact(async (transaction) => {
+        await transaction.get(key);
+        transaction.put(key, "1");
+      });
+  }
   return async (key, value) => (call === "put" ? synod.put(key, value) : synod.enqueue("burst", value));
 }
 
