@@ -11,7 +11,7 @@ runMenu("bench", {
   latency: entry("bench/latency.ts", "writes and reads in five distant regions, beside etcd"),
   outage: entry("bench/outage.ts", "how long callers wait when a region or a replica hangs, beside etcd"),
   cold: entry("bench/cold.ts", "requests with an API token at new gateways and sleeping objects, in virtual time"),
-  bursts: entry("bench/bursts.ts", "many large writes at once, beside etcd"),
+  bursts: entry("bench/bursts.ts", "many writes at once: beside etcd, and over a slow line"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   start: entry("bench/start.ts", "a cold start"),
   growth: entry("bench/growth.ts", "how latency and size grow with keys, values, watchers and the log"),

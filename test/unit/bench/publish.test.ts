@@ -17,7 +17,7 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
   ),
 );
 const names =
-  "cold outage other-outages latency library http lookups resident bridge enqueue jobs bursts start growth limits backup fleet";
+  "cold outage other-outages latency library http lookups resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
 const tables = Object.fromEntries(names.split(" ").map((name) => [name, [["Name"], [`$& ${name}`]]]));
 const report: Report = { tables, ratios, pauses, programs: ["etcd 1"] };
 
