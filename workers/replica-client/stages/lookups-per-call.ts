@@ -1,5 +1,5 @@
 /** Decides how many different lookups of services a replica gets in one call (SPEC R17). */
-import type { ClientReply } from "../../../src/replica/messages.ts";
+import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { boundsLookups, isBatchWithLookup } from "../../../src/wire/client-codec.ts";
 import type { Decoded } from "../../../src/wire/envelope.ts";
@@ -17,6 +17,11 @@ const alwaysFitting = Math.floor(limits.log.messageBytes / limits.services.looku
 
 export const lookupsPerCall = (context: RequestContext, region: string): number =>
   announcementsOf(context).get(context, region) === true ? limits.gateway.coalescedLookups : alwaysFitting;
+
+/** True if a replica of 0.6.0 must refuse the call. After a rollback, the remembered announcement is out of date. */
+export const needsLookupBound = (requests: readonly { readonly request: ClientRequest }[]): boolean =>
+  requests.length > alwaysFitting &&
+  requests.every(({ request }) => request.type === "read" && request.query.type === "instances");
 
 /** @param reply null if the call failed. The replica may then have restarted with an older version. */
 export function recordLookupBound(context: RequestContext, region: string, reply: Decoded<ClientReply> | null): void {
