@@ -77,8 +77,12 @@ export function pathOf(input: unknown): unknown {
 function optionsOf(request: Request): RequestInit {
   const headers = new Headers(request.headers);
   for (const name of connectionHeaders) headers.delete(name);
-  // Only a Worker's `fetch` can open a WebSocket.
-  if (!isInWorker()) headers.delete("upgrade");
+  if (!isInWorker()) {
+    // Only a Worker's `fetch` can open a WebSocket.
+    headers.delete("upgrade");
+    // Node 24 decompresses zstd, and Node 20 does not. Without this header, each asks for what it decompresses.
+    if (/zstd|\*/i.test(headers.get("accept-encoding") ?? "")) headers.delete("accept-encoding");
+  }
   const { method, body, signal } = request;
   const options: RequestInit = { method, headers, body, signal };
   // A `Request` says `follow` although nobody has asked for that.

@@ -125,7 +125,7 @@ const signalsOfBody = new WeakMap<object, readonly unknown[]>();
  * when it passes such a response on.
  */
 function forwardable(response: Response): Response {
-  const isCompressed = /^(gzip|x-gzip|deflate|br)$/i.test(response.headers.get("content-encoding") ?? "");
+  const isCompressed = /^(gzip|x-gzip|deflate|br|zstd)$/i.test(response.headers.get("content-encoding") ?? "");
   // A response without a URL does not come from the platform's `fetch`.
   if (!isCompressed || isInWorker() || response.body === null || response.url === "") return response;
   const copy = new Response(response.body, response);

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { gzipSync } from "node:zlib";
+import { gzipSync, zstdCompressSync } from "node:zlib";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Synod, type ServiceFetchOptions } from "../../../src/client/index.ts";
 import { ScriptedServer } from "./scripted-server.ts";
@@ -20,7 +20,10 @@ const behaviours = {
   fails: (_request, response) => response.writeHead(500).end(),
   unreachable: (_request, response) => response.writeHead(521).end(),
   redirects: (_request, response) => response.writeHead(307, { location: "/elsewhere" }).end(),
-  compresses: (_request, response) => response.setHeader("content-encoding", "gzip").end(gzipSync("ok")),
+  compresses: ({ headers }, response) =>
+    headers["accept-encoding"]?.includes("zstd")
+      ? response.setHeader("content-encoding", "zstd").end(zstdCompressSync("ok"))
+      : response.setHeader("content-encoding", "gzip").end(gzipSync("ok")),
   streams: (_request, response) => void response.write("first"),
 } satisfies Record<string, RequestListener>;
 type Behaviour = keyof typeof behaviours;
@@ -173,11 +176,15 @@ describe("[S18] a request", () => {
     expect(received).toEqual(["works POST / a"]);
   });
 
-  it("as a Request gets a response whose headers fit its decompressed body", async () => {
-    const response = await (await serviceOf(["compresses"])).call(new Request("http://127.0.0.1:1/"));
-    expect([...response.headers.keys()].filter((name) => name.startsWith("content-"))).toEqual([]);
-    expect(await response.text()).toBe("ok");
-  });
+  it.each(["gzip", "gzip, br, zstd"])(
+    "that accepts %s gets headers that fit the decompressed body",
+    async (codings) => {
+      const { call } = await serviceOf(["compresses"]);
+      const response = await call(new Request("http://127.0.0.1:1/", { headers: { "accept-encoding": codings } }));
+      expect([...response.headers.keys()].filter((name) => name.startsWith("content-"))).toEqual([]);
+      expect(await response.text()).toBe("ok");
+    },
+  );
 
   it("takes method, headers and body from a Request", async () => {
     const { synod, received } = await serviceOf(["works"]);
