@@ -30,6 +30,10 @@ const unknownOptions =
   "The library dropped an unknown option in silence, unless it looked misspelt. Each one now gets a warning that lists " +
   "the known names. The requests are the same.";
 
+const refusedUrl =
+  "`service.fetch` refused a URL, so no HTTP library could use it. It now takes the path and the query, and still calls " +
+  "only the instance's host.";
+
 const doublesOf = (type: string): readonly string[] =>
   ["queue", "schedule", "workflow"].map((method) => `${type}.${method} cannot be constructed`);
 
@@ -71,6 +75,18 @@ const differingTypes: readonly Differing[] = [
 
 export const differing: readonly Differing[] = [
   ...differingTypes,
+  {
+    versions: ["0.6.0"],
+    file: "test/unit/client/options.test.ts",
+    tests: ['service.fetch refuses ["http://127.0.0.1/a"]'],
+    wrong: refusedUrl,
+  },
+  {
+    versions: ["0.6.0"],
+    file: "test/unit/client/service-fetch.test.ts",
+    tests: ["[S18] a request > stays at the instance's host whatever its path is, and has no token"],
+    wrong: refusedUrl,
+  },
   {
     versions: ["0.4.0", "0.5.0", "0.6.0"],
     file: "test/unit/client/options.test.ts",
