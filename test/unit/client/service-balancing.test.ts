@@ -57,7 +57,7 @@ describe("[S17] an instance", () => {
   ])("keeps its other traffic if an endpoint %s everywhere", (_name, fault) => {
     it.each(["GET", "POST"])("for %s", async (method) => {
       const { web, called } = serviceOf(async (_, path) => (path === "/fast" ? 200 : fault()), { timeout: 0.1 });
-      for (const ids of ["1", "123456", "abcdef"]) {
+      for (const ids of ["1", "123456", "abc", "abcdef"]) {
         for (const id of ids) expect(await within(200, web.fetch(`/reports/${id}`, { method }))).not.toBe("pending");
         await web.fetch("/fast");
         expect(called.at(-1)).toBe(1);
