@@ -190,7 +190,8 @@ export class Service {
     this.#timeout = timeout;
     this.#send = hasFetch(carrier) ? async (url, init) => carrier.fetch(url, init) : carrier;
     // HTTP libraries call `fetch` without its object.
-    const bound: Service["fetch"] = async (...args) => Service.prototype.fetch.apply(this, args);
+    const bound = async (...args: Parameters<Service["fetch"]>): Promise<Response> =>
+      Service.prototype.fetch.apply(this, args);
     Object.defineProperty(this, "fetch", { value: bound, writable: true, configurable: true });
     const parameters = {
       near,
@@ -227,6 +228,9 @@ export class Service {
    * @throws {SynodError} `network` or `deadline` if no instance has responded. `outcome` is `not-applied` if the request
    * has certainly reached none.
    */
+  fetch(input: string | URL | Request, options?: ServiceFetchOptions): Promise<Response>;
+  /** @released A mock for 0.6.0 takes only a path, and gets its type from the last overload. */
+  fetch(path: string, options?: ServiceFetchOptions): Promise<Response>;
   async fetch(input: string | URL | Request, options?: ServiceFetchOptions): Promise<Response> {
     const call = await callOf(input, options === undefined ? {} : options, this.#timeout, this.#transport.lifetime);
     const memory = memoryOf(this.#transport);
