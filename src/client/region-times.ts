@@ -40,7 +40,8 @@ export class RegionTimes {
     try {
       // A cache may answer a retry with the response to the first attempt, so the round trip begins with that attempt.
       const sent = performance.now();
-      const { json } = await this.#transport.send(request);
+      // G40: a wait for room would count as the way to Synod, and so shift the estimate.
+      const { json } = await this.#transport.send({ ...request, isUrgent: true });
       const received = performance.now();
       const clocks = json as ClocksJson;
       if (clocks.t1 !== nonce) {

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { transportKey } from "../../../src/client/jobs/jobs-client.ts";
 import { RegionTimes } from "../../../src/client/region-times.ts";
-import { scripted, slow, useVirtualTime, within } from "./scripted-server.ts";
+import { scripted, silent, slow, useVirtualTime, within } from "./scripted-server.ts";
 
 useVirtualTime();
 
@@ -18,4 +18,11 @@ it("a duration of the gateway counts one tick less, because two readings a tick 
     { region: "near", answer: { t1: sent + 20, t4: sent + 60, tickMs: 10 } },
     { region: "far", answer: { t1: sent, t4: sent + 100, tickMs: 10 } },
   ]);
+});
+
+it("[G40] an exchange does not wait behind a burst of other requests for the time", async () => {
+  const server = scripted(silent);
+  await within(0, Promise.allSettled(Array.from({ length: 300 }, async () => server.client.now())));
+  await within(0, new RegionTimes(server.client[transportKey]).exchange());
+  expect(server.requests.at(-1)?.line).toContain("/time/regions");
 });
