@@ -1,6 +1,6 @@
 /** The room of a body in the real routes, in virtual time. */
 import { expect, it, onTestFinished } from "vitest";
-import { Room, withRoom } from "../../../../workers/http/bodies/large-bodies.ts";
+import { Room, roomOf, withRoom } from "../../../../workers/http/bodies/large-bodies.ts";
 import { trafficOf } from "../../../support/gateway/http.ts";
 import { lower } from "../../../support/lower-limits.ts";
 import { Gateway, initialized, type Deployment } from "../features/regions/deployment.ts";
@@ -43,6 +43,24 @@ it("[G41] a report whose claim waits delays no other report", async () => {
   ]);
   expect([waiting.status, other.status]).toEqual([200, 200]);
   expect(deployment.now - began).toBeGreaterThanOrEqual(4_000);
+});
+
+it("[G41] a body keeps its room after a read, because it is not yet written", async () => {
+  onTestFinished(lower({ laneWindowBytes: value.length }));
+  const { deployment, gateway } = await initialized();
+  const { context } = gateway;
+  await gateway.must("PUT /kv/k", "v");
+  const request = new Request("http://synod.test/ns/n/txn", { method: "POST", body: value });
+  const own = new Gateway(deployment, { ...context, client: { request, isAudited: false, address: () => null } });
+  const other = new Room(context);
+  const handle = async (): Promise<void> => {
+    await roomOf(request)?.turn(value.length);
+    await own.fetch(new Request("http://synod.test/ns/n/kv/k"));
+    void other.turn(value.length);
+    await own.fetch(new Request("http://synod.test/ns/n/kv/k", { method: "PUT", body: "v" }));
+  };
+  await withRoom(request, () => context, handle);
+  expect(other.waitedMs).toBeGreaterThan(0);
 });
 
 it("[G41] a proposal has only the time that the wait of its body has left", async () => {
