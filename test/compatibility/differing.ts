@@ -33,6 +33,9 @@ const unknownOptions =
 const refusedUrl =
   "`service.fetch` refused a URL, so no HTTP library could use it. It now takes the path and the query, and still calls " +
   "only the instance's host.";
+const pipelineWindow =
+  "A pipeline had 4 MiB unanswered, twice what a gateway starts at once, so a few pipelines overloaded it. The tests count " +
+  "what is sent before an answer. The same calls are still sent, in the same order.";
 
 const doublesOf = (type: string): readonly string[] =>
   ["queue", "schedule", "workflow"].map((method) => `${type}.${method} cannot be constructed`);
@@ -86,6 +89,21 @@ export const differing: readonly Differing[] = [
     file: "test/unit/client/service-fetch.test.ts",
     tests: ["[S18] a request > stays at the instance's host whatever its path is, and has no token"],
     wrong: refusedUrl,
+  },
+  {
+    versions: ["0.3.0", "0.4.0", "0.5.0", "0.6.0"],
+    file: "test/unit/client/pipeline.test.ts",
+    tests: ["a pipeline > fills frames up to the gateway's limit, and rejects a request that fits no frame"],
+    wrong: pipelineWindow,
+  },
+  {
+    versions: ["0.6.0"],
+    file: "test/unit/client/pipeline.test.ts",
+    tests: [
+      "a pipeline > [G40] keeps calls back while 4 MiB are unanswered",
+      "a pipeline > [G40] frees the room of calls that have timed out",
+    ],
+    wrong: pipelineWindow,
   },
   {
     versions: ["0.4.0", "0.5.0", "0.6.0"],
