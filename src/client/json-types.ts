@@ -1291,7 +1291,7 @@ export interface LookupJson {
   readonly revision: number;
   /** True if further instances match, but did not fit into the response. */
   readonly more: boolean;
-  /** To get the next page, send this value as `cursor`. It is null on the last page. */
+  /** Present only with `order=name`. To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor?: string | null;
   /** Present if a lookup with `consistency=local` has returned data that may be more than 30 s out of date. */
   readonly stale?: true;

@@ -14,7 +14,7 @@ import { instanceName, nodeName } from "../../../../src/services/keys.ts";
 import type { InstanceView, Lookup, ServiceName } from "../../../../src/services/model.ts";
 import type { Consistency } from "../../../../src/replica/messages.ts";
 import { isLocationHint, locationHints, type LocationHint } from "../../../config.ts";
-import { about, cursorField, fields, named } from "../../../http/bodies/schemas.ts";
+import { about, fields, named } from "../../../http/bodies/schemas.ts";
 import { answerWith, type JsonResponse } from "../../../http/responses/responses.ts";
 import { isKnown, knownTags } from "../../../http/conditions.ts";
 import { cursorParameter, encodeCursor, foreignCursor } from "../../../http/routing/cursors.ts";
@@ -117,7 +117,10 @@ const lookupSchema = named(
   fields({
     ...lookupFields,
     more: about("True if further instances match, but did not fit into the response", v.boolean()),
-    cursor: v.optional(cursorField),
+    cursor: about(
+      "Present only with `order=name`. To get the next page, send this value as `cursor`. It is null on the last page",
+      v.optional(v.nullable(v.string())),
+    ),
     stale: about(
       "Present if a lookup with `consistency=local` has returned data that may be more than 30 s out of date",
       v.optional(v.literal(true)),
