@@ -349,6 +349,12 @@ describe("a web page", () => {
     }
   });
 
+  it("that is not listed gets Consul's response to a preflight, to which a proxy can add CORS headers", async () => {
+    const asked = { origin: "http://127.0.0.1:5173", "access-control-request-method": "PUT" };
+    const response = await sent("/v1/kv/a", asked, { method: "OPTIONS", body: null });
+    expect([response.status, response.headers.get("access-control-allow-origin")]).toEqual([200, null]);
+  });
+
   it("gets a preflight answer without a token", async () => {
     const asked = {
       "access-control-request-method": "PUT",

@@ -121,7 +121,9 @@ export async function answerPage(
   if (shared === null) {
     if (!needsSharing(origin, request)) return answer();
     logUnlisted(origin);
-    return isPreflight ? answerProblem(new ForeignPage(unlistedAdvice), method) : answer();
+    const unshared = await answer();
+    // Consul's routes accept OPTIONS, and a proxy may add its own CORS headers to their response.
+    return isPreflight && !unshared.ok ? answerProblem(new ForeignPage(unlistedAdvice), method) : unshared;
   }
   if (isPreflight) return preflight(headers, shared);
   const response = await answer();
