@@ -51,7 +51,7 @@ const untilNextRoundMs = 75_000;
 
 /**
  * A round takes two requests, and rounds are more than a minute apart. So 60 clocks fit into the limit of 120 requests
- * a minute from one address. Rounds at this interval make checks between them needless.
+ * a minute from one address without a token. Rounds at this interval make checks between them needless.
  */
 const settings: Partial<TimeSettings> = {
   pollMin: 6,
