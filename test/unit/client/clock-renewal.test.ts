@@ -104,3 +104,14 @@ it.each([
   await vi.advanceTimersByTimeAsync(450);
   expect(clock.now().status).toBe(status);
 });
+
+it("[G38] without timers, a reading replaces an abandoned round at once", () => {
+  const ask = vi.fn<() => Promise<never>>(async () => new Promise(() => undefined));
+  const platform = { ...usualPlatform(), after: () => () => undefined };
+  const settings = { firstBurst: 1, burst: 1, spacingMs: 0 };
+  const clock = new SynodClock({ sources: [{ name: "silent", ask }], platform, settings });
+  clock.start();
+  vi.advanceTimersByTime(60_000);
+  clock.now();
+  expect(ask).toHaveBeenCalledTimes(2);
+});

@@ -44,6 +44,11 @@ describe("/time/keys", () => {
     await expect(key).rejects.toMatchObject({ code });
   });
 
+  it("generates no key in place of a configured one", async () => {
+    const key = timeKeyOf({ SYNOD_TIME_KEY: "AAAA", SYNOD_TIME_KEY_GENERATE: "true" });
+    await expect(key).rejects.toMatchObject({ code: "misconfigured" });
+  });
+
   it("takes the key that openssl makes, with the id of RFC 8037's example", async () => {
     const seed = "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60";
     const der = `302e020100300506032b657004220420${seed}`;
