@@ -5,6 +5,10 @@ import { anyRegion, type Fault } from "./fault.ts";
 
 const scopes: readonly CutScope[] = ["all", "objects"];
 
+/** Picks a kind of cut and its scope with one random number. */
+const pickWithScope = <Kind>({ world }: Cluster, kinds: readonly Kind[]): readonly [Kind, CutScope] =>
+  world.pick(kinds.flatMap((kind) => scopes.map((scope) => [kind, scope] as const)));
+
 /** A deaf region receives nothing, and a mute one sends nothing. */
 export const isolations = ["deaf", "mute", "both"] as const;
 export type Isolation = (typeof isolations)[number];
@@ -20,12 +24,12 @@ export const cutLink: Fault = {
   name: "cut-link",
   weight: 3,
   inject(cluster) {
-    const { world, network } = cluster;
+    const { network } = cluster;
     const from = anyRegion(cluster);
     const to = anyRegion(cluster);
-    const scope = world.pick(scopes);
+    const [directions, scope] = pickWithScope(cluster, ["both", "one"] as const);
     network.cut(from, to, scope);
-    if (world.chance(0.5)) network.cut(to, from, scope);
+    if (directions === "both") network.cut(to, from, scope);
   },
 };
 
@@ -34,8 +38,7 @@ export const isolate: Fault = {
   name: "isolate",
   weight: 1,
   inject(cluster) {
-    const { world } = cluster;
-    cutOff(cluster, anyRegion(cluster), world.pick(isolations), world.pick(scopes));
+    cutOff(cluster, anyRegion(cluster), ...pickWithScope(cluster, isolations));
   },
 };
 
