@@ -13,6 +13,10 @@ export const watchLimits = {
    * in ms.
    */
   watchConfirmMs: 10_000,
+  /** After two changes within this time, in ms, a replica with watches expects a further one. */
+  frequentChangeMs: 2_000,
+  /** If that change is this late, in ms, the replica checks whether it is cut off. */
+  lateChangeMs: 200,
   /** The events in one answer, and the bytes of their keys and values. */
   watchEvents: 1000,
   watchBytes: 1 * MiB,

@@ -1,12 +1,15 @@
 /** Links between regions are cut, while gateways still reach every region. wnam leads at first. Time is virtual. */
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { encodeClientRequest } from "../../../src/wire/client-codec.ts";
+import type { RequestContext } from "../../../workers/context.ts";
 import { anyRead } from "../../../workers/replica-client/renewing.ts";
+import { changesIn } from "../../../workers/replica-client/watching/read-until.ts";
+import { fromNow, readEvents } from "../../../workers/replica-client/watching/watching.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { lower } from "../../support/lower-limits.ts";
 import { cutOff, isolations } from "../faults/links.ts";
 import { useVirtualGlobals } from "../library/globals.ts";
-import { Deployment, three } from "./deployment.ts";
+import { Deployment, key, three } from "./deployment.ts";
 import { startProgram } from "./library.ts";
 
 beforeEach(digestAtOnce);
@@ -58,6 +61,76 @@ describe.each(["wnam", "weur"])("[L42] beside the replica in %s", (region) => {
     await world.run(4_000);
     expect(eventAt - writtenAt, "[L42] the watch's delay in ms").toBeLessThanOrEqual(2_000);
   });
+});
+
+/** Watches again and again. @returns the times at which events have arrived so far. */
+function keepWatching({ world, cluster, driver }: Deployment, region: string): readonly number[] {
+  const times: number[] = [];
+  const filter = changesIn([{ key, end: null }]);
+  const follow = async (context: RequestContext): Promise<void> => {
+    let from = await fromNow(context, filter);
+    while (driver.running) {
+      const { events, next } = await readEvents(context, filter, from);
+      if (events.length > 0) times.push(world.now);
+      from = next;
+    }
+  };
+  cluster.gateway(region).serve(follow, () => undefined);
+  return times;
+}
+
+describe("[L42] a replica that only holds a watch", () => {
+  it.each([
+    ["weur", 100],
+    ["weur", 1_500],
+    ["wnam", 500],
+  ])("loses it after a cut of %s, with a write elsewhere every %d ms", async (region, pauseMs) => {
+    const deployment = await inUse(["enam"], pauseMs);
+    const { world, cluster } = deployment;
+    const times = keepWatching(deployment, region);
+    await world.run(2_000);
+    cutOff(cluster, region, "both", "objects");
+    await world.run(5_000);
+    expect(times).not.toEqual([]);
+    const gapsMs = times.map((at, index) => (times[index + 1] ?? world.now) - at);
+    const usualGapMs = pauseMs + deployment.medianMs("enam");
+    expect(Math.max(...gapsMs) - usualGapMs, "[L42] the watch's delay in ms").toBeLessThanOrEqual(2_000);
+  });
+
+  it.each([
+    [1, 0],
+    [5, 1],
+  ])("after %d changes, calls the acceptors %d times", async (changes, rounds) => {
+    const deployment = await Deployment.ledBy("wnam", "distant");
+    const { world, driver } = deployment;
+    keepWatching(deployment, "weur");
+    await world.run(500);
+    const callsBefore = deployment.acceptorCalls;
+    driver.begin(async () => {
+      for (let at = 0; at < changes; at += 1) await deployment.put("wnam");
+    });
+    await world.run(7_000);
+    expect(deployment.acceptorCalls - callsBefore).toBe((changes + rounds) * three.length);
+  });
+});
+
+it.each([1_500, 3_000])("[L42] a waiting claim outlasts acceptors that need %d ms to start", async (startMs) => {
+  const deployment = await Deployment.ledBy("wnam", "distant");
+  const { world, cluster, driver } = deployment;
+  let answer: unknown;
+  driver.begin(async () => void (answer = await deployment.send("wnam", "POST /queues/q/claims", { wait: 10 })));
+  await world.run(1_000);
+  for (const { hang } of cluster.acceptors.values()) {
+    hang.begin();
+    world.after(startMs, () => hang.end());
+  }
+  driver.begin(async () => deployment.put("wnam"));
+  await world.run(8_000);
+  expect(answer).toBeUndefined();
+  expect(await hintsOf(deployment, "wnam")).not.toHaveProperty("cutOff");
+  await world.run(2_000);
+  expect(answer).toMatchObject({ jobs: [] });
+  expect(deployment.failures).toBe(0);
 });
 
 it("[L42] a follower that only learns slots notices the end of a cut", async () => {

@@ -26,7 +26,7 @@ const layouts: Readonly<Record<string, readonly [readonly string[], RoundTrips]>
   farthest: [["wnam", "apac-se", "sam"], matrix],
 };
 
-const key = userKey(utf8("k"));
+export const key = userKey(utf8("k"));
 const put = { type: "put", key, value: utf8("v"), condition: { type: "always" } } as const;
 const get = { type: "read", consistency: { type: "linearizable" }, query: { type: "get", key } } as const;
 

@@ -119,6 +119,17 @@ export const grayFailures: readonly Twin[] = [
     expected: /\[L42\] the watch's delay/,
   },
   {
+    name: "misses-the-end-of-frequent-changes",
+    area,
+    rule: "L42",
+    wrong: "A replica that only holds watches keeps them while it is cut off.",
+    file: "src/replica/replica.ts",
+    find: "this.#nextChange.observe(step, this.#store.revision);",
+    replace: "",
+    check: cuts,
+    expected: /\[L42\] the watch's delay/,
+  },
+  {
     name: "stays-cut-off",
     area,
     rule: "L42",
