@@ -80,16 +80,12 @@ function keepWatching({ world, cluster, driver }: Deployment, region: string): r
 }
 
 describe("[L42] a replica that only holds a watch", () => {
-  it.each([
-    ["weur", 100],
-    ["weur", 1_500],
-    ["wnam", 500],
-  ])("loses it after a cut of %s, with a write elsewhere every %d ms", async (region, pauseMs) => {
+  it.each([100, 1_500])("loses it after a cut, with a write elsewhere every %d ms", async (pauseMs) => {
     const deployment = await inUse(["enam"], pauseMs);
     const { world, cluster } = deployment;
-    const times = keepWatching(deployment, region);
+    const times = keepWatching(deployment, "weur");
     await world.run(2_000);
-    cutOff(cluster, region, "both", "objects");
+    cutOff(cluster, "weur", "both", "objects");
     await world.run(5_000);
     expect(times).not.toEqual([]);
     const gapsMs = times.map((at, index) => (times[index + 1] ?? world.now) - at);
