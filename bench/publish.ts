@@ -48,16 +48,16 @@ Needs the npm registry, and: apt-get install etcd-server etcd-client wrk redis-s
 A part whose result is in ${directory}, from the same code and machine, does not run again.
 
   --only A,B   run these parts, even if they have a result: ${parts.join(", ")}
-  --alone A    run one part, and write only its tables, each with a note on this run. Charts and summaries stay
-  --quick      a short, inexact run. The pages then say so`;
+  --alone A    run one part, and write only its tables, each with a note on this run. The chart of rates stays
+  --quick      a short run that only shows whether the parts work. It changes no page and no saved result`;
 
 const git = (...args: readonly string[]): string =>
   execFileSync("git", [...args, "--", ...measuredPaths], { encoding: "utf8" }).trimEnd();
 
-function conditionsNow(isQuick: boolean): Conditions {
+function conditionsNow(): Conditions {
   const changed = git("status", "--porcelain");
   if (changed !== "") throw new CommandError(`the figures name a commit, so commit these changes first:\n${changed}`);
-  return { commit: git("log", "-1", "--format=%H").slice(0, 8), machine: machine(), isQuick };
+  return { commit: git("log", "-1", "--format=%H").slice(0, 8), machine: machine() };
 }
 
 /** Whether other programs use more than a fifth of the processor. */
@@ -74,19 +74,25 @@ function savedPart(name: string, conditions: Conditions): Part | null {
   return isDeepStrictEqual(saved?.conditions, conditions) ? saved : null;
 }
 
+const succeeds = (...args: readonly string[]): boolean =>
+  spawnSync(process.execPath, ["bench/main.ts", ...args], { stdio: "inherit" }).status === 0;
+
+function tryParts(names: readonly string[]): void {
+  const failed = names.filter((name) => !succeeds(name, "--quick"));
+  if (failed.length > 0) throw new CommandError(`these parts have failed: ${failed.join(", ")}`);
+}
+
 /** Saves nothing if the benchmark fails. */
 async function runPart(name: string, conditions: Conditions): Promise<void> {
   const [file, reportFile] = [`${directory}/${name}.json`, `${directory}/running.json`];
   const wasBusy = await isBusy();
   if (wasBusy) progress(`${name} runs on a busy machine, and the pages will say so`);
-  const flags = conditions.isQuick ? ["--quick"] : (fullFlags[name] ?? []);
+  const flags = fullFlags[name] ?? [];
   rmSync(file, { force: true });
   const began = performance.now();
-  const args = ["bench/main.ts", name, ...flags, "--json", reportFile];
-  if (spawnSync(process.execPath, args, { stdio: "inherit" }).status !== 0) return print(`${name} has FAILED.\n`);
+  if (!succeeds(name, ...flags, "--json", reportFile)) return print(`${name} has FAILED.\n`);
   print(`${name} took ${whole((performance.now() - began) / 1_000)} s.\n`);
-  if (!isDeepStrictEqual(conditionsNow(conditions.isQuick), conditions))
-    throw new CommandError(`the code has changed while ${name} ran`);
+  if (!isDeepStrictEqual(conditionsNow(), conditions)) throw new CommandError(`the code has changed while ${name} ran`);
   const report = JSON.parse(readFileSync(reportFile, "utf8")) as Report;
   writeFileSync(file, JSON.stringify({ conditions, wasBusy, report } satisfies Part));
 }
@@ -95,10 +101,11 @@ async function publish(): Promise<void> {
   const given = readFlags(["only", "alone"], process.argv.slice(2), 0, ["quick"]);
   if (given.help) return print(help);
   const only = readList("--only", given.values.only)?.flatMap((name) => readChoice("--only", name, parts) ?? []);
-  const conditions = conditionsNow(given.switches.has("quick"));
+  const alone = readChoice("--alone", given.values.alone, parts);
+  if (given.switches.has("quick")) return tryParts(alone === undefined ? (only ?? parts) : [alone]);
+  const conditions = conditionsNow();
   const missing = (): readonly string[] => parts.filter((name) => savedPart(name, conditions) === null);
   mkdirSync(directory, { recursive: true });
-  const alone = readChoice("--alone", given.values.alone, parts);
   if (alone !== undefined) return publishAlone(alone, conditions);
   for (const name of only ?? missing()) await runPart(name, conditions);
   if (missing().length > 0)

@@ -123,8 +123,7 @@ async function driveWorkerOfReadme(project: string): Promise<void> {
   writeFileSync(join(project, "src/index.ts"), worker);
   run(project, env, "npm", "run", "typecheck");
   await whileServing(project, env, async (url) => {
-    const { id } = await post<{ readonly id: string }>(`${url}/signup/ada`);
-    assert.ok(id);
+    for (const guest of ["ada", "bob"]) assert.deepEqual(await post(`${url}/seats/7/${guest}`), { takenBy: "ada" });
   });
 }
 

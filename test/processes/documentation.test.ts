@@ -42,15 +42,12 @@ afterAll(async () => {
 });
 
 describe.each(["README.md"])("the commands of %s", (page) => {
-  const name = page.toLowerCase().replaceAll(/[^a-z]+/g, "-");
-
   it("give the documented answers", () => {
+    const url = synod?.url ?? "";
     const commands = commandsOf(page).flat();
-    const lines = commands.map(
-      ({ line }) => `${line.replace(/http:\/\/127\.0\.0\.1:8787/, namespace(name))}\nprintf '\\036'`,
-    );
+    const lines = commands.map(({ line }) => `${line.replace(/http:\/\/127\.0\.0\.1:8787/, url)}\nprintf '\\036'`);
     const script = ['curl() { command curl -sS -i "$@"; }', ...lines].join("\n");
-    const shell = { cwd: directory, env: environment(namespace(name)), encoding: "utf8", stdio: "pipe" } as const;
+    const shell = { cwd: directory, env: environment(url), encoding: "utf8", stdio: "pipe" } as const;
     const answers = execFileSync("bash", ["-c", script], shell).split("\x1e");
     expect(commands.filter(({ stated }) => stated.length > 0).length).toBeGreaterThan(3);
     for (const [index, { line, stated }] of commands.entries()) {

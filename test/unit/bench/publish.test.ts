@@ -2,10 +2,11 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { Comparison } from "../../../bench/comparison.ts";
 import { outageChart, throughputChart } from "../../../bench/publish/charts.ts";
+import { headlineOf } from "../../../bench/publish/headline.ts";
 import { filesOf, filesOfPart } from "../../../bench/publish/pages.ts";
 import type { Report } from "../../../bench/run.ts";
 
-const conditions = { commit: "abc", machine: "2 cores", isQuick: false };
+const conditions = { commit: "abc", machine: "2 cores" };
 const [short, long] = [
   { medianMs: 500, worstMs: 1_000 },
   { medianMs: 1_500, worstMs: 2_000 },
@@ -18,7 +19,18 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
 );
 const names =
   "cold outage other-outages latency library http lookups resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
-const tables = Object.fromEntries(names.split(" ").map((name) => [name, [["Name"], [`$& ${name}`]]]));
+const rowsOf = (...rows: readonly string[]): readonly (readonly string[])[] =>
+  ["Name", ...rows].map((row) => row.split(";"));
+const tables = {
+  ...Object.fromEntries(names.split(" ").map((name) => [name, rowsOf(`$& ${name}`)])),
+  outage: rowsOf(
+    "decision;1;2 (3);4 (5);500 (900);1,500 (2,000)",
+    "lookup;1;2 (3);;120 (130);",
+    "time;1;2 (3);;10 (20);",
+  ),
+  http: rowsOf("puts;63;1;2", "decisions;1;80;280", ";63;510;1,100"),
+  lookups: rowsOf("lookups of 3 instances;1;3;4", "lookups of 3 instances;63;5;6", "the time;63;7;"),
+};
 const report: Report = { tables, ratios, pauses, programs: ["etcd 1"] };
 
 const readPage = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
@@ -39,34 +51,37 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
   const files = publish();
   const around = (text = ""): string => text.replaceAll(/^<!-- measured:[^]*?^<!-- end -->/gm, "");
   for (const [path, text] of files) if (path.endsWith(".md")) expect(around(text)).toBe(around(readPage(path)));
-  expect(files.get("docs/operating/performance.md")).toContain(
-    "outage -->\n\n| Name |\n|---|\n| $& outage |\n\n<!-- end",
-  );
+  expect(files.get("docs/operating/performance.md")).toContain("cold -->\n\n| Name |\n|---|\n| $& cold |\n\n<!-- end");
   expect(files.get("docs/operating/performance.md")).toContain("commit abc");
-  expect(files.get("README.md")?.replaceAll(/\s+/g, " ")).toContain("longest put takes 0.50 s, and 1.5 s in etcd");
+  expect(files.get("README.md")).toContain(
+    "| A proposal | 0.50 s (etcd: 1.5 s) | 510 (etcd: 1,100) | 80 (etcd: 280) |",
+  );
   expect(publish({}, false, (path) => files.get(path) ?? "")).toEqual(files);
 });
 
 test("a part that runs alone replaces only its table, and names its run", () => {
   const page = "docs/operating/performance.md";
-  const part = { conditions, wasBusy: true, report: { tables: { lookups: [["Name"], ["new"]] } } };
+  const part = { conditions, wasBusy: true, report: { tables: { lookups: [...tables.lookups, ["new"]] } } };
   const text = filesOfPart("lookups", part, readPage).get(page) ?? "";
   const own = /<!-- measured: lookups[^]*?<!-- end -->/;
   expect(text.replace(own, "")).toBe(readPage(page).replace(own, ""));
   expect(own.exec(text)?.[0]).toMatch(/\| new \|[^]*--alone lookups` measured commit abc[^]*rough/);
 });
 
+test("the README repeats the figures of the page on performance", () => {
+  expect(readPage("README.md")).toContain(headlineOf(readPage("docs/operating/performance.md")));
+});
+
 test("the pages and the charts say if the machine was busy", () => {
   const warned = (wasBusy: boolean): number =>
     [...publish({}, wasBusy).values()].filter((text) => text.includes("shared the machine")).length;
-  expect([warned(false), warned(true)]).toEqual([0, 5]);
+  expect([warned(false), warned(true)]).toEqual([0, 4]);
 });
 
 test.each<[Partial<Report>, string]>([
   [{ tables: {} }, "has not measured the block"],
   [{ tables: { ...tables, other: [] } }, "no page has a block for other"],
-  [{ ratios: [] }, "has not measured library"],
-  [{ pauses: [] }, "has not measured decision"],
+  [{ tables: { ...tables, http: rowsOf() } }, "has no row for decisions"],
 ])("nothing is written if results and pages do not match (%#)", (changes, message) => {
   expect(() => publish(changes)).toThrow(message);
 });
