@@ -21,6 +21,11 @@ import {
 } from "../../replica-client/system.ts";
 import { knownSet } from "../decisions/acceptors.ts";
 
+/** An entry of the list. A deleted namespace keeps its entry, so that a recovery does not bring it back. */
+export interface NamespaceRecord {
+  readonly deleted?: true;
+}
+
 const namespacesPrefix = systemKey("namespace", "");
 
 export const namespaceInKey = (key: ByteString): string => key.slice(namespacesPrefix.length);

@@ -40,7 +40,7 @@ export type AuditEvent =
       /** `unknown` if no majority of regions answered, so the change may or may not have been applied. */
       readonly outcome: "applied" | "unknown";
     }
-  /** A request for a backup, a restore or a change of regions. */
+  /** A request for a backup, a restore, a change of regions or the deletion of a namespace. */
   | { readonly audit: "operator" }
   | { readonly audit: "root"; readonly requests: number }
   /** The request has reached its limit of log output. The platform may drop its further lines. */

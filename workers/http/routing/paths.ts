@@ -51,8 +51,14 @@ export function namespaceOf(url: string): string {
   const { namespace, path } = partsOf(url);
   if (namespace === null) return defaultNamespace;
   if (isNamespace(namespace) || (namespace === systemNamespace && isSystemPath(path))) return namespace;
-  throw new Problem("invalid-namespace", `a namespace has 1 to 63 characters: a-z, 0-9 and inner hyphens`);
+  throw invalidNamespace();
 }
+
+export const invalidNamespace = (): Problem =>
+  new Problem("invalid-namespace", "a namespace has 1 to 63 characters: a-z, 0-9 and inner hyphens");
+
+/** True for the routes that concern no namespace. */
+export const isGlobal = (path: string): boolean => /^\/(tokens|namespaces|time)(\/|$)/.test(path);
 
 /** Matches visible ASCII without `%` and `+`, which needs no decoding. */
 const plain = /^[\u0021-\u0024\u0026-\u002a\u002c-\u007e]*$/;
