@@ -1506,6 +1506,7 @@ export type ProblemCodeJson =
   | "revision-compacted"
   | "prefix-moved"
   | "move-conflict"
+  | "namespace-deleted"
   | "regions-refused"
   | "regions-changed"
   | "job-not-found"
