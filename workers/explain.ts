@@ -9,6 +9,7 @@ import { addConsulRoutes } from "./compat/consul/routes.ts";
 import { addEtcdRoutes, isEtcdPath } from "./compat/etcd/routes.ts";
 import type { Principal, RequestContext } from "./context.ts";
 import type { Explain, ExplainedNeed } from "./http/permissions/explanation.ts";
+import { needsRoot } from "./http/permissions/auth.ts";
 import { actingAs } from "./http/permissions/permit.ts";
 import { guardIn } from "./http/guards.ts";
 import { answerProblem } from "./http/responses/problems.ts";
@@ -80,7 +81,8 @@ function appOf(routes: readonly Served[], contexts: WeakMap<Request, RequestCont
 
 /** Skips the handler if the route's declaration alone determines all permissions. */
 function withoutNeedlessHandler(one: Served): Served {
-  const { permission } = one.route;
+  const { permission, method } = one.route;
+  if (permission === "root-token") return { ...one, handler: () => answerProblem(needsRoot(), method) };
   const isDeclared = typeof permission === "string" || permission.scope === "namespace";
   return isDeclared ? { ...one, handler: () => new Response(null) } : one;
 }

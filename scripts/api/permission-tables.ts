@@ -141,6 +141,7 @@ const conditions: Readonly<Record<string, string>> = {
 const plain = {
   "any-token": "any valid API token",
   "any-rule": "any rule for the namespace",
+  "root-token": "the root token",
   "no-token": "no API token",
   "no-token-without-namespace":
     "no API token. If the path begins with `/ns/`, the request needs a token with any rule for that namespace",

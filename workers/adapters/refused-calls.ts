@@ -4,7 +4,7 @@
  */
 import { limits } from "../../src/support/limits.ts";
 import { exhaustedLimits, noteFailure } from "./exhausted-limits.ts";
-import { objectName, type ObjectAddress, type Port } from "./port.ts";
+import { isTombstoneError, objectName, type ObjectAddress, type Port } from "./port.ts";
 
 const texts = {
   "call depth": /subrequest depth limit|recursed through Workers/i,
@@ -44,7 +44,7 @@ const resetByTest = /a test has reset Synod|Application called \w+AllDurableObje
 /** Called with the error of each failed call. */
 export function logFailure(error: unknown, call: object, now: number): void {
   const text = String(error);
-  if (resetByTest.test(text)) return;
+  if (resetByTest.test(text) || isTombstoneError(text)) return;
   const limit = limitIn(text);
   const kind = limit ?? (/internal error/i.test(text) ? "internal" : "other");
   if (msSinceLine(kind, now) < limits.gateway.refusalLogMs) return;

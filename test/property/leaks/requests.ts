@@ -86,5 +86,6 @@ export const notGenerated: Readonly<Record<string, RegExp>> = {
   "It shows or changes the servers, with counts and sizes of the whole namespace.":
     /Quota$|^(getStatus|getMetrics|getRegions|changeRegions|reloadDoctorReplica)$|^\/v3\/(maintenance|cluster)\/|hashkv$|\/v1\/(status\/|agent\/members)/,
   "It concerns API tokens, which are not data of a namespace.": /Tokens?$|^listNamespaces$|^\/v3\/auth\/|\/v1\/acl\//,
+  "Only the root token may use it.": /^deleteNamespace$/,
   "It reads no data.": /Time|^(compareClocks|getIndex|getOpenApi)$|\/datacenters$/,
 };

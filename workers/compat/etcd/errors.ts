@@ -98,6 +98,7 @@ const known: Readonly<Partial<Record<ProblemCode, (problem: Problem) => EtcdErro
   "quota-exceeded": () => new EtcdError(8, "etcdserver: mvcc: database space exceeded"),
   "prefix-frozen": ({ message }) => new EtcdError(14, `etcdserver: ${message}`),
   "prefix-moved": ({ message }) => new EtcdError(9, `etcdserver: ${message}`),
+  "namespace-deleted": ({ message }) => new EtcdError(9, `etcdserver: ${message}`),
   internal: () => new EtcdError(13, "etcdserver: internal error"),
   misconfigured: () => new EtcdError(13, "etcdserver: the deployment is misconfigured"),
 };

@@ -21,6 +21,7 @@ import { drive, placeOf } from "./driving.ts";
 import { reportMissed } from "./missed.ts";
 import { openSet } from "./restoring.ts";
 import { Rounds, type Finding, type Listener } from "./rounds.ts";
+import { refuseDeleted } from "../namespaces/deleted.ts";
 
 /** A chosen value, and the set of acceptors that chose it. */
 export interface Learned extends Decided {
@@ -163,6 +164,7 @@ async function askSet(
   if (agenda.size === 0) return;
   try {
     for (let failures = 0; agenda.size > 0 && context.now() < until;) {
+      refuseDeleted(context);
       if ((await openSet(context, mode, until)) !== set) return;
       agenda.limitProposals(affordableDecisions(context, set, 2));
       const [{ inheriting }, { size }] = [set, agenda];

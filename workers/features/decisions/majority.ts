@@ -16,6 +16,7 @@ import { doubtSet, knownSet, noteRefusal, requireUnused } from "./acceptors.ts";
 import { decisionDeadline } from "./decide.ts";
 import { callAcceptor } from "./driving.ts";
 import { reportMissed } from "./missed.ts";
+import { deletedProblem } from "../namespaces/deleted.ts";
 
 interface WantedPage {
   readonly after: Subject;
@@ -56,6 +57,7 @@ export async function askMajority(
     if (set === null) return requireUnused(context).then(() => null);
     const answer = await askOnce(context, set, questionFor(setDigest(set.members)), until);
     if (typeof answer !== "string") return { set, majorities: answer };
+    if (deletedProblem(context) !== null) break;
     // An attempt that the deadline has cut short says nothing about the acceptors.
     if (context.now() < until) obstacle = answer;
     if (!set.sealed) await pause(context, pauseAfter(failures, limits.log.backOffMinMs, until - context.now()));

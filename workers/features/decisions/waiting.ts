@@ -10,6 +10,7 @@ import { actingAs } from "../../http/permissions/permit.ts";
 import { system } from "../../http/permissions/principal.ts";
 import { whilePermitted } from "../../http/permissions/supervision.ts";
 import { Problem } from "../../http/responses/problems.ts";
+import { refuseDeleted } from "../namespaces/deleted.ts";
 import { decidedBy, decisionDeadline, inquire, type Learned } from "./decide.ts";
 import { openSet } from "./restoring.ts";
 import { Rounds, type Finding } from "./rounds.ts";
@@ -23,6 +24,7 @@ export async function awaitDecision(context: RequestContext, id: string, wait: W
   while (!isWaitOver(context, wait)) {
     const askedAt = context.now();
     const watched = await whilePermitted(context, [], async () => shareWatch(context, id, wait.until));
+    refuseDeleted(context);
     if (watched === "not-held") {
       // The pause is not part of the shared watch, so a request that arrives meanwhile reads at once.
       const nextAt = Math.min(askedAt + (askedAt - pollsSince) / 2, wait.until);
@@ -80,6 +82,7 @@ async function heldRead(context: RequestContext, id: string, holdMs: number): Pr
   const findings: Finding[] = [];
   const [rounds, sentAt] = [new Rounds(context, set, Infinity), context.now()];
   await rounds.read([decisionSubject(id)], { found: (_, finding) => void findings.push(finding) }, holdMs);
+  refuseDeleted(context);
   const [finding] = findings;
   if (finding?.type === "chosen") return { ...decidedBy(finding), set };
   // An ordinary read completes an unfinished proposal, and finds the acceptors that have replaced these.

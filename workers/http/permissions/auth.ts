@@ -68,3 +68,5 @@ function subprotocolApiToken(headers: Headers): string | undefined {
   );
   return bytes === null ? undefined : (textOf(bytes) ?? undefined);
 }
+
+export const needsRoot = (): Problem => new Problem("forbidden", "only the root token may use this route");

@@ -14,6 +14,7 @@ import type { Query } from "./query.ts";
 import type { Refused, RequestHeader } from "./request-headers.ts";
 import type { Segment } from "./segments.ts";
 import type { Need } from "../../../src/tokens/needs.ts";
+import { isGlobal } from "./paths.ts";
 
 /** One response of a route. If `json`, `type` and `events` are all absent, the response has no body. */
 export interface DeclaredResponse {
@@ -88,7 +89,7 @@ export type Route<Declared extends Declaration = Declaration> = Declared & {
 };
 
 /** All problem codes of a route: the declared ones, and those that follow from its other fields. */
-export function codesOf({ segments, headers = [], body, problems = [] }: Declaration): ReadonlySet<ProblemCode> {
+export function codesOf({ path, segments, headers = [], body, problems = [] }: Declaration): ReadonlySet<ProblemCode> {
   const has = (...names: readonly RequestHeader[]): boolean => names.some((name) => headers.includes(name));
   const always = [
     "internal",
@@ -103,6 +104,7 @@ export function codesOf({ segments, headers = [], body, problems = [] }: Declara
   ] as const;
   return new Set<ProblemCode>([
     ...always,
+    ...(isGlobal(path) ? [] : (["namespace-deleted"] as const)),
     ...(["invalid-query", "invalid-header", "invalid-precondition"] as const),
     ...(segments === undefined ? [] : (["invalid-path", "invalid-name"] as const)),
     ...(body?.problems ?? []),

@@ -27,7 +27,7 @@ export interface Need {
 }
 
 /** What a route requires. `any-rule` means that the API token must have at least one rule for the namespace. */
-export type Permission = "no-token" | "any-token" | "any-rule" | Need;
+export type Permission = "no-token" | "any-token" | "any-rule" | "root-token" | Need;
 
 export const needs = (scope: Scope, ...rights: readonly Action[]): Need => ({ scope, rights });
 

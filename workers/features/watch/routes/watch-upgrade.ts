@@ -17,6 +17,7 @@ import { avoid, inOrder } from "../../../replica-client/stages/replica-order.ts"
 import { fromNow } from "../../../replica-client/watching/watching.ts";
 import type { WatchFilter } from "../../../replica-client/watching/event-page.ts";
 import { relayWatch } from "./watch-relay.ts";
+import { noteTombstone } from "../../../replica-client/tombstones.ts";
 
 /** @param context must have passed the permission check. @throws {Problem} if no replica accepts the WebSocket. */
 export async function openWatch(
@@ -111,7 +112,10 @@ class Openings {
   async #ask(region: string): Promise<Opened> {
     const context = this.#context;
     const message = encodeClientRequest(this.#watch);
-    const response = await upgradeHere(this.#env, context.address(region), message).catch(() => null);
+    const response = await upgradeHere(this.#env, context.address(region), message).catch((error: unknown) => {
+      noteTombstone(context, error);
+      return null;
+    });
     if (response === null) return { region, response };
     // In a burst of new sockets, this shows the others that the replica is only busy.
     answerTimesOf(context, region).heard(context.now());
