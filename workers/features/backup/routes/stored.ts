@@ -1,12 +1,14 @@
-/** `/backups`: the scheduled backups in the R2 bucket. Reading them calls no Durable Object, so needs no majority. */
+/** `/backups`: the scheduled backups in the R2 bucket. Reading them needs no majority. */
 import * as v from "valibot";
 import { isBackupFile, manifestFile, timeOfBackup } from "../../../../src/backup/archive.ts";
 import { systemNamespace } from "../../../../src/support/names/system-namespace.ts";
+import type { RequestContext } from "../../../context.ts";
 import { about, fields, named } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { answerWith, jsonResponse } from "../../../http/responses/responses.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import type { Segment } from "../../../http/routing/segments.ts";
+import { refuseMarked } from "../../namespaces/deleted.ts";
 import { BucketArchive } from "../bucket.ts";
 import { backupPermission } from "./backup.ts";
 
@@ -78,17 +80,25 @@ export const storedBackupRoutes: readonly Served[] = [served(listRoute, list), s
 
 const uncached = { "cache-control": "no-store" };
 
-async function list({ env, context: { namespace } }: Call<typeof listRoute>): Responds<typeof listRoute> {
+/** @throws {Problem} unless the caller is root, if the namespace was deleted (SPEC F13). */
+async function openArchive(context: RequestContext, bucket: R2Bucket): Promise<BucketArchive> {
+  if (!context.principal.root) await refuseMarked(context);
+  return new BucketArchive(bucket);
+}
+
+async function list({ env, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
+  const { namespace } = context;
   if (env.BACKUPS === undefined) return jsonResponse({ bucket: false, backups: [] }, 200, uncached);
-  const archive = new BucketArchive(env.BACKUPS);
+  const archive = await openArchive(context, env.BACKUPS);
   const backups = (await archive.names(namespace)).filter((name) => timeOfBackup(name) !== null).toSorted();
   const all = namespace === systemNamespace && { namespaces: await archive.namespaces() };
   return jsonResponse({ bucket: true, backups, ...all }, 200, uncached);
 }
 
-async function file({ env, params, context: { namespace } }: Call<typeof fileRoute>): Responds<typeof fileRoute> {
-  const place = { namespace, name: params.backup };
-  const bytes = env.BACKUPS === undefined ? null : await new BucketArchive(env.BACKUPS).read(place, params.file);
+async function file({ env, params, context }: Call<typeof fileRoute>): Responds<typeof fileRoute> {
+  const place = { namespace: context.namespace, name: params.backup };
+  const archive = env.BACKUPS === undefined ? null : await openArchive(context, env.BACKUPS);
+  const bytes = archive === null ? null : await archive.read(place, params.file);
   if (bytes === null) throw new Problem("backup-not-found", `the bucket has no file ${params.file} of this backup`);
   return answerWith(bytes, 200, uncached, { "content-type": "application/octet-stream" });
 }
