@@ -10,6 +10,7 @@ import { counters } from "./counters.ts";
 import { keyTtl } from "./key-ttl.ts";
 import { decisionGroups } from "./paxos/groups.ts";
 import { decisions } from "./paxos/decisions.ts";
+import { deletion } from "./paxos/deletion.ts";
 import { expiry } from "./replica/expiry.ts";
 import { gateway } from "./gateway/gateway.ts";
 import { grace } from "./grace.ts";
@@ -59,6 +60,7 @@ export const catalogue: readonly Twin[] = [
   ...change,
   ...lostPlan,
   ...recovery,
+  ...deletion,
   ...changeModels,
   ...snapshot,
   ...comparison,

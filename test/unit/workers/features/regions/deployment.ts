@@ -10,7 +10,14 @@ import type { Trimming } from "../../../../../src/replica/start.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../../../src/wire/acceptor-codec.ts";
 import { acceptorStatusOf } from "../../../../../workers/adapters/acceptor-handler.ts";
-import { objectName, type ObjectAddress, type OnAlive, type Port } from "../../../../../workers/adapters/port.ts";
+import {
+  objectName,
+  type ObjectAddress,
+  type ObjectKind,
+  type OnAlive,
+  type Port,
+} from "../../../../../workers/adapters/port.ts";
+import { TombstoneStorage } from "../../../../../workers/adapters/tombstone-storage.ts";
 import { configOf, replicaIdentityOf, type Config, type LocationHint } from "../../../../../workers/config.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
 import { AcceptorExecutor } from "../../../../../workers/objects/acceptor-executor.ts";
@@ -57,6 +64,14 @@ export interface Result {
 
 export const isOfType = ({ message }: Call, type: string): boolean => message.includes(`"type":"${type}"`);
 
+const kindAt = (port: Port): ObjectKind =>
+  (["acceptor", "checker"] as const).find((kind) => port.startsWith(kind)) ?? "replica";
+
+function dropTables(sql: NodeSql): void {
+  for (const { name } of sql.all("SELECT name FROM sqlite_master WHERE type = 'table'"))
+    sql.all(`DROP TABLE ${String(name)}`);
+}
+
 const configFor = (regions: string, home: string): Config =>
   configOf({ SYNOD_REGIONS: regions, SYNOD_CLUSTER: "c", SYNOD_HOME: home, SYNOD_CHECK_ADDRESSES: "true" });
 
@@ -101,6 +116,8 @@ export class Deployment {
   readonly dataCentres = new Map<string, string>();
   /** What happens to a call: it or its reply is lost, or the reply is this many ms late. */
   fate: (call: Call) => "lost" | "reply-lost" | number = () => 0;
+  /** Whether an object crashes after it has emptied its database, and before it writes its tombstone again. */
+  crashesInErasure: () => boolean = () => false;
   readonly #random;
   readonly #trimming: Trimming | undefined;
   readonly #objects = new Map<string, Held>();
@@ -186,6 +203,11 @@ export class Deployment {
     return [...this.#objects].filter(([, held]) => held.region === region && held.alarm !== null).map(([name]) => name);
   }
 
+  /** The databases of all objects, by kind and name. */
+  get databases(): ReadonlyMap<string, NodeSql> {
+    return new Map([...this.#objects].map(([name, { sql }]) => [name, sql]));
+  }
+
   #context(by: string, home: string, after: Deployment["after"], regions?: string): RequestContext {
     const config = configFor(regions ?? this.regionsAt.get(home) ?? this.regions, home);
     const call: RequestContext["transport"]["call"] = async (port, to, message, timeoutMs, onAlive) =>
@@ -234,7 +256,14 @@ export class Deployment {
 
   #deliver({ port, to, message }: Call, reply: (text: string | null) => void, onAlive?: OnAlive): void {
     const dataCentre = this.dataCentres.get(to.region) ?? to.region;
+    const kind = kindAt(port);
+    const isClosed = port !== "clock" && this.#tombstoneStorage(kind, to).read() !== null;
+    if (isClosed && !port.endsWith("-deletion")) return reply(null);
     switch (port) {
+      case "acceptor-deletion":
+      case "replica-deletion":
+      case "checker-deletion":
+        return void this.#deletionStep(kind, to, message).then(reply);
       case "acceptor": {
         const decoded = decodeAcceptorRequest(message);
         if (!decoded.ok) throw new Error(JSON.stringify(decoded.why));
@@ -268,6 +297,31 @@ export class Deployment {
       case "clock":
         return reply(JSON.stringify({ region: to.region, dataCentre, t2: this.now, t3: this.now }));
     }
+  }
+
+  #tombstoneStorage(kind: ObjectKind, address: ObjectAddress): TombstoneStorage {
+    const { sql } = this.#held(kind, address);
+    return new TombstoneStorage({ sql, transaction: (work) => work(), deleteAll: async () => dropTables(sql) }, kind);
+  }
+
+  async #deletionStep(kind: ObjectKind, address: ObjectAddress, step: string): Promise<string | null> {
+    if (this.outdated.has(address.region)) return null;
+    const held = this.#held(kind, address);
+    const storage = this.#tombstoneStorage(kind, address);
+    const tombstone = storage.read();
+    if (tombstone !== null) {
+      if (step !== "erase") return JSON.stringify(tombstone);
+      if (!this.crashesInErasure()) return JSON.stringify(await storage.erase(tombstone));
+      dropTables(held.sql);
+      return null;
+    }
+    const sets = kind === "acceptor" ? this.#acceptor(address).executor.storage.knownSets() : [];
+    if (step !== "close") return JSON.stringify(storage.probe(sets));
+    storage.close(sets);
+    held.alarm?.cancel();
+    held.alarm = null;
+    held.instance = null;
+    return null;
   }
 
   #held(kind: string, address: ObjectAddress): Held {

@@ -1,0 +1,73 @@
+/** The steps of a deletion when objects do not answer. */
+import { expect, it } from "vitest";
+import { systemKey } from "../../../../../src/store/shared/key-space.ts";
+import { limits } from "../../../../../src/support/limits.ts";
+import { deletedMessage } from "../../../../../workers/adapters/port.ts";
+import { noteTombstone } from "../../../../../workers/replica-client/tombstones.ts";
+import { readRecord } from "../../../../../workers/replica-client/system.ts";
+import { Deployment, elsewhere, initialized, isOfType, type Call } from "../regions/deployment.ts";
+import { deleteNamespace, holdersOf } from "./deletion.ts";
+
+const marker = "tenant-data";
+
+it.each([
+  ["an unused region", ({ to }: Call) => to.region === "afr"],
+  ["the system namespace", ({ to }: Call) => to.namespace === "_system" && to.region !== "wnam"],
+])("[F12] a deletion changes nothing if %s is silent", async (_, isLost) => {
+  const { deployment, gateway } = await initialized();
+  deployment.fate = (call) => (isLost(call) ? "lost" : 0);
+  expect(await (await deleteNamespace(gateway)).json()).toMatchObject({ status: 503, outcome: "not-applied" });
+  await gateway.must("PUT /kv/a", "2");
+});
+
+it("[F12] a name that was only read is not found, and stays usable", async () => {
+  const gateway = new Deployment().gateway("wnam");
+  await gateway.send("GET /kv/a");
+  expect((await deleteNamespace(gateway)).status).toBe(404);
+  await gateway.must("PUT /kv/a", "1");
+});
+
+it("[F12] a deletion erases only after all objects are closed, and marks the name last", async () => {
+  const { deployment, gateway } = await initialized();
+  await gateway.must("PUT /decisions/d", marker);
+  const attempt = async (isLost: (call: Call) => boolean): Promise<unknown> => {
+    deployment.fate = (call) => (isLost(call) ? "lost" : 0);
+    const response = await deleteNamespace(gateway);
+    return [response.status, await response.json()];
+  };
+  expect(await attempt(({ to, message }) => to.region === "weur" && message === "close")).toEqual([
+    202,
+    { waitingFor: ["weur"] },
+  ]);
+  expect(await attempt(({ to }) => to.region === "weur")).toEqual([202, { waitingFor: ["weur"] }]);
+  expect(holdersOf(deployment, marker)).toHaveLength(3);
+  expect(await attempt(({ to }) => to.namespace === "_system")).toEqual([202, { waitingFor: ["_system"] }]);
+  expect(holdersOf(deployment, marker)).toEqual([]);
+  expect(await attempt(() => false)).toEqual([200, { waitingFor: [] }]);
+  const record = await deployment.until(readRecord(gateway.context, systemKey("namespace", "n")));
+  expect(record?.value).toEqual({ deleted: true });
+});
+
+it("[F12] a deletion closes the acceptors of a plan that only votes name", async () => {
+  const { deployment, gateway } = await initialized();
+  deployment.fate = (call) => (isOfType(call, "choose") && isOfType(call, "accept") ? "reply-lost" : 0);
+  await deployment.gateway("sam").send("POST /regions", { regions: elsewhere, epoch: 0 });
+  const calls = await deployment.callsOf(async () => deleteNamespace(gateway));
+  const erased = calls.filter(({ to, message }) => message === "erase" && to.plan !== undefined);
+  expect(new Set(erased.map(({ to }) => to.region))).toEqual(new Set(elsewhere));
+});
+
+it.each(["GET /decisions/open?wait=60", "GET /decisions/open", "PUT /decisions/open", "GET /decisions"])(
+  "[F13] %s does not try again after a tombstone",
+  async (line) => {
+    const { deployment, gateway } = await initialized();
+    await gateway.must("PUT /decisions/d", marker);
+    deployment.fate = () => {
+      noteTombstone(gateway.context, new Error(deletedMessage));
+      return "lost";
+    };
+    const { status, tookMs } = await gateway.send(line);
+    expect(status).toBe(410);
+    expect(tookMs).toBeLessThan(limits.log.decisionMs / 2);
+  },
+);
