@@ -49,6 +49,7 @@ const slowRuntime = filesOf("runtime", [
   "features/keys/largest-values",
   "features/limited-lists",
   "features/locks/{guards,lists}",
+  "features/namespace-deletion",
   "features/services/registrations",
   "features/tokens/{routes,sockets}",
   "features/watch/many-sockets",
