@@ -71,6 +71,16 @@ describe("startSynod", () => {
     expect(warnings()).toMatch(/reset: the option time .*\n.*advance: the option timeout /);
   });
 
+  it("frees the name of a deleted namespace in a reset", async () => {
+    const write = async (): Promise<Response> => fetch(`${test.url}/ns/shop/kv/a`, { method: "PUT", body: "1" });
+    await write();
+    expect((await fetch(`${test.url}/namespaces/shop?confirm=shop`, { method: "DELETE" })).status).toBe(200);
+    await test.advance(3600);
+    expect((await write()).status).toBe(410);
+    await test.reset();
+    expect((await write()).ok).toBe(true);
+  });
+
   it("has a reset without a parameter, which Jest and Mocha would take for `done`", () => {
     expect(test.reset).toHaveLength(0);
   });
