@@ -129,7 +129,7 @@ function responsesOf(route: Route, schemas: SchemaConverter, problem: object): o
     ]),
   );
   const declared = mapped<DeclaredResponse, object>(route.responses, (response, status) => {
-    const success = Number(status) < 300 ? route.example.success : null;
+    const success = status === Object.keys(route.responses)[0] ? route.example.success : null;
     const example = Number(status) === route.example.status ? route.example.response : success;
     const codes = problems.get(status);
     const content = { ...contentOf(response, example, schemas), ...(codes === undefined ? {} : problem) };
