@@ -15,7 +15,7 @@ import type { TokenPrincipal } from "./http/permissions/token-memory.ts";
 import { lengthOf } from "./http/bodies/bodies.ts";
 import { Problem, problemOf } from "./http/responses/problems.ts";
 import { initializesNothing, isGlobal, isOperatorPath, namespaceOf, partsOf } from "./http/routing/paths.ts";
-import { refuseDeleted } from "./features/namespaces/deleted.ts";
+import { isRefusedOnArrival, refuseDeleted } from "./features/namespaces/deleted.ts";
 import { namespaceExists } from "./features/tokens/namespaces.ts";
 import { principalOf } from "./features/tokens/lookup.ts";
 import { onlyReads } from "./only-reads.ts";
@@ -62,7 +62,7 @@ function admit(arrived: RequestContext, request: Request, principal: TokenPrinci
   const charged = (bytes: number): Entered => {
     const problem = charge(context, bytes);
     if (problem !== null) throw problem;
-    if (!isGlobal(path)) refuseDeleted(context);
+    if (isRefusedOnArrival(path)) refuseDeleted(context);
     if (isOperatorPath(path)) audit(context, { audit: "operator" });
     // Only a token whose rules match the namespace by a pattern needs it to exist, as it may not create it (SPEC Z4).
     if (mayInitialize(principal, namespace) || !seesNamespace(principal, namespace) || isGlobal(path)) return context;

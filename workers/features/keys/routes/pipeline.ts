@@ -22,6 +22,7 @@ import type { ParsedOperation } from "../batch-json.ts";
 import { refusalOf } from "../../../http/permissions/permit.ts";
 import { charge } from "../../../http/permissions/token-limits.ts";
 import { Problem, problemDocument, problemOf } from "../../../http/responses/problems.ts";
+import { refuseDeleted } from "../../namespaces/deleted.ts";
 import type { Conversation, SocketSink } from "../../../http/streams/socket-sink.ts";
 import { strictJson } from "../../../http/bodies/strict-json.ts";
 import { isSpent, type RequestContext } from "../../../context.ts";
@@ -227,6 +228,7 @@ export class Pipeline implements Conversation {
     const room = new Room(this.#context);
     const countedBytes = coalesced.reduce((sum, { size }) => sum + (isCounted(size) ? size : 0), 0);
     try {
+      refuseDeleted(this.#context);
       if (countedBytes > 0) await room.turn(countedBytes);
       // A pipeline paces its own calls. In a shared call, a lone request would wait a second time.
       const context = { ...this.#context, coalesces: false };
