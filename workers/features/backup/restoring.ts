@@ -22,7 +22,7 @@ import { doubtSet, knownSet, rememberedSet } from "../decisions/acceptors.ts";
 import { forceSuccessor } from "../decisions/change.ts";
 import { noteRestart, outlastCaches } from "../decisions/confirming.ts";
 import { confirmInherited, loadDecisions } from "../decisions/transfer.ts";
-import { addNamespace, listNamespaces } from "../tokens/namespaces.ts";
+import { addNamespace, namespaceRecords } from "../tokens/namespaces.ts";
 import { tellReplicas } from "../regions/replicas.ts";
 import { armAllCheckers } from "../services/checkers.ts";
 import { storedOrigin } from "./history.ts";
@@ -194,20 +194,21 @@ export async function finishRestore(context: RequestContext, id: string, pages: 
 
 /**
  * Finishes a restore of the system namespace, which replaces the list of namespaces. Gateways remember which names they
- * have listed and would not add them again. So this function adds the names that the list had before.
+ * have listed and would not add them again. So this function adds the names and marks that the list had before.
  */
 async function finishInSystem(context: RequestContext, id: string, pages: number): Promise<Revision> {
-  const listed = await listNamespaces(context).catch((error: unknown) => {
+  const records = await namespaceRecords(context).catch((error: unknown) => {
     if (error instanceof Problem && error.code === "awaits-restore") return [];
     throw error;
   });
   const restored = await restoreStep(context, { type: "finish", id, pages });
+  const listed = [...records];
   for (let at = 0; at < listed.length; at += limits.store.transactionOperations) {
-    const names = listed.slice(at, at + limits.store.transactionOperations);
+    const entries = listed.slice(at, at + limits.store.transactionOperations);
     await changeRecords(
       context,
       [],
-      names.map((name) => putRecord(systemKey("namespace", name), {})),
+      entries.map(([name, record]) => putRecord(systemKey("namespace", name), record)),
     );
   }
   return restored;

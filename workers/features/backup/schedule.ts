@@ -8,12 +8,14 @@ import { verifyChecksums } from "../../../src/backup/read.ts";
 import { writeBackup, type BackupSource, type WrittenBackup } from "../../../src/backup/write.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
+import { repeatDeletion } from "../../../src/support/text/phrases.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { read } from "../../replica-client/reads.ts";
 import { inNamespace, listRecords } from "../../replica-client/system.ts";
 import { decisionPage } from "../decisions/transfer.ts";
-import { listDefault, listNamespaces } from "../tokens/namespaces.ts";
+import { deletedProblem } from "../../replica-client/tombstones.ts";
+import { listDefault, namespaceRecords } from "../tokens/namespaces.ts";
 import { decisionsMark } from "./decisions-mark.ts";
 import { historyOf } from "./history.ts";
 import { firstPage, laterPage } from "./pages.ts";
@@ -29,14 +31,17 @@ export interface ScheduledRun {
 
 /** @throws {Problem} if the system namespace cannot be read. */
 export async function scheduledNamespaces(context: RequestContext): Promise<readonly string[]> {
-  // Skip a system namespace that never had API tokens: its backup would supersede an old deployment's in the bucket.
   const hasTokens = (await listRecords(context, everyTokenEver, null, 1)).records.length > 0;
   // If it is unknown whether `default` exists, its backup is attempted, so that the run reports the failure.
   const doubtful = await listDefault(context).then(
     () => [],
     () => ["default"],
   );
-  return [...new Set([...(hasTokens ? [systemNamespace] : []), ...doubtful, ...(await listNamespaces(context))])];
+  const records = await namespaceRecords(context);
+  const listed = [...records].flatMap(([name, { deleted }]) => (deleted === true ? [] : [name]));
+  const hasMarks = listed.length < records.size;
+  // Skip a system namespace without API tokens and marks: its backup would supersede an old deployment's in the bucket.
+  return [...new Set([...(hasTokens || hasMarks ? [systemNamespace] : []), ...doubtful, ...listed])];
 }
 
 /** @param context its `callsLeft` must include the calls to `archive`. @throws {Problem} if records cannot be read. */
@@ -71,6 +76,13 @@ export async function backUpAll(
       if (place === 0) await noteBackup(own, { turnAt: time });
       run[await backUp(own, archive, before, time, keptMs)].push(namespace);
     } catch (error) {
+      if (deletedProblem(own) !== null) {
+        const failure = repeatDeletion(namespace);
+        run.failed.push({ namespace, message: failure });
+        // Earlier failures are not counted, because a pause would hide this advice.
+        await noteBackup(own, { attempt: { time, failure }, turnAt: time }).catch(() => undefined);
+        continue;
+      }
       const message = (error instanceof Error ? error.message : String(error)).slice(0, 500).toWellFormed();
       // If earlier namespaces helped to use up the subrequests, this one keeps its place in line and its last result.
       const isPostponed = place > 0 && context.callsLeft() < limits.gateway.reservedCalls;

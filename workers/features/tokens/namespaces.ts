@@ -11,6 +11,7 @@ import { systemNamespace } from "../../../src/support/names/system-namespace.ts"
 import { pause, type RequestContext } from "../../context.ts";
 import { actingAs } from "../../http/permissions/permit.ts";
 import { system } from "../../http/permissions/principal.ts";
+import { read } from "../../replica-client/reads.ts";
 import {
   changeRecords,
   eachRecord,
@@ -20,6 +21,7 @@ import {
   unchanged,
 } from "../../replica-client/system.ts";
 import { knownSet } from "../decisions/acceptors.ts";
+import { deletedProblem } from "../../replica-client/tombstones.ts";
 
 /** An entry of the list. A deleted namespace keeps its entry, so that a recovery does not bring it back. */
 export interface NamespaceRecord {
@@ -30,21 +32,26 @@ const namespacesPrefix = systemKey("namespace", "");
 
 export const namespaceInKey = (key: ByteString): string => key.slice(namespacesPrefix.length);
 
-/** All namespaces in order, without the system namespace. @throws {Problem} like `read`. */
-export async function listNamespaces(context: RequestContext): Promise<string[]> {
-  const names: string[] = [];
-  for await (const { key } of eachRecord(context, namespacesPrefix)) names.push(namespaceInKey(key));
-  return names;
+/** The entries of the list by name, in order. The system namespace has none. @throws {Problem} like `read`. */
+export async function namespaceRecords(context: RequestContext): Promise<ReadonlyMap<string, NamespaceRecord>> {
+  const records = new Map<string, NamespaceRecord>();
+  for await (const { key, value } of eachRecord<NamespaceRecord>(context, namespacesPrefix))
+    records.set(namespaceInKey(key), value);
+  return records;
 }
 
 /** Whether the context's namespace was ever written. Needs no await once it is known to exist. @throws {Problem} */
 export function namespaceExists(context: RequestContext): boolean | Promise<boolean> {
   const { namespace, memory } = context;
   if (memory.namespaces.listed.get(namespace) !== null) return true;
-  const reading = readRecord(context, systemKey("namespace", namespace), { type: "local", maxAgeMs: null });
+  const reading = readRecord<NamespaceRecord>(context, systemKey("namespace", namespace), {
+    type: "local",
+    maxAgeMs: null,
+  });
   return reading.then(async (found) => {
-    if (found !== null) memory.namespaces.listed.set(namespace, context.now());
-    return found !== null || (await knownSet(context, "lookup", context.now() + limits.gateway.gatewayMs)) !== null;
+    const isListed = found !== null && found.value.deleted !== true;
+    if (isListed) memory.namespaces.listed.set(namespace, context.now());
+    return isListed || (await knownSet(context, "lookup", context.now() + limits.gateway.gatewayMs)) !== null;
   });
 }
 
@@ -97,6 +104,22 @@ async function list(context: RequestContext, namespace: string): Promise<void> {
 /** Adds the namespace to the list, unless it is there. @throws {Problem} like `write`. */
 export async function addNamespace(context: RequestContext, namespace: string): Promise<void> {
   const key = systemKey("namespace", namespace);
-  const known = await readRecord(context, key, { type: "local", maxAgeMs: null });
-  if (known === null) await changeRecords(context, [unchanged(key, 0)], [putRecord(key, {})]);
+  const known = await readRecord<NamespaceRecord>(context, key, { type: "local", maxAgeMs: null });
+  const isMissing = known === null || (known.value.deleted === true && (await isInUse(context, namespace)));
+  if (isMissing) await changeRecords(context, [unchanged(key, known?.modRevision ?? 0)], [putRecord(key, {})]);
+}
+
+/**
+ * Y20: a new deployment has marks without tombstones. If it uses such a name again, that namespace needs backups.
+ * A mark is written after all tombstones, so this later read cannot succeed in the deployment that wrote the mark.
+ */
+async function isInUse(context: RequestContext, namespace: string): Promise<boolean> {
+  const own = actingAs({ ...inNamespace(context, namespace), onInitialized: undefined }, system);
+  try {
+    await read(own, { type: "linearizable" }, { type: "position" }, "position");
+    return true;
+  } catch (error) {
+    if (deletedProblem(own) === null) throw error;
+    return false;
+  }
 }

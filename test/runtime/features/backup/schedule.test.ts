@@ -7,10 +7,12 @@ import { limits } from "../../../../src/support/limits.ts";
 import { backupWarnings } from "../../../../workers/features/status/routes/backup.ts";
 import type { StatusJson } from "../../../../workers/features/status/routes/schema.ts";
 import { namespaceStatus } from "../../../../workers/features/status/routes/status.ts";
+import { contextOf } from "../../../../workers/arrival.ts";
 import type { RequestContext } from "../../../../workers/context.ts";
 import { BucketArchive } from "../../../../workers/features/backup/bucket.ts";
 import { backupStatusOf as statusOfRecord, noteBackup } from "../../../../workers/features/backup/records.ts";
-import { backUpAll } from "../../../../workers/features/backup/schedule.ts";
+import { backUpAll, scheduledNamespaces } from "../../../../workers/features/backup/schedule.ts";
+import { addNamespace } from "../../../../workers/features/tokens/namespaces.ts";
 import { inNamespace } from "../../../../workers/replica-client/system.ts";
 import { freshNamespace, get, jsonIn, put, send, until } from "../../api.ts";
 import { contextWith } from "../../contexts.ts";
@@ -236,3 +238,22 @@ it("keeps the old backups of a namespace that has lost all its data", async () =
   expect((await runOn(0, [name])).failed).toMatchObject([{ message: "the namespace has lost its data" }]);
   expect(await namesOf(name)).toEqual(["20200101T000000.000Z-7"]);
 });
+
+it(
+  "[Y20] omits a deleted namespace but saves its mark, and says what to do if it is listed",
+  { tags: "long" },
+  async () => {
+    const name = await written();
+    expect((await send("DELETE", `/namespaces/${name}?confirm=${name}`)).status).toBe(200);
+    const context = contextOf(new Request("http://127.0.0.1/"), env, { waitUntil: () => undefined });
+    // A gateway may still be adding the name when the deletion ends.
+    await addNamespace(context, name);
+    const names = await scheduledNamespaces(context);
+    expect(names).toContain("_system");
+    expect(names).not.toContain(name);
+    for (let run = 0; run < 3; run += 1)
+      expect((await backUpAll(context, archive, [name], day)).failed[0]?.message).toContain(
+        `synod namespace delete ${name}`,
+      );
+  },
+);

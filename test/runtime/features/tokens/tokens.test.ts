@@ -8,7 +8,7 @@ import { drawSecret } from "../../../../src/tokens/secrets.ts";
 import { systemKey } from "../../../../src/store/shared/key-space.ts";
 import { platformRandom } from "../../../../workers/adapters/random.ts";
 import { scheduledNamespaces } from "../../../../workers/features/backup/schedule.ts";
-import { listNamespaces } from "../../../../workers/features/tokens/namespaces.ts";
+import { namespaceRecords } from "../../../../workers/features/tokens/namespaces.ts";
 import { isolateMemory } from "../../../../workers/replica-client/memory.ts";
 import { changeRecords, deleteRecord } from "../../../../workers/replica-client/system.ts";
 import { contextWith } from "../../contexts.ts";
@@ -95,7 +95,7 @@ it("[Z18] default is listed and backed up even if no request has used it since a
   isolateMemory.namespaces.listed.delete("default");
   isolateMemory.namespaces.unlisted.delete("default");
   await put("/kv/of-an-earlier-version", "1");
-  await expect.poll(async () => listNamespaces(context)).toContain("default");
+  await expect.poll(async () => [...(await namespaceRecords(context)).keys()]).toContain("default");
   await unlist();
   expect(await scheduledNamespaces(context)).toContain("default");
   await unlist();

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { systemKey, userKey } from "../../../../../src/store/shared/key-space.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
-import { addNamespace, listNamespaces, noteNamespace } from "../../../../../workers/features/tokens/namespaces.ts";
+import { addNamespace, namespaceRecords, noteNamespace } from "../../../../../workers/features/tokens/namespaces.ts";
 import { read } from "../../../../../workers/replica-client/reads.ts";
 import { inNamespace } from "../../../../../workers/replica-client/system.ts";
 import { OneStore } from "../../../../support/gateway/one-store.ts";
@@ -113,7 +113,7 @@ describe("[Z18] a namespace", () => {
     synod.store.skip(15_000);
     await get("billing");
     await synod.store.quiet();
-    expect(await listNamespaces(synod.root)).toEqual(["billing", "shop"]);
+    expect([...(await namespaceRecords(synod.root)).keys()]).toEqual(["billing", "shop"]);
   });
 });
 
@@ -122,5 +122,5 @@ it("the list has all namespaces, beyond one page", { tags: "long" }, async () =>
   const names = Array.from({ length: 1001 }, (_, n) => `n${1000 + n}`);
   for (const name of names) await addNamespace(synod.root, name);
   await synod.create();
-  expect(await listNamespaces(synod.root)).toEqual(names);
+  expect([...(await namespaceRecords(synod.root)).keys()]).toEqual(names);
 });
