@@ -57,7 +57,10 @@ export class Agent {
     this.#path = `/nodes/${segment(options.node, "the node's name")}`;
   }
 
-  /** Runs until the transport is closed. @throws {SynodError} if Synod refuses the first request. */
+  /**
+   * Runs until the transport is closed.
+   * @throws {SynodError} if Synod refuses the first request, or the namespace is deleted.
+   */
   async run(): Promise<void> {
     try {
       await this.#followList().catch(unlessClosed);
@@ -82,6 +85,7 @@ export class Agent {
       } catch (error) {
         if (error === this.#outdated.signal.reason) continue;
         if (!SynodError.is(error) || error.code === "closed" || (listedAt === null && !isTemporary(error))) throw error;
+        if (error.code === "namespace-deleted") throw error;
         [since, failures] = [null, failures + 1];
         this.#logChange("list", `the list of checks cannot be read, trying again: ${error.message}`);
       }

@@ -86,7 +86,8 @@ export class Hold {
 
   /** Stops renewing and aborts `signal` if the error shows that Synod has ended the grant. */
   readonly onError = (error: SynodError): void => {
-    if (error.code === this.#grant.lost || error.code === "lock-not-found") this.#lose(error.message, error);
+    if ([this.#grant.lost, "lock-not-found", "namespace-deleted"].includes(error.code))
+      this.#lose(error.message, error);
   };
 
   /** @param more further fields of the request, for a renewal that also writes. */

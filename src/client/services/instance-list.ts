@@ -248,6 +248,8 @@ export class InstanceList {
       if (performance.now() - refresh.sentAt >= lateMs) this.#tolerate();
       else this.#slowUntil = -Infinity;
     } catch (error) {
+      // Otherwise a later outage would bring the deleted instances back.
+      if (SynodError.is(error, "namespace-deleted")) this.#known = null;
       if (this.#known === null || !isOutage(error)) {
         this.#slowUntil = -Infinity;
         this.#dueAt = -Infinity;
