@@ -27,6 +27,7 @@ import { run, workflow } from "./jobs/workflows.ts";
 import { doctor } from "./doctor/command.ts";
 import { dns } from "./bridges/dns.ts";
 import { etcd } from "./bridges/etcd.ts";
+import { namespace } from "./namespaces/delete.ts";
 import { ntp } from "./bridges/ntp.ts";
 import { receipts } from "./receipts.ts";
 import { regions } from "./regions/command.ts";
@@ -49,6 +50,7 @@ export const groups: Readonly<Record<string, readonly Command[]>> = {
     doctor,
     token,
     namespaces,
+    namespace,
     regions,
     quota,
     compact,

@@ -1,7 +1,8 @@
 /** Reads the input of a command from a file or from standard input. */
 import { createReadStream, readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
 import { CommandError, UsageError } from "../program/errors.ts";
-import { log } from "../program/output.ts";
+import { log, printErrors } from "../program/output.ts";
 
 /** @param file `-` is standard input. @throws {UsageError} as soon as there are more than `mostBytes`. */
 export async function readInput(file: string, mostBytes: number): Promise<Uint8Array> {
@@ -61,4 +62,15 @@ export function apiTokenIn(file: string | undefined): string | undefined {
   // Only visible ASCII is accepted, because the API token is sent in a header.
   if (/^[!-~]+$/.test(token)) return token;
   throw new CommandError(`${file} must hold the token and nothing else`);
+}
+
+/** Asks a question, and reads one line of standard input. @returns the trimmed line, or "" at the end of the input. */
+export async function askLine(question: string, signal?: AbortSignal): Promise<string> {
+  printErrors(question);
+  const lines = createInterface({ input: process.stdin, terminal: false, signal });
+  const answer = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  if (!process.stdin.isTTY) printErrors("\n");
+  signal?.throwIfAborted();
+  return answer.done === true ? "" : answer.value.trim();
 }

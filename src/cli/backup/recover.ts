@@ -1,11 +1,10 @@
 /** `synod recover`: recovers namespaces that have lost a majority of their regions. The steps are in `recovery/`. */
 import { existsSync } from "node:fs";
-import { createInterface } from "node:readline";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { command } from "../command.ts";
 import { connectionFlags, connectionNotes } from "../verbs/client.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
-import { printErrors } from "../../program/output.ts";
+import { askLine } from "../input.ts";
 import { counted } from "../progress.ts";
 import { describePlan, jsonOfPlan } from "./recovery/plan.ts";
 import { recoverNamespaces } from "./recovery/procedure.ts";
@@ -64,11 +63,5 @@ ${connectionNotes}`,
 
 /** Asks a yes-or-no question on standard input. The end of the input counts as no. */
 async function isConfirmed(question: string, signal: AbortSignal): Promise<boolean> {
-  printErrors(`${question} [y/N] `);
-  const lines = createInterface({ input: process.stdin, terminal: false, signal });
-  const answer = await lines[Symbol.asyncIterator]().next();
-  lines.close();
-  if (!process.stdin.isTTY) printErrors("\n");
-  signal.throwIfAborted();
-  return answer.done !== true && /^y(es)?$/i.test(answer.value.trim());
+  return /^y(es)?$/i.test(await askLine(`${question} [y/N] `, signal));
 }

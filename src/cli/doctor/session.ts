@@ -7,8 +7,9 @@ import { newIdentity } from "../../client/transport/identity.ts";
 import { Transport, type Request } from "../../client/transport/transport.ts";
 import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { nextPause } from "../../support/timing/back-off.ts";
+import { pages } from "../tokens/requests.ts";
 import { statusSchema, type ReportedStatus } from "./status.ts";
-import { warningPhrases } from "../../support/text/phrases.ts";
+import { repeatDeletion, warningPhrases } from "../../support/text/phrases.ts";
 
 /** The default time for all checks together, in seconds. With the clean-up, a run then ends within two minutes. */
 export const defaultTimeout = 100;
@@ -128,9 +129,21 @@ export class DoctorSession {
       timeoutMs: 5_000,
     } as const;
     // An invalid name throws at once.
-    const response = await (async () => this.#connect(namespace).send(request))().catch(() => null);
+    const response = await (async () => this.#connect(namespace).send(request))().catch((error: unknown) =>
+      SynodError.is(error, "namespace-deleted") ? ("deleted" as const) : null,
+    );
+    if (response === "deleted") {
+      const isListed = await this.#isListed(namespace).catch(() => false);
+      return [isListed ? repeatDeletion(namespace) : "the namespace was deleted"];
+    }
     const parsed = v.safeParse(statusSchema, response?.json);
     return parsed.success ? parsed.output.warnings : [];
+  }
+
+  async #isListed(namespace: string): Promise<boolean> {
+    for await (const { name } of pages<{ readonly name: string }>(this.transport, "namespaces", this.#signal))
+      if (name === namespace) return true;
+    return false;
   }
 
   /** Calls `look` after growing pauses, until it returns a result or `ms` have passed. */

@@ -1,4 +1,5 @@
 /** `synod regions`: shows and changes the regions of all namespaces, or of one. */
+import { SynodError } from "../../client/index.ts";
 import type { RegionsJson } from "../../client/json-types.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { isLocationHint, locationHints } from "../../support/names/location-hints.ts";
@@ -12,7 +13,7 @@ import { log, print } from "../../program/output.ts";
 import { clearProgress, counted, showProgress } from "../progress.ts";
 import { pages } from "../tokens/requests.ts";
 import { changeSet, describeProgress, readSet, regionsAfter, type ChangeOptions, type Wanted } from "./change.ts";
-import { recoverCommand } from "../../support/text/phrases.ts";
+import { recoverCommand, skippedAsDeleted } from "../../support/text/phrases.ts";
 
 const changeFlags = "[--force] [--allow-shared-data-centre] [--wait SECONDS]";
 const forms = [`replace REGION [--with REGION] ${changeFlags}`, `set A,B,C ${changeFlags}`] as const;
@@ -72,8 +73,10 @@ ${connectionNotes}`,
         else if (row.epoch !== null || only !== undefined) print(describe(row));
       } catch (error) {
         if (!(error instanceof CommandError)) throw error;
-        errors.push(error);
         clearProgress();
+        if (only === undefined && SynodError.is(error.cause, "namespace-deleted"))
+          return log(`synod: ${skippedAsDeleted(namespace)}`);
+        errors.push(error);
         log(`synod: ${namespace}: ${error.message}`);
       }
     });

@@ -1,4 +1,5 @@
 /** `synod move`: takes the keys of a prefix to another namespace, and lists, cancels and cleans up such moves. */
+import { SynodError } from "../../client/index.ts";
 import { command, type Invocation } from "../command.ts";
 import {
   clientOf,
@@ -15,6 +16,7 @@ import { log, print } from "../../program/output.ts";
 import { clearProgress, counted, showProgress } from "../progress.ts";
 import { MoveRecord, listMoves } from "./move-record.ts";
 import { movePrefix } from "./mover.ts";
+import { probe } from "./source.ts";
 
 const flags = {
   to: { value: "NAMESPACE", about: "the destination" },
@@ -53,7 +55,11 @@ async function runMove({ values, switches, words: [prefix] }: Given): Promise<nu
     return 0;
   }
   const record = new MoveRecord(source, prefix);
-  if (values.to === undefined) return action === "cancel" ? cancel(record) : deleteOldKeys(record);
+  if (action === "cancel") return cancel(record);
+  if (values.to === undefined) {
+    await refuseDeletedDestination(record, values, prefix);
+    return deleteOldKeys(record);
+  }
 
   const to = readNamespace("--to", values.to);
   if (to === (environmentOf(values)["SYNOD_NAMESPACE"] || "default")) {
@@ -81,6 +87,23 @@ async function cancel(record: MoveRecord): Promise<number> {
   await record.remove();
   print(`the prefix accepts writes here again; the keys in ${found.to} were left as they are\n`);
   return 0;
+}
+
+/** The deletion needs neither a working destination nor a permission there, so other errors do not stop it. */
+async function refuseDeletedDestination(record: MoveRecord, values: Given["values"], prefix: string): Promise<void> {
+  try {
+    const found = await record.read();
+    if (found?.state !== "moved") return;
+    await probe(transportOf({ ...values, namespace: found.to }), prefix).catch((error: unknown) => {
+      if (!SynodError.is(error, "namespace-deleted")) throw error;
+      throw new CommandError(
+        `the destination ${found.to} was deleted, so the old keys are the only copy. --cancel makes them writable again`,
+      );
+    });
+  } catch (error) {
+    if (!SynodError.is(error)) throw error;
+    if (error.code !== "namespace-deleted") log(`synod: the destination could not be checked (${error.code})`);
+  }
 }
 
 async function deleteOldKeys(record: MoveRecord): Promise<number> {

@@ -37,6 +37,12 @@ export const clientOf = (values: ClientValues, fencing: Fencing = "never"): Syno
 export const transportOf = (values: ClientValues, fencing: Fencing = "never"): Transport =>
   new Transport(...settingsOf(values, fencing));
 
+/** A transport for routes that do not exist below `/ns/`. It ignores SYNOD_NAMESPACE. */
+export function deploymentTransportOf(values: ClientValues): Transport {
+  const [url, options] = settingsOf(values, "never");
+  return new Transport(url, { ...options, namespace: undefined });
+}
+
 /** The environment for a child program. If that program calls `synod`, it reaches the same deployment and namespace. */
 export const environmentOf = ({ url, namespace }: ClientValues): NodeJS.ProcessEnv => ({
   ...process.env,
@@ -78,8 +84,10 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
     const isWrong =
       ["invalid-argument", "unauthorized", "forbidden", "not-synod", "not-found", "method-not-allowed"].includes(
         code,
-      ) || status === 400;
-    if (isWrong) throw new UsageError(text);
+      ) ||
+      (code === "namespace-deleted" && outcome !== "unknown") ||
+      status === 400;
+    if (isWrong) throw new UsageError(text, { cause: error });
     const isAway =
       code === "network" ||
       code === "deadline" ||

@@ -46,6 +46,7 @@ const tests: readonly (readonly [RegExp, Test])[] = [
   [/ \/time/, ({ radius_ms: radius }) => typeof radius === "number"],
   [/ \/status/, hasArray("acceptors")],
   [/^GET \/attention/, hasArray("items")],
+  [/^DELETE \/namespaces/, hasArray("waitingFor")],
   [/ \/backups/, hasArray("backups")],
   [/ \/restore\/decisions/, hasArray("kept")],
   [/ \/doctor/, (json) => "slot" in json],
