@@ -1,6 +1,5 @@
 /** `synod backup`: writes backups to a directory, and lists and verifies them. */
 import type { WritableArchive } from "../../backup/archive.ts";
-import { hasTokens } from "../../backup/manifest.ts";
 import { SynodError } from "../../client/index.ts";
 import { jsonBody } from "../../client/transport/request.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
@@ -9,9 +8,10 @@ import { connectionFlags, connectionNotes } from "../verbs/client.ts";
 import { checkForm } from "../verbs/verbs.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
 import { pages } from "../tokens/requests.ts";
+import { hasTokensOrMarks } from "./deleted.ts";
 import { directoryArchive } from "./directory.ts";
 import { contentsOf, inspect, jsonOfBackup } from "./inspect.ts";
-import { listedIn, recordsOfSystem, saveBackup } from "./saving.ts";
+import { listedIn, markedIn, recordsOfSystem, saveBackup } from "./saving.ts";
 import { inSession, labelOf, nullIfNotRoot, type BackupSession } from "./session.ts";
 
 const forms = ["list [DIR] [--stored]", "verify [DIR] [--stored] [--backup NAME]"];
@@ -80,13 +80,16 @@ async function backUpAll(job: Job): Promise<void> {
   const { session, archive } = job;
   let hasAny = false;
   for (const name of await allNamespaces(job)) {
-    await session.attempt(name, async () => {
+    await session.attemptUnlessDeleted(name, async () => {
       const isWritten = await backUp(job, name);
       if (!isWritten && (await archive.names(name)).length > 0) throw noData(job);
       hasAny ||= isWritten;
     });
   }
   if (hasAny || session.exitCode !== 0) return;
+  // After the deletion of the last namespace, the backup of the system namespace must still record that deletion.
+  const records = await recordsOfSystem(session, job.replica).catch(nullIfNotRoot);
+  if (markedIn(records ?? []).length > 0) return;
   throw new CommandError("no listed namespace has data. Give one that an earlier version wrote with --namespace");
 }
 
@@ -105,8 +108,9 @@ async function backUp({ session, archive, replica }: Job, namespace: string): Pr
   if (written === null) return false;
   const { place, manifest } = written;
   // The system namespace holds the API tokens and the list of namespaces. Its backup is dropped if the user did not
-  // name it and it has no tokens, because it could then only help after a lost majority.
-  if (namespace === systemNamespace && session.namespace !== namespace && replica === null && !hasTokens(manifest)) {
+  // name it and it has no tokens or marks, because it could then only help after a lost majority.
+  const isOptional = namespace === systemNamespace && session.namespace !== namespace && replica === null;
+  if (isOptional && !(await hasTokensOrMarks(written))) {
     await archive.remove(place);
     return true;
   }

@@ -1,12 +1,13 @@
 /** `synod restore`: verifies backups, and then sends each to its namespace. */
 import type { Archive } from "../../backup/archive.ts";
-import { hasTokens } from "../../backup/manifest.ts";
 import { SynodError } from "../../client/index.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
+import { skippedAsDeleted } from "../../support/text/phrases.ts";
 import { command } from "../command.ts";
 import { connectionFlags, connectionNotes } from "../verbs/client.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
 import { asDamaged, newest, noBackup, sourceOf, type Backup } from "./choose.ts";
+import { deletedInArchives, hasTokensOrMarks } from "./deleted.ts";
 import { directoryArchive } from "./directory.ts";
 import { verifyWithProgress } from "./inspect.ts";
 import { describePlan } from "./recovery/plan.ts";
@@ -26,7 +27,7 @@ export const restore = command({
   words: [0, 1],
   flags: {
     stored: { about: "use the scheduled backups in the deployment's bucket, instead of DIR" },
-    all: { about: "restore every namespace that has a backup" },
+    all: { about: "restore every namespace that has a backup, and was not deleted" },
     from: { value: "NAMESPACE", about: "use the backups of this namespace" },
     backup: { value: "NAME", about: "use this backup instead of the newest" },
     replace: { about: "the namespace need not be empty, and loses all changes since the backup" },
@@ -117,7 +118,12 @@ async function recoverLost(
 async function restoreAll(job: Job, wanted: readonly Wanted[], withTokens: boolean): Promise<void> {
   const { session, archive, isAll, only } = job;
   const chosen = new Map<string, Backup>();
+  const deleted = new Set(isAll ? await deletedInArchives([archive]) : []);
   for (const { source, target } of wanted) {
+    if (deleted.has(source)) {
+      session.note(skippedAsDeleted(source));
+      continue;
+    }
     const found = await newest(session, archive, source, only);
     if (found !== null) chosen.set(target, found);
     else if (isAll) await session.attempt(source, async () => Promise.reject(noBackup(source)));
@@ -127,10 +133,12 @@ async function restoreAll(job: Job, wanted: readonly Wanted[], withTokens: boole
   // Y7: all backups are verified before anything is written.
   for (const one of [...chosen.values(), ...(system === null ? [] : [system])])
     await verifyWithProgress(session, one).catch(asDamaged(one.place));
-  for (const [target, one] of chosen)
-    await session.attempt(target, async () => restoreOne(job, one, target).catch(withAdvice));
+  for (const [target, one] of chosen) {
+    const work = async (): Promise<void> => restoreOne(job, one, target).catch(withAdvice);
+    await (isAll ? session.attemptUnlessDeleted(target, work) : session.attempt(target, work));
+  }
   if (system === null || (!isAll && session.exitCode !== 0)) return;
-  if (!hasTokens(system.manifest) && job.lacked === null) return;
+  if (job.lacked === null && !(await hasTokensOrMarks(system))) return;
   await session.attempt("API tokens", async () => restoreTokens(job, system));
 }
 

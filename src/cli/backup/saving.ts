@@ -67,6 +67,7 @@ export async function saveBackup(
 export interface SystemRecord {
   readonly space?: string;
   readonly key?: string;
+  readonly value?: string;
 }
 
 export async function recordsOfSystem(
@@ -81,6 +82,16 @@ export async function recordsOfSystem(
 
 export const listSpace = "system-namespace";
 
-/** The names of the namespaces that these records of the system namespace list. */
-export const listedIn = (records: readonly SystemRecord[]): readonly string[] =>
+/** The names of the namespaces in these records of the system namespace, including the deleted ones. */
+export const namesIn = (records: readonly SystemRecord[]): readonly string[] =>
   records.flatMap(({ space, key }) => (space === listSpace && key !== undefined ? [key] : []));
+
+const isMark = ({ space, value = "{}" }: SystemRecord): boolean =>
+  space === listSpace && "deleted" in (JSON.parse(value) as object);
+
+/** The namespaces that exist. */
+export const listedIn = (records: readonly SystemRecord[]): readonly string[] =>
+  namesIn(records.filter((record) => !isMark(record)));
+
+/** The namespaces that are marked as deleted. */
+export const markedIn = (records: readonly SystemRecord[]): readonly string[] => namesIn(records.filter(isMark));

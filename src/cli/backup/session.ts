@@ -6,7 +6,7 @@ import type { StoredBackupsJson } from "../../client/json-types.ts";
 import { backOff, type Request, type Transport } from "../../client/transport/transport.ts";
 import { limits } from "../../support/limits.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
-import { handoverPhrase } from "../../support/text/phrases.ts";
+import { handoverPhrase, skippedAsDeleted } from "../../support/text/phrases.ts";
 import type { Invocation } from "../command.ts";
 import { explained, line, transportOf } from "../verbs/client.ts";
 import { CommandError, explain, UsageError } from "../../program/errors.ts";
@@ -118,6 +118,16 @@ export class BackupSession {
   note(text: string): void {
     clearProgress();
     log(`synod: ${text}`);
+  }
+
+  /** Like `attempt`, for a namespace that the operator has not named. A deleted one is skipped with a note. */
+  async attemptUnlessDeleted(namespace: string, work: () => Promise<unknown>): Promise<boolean> {
+    return this.attempt(namespace, async () =>
+      work().catch((error: unknown) => {
+        if (!SynodError.is(error, "namespace-deleted")) throw error;
+        this.note(skippedAsDeleted(namespace));
+      }),
+    );
   }
 
   /** Runs the work for one of several namespaces. Reports a failure without throwing. @returns whether it succeeded. */

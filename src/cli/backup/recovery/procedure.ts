@@ -2,13 +2,15 @@
  * The recovery after a lost majority, for `synod recover` and `synod restore --lost-majority`. For each namespace it
  * saves the survivors (the replicas that still have data) and compares them with the backups. It changes nothing before
  * the plan is approved. It keeps no state except the saved survivors, so a second run continues an interrupted one.
- * Upholds Y13 and Y16.
+ * Upholds Y13, Y16 and Y20.
  */
 import { SynodError } from "../../../client/index.ts";
 import { systemNamespace } from "../../../support/names/system-namespace.ts";
+import { skippedAsDeleted } from "../../../support/text/phrases.ts";
 import { CommandError } from "../../../program/errors.ts";
 import type { Backup } from "../choose.ts";
-import { listedIn, listSpace, recordsOfSystem } from "../saving.ts";
+import { deletedInArchives } from "../deleted.ts";
+import { listedIn, listSpace, markedIn, namesIn, recordsOfSystem } from "../saving.ts";
 import { sendBackup } from "../sending.ts";
 import { labelOf, nullIfNotRoot, type BackupSession } from "../session.ts";
 import { examine, type NamespaceCondition } from "./examine.ts";
@@ -42,6 +44,8 @@ const looksAfterPlan = 40;
 interface Findings {
   /** The namespaces that are known to exist: they are listed, work, or have backups or lost regions. */
   readonly existing: Set<string>;
+  /** The namespaces that the system namespace or its backups mark as deleted. */
+  readonly marked: Set<string>;
   readonly plans: RecoveryPlan[];
   readonly working: string[];
   readonly failed: string[];
@@ -82,10 +86,12 @@ const adviceFor = (regions: string, working: readonly string[]): string =>
 
 async function survey(session: BackupSession, recovery: Recovery): Promise<Findings> {
   const { only, archives } = recovery;
-  const found: Findings = { existing: new Set(), plans: [], working: [], failed: [], silent: new Set() };
+  const marked = new Set(await deletedInArchives(archives));
+  const found: Findings = { existing: new Set(), marked, plans: [], working: [], failed: [], silent: new Set() };
   const add = async (namespace: string, known?: NamespaceCondition): Promise<void> => {
     const work = async () => planFor(session, recovery, found, namespace, known ?? (await examine(session, namespace)));
-    if (!(await session.attempt(namespace, work))) found.failed.push(namespace);
+    const attempt = only === null ? session.attemptUnlessDeleted(namespace, work) : session.attempt(namespace, work);
+    if (!(await attempt)) found.failed.push(namespace);
   };
   const usual = session.namespace === undefined ? [] : [session.namespace];
   // The system namespace comes first, because it holds the list of all other namespaces.
@@ -114,11 +120,21 @@ async function planFor(
 ): Promise<void> {
   const { type, survivors, silent, present } = condition;
   const isSystem = namespace === systemNamespace;
+  if (staysDeleted(recovery, found, namespace, condition)) {
+    // A client may have used the name in a new deployment. Its data stays, but the deleted data must not join it.
+    if (type === "working") return void found.working.push(namespace);
+    if (recovery.only !== null)
+      throw new CommandError(`it was deleted. To bring it back, run synod restore DIR --namespace ${namespace}`);
+    found.existing.delete(namespace);
+    return session.note(skippedAsDeleted(namespace));
+  }
   const saved = await saveSurvivors(session, recovery.rescue, namespace, survivors);
   // Another operator's recovery may have emptied the replicas since they were examined.
   if (saved.length > 0 && saved.every(({ manifest }) => manifest.revision < condition.revision))
     throw new CommandError("its replicas have changed while they were saved. Run the command again");
   const sources = await collectSources(session, recovery.archives, namespace, saved);
+  // The archives were read before these survivors were saved.
+  for (const copy of isSystem ? saved : []) for (const name of markedIn(await recordsIn(copy))) found.marked.add(name);
   const hadTokens = isSystem && (await readLists(session, condition, sources, found));
   if (isSystem && !recovery.withSystem) return;
   if (present !== undefined) {
@@ -159,6 +175,18 @@ async function planFor(
   found.plans.push({ ...choice, namespace, condition, isNamed: named !== null });
 }
 
+/** Y20: whether a mark keeps the backups of the namespace from being restored. */
+function staysDeleted(
+  { only, by }: Recovery,
+  { marked }: Findings,
+  namespace: string,
+  { type }: NamespaceCondition,
+): boolean {
+  const isRestoredByName = by === "restore" && only !== null;
+  // A namespace that has lost its majority here was brought back after the mark.
+  return marked.has(namespace) && !isRestoredByName && (type === "unused" || type === "working");
+}
+
 /** The sources whose decisions are restored with a named backup. Y6: those of the survivors' history always stay. */
 function beside(named: Backup, { backups, damaged }: Sources): Sources {
   const saved = backups.filter(({ manifest }) => manifest.replica !== null);
@@ -180,6 +208,7 @@ async function readLists(
 ): Promise<boolean> {
   const present = type === "working" ? await recordsOfSystem(session, null) : [];
   for (const name of listedIn(present)) found.existing.add(name);
+  for (const name of markedIn(present)) found.marked.add(name);
   // Names are never removed from the list, so only the newest backup and the copies of replicas are read.
   for (const backup of backups.filter(({ manifest }, at) => at === 0 || manifest.replica !== null))
     for (const name of listedIn(await recordsIn(backup))) found.existing.add(name);
@@ -254,7 +283,7 @@ async function replaceAcceptors(session: BackupSession, { namespace, condition }
  * that has cached a namespace as listed would not add it again.
  */
 async function unlistedIn(source: Backup, existing: ReadonlySet<string>): Promise<readonly string[]> {
-  const listed = new Set(listedIn(await recordsIn(source)));
+  const listed = new Set(namesIn(await recordsIn(source)));
   const { revision } = source.manifest;
   const entry = { value: "{}", createRevision: revision, modRevision: revision, version: 1 };
   return [...existing]

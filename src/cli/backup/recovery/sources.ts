@@ -90,7 +90,7 @@ export async function saveSurvivors(
 
 /** Reads the manifests of all finished backups. @param saved the replicas just saved, which `archives` lack. */
 export async function collectSources(
-  session: BackupSession,
+  session: Pick<BackupSession, "note">,
   archives: readonly Archive[],
   namespace: string,
   saved: readonly Backup[],
