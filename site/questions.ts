@@ -72,7 +72,7 @@ export const questions: Readonly<Record<string, RegExp>> = {
   "Is there a Go client?": /guides\/http/,
   "OpenAPI spec": /guides\/http/,
   "multi tenant isolation": /getting-started/,
-  "delete a namespace": /getting-started/,
+  "delete a namespace": /deleting/,
   "What does linearizable mean?": /glossary/,
   "migrate from etcd": /moving-keys/,
   "view logs": /deploying/,
