@@ -13,6 +13,8 @@ export interface TestObserver<Created> {
 }
 
 export const observerKey = /* @__PURE__ */ Symbol.for("synod.test-observer");
+/** The function that `workers/local` wants called for each new Durable Object. `synod start` sets it too. */
+export const hangKey = /* @__PURE__ */ Symbol.for("synod.hang");
 const epochKey = /* @__PURE__ */ Symbol.for("synod.test-epoch");
 const adviceKey = (url: string): symbol => Symbol.for(`synod.test-advice ${url}`);
 

@@ -8,6 +8,7 @@ import { limits } from "../../src/support/limits.ts";
 import { dataCentre } from "../adapters/data-centre.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
 import type { Bindings } from "../bindings.ts";
+import { showToHangs } from "./observed.ts";
 
 export class Clock extends DurableObject<Bindings> {
   #location: string;
@@ -15,6 +16,7 @@ export class Clock extends DurableObject<Bindings> {
 
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
+    showToHangs({ object: this, ctx, objects: env.CLOCK });
     this.#location = (env.SYNOD_TRACE_URL ?? "") === "" ? "local" : "unknown";
   }
 
