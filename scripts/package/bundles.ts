@@ -44,8 +44,8 @@ const readable = { lineLimit: 160 } as const satisfies BuildOptions;
 const pinned = (): Pinned => ({ version: manifest.devDependencies.workerd, compatibilityDate: compatibilityDate() });
 
 /**
- * The command line: one file for Node. `synod start` also needs `worker.js` and `keeper.js` beside it, and `synod etcd`
- * needs `etcd.js`.
+ * The command line: one file for Node. `synod start` also needs `local-server.js`, `worker.js` and `keeper.js` beside
+ * it, and `synod etcd` needs `etcd.js`.
  */
 export async function bundleCommand(outfile: string): Promise<Metafile> {
   const { metafile } = await build({
@@ -123,11 +123,11 @@ const fromPackage: Plugin = {
   name: "from-package",
   setup(bundler) {
     bundler.onResolve({ filter: /^\.\.\/client\/index\.ts$/ }, () => ({ path: "synod", external: true }));
-    bundler.onResolve({ filter: /^\.\.\/package\.ts$/ }, () => ({ path: "./worker.js", external: true }));
+    bundler.onResolve({ filter: /^\.\.\/(package|gateway)\.ts$/ }, () => ({ path: "./worker.js", external: true }));
   },
 };
 
-/** `synod/testing` for `import` and `require`, the Worker that it starts, and `synod/testing/worker`. */
+/** `synod/testing` for `import` and `require`, the Workers that it and `synod start` run, and `synod/testing/worker`. */
 export async function bundleTesting(outdir: string): Promise<void> {
   const define = { PINNED_RUNTIME: JSON.stringify(pinned()) };
   const inNode = { ...forNode, entryPoints: ["src/testing/index.ts"], plugins: [installed, fromPackage] };
@@ -142,7 +142,11 @@ export async function bundleTesting(outdir: string): Promise<void> {
     }),
     build({
       ...shared,
-      entryPoints: { "testing-server": "workers/testing/server.ts", "testing-worker": "workers/testing/vitest.ts" },
+      entryPoints: {
+        "local-server": "workers/local/server.ts",
+        "testing-server": "workers/testing/server.ts",
+        "testing-worker": "workers/testing/vitest.ts",
+      },
       outdir,
       target: "es2024",
       external: ["cloudflare:*"],

@@ -16,6 +16,7 @@ declare const PINNED_RUNTIME: Pinned;
 const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
 export const gatewayEntry: string = beside("worker.js");
+export const localWorker: typeof bundle.localWorker = { entry: beside("local-server.js"), imports: [gatewayEntry] };
 export const keeperProgram: string = beside("keeper.js");
 
 export const bundleWorker: typeof bundle.bundleWorker = async (entry, outfile) =>

@@ -9,8 +9,14 @@ import { writeFile } from "./files.ts";
 
 const root = new URL("../../", import.meta.url);
 
-/** The entry of the deployed Worker, which the launchers run too. */
+/** The entry of the deployed Worker, which a cluster runs too. */
 export const gatewayEntry: string = fileURLToPath(new URL("workers/gateway.ts", root));
+
+/** The Worker of `synod start`, as options of `startSingle`. */
+export const localWorker: { readonly entry: string; readonly imports: readonly string[] } = {
+  entry: fileURLToPath(new URL("workers/local/server.ts", root)),
+  imports: [],
+};
 
 export async function bundleWorker(entry: string, outfile: string): Promise<void> {
   // The test suite bundles the Worker once, and passes the file in this variable.

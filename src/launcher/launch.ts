@@ -5,6 +5,7 @@
 import { UsageError } from "../program/errors.ts";
 import { endSoon, log, print } from "../program/output.ts";
 import { untilStopSignal } from "../program/signals.ts";
+import { localWorker } from "./bundle.ts";
 import { LauncherError } from "./errors.ts";
 import { readChecks, readFirstPort, readHost, readPath, readRegions } from "./flags.ts";
 import { startSingle } from "./single.ts";
@@ -33,7 +34,7 @@ async function serve(values: Values, isJson: boolean, demo: Demo | null): Promis
   };
 
   const stopped = untilStopSignal();
-  const synod = await startSingle({ ...options, log });
+  const synod = await startSingle({ ...options, ...localWorker, log });
   const isClosed = (process.env["SYNOD_TOKEN"] ?? "").trim() !== "";
   if (!isClosed && !host.startsWith("127.") && host !== "::1") {
     log(`synod: every client that reaches ${host} can read and write, because SYNOD_TOKEN is not set`);
