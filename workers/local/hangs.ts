@@ -16,9 +16,9 @@ interface Added {
 }
 
 const hung = new Set<string>();
-/** The objects that have started, by name. This holds no instance, so that an evicted one can be collected. */
-const started = new Map<string, Hangable["objects"]>();
-/** By name: the objects that are inside a block. */
+/** The objects that have started, by id. This holds no instance, so that an evicted one can be collected. */
+const started = new Map<string, { readonly name: string; readonly objects: Hangable["objects"] }>();
+/** The ids of the objects that are inside a block. */
 const blocked = new Set<string>();
 
 /** The name of each object has its region in the second place. */
@@ -50,31 +50,34 @@ const added = {
 function created({ object, ctx, objects }: Hangable): void {
   // RPC reaches only the methods of a prototype.
   Object.assign(Object.getPrototypeOf(object) as object, added);
-  if (ctx.id.name !== undefined) started.set(ctx.id.name, objects);
+  const { name = "" } = ctx.id;
+  started.set(ctx.id.toString(), { name, objects });
+  // An earlier instance may have ended inside a block.
+  blocked.delete(ctx.id.toString());
   void blockWhileHung(object as Inside);
 }
 
 async function blockWhileHung({ ctx, env }: Inside): Promise<void> {
   const { name = "" } = ctx.id;
   while (isObjectHung(ctx)) {
-    blocked.add(name);
+    blocked.add(ctx.id.toString());
     // A timer of this object would wait behind those that are blocked. So an object without a region does the waiting.
     const waiter = env.CLOCK.getByName("waiter") as unknown as Added;
     await ctx.blockConcurrencyWhile(async () => waiter.untilResumed(regionIn(name)).catch(() => undefined));
-    blocked.delete(name);
+    blocked.delete(ctx.id.toString());
   }
 }
 
 /** Resolves when every object of the region is blocked. */
 export async function hang(region: string): Promise<void> {
   hung.add(region);
-  const running = [...started].filter(([name]) => regionIn(name) === region && !blocked.has(name));
+  const running = [...started].filter(([id, { name }]) => regionIn(name) === region && !blocked.has(id));
   await Promise.all(
-    running.map(async ([name, objects]) => {
+    running.map(async ([id, { name, objects }]) => {
       const call = { hasFailed: false };
       // The reply may wait for the end of the hang. If the call fails, the object blocks at its next start.
       (objects.getByName(name) as Added).beginHang().catch(() => (call.hasFailed = true));
-      while (hung.has(region) && !blocked.has(name) && !call.hasFailed) await scheduler.wait(1);
+      while (hung.has(region) && !blocked.has(id) && !call.hasFailed) await scheduler.wait(1);
     }),
   );
 }
