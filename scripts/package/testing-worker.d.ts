@@ -12,3 +12,8 @@ export declare function reset(): Promise<void>;
  * @param options `now` is the time at which the clock starts, such as `"2030-01-31T09:00:00Z"`. Default: the real time.
  */
 export declare function reset(options?: { readonly now?: Date | string | number | undefined }): Promise<void>;
+
+/** Hangs a region, such as `"wnam"`. Its objects neither answer nor call anyone until `resume` or `reset`. */
+export declare function hang(region: string): Promise<void>;
+/** Ends the hang of a region, which then catches up. */
+export declare function resume(region: string): Promise<void>;

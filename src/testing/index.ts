@@ -51,7 +51,7 @@ export async function startSynod(...args: readonly unknown[]): Promise<TestSynod
   const synod = new Synod(server.url);
   let stopped: Promise<void> | null = null;
 
-  async function control(action: "advance" | "reset", body: object): Promise<void> {
+  async function control(action: "advance" | "reset" | "hang" | "resume", body: object): Promise<void> {
     if (stopped !== null) throw new Error(`${action}: this Synod was stopped`);
     beginTestEpoch();
     const { status, text } = await socketRequest(`${server.url}/_test/${action}`, { body: JSON.stringify(body) });
@@ -88,6 +88,8 @@ export async function startSynod(...args: readonly unknown[]): Promise<TestSynod
       const now = options?.now;
       await control("reset", { now: now instanceof Date ? String(now.toJSON()) : now });
     },
+    hang: async (region) => control("hang", { region }),
+    resume: async (region) => control("resume", { region }),
     stop,
     [asyncDispose]: stop,
   };

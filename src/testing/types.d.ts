@@ -22,6 +22,10 @@ export interface TestSynod extends AsyncDisposable {
     // `object` lets a test pass the context of its runner.
     (options?: object & { readonly now?: Date | string | number | undefined }): Promise<void>;
   };
+  /** Hangs a region, such as `"wnam"`. Its objects neither answer nor call anyone until `resume` or `reset`. */
+  readonly hang: (region: string) => Promise<void>;
+  /** Ends the hang of a region, which then catches up. */
+  readonly resume: (region: string) => Promise<void>;
   /** Ends Synod and deletes its files. That also happens when this process ends in any way. */
   readonly stop: () => Promise<void>;
 }

@@ -2,12 +2,16 @@
 import { millisecondsWarning } from "../../src/client/arguments/mistakes.ts";
 import { requestId, type LeaseId } from "../../src/support/brand.ts";
 import { beginTestEpoch } from "../../src/support/test-hooks.ts";
+import { isAnyHung } from "../local/hangs.ts";
 import { agendaOf, type Agenda } from "./agenda.ts";
 import { realNow, requireOwnClock, skip } from "./clock.ts";
 import { liveInstances, type Instance } from "./objects.ts";
+import { awakeInstances, renewAlarms } from "./outage.ts";
 import { everHadWorker, expectsRenewal, expectsWorker, hadWorker } from "./workers.ts";
 
 const pollMs = 3;
+/** Calls to a hung region are always unfinished. So during a hang, Synod counts as idle if its log rests for this long. */
+const hangPollMs = 100;
 /** How long Synod's own work may take after the wait for handlers. The delivery of a job is such work. */
 const ownWorkMs = 10_000;
 const mostSeconds = 10 * 366 * 86_400;
@@ -38,12 +42,14 @@ export async function advance(seconds: number, given: number | undefined, warn: 
     leftMs -= ms;
     stoppedAt = Date.now();
     beginTestEpoch();
-    const sleepers = liveInstances().filter(({ alarmAt }) => alarmAt !== null);
-    await Promise.all(sleepers.map(async (one) => one.visit((current) => current.setAlarm(current.alarmAt))));
+    await renewAlarms();
     for (const { replica, live } of agendas)
       if (live.length > 0) await replica.visit((current) => renew(current, live));
   }
 }
+
+const hasOwnWork = ({ unfinished, alarmAt }: Instance): boolean =>
+  (unfinished.size > 0 && !isAnyHung()) || (alarmAt ?? Infinity) <= Date.now();
 
 const hasWork = ({ queues, unrenewed }: Agenda): boolean =>
   unrenewed.length > 0 || queues.some(({ name, isReady, isRunning }) => isRunning || (isReady && everHadWorker(name)));
@@ -88,7 +94,7 @@ class Settling {
     let [idleSlots, workedAt] = [null as string | null, realNow()];
     for (;;) {
       const agendas = await readAgendas(stoppedAt);
-      await scheduler.wait(pollMs);
+      await scheduler.wait(isAnyHung() ? hangPollMs : pollMs);
       if (this.#began.some(({ isDeleted }) => isDeleted)) throw new Error("advance: Synod was reset in the meantime");
       const queues = agendas.flatMap((agenda) => agenda.queues);
       const running = queues.filter(({ isRunning }) => isRunning);
@@ -101,8 +107,7 @@ class Settling {
       ].includes(true);
       if (isWorking) workedAt = realNow();
       const isDue = agendas.some(({ hasDueTimer, hasDueLease }) => hasDueTimer || (isLast && hasDueLease));
-      const isBusy =
-        isDue || liveInstances().some((one) => one.unfinished.size > 0 || (one.alarmAt ?? Infinity) <= Date.now());
+      const isBusy = isDue || awakeInstances().some(hasOwnWork);
       const slots = isWorking || isBusy ? null : agendas.map(({ slot }) => slot).join();
       // The delivery to a handler that hangs never finishes, and neither does the traffic of a busy client.
       if ((slots !== null && slots === idleSlots) || realNow() - workedAt > ownWorkMs) {
@@ -136,9 +141,9 @@ const lateText = (queue: string, wait: number): string =>
   `a job of the queue ${shortName(queue)} still runs after ${wait} real seconds. Time moves on, so the ` +
   `job may run twice. To give it longer, call advance(seconds, { wait: ${Math.ceil(wait * 6)} })`;
 
-/** Leaves out the replicas that are behind. */
+/** Leaves out the replicas that hang or are behind. */
 async function readAgendas(stoppedAt: number): Promise<readonly ReplicaAgenda[]> {
-  const replicas = liveInstances().filter(({ observed }) => observed.executor !== undefined);
+  const replicas = awakeInstances().filter(({ observed }) => observed.executor !== undefined);
   const read = await Promise.all(
     replicas.map(async (replica) => {
       const agenda = await replica.visit((current) => agendaOf(current, stoppedAt));

@@ -5,6 +5,7 @@ import { partsOf } from "../../src/store/jobs/storage/keys.ts";
 import { jobPrefixes } from "../../src/store/shared/key-space.ts";
 import type { Store } from "../../src/store/store.ts";
 import { instant, type ByteString, type LeaseId } from "../../src/support/brand.ts";
+import { isHung } from "../local/hangs.ts";
 import type { Instance } from "./objects.ts";
 
 export interface Agenda {
@@ -29,7 +30,7 @@ const mostLeases = 10_000;
 /**
  * Must be called inside the object.
  * @param stoppedAt when this stop began.
- * @returns null for an object that is no replica, or has no data.
+ * @returns null for an object that is no replica, has no data, or can do nothing because a majority hangs.
  */
 export function agendaOf(instance: Instance, stoppedAt: number): Agenda | null {
   const executor = instance.observed.executor?.();
@@ -44,6 +45,7 @@ export function agendaOf(instance: Instance, stoppedAt: number): Agenda | null {
     );
   if (executor.running === null) return null;
   const { core, store, row } = executor.running;
+  if (core.regions !== null && core.regions.filter(isHung).length > core.regions.length / 2) return null;
   const now = core.logNow ?? Date.now();
   const timerInMs =
     Math.min(...(["runTimers", "scheduleTimers", "queueTimers"] as const).map((list) => store.firstTimer(list))) - now;

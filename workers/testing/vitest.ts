@@ -3,18 +3,25 @@
 import { abortAllDurableObjects } from "cloudflare:test";
 import { env, exports, waitUntil } from "cloudflare:workers";
 import { warnOfUnknown } from "../../src/client/arguments/options.ts";
+import type { Send } from "../local/regions.ts";
 import { local } from "../package.ts";
 import { advance as advanceObjects } from "./advance.ts";
 import { requireOwnClock } from "./clock.ts";
 import { reset as resetObjects, takeOver } from "./objects.ts";
+import { changeRegion } from "./outage.ts";
 
 takeOver();
+
+const send: Send = async (path, init) => local({ ...env }, { exports, waitUntil }).fetch(`http://synod${path}`, init);
+
+export const hang = async (region: string): Promise<void> => changeRegion("hang", region, env, send);
+export const resume = async (region: string): Promise<void> => changeRegion("resume", region, env, send);
 
 export async function advance(seconds: number, options?: { wait?: number | undefined }): Promise<void> {
   warnOfUnknown("advance", options, ["wait"]);
   requireOwnClock("advance");
   // This request makes Synod store the declared schedules, which it otherwise does at the first write.
-  await (await local({ ...env }, { exports, waitUntil }).fetch("http://synod/schedules")).arrayBuffer();
+  await (await send("/schedules")).arrayBuffer();
   await advanceObjects(seconds, options?.wait, (warning) => console.warn(`synod: ${warning}`));
 }
 
