@@ -2,6 +2,7 @@
 import { decisionLimits } from "../support/limits/decisions.ts";
 import { Hash } from "../support/hash.ts";
 import { requestLimits } from "../support/limits/requests.ts";
+import type { TestSkips } from "../support/test-hooks.ts";
 import { problem, SynodError } from "./error.ts";
 import { warnOnce } from "./errors/warning.ts";
 import type { DecisionJson, DecisionPageJson, DecisionResultJson } from "./json-types.ts";
@@ -151,9 +152,13 @@ export class Decisions {
     const { signal, wait = 0 } = knownOptions("decision", given, { ...callRules, wait: orDigits(is.number(0)) });
     const path = pathOf(id);
     const until = performance.now() + Math.ceil(wait) * 1000;
-    const leftMs = (): number => Math.max(0, until - performance.now());
+    // Time that a test skips counts as waited. Under test, each request is short, because it may miss a skip.
+    let skippedAtStart = this.#transport.skippedMs;
+    let skippedMs = 0;
+    const leftMs = (): number => Math.max(0, until - skippedMs - performance.now());
     let mostSeconds: number = decisionLimits.waitSeconds;
-    const seconds = (): number => Math.min(mostSeconds, Math.ceil(leftMs() / 1000));
+    const seconds = (): number =>
+      Math.min(mostSeconds, skippedAtStart === undefined ? Infinity : 1, Math.ceil(leftMs() / 1000));
     // A retry waits only for the time that is left.
     const prepare = (): { readonly path: string } => ({ path: seconds() > 0 ? `${path}?wait=${seconds()}` : path });
     for (;;) {
@@ -165,8 +170,13 @@ export class Decisions {
         // Servers before 0.5.0 refuse the parameter `wait`.
         if (waitMs > 0 && SynodError.is(error, "invalid-query")) mostSeconds = 0;
         else if (!SynodError.is(error, "decision-not-found")) throw error;
-        else if (leftMs() === 0) return null;
-        else await pause(Math.min(sent + pollMs - performance.now(), leftMs()), this.#transport.lifetime, signal);
+        else {
+          const { skippedBefore, skippedAfter = this.#transport.skippedMs }: TestSkips = error.details;
+          skippedAtStart ??= skippedBefore;
+          if (skippedAtStart !== undefined && skippedAfter !== undefined) skippedMs = skippedAfter - skippedAtStart;
+          if (leftMs() === 0) return null;
+          await pause(Math.min(sent + pollMs - performance.now(), leftMs()), this.#transport.lifetime, signal);
+        }
       }
     }
   }

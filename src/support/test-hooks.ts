@@ -10,12 +10,15 @@ export interface TestObserver<Created> {
   outsideNow(): number;
   /** How often a test has deleted all data. */
   resets(): number;
+  /** The sum of all time that tests have skipped, in ms. */
+  skippedMs(): number;
 }
 
 export const observerKey = /* @__PURE__ */ Symbol.for("synod.test-observer");
 /** The function that `workers/local` wants called for each new Durable Object. `synod start` sets it too. */
 export const hangKey = /* @__PURE__ */ Symbol.for("synod.hang");
 const epochKey = /* @__PURE__ */ Symbol.for("synod.test-epoch");
+const skippedKey = (url: string): symbol => Symbol.for(`synod.test-skipped ${url}`);
 const adviceKey = (url: string): symbol => Symbol.for(`synod.test-advice ${url}`);
 
 /**
@@ -33,6 +36,19 @@ export const setTestAdvice = (url: string, text: string): void =>
 
 export const testObserver = <Created>(): TestObserver<Created> | undefined =>
   Reflect.get(globalThis, observerKey) as TestObserver<Created> | undefined;
+
+/** The ms that tests in this process have skipped at this Synod. Undefined for any other Synod, and during a skip. */
+export const testSkippedMs = (url: string): number | undefined =>
+  testObserver()?.skippedMs() ?? (Reflect.get(globalThis, skippedKey(url)) as number | undefined);
+
+export const setTestSkippedMs = (url: string, ms: number | undefined): void =>
+  void Reflect.set(globalThis, skippedKey(url), ms);
+
+/** What the server of `startSynod` adds to `decision-not-found`: the skipped ms at the request and at the response. */
+export interface TestSkips {
+  readonly skippedBefore?: number;
+  readonly skippedAfter?: number;
+}
 
 /** Changes when a test skips time or deletes all data. What a client remembers of Synod is then outdated. */
 export const testEpoch = (): number => (Reflect.get(globalThis, epochKey) as number | undefined) ?? 0;

@@ -9,7 +9,7 @@ import { warnOfSurplus } from "../client/arguments/surplus.ts";
 import { Synod } from "../client/index.ts";
 import { startSingle, type Single } from "../launcher/single.ts";
 import { socketRequest } from "../launcher/socket-request.ts";
-import { beginTestEpoch, setTestAdvice } from "../support/test-hooks.ts";
+import { beginTestEpoch, setTestAdvice, setTestSkippedMs } from "../support/test-hooks.ts";
 import type { TestSynod } from "./types.d.ts";
 
 const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
@@ -48,17 +48,24 @@ export async function startSynod(...args: readonly unknown[]): Promise<TestSynod
   // A test that forgets `stop` must still end. The keeper then ends the runtime.
   for (const handle of handlesOf(server)) handle?.unref();
   setTestAdvice(server.url, ifMocked);
+  setTestSkippedMs(server.url, 0);
   const synod = new Synod(server.url);
   let stopped: Promise<void> | null = null;
 
   async function control(action: "advance" | "reset" | "hang" | "resume", body: object): Promise<void> {
     if (stopped !== null) throw new Error(`${action}: this Synod was stopped`);
     beginTestEpoch();
+    setTestSkippedMs(server.url, undefined);
     const { status, text } = await socketRequest(`${server.url}/_test/${action}`, { body: JSON.stringify(body) });
     beginTestEpoch();
     if (status !== 200) throw new (status === 400 ? RangeError : Error)(text);
     if (!text.startsWith('{"warnings":')) throw new Error(`${action}: a mock has answered in place of ${server.url}`);
-    const { warnings, hasLeftWork } = JSON.parse(text) as { warnings: readonly string[]; hasLeftWork: boolean };
+    const { warnings, hasLeftWork, skippedMs } = JSON.parse(text) as {
+      warnings: readonly string[];
+      hasLeftWork: boolean;
+      skippedMs: number;
+    };
+    setTestSkippedMs(server.url, skippedMs);
     if (hasLeftWork && (await timersStand()))
       throw new Error(`advance: jobs or renewals were left undone, and fake timers are on. ${ifFakeTimers}`);
     for (const warning of warnings) console.warn(`synod: ${warning}`);

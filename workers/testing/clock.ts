@@ -2,6 +2,7 @@
 
 export const realNow = Date.now;
 let aheadMs = 0;
+let totalSkippedMs = 0;
 
 const now = (): number => realNow() + aheadMs;
 const TestDate = new Proxy(Date, {
@@ -9,7 +10,12 @@ const TestDate = new Proxy(Date, {
     Reflect.construct(real, given.length === 0 ? [Date.now()] : given, target) as Date,
 });
 
-export const skip = (ms: number): void => void (aheadMs += ms);
+export function skip(ms: number): void {
+  aheadMs += ms;
+  totalSkippedMs += ms;
+}
+
+export const skippedMs = (): number => totalSkippedMs;
 /** @param at undefined: the real time. */
 export const setClock = (at: number | undefined): void => void (aheadMs = at === undefined ? 0 : at - realNow());
 
