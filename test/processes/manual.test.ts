@@ -6,7 +6,6 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleCommand } from "../../scripts/package/bundles.ts";
-import { startCluster } from "../../src/launcher/cluster.ts";
 import { launch, type Launched } from "../released/launch.ts";
 import { blocksOf, examplesOf, manualPages, patternOf, programName } from "./support/manual-page.ts";
 
@@ -19,8 +18,6 @@ const nameOf = (page: string): string =>
     .toLowerCase()
     .replaceAll(/^docs\/|\.md$/g, "")
     .replaceAll("/", "-");
-/** A page that calls the control API of `npm run cluster` gets a cluster of its own. */
-const controlUrl = "http://127.0.0.1:8810";
 let synod: Launched | null = null;
 
 /** Each page gets a directory with its programs. The directory above has the library and the command. */
@@ -57,17 +54,14 @@ afterAll(async () => {
 describe.concurrent("the examples print what the page shows", () => {
   it.for(manualPages.filter((page) => examplesOf(page).length > 0))("%s", async (page, context) => {
     // A second try after a timeout needs an empty namespace, too.
-    const url = `${synod?.url ?? ""}/ns/${nameOf(page)}-${context.task.result?.retryCount ?? 0}`;
+    const name = `${nameOf(page)}-${context.task.result?.retryCount ?? 0}`;
     const examples = examplesOf(page);
-    const addresses = new Map([["http://127.0.0.1:8787", url]]);
-    if (examples.some(({ command }) => command.includes(controlUrl))) {
-      const cluster = await startCluster({ controlPort: 0, links: true });
-      context.onTestFinished(async () => cluster.stop());
-      addresses.set(controlUrl, cluster.controlUrl ?? "");
-      for (const [at, region] of cluster.regions.entries()) addresses.set(`http://127.0.0.1:${8800 + at}`, region.url);
-    }
-    const redirected = (command: string): string =>
-      command.replaceAll(/http:\/\/127\.0\.0\.1:\d+/g, (address) => addresses.get(address) ?? address);
+    // A hang affects all namespaces, so its page gets a server of its own.
+    const hangs = examples.some(({ command }) => command.includes("/_local/"));
+    const own = hangs ? await launch(root, join(directory, `data-${name}`), ["--checks", "private"]) : null;
+    context.onTestFinished(async () => own?.stop());
+    const url = own?.url ?? `${synod?.url ?? ""}/ns/${name}`;
+    const redirected = (command: string): string => command.replaceAll("http://127.0.0.1:8787", url);
     const script = [
       "exec 2>&1",
       'curl() { command curl --silent --show-error "$@"; }',

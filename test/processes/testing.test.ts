@@ -19,7 +19,7 @@ const project = mkdtempSync(join(tmpdir(), "synod-testing-"));
 const dist = join(project, "node_modules/synod/dist");
 const day = 86_400;
 const guide = readFileSync(join(root, "docs/guides/testing.md"), "utf8");
-const [inNode = "", inWorker = ""] = [...guide.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code);
+const [inNode = "", inWorker = "", inOutage = ""] = [...guide.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code);
 
 async function node(...args: readonly string[]): Promise<string> {
   const env = { ...process.env, NO_COLOR: "1" };
@@ -239,6 +239,62 @@ describe("startSynod", () => {
     expect(seen).toEqual(["new"]);
   });
 
+  it("lets a worker continue without a warning when reset sets the clock back", async () => {
+    await test.reset({ now: new Date(Date.now() + 1000 * day * 1000) });
+    work("quiet", () => undefined);
+    await synod.enqueue("quiet", {});
+    await test.advance(0);
+    const warnings = spyOnWarnings();
+    await test.reset();
+    const { id } = await synod.enqueue("quiet", {});
+    expect(await synod.job(id, { wait: 60 })).toMatchObject({ state: "done" });
+    expect(warnings()).not.toContain("clock");
+  });
+
+  it("ends a wait for a decision if its time is skipped, and no longer wait", { tags: "long" }, async () => {
+    await synod.decide("other", "value");
+    await test.advance(day);
+    const [short, long] = [3600, 7200].map(async (wait) => synod.decision("winner", { wait }));
+    await test.advance(3600);
+    expect(await short).toBeNull();
+    await synod.decide("winner", "ada");
+    expect((await long)?.text()).toBe("ada");
+  });
+
+  it("ends a wait for a decision in a client that does not see the call of advance", { tags: "long" }, async () => {
+    const outside = new Synod(test.url.replace("127.0.0.1", "localhost"), { timeout: 120 });
+    const waiting = outside.decision("winner", { wait: 3600 });
+    // Only the skips after the request's arrival count.
+    await expect.poll(async () => Promise.race([waiting, test.advance(3600)])).toBeNull();
+  });
+
+  it("skips time while a region hangs, and ends the hang at a reset", { tags: "long" }, async () => {
+    await test.hang("wnam");
+    work("mail", () => undefined);
+    const { id } = await synod.enqueue("mail", {}, { delay: 600 });
+    await synod.put("code", "1234", { ttl: 3600 });
+    await test.advance(3600);
+    expect([(await synod.job(id)).state, await synod.get("code")]).toEqual(["done", null]);
+    await test.reset();
+    // A first write needs every region.
+    expect((await synod.decide("winner", "ada")).yours).toBe(true);
+  });
+
+  it("has no majority while two regions hang, and does the due work afterwards", { tags: "long" }, async () => {
+    work("mail", () => undefined);
+    const { id } = await synod.enqueue("mail", {}, { delay: 600 });
+    await Promise.all([test.hang("wnam"), test.hang("enam")]);
+    const hasty = new Synod(test.url, { timeout: 0.5 });
+    await expect(hasty.decide("winner", "ada")).rejects.toMatchObject({ code: "deadline" });
+    await test.advance(day);
+    await test.resume("enam");
+    expect(await synod.job(id, { wait: 60 })).toMatchObject({ state: "done" });
+  });
+
+  it("refuses to hang an unknown region", async () => {
+    await expect(test.hang("apac")).rejects.toThrow("one of wnam, enam, weur");
+  });
+
   it("takes reset as the callback of any promise", async () => {
     await test.advance(0).then(test.reset);
     await synod.put("key", "value");
@@ -295,6 +351,11 @@ it("passes the guide's test in Node", async () => {
   expect(await node("auction.mjs")).toMatch(/pass 1\b/);
 });
 
+it("passes the guide's test of an outage", { tags: "long" }, async () => {
+  writeFileSync(join(project, "outage.mjs"), inOutage);
+  expect(await node("outage.mjs")).toMatch(/pass 1\b/);
+});
+
 it("passes the tests of the starter and of the guide in a Worker", { timeout: 600_000 }, async () => {
   for (const name of ["src", "test", "vitest.config.ts", "wrangler.jsonc"])
     cpSync(join(root, "examples/worker", name), join(project, name), { recursive: true });
@@ -322,7 +383,22 @@ it("passes the tests of the starter and of the guide in a Worker", { timeout: 60
     beforeEach(reset);
     it.extend({ user: "ada" })("works beside fixtures", ({ user }) => expect(user).toBe("ada"));
   });`;
-  writeFileSync(join(project, "test/guide.test.js"), inWorker + ofDate + ofRegistration + ofHook);
+  const ofHang = `import { hang, resume } from "synod/testing/worker";
+  it("hangs regions", async () => {
+    const acceptors = async (id) => {
+      const init = { method: "PUT", body: "x", headers: { authorization: "Bearer token-of-the-tests" } };
+      return (await (await app.fetch("https://app.test/synod/decisions/" + id, init)).json()).acceptors;
+    };
+    await hang("wnam");
+    expect(await acceptors("a")).toEqual(["enam", "weur"]);
+    await resume("wnam");
+    await hang("enam");
+    expect(await acceptors("b")).toEqual(["weur", "wnam"]);
+    const waiting = synod.decision("c", { wait: 3600 });
+    await advance(3600);
+    expect(await waiting).toBeNull();
+  });`;
+  writeFileSync(join(project, "test/guide.test.js"), inWorker + ofHang + ofDate + ofRegistration + ofHook);
   const printed = await node("node_modules/vitest/vitest.mjs", "run");
   expect(printed).toContain("2 passed (2)");
   expect(printed).not.toMatch(/exception|error/i);
@@ -344,4 +420,30 @@ it.each([
   const movesTime = /Date\.now = |globalThis\.Date = |Reflect\.set\(globalThis/;
   expect(readFileSync(join(dist, "testing-server.js"), "utf8")).toMatch(movesTime);
   expect(movesTime.test(readFileSync(join(server.dataDir, "runtime/gateway.js"), "utf8"))).toBe(false);
+});
+
+it.each([
+  ["a deployment from the repository", gatewayEntry],
+  ["synod/worker", join(dist, "worker.js")],
+])("no request hangs a region of %s", async (_, entry) => {
+  const server = await startSingle({ dataDir: null, port: 0, entry });
+  onTestFinished(server.stop);
+  expect((await fetch(`${server.url}/_local/regions/wnam/hang`, { method: "POST" })).status).toBe(404);
+  const hasHangs = (file: string): boolean => /beginHang|withLocalRoutes/.test(readFileSync(file, "utf8"));
+  expect([join(dist, "local-server.js"), join(server.dataDir, "runtime/gateway.js")].map(hasHangs)).toEqual([
+    true,
+    false,
+  ]);
+});
+
+it("the package's synod start hangs a region", { tags: "long" }, async () => {
+  const child = spawn(process.execPath, [join(dist, "synod.js"), "start", "--port", "0", "--json"], { cwd: project });
+  onTestFinished(async () => {
+    child.kill();
+    await once(child, "exit");
+  });
+  const { url } = JSON.parse(String(await once(child.stdout, "data"))) as { url: string };
+  await fetch(`${url}/_local/regions/wnam/hang`, { method: "POST" });
+  const decided = await fetch(`${url}/decisions/colour`, { method: "PUT", body: "blue" });
+  expect(await decided.json()).toMatchObject({ acceptors: ["enam", "weur"] });
 });
