@@ -21,6 +21,7 @@ export const checkPhrases = { sameZone: "with error 1042", command: "synod check
 
 /** The `warnings` of `/status` are a list of strings. `synod doctor` and `/attention` rank them. */
 export const warningPhrases = {
+  behind: "has missed decisions",
   silent: "does not answer",
   sharedDataCentre: "share the data centre",
   clock: "the median",

@@ -1,10 +1,12 @@
-/** What needs attention in the response of `/status`: a lost majority or region, an old backup, and its warnings. Pure. */
+/** What needs attention in the response of `/status`: a lost majority, a silent region, an old backup, and its warnings. Pure. */
 import { limits } from "../../../../src/support/limits.ts";
 import { durationText, type Item } from "./attention-item.ts";
 import type { StatusJson } from "./schema.ts";
+import { mostAdvanced } from "./summary.ts";
 import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 
-type Status = Pick<StatusJson, "set" | "acceptors" | "replicas" | "backup" | "warnings">;
+type Status = Pick<StatusJson, "set" | "acceptors" | "replicas" | "backup" | "warnings"> &
+  Partial<Pick<StatusJson, "storage">>;
 
 /** Most warnings that have a repair name its command. `synod doctor` examines the others. */
 const commandIn = (warning: string): string => /`(synod [^`]+)`/.exec(warning)?.[1] ?? "synod doctor";
@@ -20,16 +22,43 @@ export const noMajority: Item = {
   command: "synod status",
 };
 
-export function serverItems({ acceptors, replicas, backup, warnings }: Status): readonly Item[] {
-  const lost = acceptors
+/** What a silent region means for writes. Null if writes fail for a reason that has its own item. */
+function effectOnWrites(status: Status): string | null {
+  const { set, replicas, storage } = status;
+  if (set === undefined || !hasMajority(status)) return null;
+  if (set.epoch === null) return "The first write of a namespace needs all regions";
+  const serving = mostAdvanced(replicas);
+  if (serving === undefined || serving.closed === true || storage?.state === "exceeded") return null;
+  const voters = set.regions.filter((region) => !set.silent.includes(region) && !set.lost.includes(region));
+  return `Writes go on with ${new Intl.ListFormat("en-GB").format(voters)}`;
+}
+
+const saysSilent = (warning: string, region: string): boolean =>
+  warning.endsWith(` in ${region} ${warningPhrases.silent}`);
+
+const saysBehind = (warning: string, region: string): boolean =>
+  warning.startsWith(`${region} ${warningPhrases.behind}`);
+
+/** The one item that stands for all warnings that a region's silence causes. */
+function silentItem(name: string, status: Status): Item {
+  const isBehind = status.warnings.some((warning) => saysBehind(warning, name));
+  const sentences = [
+    `${name} ${warningPhrases.silent}`,
+    effectOnWrites(status),
+    isBehind ? `${name} ${warningPhrases.behind}, and catches up by itself when it returns` : null,
+  ];
+  const message = sentences.filter((sentence) => sentence !== null).join(". ");
+  return { kind: "lost-region", severity: "warning", name, message, command: "synod regions" };
+}
+
+export function serverItems(status: Status): readonly Item[] {
+  const { acceptors, replicas, backup, warnings } = status;
+  const silent = acceptors
     .filter(({ reachable }, at) => !reachable && replicas[at]?.reachable === false)
     .map(({ region }) => region);
-  const ofRegions = lost.map((name): Item => {
-    const message = `the acceptor and the replica in ${name} do not answer`;
-    return { kind: "lost-region", severity: "warning", name, message, command: "synod regions" };
-  });
+  const ofRegions = silent.map((name) => silentItem(name, status));
   const ofWarnings = warnings
-    .filter((warning) => !lost.some((region) => warning.endsWith(` in ${region} ${warningPhrases.silent}`)))
+    .filter((warning) => !silent.some((region) => saysSilent(warning, region) || saysBehind(warning, region)))
     .map(warningItem);
   // `/status` warns only of an overdue schedule, so that monitors stay quiet about a backup that was made by hand.
   const last = backup?.last;
@@ -45,6 +74,8 @@ function warningItem(warning: string): Item {
     return { kind: "no-majority", severity: "critical", message, command: commandIn(warning) };
   if (warning.includes(warningPhrases.backup))
     return { kind: "old-backup", severity: "warning", message, command: "synod backup DIR" };
+  if (warning.includes(warningPhrases.behind))
+    return { kind: "server", severity: "warning", message, command: "synod status" };
   const command = warning.includes(warningPhrases.quota) ? "synod quota" : commandIn(warning);
   return { kind: "server", severity: "warning", message, command };
 }

@@ -15,6 +15,7 @@ import { setToJson, survey } from "../../regions/survey.ts";
 import { replicasOf } from "../../../replica-client/current-regions.ts";
 import { readClock, replicaLocation, checkerStatus, type AcceptorStatus } from "../../../replica-client/objects.ts";
 import type { ReplicaStatus } from "../../../../src/replica/messages.ts";
+import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 import { version } from "../../../../src/support/version.ts";
 import { rowWarnings, detailsToJson } from "./rows.ts";
 import { backupWarnings, lastBackup, pauseWarnings, triggerWarnings } from "./backup.ts";
@@ -163,8 +164,7 @@ export async function namespaceStatus(
 
 function backlogWarnings(acceptors: readonly (AcceptorStatus | null)[]): readonly string[] {
   return [...new Set(acceptors.flatMap((one) => one?.behind ?? []))].map(
-    (region) =>
-      `${region} has missed decisions, and catches up by itself while it answers. Until then, a recovery from ${region} alone would lose them. To save them now, run \`synod backup DIR\``,
+    (region) => `${region} ${warningPhrases.behind}, and catches up by itself while it answers`,
   );
 }
 

@@ -249,6 +249,33 @@ it("names a lost majority first, and still reads the replica that is left", asyn
   expect(namesOf(limited)).toEqual(["no-majority undefined"]);
 });
 
+it("has one item for a silent region, which says whether writes go on", () => {
+  const regions = ["wnam", "enam", "weur"];
+  const objects = regions.map((region) => ({ region, reachable: region !== "wnam" }));
+  const set = { epoch: 0, regions, lost: [], silent: ["wnam"], change: null };
+  const status = {
+    set,
+    acceptors: objects,
+    replicas: objects,
+    backup: null,
+    warnings: ["the replica in wnam does not answer"],
+  };
+  const messagesWith = (changes: Partial<Parameters<typeof serverItems>[0]>): readonly string[] =>
+    serverItems({ ...status, ...changes }).map(({ message }) => message);
+  expect(messagesWith({})).toEqual(["wnam does not answer. Writes go on with enam and weur"]);
+  expect(messagesWith({ warnings: ["wnam has missed decisions", "weur has missed decisions"] })).toEqual([
+    expect.stringMatching(/^wnam does not answer.*wnam has missed decisions/),
+    "weur has missed decisions",
+  ]);
+  expect(messagesWith({ set: { ...set, epoch: null } })).toEqual([
+    "wnam does not answer. The first write of a namespace needs all regions",
+  ]);
+  expect(messagesWith({ set: { ...set, lost: ["enam"] } })).toEqual(["wnam does not answer"]);
+  for (const fault of [{ closed: true }, { halted: "too old" }] as const) {
+    expect(messagesWith({ replicas: objects.map((one) => ({ ...one, ...fault })) })).toEqual(["wnam does not answer"]);
+  }
+});
+
 it("blames no worker while the majority is lost", async () => {
   const site = new Site();
   await site.root.must("POST /queues/mail/jobs", { data: 1 });
