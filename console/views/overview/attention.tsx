@@ -9,12 +9,12 @@ import { Code } from "../../parts/inline.tsx";
 import { linkTo } from "../../state/address.ts";
 import { capitalized } from "../../state/format.ts";
 import { nameOf, type Query } from "../../state/names.ts";
-import { toneOfSeverity, type Summary } from "./health.ts";
+import { needsOperator, toneOfSeverity, type Summary } from "./health.ts";
 
 /** The title of each kind of item, and the view in which it can be repaired. */
 const kinds: Readonly<Record<AttentionItemJson["kind"], readonly [title: string, view?: string, query?: Query]>> = {
   "no-majority": ["No majority"],
-  "lost-region": ["Lost region"],
+  "lost-region": ["Silent region"],
   "dead-jobs": ["Dead jobs", "queues", { state: "dead" }],
   "stalled-queue": ["Stalled queue", "queues", { state: "waiting" }],
   "failing-jobs": ["Failing jobs", "queues", { state: "waiting" }],
@@ -56,24 +56,32 @@ interface Props {
   readonly attention: AttentionJson | undefined;
 }
 
-export const Attention = ({ headline: { tone, text }, regions, attention }: Props): VNode => (
-  <>
-    <div class={`notice summary ${tone}`}>
-      <Icon name={tone} />
-      <div>
-        <strong>{text}</strong>
-        {regions !== undefined && regions !== text && <p>{regions}.</p>}
+export function Attention({ headline: { tone, text }, regions, attention }: Props): VNode {
+  const items = attention?.items ?? [];
+  const tasks = items.filter(needsOperator);
+  const notes = items.filter((item) => !needsOperator(item));
+  return (
+    <>
+      <div class={`notice summary ${tone}`}>
+        <Icon name={tone} />
+        <div>
+          <strong>{text}</strong>
+          {notes.map(({ message }) => (
+            <p>{message}.</p>
+          ))}
+          {notes.length === 0 && regions !== undefined && regions !== text && <p>{regions}.</p>}
+        </div>
       </div>
-    </div>
-    {attention?.filtered === true && (
-      <Limited>This list is filtered: it has only what your API token may read.</Limited>
-    )}
-    {attention !== undefined && attention.items.length > 0 && (
-      <ul class="panel attention" aria-label="Needs attention">
-        {attention.items.map((item) => (
-          <Item key={`${item.kind} ${item.name ?? item.message.replaceAll(/\d/g, "")}`} item={item} />
-        ))}
-      </ul>
-    )}
-  </>
-);
+      {attention?.filtered === true && (
+        <Limited>This list is filtered: it has only what your API token may read.</Limited>
+      )}
+      {tasks.length > 0 && (
+        <ul class="panel attention" aria-label="Needs attention">
+          {tasks.map((item) => (
+            <Item key={`${item.kind} ${item.name ?? item.message.replaceAll(/\d/g, "")}`} item={item} />
+          ))}
+        </ul>
+      )}
+    </>
+  );
+}

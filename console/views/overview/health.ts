@@ -1,10 +1,12 @@
 /** Puts the response of `/status` into words, for each region and for the whole namespace. Pure. */
 import type {
   AcceptorStatusJson,
+  AttentionItemJson,
   AttentionJson,
   ReplicaStatusJson,
   StatusJson,
 } from "../../../src/client/json-types.ts";
+import { warningPhrases } from "../../../src/support/text/phrases.ts";
 import { plural } from "../../state/format.ts";
 
 type Level = "good" | "idle" | "warn" | "bad";
@@ -26,13 +28,18 @@ type Status = Pick<StatusJson, "acceptors" | "replicas" | "leader" | "warnings">
  */
 const normalLagSlots = 5;
 
-function stateOf(acceptor: Region["acceptor"], replica: Region["replica"]): readonly [Level, string] {
+function stateOf(
+  acceptor: Region["acceptor"],
+  replica: Region["replica"],
+  lacksDecisions: boolean,
+): readonly [Level, string] {
   if (acceptor?.reachable !== true && replica?.reachable !== true) return ["bad", "Unreachable"];
   if (acceptor?.reachable === false || replica?.reachable === false) return ["bad", "Partly reachable"];
   if (replica?.halted !== undefined) return ["bad", "Stopped"];
   if (acceptor?.identity === "retired") return ["bad", "Retired"];
   if (replica?.closed === true) return ["bad", "Needs a restore"];
   if (replica?.reloading !== undefined) return ["warn", "Reloading"];
+  if (lacksDecisions) return ["idle", "Catching up"];
   const lag = replica?.lag ?? 0;
   return lag === 0 ? ["good", "Up to date"] : [lag > normalLagSlots ? "warn" : "idle", `${plural(lag, "slot")} behind`];
 }
@@ -51,7 +58,8 @@ export function regionsOf(status: Status): readonly Region[] {
     const acceptor = acceptors.find(({ region }) => region === name);
     const replica = replicas.find(({ region }) => region === name);
     const hasLostData = acceptor?.identity === "empty" && !voters(status).includes(acceptor);
-    const [tone, state] = hasLostData ? (["bad", "Data lost"] as const) : stateOf(acceptor, replica);
+    const lacksDecisions = status.warnings.some((warning) => warning.startsWith(`${name} ${warningPhrases.behind}`));
+    const [tone, state] = hasLostData ? (["bad", "Data lost"] as const) : stateOf(acceptor, replica, lacksDecisions);
     return { name, acceptor, replica, isLeader: name === leader && hasMajority(status), tone, state };
   });
 }
@@ -63,12 +71,20 @@ export interface Summary {
 
 export const toneOfSeverity = { critical: "bad", warning: "warn", notice: "idle" } as const;
 
+/** False for a region that is silent or catches up, because Synod handles both. A lost majority has its own item. */
+export function needsOperator({ kind, message }: AttentionItemJson): boolean {
+  if (kind === "server") return !message.includes(warningPhrases.behind);
+  return kind !== "lost-region";
+}
+
 /** The first line of the overview. It is green only if the list is known to be empty, and the regions work. */
 export function headlineOf(regions: Summary | undefined, attention: AttentionJson | undefined): Summary {
-  const { items = [], filtered = false } = attention ?? {};
+  const { items: all = [], filtered = false } = attention ?? {};
+  const items = all.filter(needsOperator);
   const [worst] = items;
   if (regions?.tone === "bad") return regions;
   if (attention === undefined) return { tone: "idle", text: "What needs attention is not known yet" };
+  if (worst === undefined && all.length > 0) return { tone: "warn", text: "A majority works" };
   if (worst === undefined && filtered) return { tone: "idle", text: "Nothing that you may read needs attention" };
   if (worst === undefined)
     return regions?.tone === "warn" ? regions : { tone: "good", text: "Nothing needs attention" };

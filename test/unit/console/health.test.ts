@@ -61,3 +61,14 @@ it("is green only if the list is known to be complete and empty, and the regions
   expect(headlineOf(good, { ...none, items: [item] })).toEqual({ tone: "idle", text: "1 item needs attention" });
   expect(headlineOf(summaryOf(statusOf([voter, silent, silent])), none).tone).toBe("bad");
 });
+
+it("asks for no attention while a region catches up", () => {
+  const message = "r1 has missed decisions, and catches up by itself while it answers";
+  const status = statusOf([voter, voter, voter], {}, [message]);
+  expect(regionsOf(status).map(({ state }) => state)).toEqual(["Up to date", "Catching up", "Up to date"]);
+  const item = { kind: "server", severity: "warning", message, command: "" } as const;
+  const attention = { items: [item], filtered: false, region: null, ageMs: null };
+  expect(headlineOf(summaryOf(status), attention).text).toBe("A majority works");
+  const items = [item, { ...item, message: "a disk is full" }];
+  expect(headlineOf(summaryOf(status), { ...attention, items }).text).toBe("1 item needs attention");
+});
