@@ -15,7 +15,10 @@ export interface Resource<Data> {
 
 type Load<Data> = (signal: AbortSignal, previous: Data | undefined) => Promise<Data>;
 
-const defaultIntervalMs = 3_000;
+/** A polling interval in ms, which may depend on the data that is shown. */
+type Interval<Data> = number | ((data: Data | undefined) => number);
+
+export const defaultIntervalMs = 3_000;
 /** Multiplies the interval after a minute without input. */
 const slowFactor = 5;
 
@@ -28,7 +31,7 @@ const slowFactor = 5;
 export function useResource<Data>(
   key: string,
   load: Load<Data>,
-  intervalMs = defaultIntervalMs,
+  intervalMs: Interval<Data> = defaultIntervalMs,
   trigger?: unknown,
 ): Resource<Data> {
   const [state, setState] = useState<{ key: string; resource: Resource<Data> }>({ key, resource: {} });
@@ -43,7 +46,7 @@ export const useJson = <Json>(path: string, intervalMs?: number, trigger?: unkno
 /** @returns a function that ends the polling. */
 function poll<Data>(
   load: Load<Data>,
-  intervalMs: number,
+  intervalMs: Interval<Data>,
   known: Resource<Data>,
   show: (resource: Resource<Data>) => void,
 ): () => void {
@@ -86,7 +89,8 @@ function poll<Data>(
     if (satisfied !== refreshes) return void run();
     // Polling stops after a 403, because each refused request would add a line to the audit log.
     if (isFrozen() || shown.error?.status === 403) return;
-    const waitMs = endedAt + intervalMs * (pace === "slow" ? slowFactor : 1) - performance.now();
+    const pauseMs = typeof intervalMs === "number" ? intervalMs : intervalMs(shown.data);
+    const waitMs = endedAt + pauseMs * (pace === "slow" ? slowFactor : 1) - performance.now();
     if (waitMs <= 0) void run();
     else if (waitMs < Infinity) timer = setTimeout(() => void run(), waitMs);
   }
@@ -124,7 +128,7 @@ export function useList<Json extends { readonly cursor: string | null }, Row>(
   path: string,
   query: Query & { readonly limit: number },
   rowsOf: (json: Json) => readonly Row[],
-  intervalMs?: number,
+  intervalMs?: Interval<Page<Row>>,
 ): List<Row> {
   const list = path + queryOf(query);
   const [turned, setTurned] = useState<{ list: string; cursors: readonly string[] }>({ list, cursors: [] });

@@ -1,6 +1,6 @@
 /** The list of decisions with the form for a proposal, and one decision, which the view awaits if it has no value yet. */
 import type { VNode } from "preact";
-import { useMemo } from "preact/hooks";
+import { useEffect, useMemo } from "preact/hooks";
 import type { DecisionJson, DecisionPageJson, QuotaJson } from "../../../src/client/json-types.ts";
 import { decodeValue } from "../../../src/client/keys/value.ts";
 import { Readable } from "../../parts/access.tsx";
@@ -14,8 +14,9 @@ import { useRules } from "../../state/access.ts";
 import { linkTo, parameter } from "../../state/address.ts";
 import { send } from "../../state/api.ts";
 import { storageText } from "../../state/format.ts";
+import { noteMajority } from "../../state/local-state.ts";
 import { path, type Name } from "../../state/names.ts";
-import { useJson, useList, useResource, type Resource } from "../../state/resource.ts";
+import { defaultIntervalMs, useJson, useList, useResource, type Page, type Resource } from "../../state/resource.ts";
 import { Majority, useRegions } from "./majority.tsx";
 import { ChosenValue, Proposal } from "./proposal.tsx";
 
@@ -27,7 +28,7 @@ const lookup = (value: string): VNode => (
 
 /** Shows nothing if the size cannot be read, because the list does not depend on it. */
 function Size(): VNode | null {
-  const { decisionBytes = null, decisions = false, quotaBytes = 0 } = useJson<QuotaJson>("/quota", Infinity).data ?? {};
+  const { decisionBytes = null, decisions = false, quotaBytes = 0 } = useJson<QuotaJson>("/quota", 10_000).data ?? {};
   if (decisionBytes === null) return null;
   return (
     <>
@@ -39,13 +40,29 @@ function Size(): VNode | null {
   );
 }
 
+const charactersPerInterval = 100_000;
+
+/** Every acceptor reads the values of a page, so a large page is polled less often: one of 1 MB every 30 s. */
+function intervalOf(page: Page<DecisionJson> | undefined): number {
+  const characters = page?.rows.reduce((sum, { value }) => sum + value.length, 0) ?? 0;
+  return defaultIntervalMs * Math.max(1, characters / charactersPerInterval);
+}
+
 export function Decisions(): VNode {
   const mayReadSize = useRules("store", "read")?.length !== 0;
   const prefix = parameter("prefix");
-  // A page may have megabytes of values, which every acceptor reads. So the list is not polled.
-  const list = useList("/decisions", { prefix, limit: 100 }, ({ decisions }: DecisionPageJson) => decisions, Infinity);
+  const list = useList(
+    "/decisions",
+    { prefix, limit: 100 },
+    ({ decisions }: DecisionPageJson) => decisions,
+    intervalOf,
+  );
+  // Only a majority can list decisions, so a new list ends an outage that another view has noted.
+  useEffect(() => {
+    if (list.data !== undefined) noteMajority();
+  }, [list.data]);
   return (
-    <View title="Decisions" about={[about, mayReadSize && <Size />]} tools={lookup("")} source={list} isFixed>
+    <View title="Decisions" about={[about, mayReadSize && <Size />]} tools={lookup("")} source={list}>
       <Panel title="Propose a value">
         <Proposal key={parameter("id").text} id={parameter("id").text} />
       </Panel>

@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { createFixture, guardedPrefix, it, sidewaysPixels, violationsOf, type Fixture } from "./fixture.ts";
 
-async function propose({ page, button }: Fixture, id: string, value: string): Promise<void> {
+export async function propose({ page, button }: Fixture, id: string, value: string): Promise<void> {
   await page.getByRole("textbox", { name: "Id", exact: true }).fill(id);
   await page.getByRole("textbox", { name: "Value" }).fill(value);
   await button("Propose").click();
@@ -49,4 +49,14 @@ it("proposes with a token that may not read the regions, and shows a refusal", a
   await sees("Confirmed by 2 regions, a majority");
   await propose(fixture, "other/1", "a");
   await sees(/Not allowed.*Nothing was changed/);
+});
+
+it("lists the decision of another client without a click", async () => {
+  const { synod, page, show, sees, rows } = await createFixture();
+  await page.clock.install();
+  await show("decisions");
+  await sees("No value has been chosen yet");
+  await synod.decide("winner", "ada");
+  await page.clock.fastForward(3_000);
+  await rows.filter({ hasText: "ada" }).waitFor();
 });
