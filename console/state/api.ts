@@ -23,6 +23,8 @@ export interface Request {
   readonly isUnkeyed?: boolean;
   /** A POST that only reads, and takes a consistency level. */
   readonly isRead?: boolean;
+  /** The route belongs to no namespace. */
+  readonly isGlobal?: boolean;
 }
 
 export const jsonBody = (value: unknown): Pick<Request, "headers" | "body"> => ({
@@ -30,8 +32,7 @@ export const jsonBody = (value: unknown): Pick<Request, "headers" | "body"> => (
   body: JSON.stringify(value),
 });
 
-export function transportOf(): Transport {
-  const { namespace } = address.value;
+export function transportOf(namespace: string = address.value.namespace): Transport {
   return new Transport(serverUrl, {
     token: session.value.token ?? undefined,
     namespace: namespace === "default" ? undefined : namespace,
@@ -48,7 +49,7 @@ export function failureOf(error: unknown): SynodError {
 }
 
 /** These routes take no consistency level. They need no majority, or cannot be answered by one replica. */
-const withoutLevel = /^\/(status|attention|time|openapi|decisions|quota|tokens\/self(\?|$))/;
+const withoutLevel = /^\/(_local|status|attention|time|openapi|decisions|quota|tokens\/self(\?|$))/;
 
 /**
  * Sends a request. A read that finds no majority is answered from the state of one replica instead.
@@ -81,13 +82,13 @@ function probe(request: Request): void {
 
 /** @param served gets the headers of a response that a replica has served, even if the resource does not exist. */
 async function sendOnce<Json>(
-  { method, path, headers = {}, body }: Request,
+  { method, path, headers = {}, body, isGlobal = false }: Request,
   signal?: AbortSignal,
   served?: (headers: Headers) => void,
 ): Promise<Json> {
   // The browser would remove a path segment `.` or `..`, and send the request to another route.
   if (/^[^?]*\/\.\.?([/?]|$)/.test(path)) throw invalid("a URL cannot contain the name . or .., so use POST /txn");
-  const transport = transportOf();
+  const transport = isGlobal ? transportOf("default") : transportOf();
   const deadline = AbortSignal.timeout(timeoutMs);
   try {
     const response = await transport.open(path, {

@@ -16,6 +16,7 @@ import { failureOf, write } from "../../state/api.ts";
 import { countText } from "../../state/format.ts";
 import { path } from "../../state/names.ts";
 import { Majority, useRegions } from "./majority.tsx";
+import { RegionSwitches } from "./switches.tsx";
 
 interface Result {
   readonly decision: DecisionJson;
@@ -37,8 +38,8 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
   const output = useRef<HTMLDivElement>(null);
   // On a phone, the result is below the edge of the screen.
   useEffect(() => {
-    if (result !== null) output.current?.scrollIntoView({ block: "nearest" });
-  }, [result]);
+    if (result !== null || error !== null) output.current?.scrollIntoView({ block: "nearest" });
+  }, [result, error]);
   const mayPropose = useRules("decisions", "write")?.length !== 0;
   const regions = useRegions();
 
@@ -87,11 +88,16 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
           Propose
         </button>
       </div>
+      <RegionSwitches />
       {error !== null && <Problem error={error} isWrite />}
       {error?.outcome === "unknown" && <p>Propose the same value again to learn whether it has won.</p>}
       <div class="fields" aria-live="polite" ref={output}>
         {result === null ? (
-          <p class="muted">One proposal wins for each id. Its value can never be changed or deleted.</p>
+          <p class="muted">
+            {isSending
+              ? "Waiting for a majority…"
+              : "One proposal wins for each id. Its value can never be changed or deleted."}
+          </p>
         ) : (
           <>
             <Outcome {...result} />

@@ -8,6 +8,7 @@ import "./jobs.ts";
 import "./attempts.ts";
 import "./waiting.ts";
 import "./proposals.ts";
+import "./switches.ts";
 import "./coordination.ts";
 import "./rate-limits.ts";
 import "./tokens.ts";
