@@ -10,7 +10,7 @@ function titleOf({ status, code }: SynodError): string {
   if (code === "precondition-failed") return "The store has another version";
   if (status === 404) return "Not found";
   if (code === "network" || code === "deadline") return "Synod is unreachable";
-  return code === "no-quorum" ? "Most regions are unreachable" : "The request failed";
+  return code === "no-quorum" ? "No majority answered" : "The request failed";
 }
 
 const outcomes = {

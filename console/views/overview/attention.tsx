@@ -59,7 +59,9 @@ interface Props {
 export function Attention({ headline: { tone, text }, regions, attention }: Props): VNode {
   const items = attention?.items ?? [];
   const tasks = items.filter(needsOperator);
-  const notes = items.filter((item) => !needsOperator(item));
+  // The list may be older than the headline, and still say that writes go on.
+  const isOutage = tone === "bad" && text === regions;
+  const notes = isOutage ? [] : items.filter((item) => !needsOperator(item));
   return (
     <>
       <div class={`notice summary ${tone}`}>
