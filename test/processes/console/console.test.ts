@@ -8,7 +8,6 @@ import "./jobs.ts";
 import "./attempts.ts";
 import "./waiting.ts";
 import "./proposals.ts";
-import "./switches.ts";
 import "./coordination.ts";
 import "./rate-limits.ts";
 import "./tokens.ts";
@@ -20,4 +19,5 @@ import "./example-page.ts";
 if (process.env["SYNOD_TESTS"] !== "gate") {
   await import("./sizes.ts");
   await import("./liveness.ts");
+  await import("./switches.ts");
 }

@@ -27,11 +27,12 @@ it("decides while one region hangs, fails while two hang, and catches up", { tim
   expect([await violationsOf(page), await sidewaysPixels(page)]).toEqual([[], 0]);
 
   await turn("enam", true);
-  await sees("This is the local state of weur");
+  await sees("No majority: 1 of 3 regions can vote");
   expect(await page.locator("main").innerText()).not.toContain("Writes go on");
+  await page.locator(".local").waitFor();
   await show("decisions");
   await propose(fixture, "supper", "bread");
-  await page.getByRole("alert").filter({ hasText: "Most regions are unreachable" }).waitFor();
+  await page.getByRole("alert").filter({ hasText: "No majority answered" }).waitFor();
 
   await turn("enam", false);
   await turn("wnam", false);
