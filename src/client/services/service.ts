@@ -190,8 +190,8 @@ export class Service {
     this.#timeout = timeout;
     this.#send = hasFetch(carrier) ? async (url, init) => carrier.fetch(url, init) : carrier;
     // HTTP libraries call `fetch` without its object.
-    const bound = async (...args: Parameters<Service["fetch"]>): Promise<Response> =>
-      Service.prototype.fetch.apply(this, args);
+    const prototype = Object.getPrototypeOf(this) as Service;
+    const bound = async (...args: Parameters<Service["fetch"]>): Promise<Response> => prototype.fetch.apply(this, args);
     Object.defineProperty(this, "fetch", { value: bound, writable: true, configurable: true });
     const parameters = {
       near,
