@@ -7,7 +7,7 @@ import { command } from "../command.ts";
 import { connectionFlags, connectionNotes } from "../verbs/client.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
 import { asDamaged, newest, noBackup, sourceOf, type Backup } from "./choose.ts";
-import { deletedInArchives, hasTokensOrMarks } from "./deleted.ts";
+import { hasTokensOrMarks, isDeleted, marksInArchives } from "./deleted.ts";
 import { directoryArchive } from "./directory.ts";
 import { verifyWithProgress } from "./inspect.ts";
 import { describePlan } from "./recovery/plan.ts";
@@ -118,9 +118,9 @@ async function recoverLost(
 async function restoreAll(job: Job, wanted: readonly Wanted[], withTokens: boolean): Promise<void> {
   const { session, archive, isAll, only } = job;
   const chosen = new Map<string, Backup>();
-  const deleted = new Set(isAll ? await deletedInArchives([archive]) : []);
+  const marks = isAll ? await marksInArchives([archive]) : null;
   for (const { source, target } of wanted) {
-    if (deleted.has(source)) {
+    if (marks !== null && (await isDeleted([archive], marks, source))) {
       session.note(skippedAsDeleted(source));
       continue;
     }

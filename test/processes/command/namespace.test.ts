@@ -1,5 +1,5 @@
 /** `synod namespace delete` against real servers: the command, the files on disk, running clients, and backups. */
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
@@ -157,6 +157,29 @@ it("[Y20] a deleted namespace returns to a new deployment only if it is restored
     expect((await fetch(`${fresh.url}/ns/kept/decisions/d`)).status).toBe(200);
     await succeeds("restore b --namespace gone", fresh);
     await untilListed(fresh.url, "gone");
+  }
+});
+
+it("[Y20] a client that uses a deleted name in a new deployment does not bring its data back", async () => {
+  const [old, second, third] = [await newServer(), await newServer(), await newServer()];
+  const statusAt = async (at: typeof old): Promise<number> => (await fetch(`${at.url}/ns/gone/decisions/d`)).status;
+  await fill(old.url, "gone");
+  await succeeds("backup reused --all", old);
+  await succeeds("namespace delete gone --yes", old);
+  await succeeds("backup reused --all", old);
+  await succeeds("recover reused --yes", second);
+  for (const method of ["PUT", "DELETE"]) await fetch(`${second.url}/ns/gone/kv/stray`, { method });
+  await untilListed(second.url, "gone");
+
+  await succeeds("backup reused --all", second);
+  const backups = join(directory, "reused/gone");
+  rmSync(join(backups, readdirSync(backups).toSorted().at(-1) ?? "", "manifest.json"));
+  expect(await succeeds("restore reused --all --no-tokens", third)).toContain("gone was deleted, so it is skipped");
+
+  await succeeds("backup reused --all", second);
+  for (const at of [second, third]) {
+    expect(await succeeds("recover reused --yes", at)).not.toContain("skipped");
+    expect(await statusAt(at)).toBe(404);
   }
 });
 

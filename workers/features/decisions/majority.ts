@@ -16,7 +16,7 @@ import { doubtSet, knownSet, noteRefusal, requireUnused } from "./acceptors.ts";
 import { decisionDeadline } from "./decide.ts";
 import { callAcceptor } from "./driving.ts";
 import { reportMissed } from "./missed.ts";
-import { deletedProblem } from "../namespaces/deleted.ts";
+import { deletedProblem } from "../../replica-client/tombstones.ts";
 
 interface WantedPage {
   readonly after: Subject;

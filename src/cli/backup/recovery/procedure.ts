@@ -9,7 +9,7 @@ import { systemNamespace } from "../../../support/names/system-namespace.ts";
 import { skippedAsDeleted } from "../../../support/text/phrases.ts";
 import { CommandError } from "../../../program/errors.ts";
 import type { Backup } from "../choose.ts";
-import { deletedInArchives } from "../deleted.ts";
+import { isDeleted, marksIn, marksInArchives, sinceMark, type Marks } from "../deleted.ts";
 import { listedIn, listSpace, markedIn, namesIn, recordsOfSystem } from "../saving.ts";
 import { sendBackup } from "../sending.ts";
 import { labelOf, nullIfNotRoot, type BackupSession } from "../session.ts";
@@ -44,8 +44,8 @@ const looksAfterPlan = 40;
 interface Findings {
   /** The namespaces that are known to exist: they are listed, work, or have backups or lost regions. */
   readonly existing: Set<string>;
-  /** The namespaces that the system namespace or its backups mark as deleted. */
-  readonly marked: Set<string>;
+  /** The namespaces that the system namespace or its backups mark as deleted. Null until those were read. */
+  marks: Marks | null;
   readonly plans: RecoveryPlan[];
   readonly working: string[];
   readonly failed: string[];
@@ -86,8 +86,7 @@ const adviceFor = (regions: string, working: readonly string[]): string =>
 
 async function survey(session: BackupSession, recovery: Recovery): Promise<Findings> {
   const { only, archives } = recovery;
-  const marked = new Set(await deletedInArchives(archives));
-  const found: Findings = { existing: new Set(), marked, plans: [], working: [], failed: [], silent: new Set() };
+  const found: Findings = { existing: new Set(), marks: null, plans: [], working: [], failed: [], silent: new Set() };
   const add = async (namespace: string, known?: NamespaceCondition): Promise<void> => {
     const work = async () => planFor(session, recovery, found, namespace, known ?? (await examine(session, namespace)));
     const attempt = only === null ? session.attemptUnlessDeleted(namespace, work) : session.attempt(namespace, work);
@@ -120,7 +119,9 @@ async function planFor(
 ): Promise<void> {
   const { type, survivors, silent, present } = condition;
   const isSystem = namespace === systemNamespace;
-  if (staysDeleted(recovery, found, namespace, condition)) {
+  const marks = await marksFor(recovery, found, namespace);
+  // A namespace that has lost its majority here was brought back after the mark.
+  if ((type === "unused" || type === "working") && (await isDeleted(recovery.archives, marks, namespace))) {
     // A client may have used the name in a new deployment. Its data stays, but the deleted data must not join it.
     if (type === "working") return void found.working.push(namespace);
     if (recovery.only !== null)
@@ -132,9 +133,7 @@ async function planFor(
   // Another operator's recovery may have emptied the replicas since they were examined.
   if (saved.length > 0 && saved.every(({ manifest }) => manifest.revision < condition.revision))
     throw new CommandError("its replicas have changed while they were saved. Run the command again");
-  const sources = await collectSources(session, recovery.archives, namespace, saved);
-  // The archives were read before these survivors were saved.
-  for (const copy of isSystem ? saved : []) for (const name of markedIn(await recordsIn(copy))) found.marked.add(name);
+  const sources = sinceMark(await collectSources(session, recovery.archives, namespace, saved), marks.get(namespace));
   const hadTokens = isSystem && (await readLists(session, condition, sources, found));
   if (isSystem && !recovery.withSystem) return;
   if (present !== undefined) {
@@ -175,16 +174,12 @@ async function planFor(
   found.plans.push({ ...choice, namespace, condition, isNamed: named !== null });
 }
 
-/** Y20: whether a mark keeps the backups of the namespace from being restored. */
-function staysDeleted(
-  { only, by }: Recovery,
-  { marked }: Findings,
-  namespace: string,
-  { type }: NamespaceCondition,
-): boolean {
+/** Y20: the marks that apply. They are read here only if the survey of the system namespace has not read them. */
+async function marksFor({ only, by, archives }: Recovery, found: Findings, namespace: string): Promise<Marks> {
   const isRestoredByName = by === "restore" && only !== null;
-  // A namespace that has lost its majority here was brought back after the mark.
-  return marked.has(namespace) && !isRestoredByName && (type === "unused" || type === "working");
+  if (isRestoredByName || namespace === systemNamespace) return new Map();
+  found.marks ??= await marksInArchives(archives);
+  return found.marks;
 }
 
 /** The sources whose decisions are restored with a named backup. Y6: those of the survivors' history always stay. */
@@ -197,7 +192,8 @@ function beside(named: Backup, { backups, damaged }: Sources): Sources {
 }
 
 /**
- * Adds to `found.existing` the namespaces that are listed in the system namespace or in its backups.
+ * Adds to `found.existing` the namespaces that are listed in the system namespace or in its backups, and sets
+ * `found.marks`.
  * @returns true if the system namespace works, and has ever had an API token.
  */
 async function readLists(
@@ -208,7 +204,8 @@ async function readLists(
 ): Promise<boolean> {
   const present = type === "working" ? await recordsOfSystem(session, null) : [];
   for (const name of listedIn(present)) found.existing.add(name);
-  for (const name of markedIn(present)) found.marked.add(name);
+  found.marks = await marksIn(backups);
+  for (const name of markedIn(present)) found.marks.set(name, Infinity);
   // Names are never removed from the list, so only the newest backup and the copies of replicas are read.
   for (const backup of backups.filter(({ manifest }, at) => at === 0 || manifest.replica !== null))
     for (const name of listedIn(await recordsIn(backup))) found.existing.add(name);
