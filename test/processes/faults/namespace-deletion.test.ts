@@ -1,11 +1,12 @@
 /** Deletes namespaces in real processes, kills those midway, and searches the database files afterwards. */
 import { once } from "node:events";
 import { copyFileSync, existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { bundleWorker } from "../../../src/launcher/bundle.ts";
 import { startCluster, type Cluster } from "../../../src/launcher/cluster.ts";
 import { checkoutOf, isMissingRelease } from "../../released/checkout.ts";
 import { start } from "../../released/opened.ts";
@@ -173,6 +174,24 @@ describe("[F12] a cluster", () => {
       expect(await (await ask(`${other}/ns/shop-2/${path}`)).text()).toContain(markerOf("shop-2"));
   });
 
+  it("ends a delivery that hangs", async () => {
+    const gateway = urlOf(cluster, "wnam");
+    const target = createServer();
+    onTestFinished(() => void target.close());
+    await once(target.listen(0, "127.0.0.1"), "listening");
+    const url = `http://127.0.0.1:${(target.address() as AddressInfo).port}`;
+    target.on("request", (_, response) => response.end());
+    await mustSend("PUT", `${gateway}/ns/pushing/queues/q`, { lease: 600, push: { url } });
+    target.removeAllListeners("request");
+    const delivery = new Promise<ServerResponse>((arrived) => target.on("request", (_, response) => arrived(response)));
+    await mustSend("POST", `${gateway}/ns/pushing/queues/q/jobs`, { data: markerOf("pushing") });
+    const ended = once(await delivery, "close");
+    const objects = holdersOf(dataDir, "pushing");
+    await finishDeletion(gateway, "pushing");
+    await ended;
+    expectErased(dataDir, "pushing", objects);
+  });
+
   it.each([
     ["a region", "probe", "weur", 503],
     ["a region", "close", "weur", 202],
@@ -193,6 +212,24 @@ describe("[F12] a cluster", () => {
     await finishDeletion(urlOf(cluster, "enam"), name);
     expectErased(dataDir, name, objects);
   });
+});
+
+it("[F12] a deletion changes nothing while a region runs 0.6.0", async ({ skip }) => {
+  const checkout = await checkoutOf("0.6.0").catch((error: unknown) => {
+    if (isMissingRelease(error)) skip();
+    throw error;
+  });
+  const dataDir = join(directory, "mixed");
+  const cluster = await startCluster({ dataDir });
+  onTestFinished(cluster.stop);
+  await cluster.kill("weur");
+  // A process reads this file at its start only.
+  await bundleWorker(join(checkout, "workers/gateway.ts"), join(dataDir, "gateway.js"));
+  await cluster.restart("weur");
+  await mustSend("PUT", `${urlOf(cluster, "weur")}/ns/shop/kv/a`, "1");
+  const response = await requestDeletion(urlOf(cluster, "wnam"), "shop");
+  expect(await response.text()).toMatch(/before 0\.7\.0: .*weur/);
+  for (const { url } of cluster.regions) await mustSend("PUT", `${url}/ns/shop/kv/a`, "2");
 });
 
 describe("[F12] after a rollback", () => {

@@ -57,6 +57,22 @@ it("[F12] a deletion closes the acceptors of a plan that only votes name", async
   expect(new Set(erased.map(({ to }) => to.region))).toEqual(new Set(elsewhere));
 });
 
+it("[F13] a request that waits for a lock ends at the first tombstone", async () => {
+  const { deployment, gateway } = await initialized();
+  await gateway.must("POST /locks/l", { ttl: 600 });
+  let isClosed = false;
+  deployment.fate = (call) => {
+    // The request reads the wait list only after it has joined it.
+    isClosed ||= call.to.namespace === "n" && isOfType(call, "read");
+    if (!isClosed) return 0;
+    noteTombstone(gateway.context, new Error(deletedMessage));
+    return "lost";
+  };
+  const { status, tookMs } = await gateway.send("POST /locks/l", { ttl: 600, wait: 60 });
+  expect(status).toBe(410);
+  expect(tookMs).toBeLessThan(30_000);
+});
+
 it.each(["GET /decisions/open?wait=60", "GET /decisions/open", "PUT /decisions/open", "GET /decisions"])(
   "[F13] %s does not try again after a tombstone",
   async (line) => {
