@@ -23,7 +23,7 @@ const untilDeleted = async (request: () => Promise<Response>): Promise<unknown> 
 
 it("a deletion needs the root token, a confirmation, and a name that Synod does not need", async () => {
   const name = await usedName();
-  const { id, headers } = await createToken([{ ns: name, on: "store", may: ["read", "write"] }]);
+  const { id, headers } = await createToken([{ ns: "*", on: "store", may: ["read", "write"] }]);
   const refuses = async (path: string, status: number, code: string, sent = {}): Promise<void> =>
     expectProblem(await send("DELETE", path, sent), status, code, "not-applied");
   await refuses(pathOf(name), 403, "forbidden", { headers });

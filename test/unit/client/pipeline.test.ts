@@ -283,6 +283,19 @@ describe("a pipeline", () => {
     client.close();
   });
 
+  it("[F13] a write stays in doubt if its repetition finds the namespace deleted", async () => {
+    const client = pipeline({ resend: true });
+    const write = codeOf(client.put("a", "1"));
+    await turn();
+    at(0).open();
+    at(0).lose();
+    await vi.advanceTimersByTimeAsync(100);
+    at(1).open();
+    at(1).answer([{ id: 1, status: 410, problem: { code: "namespace-deleted", detail: "", outcome: "not-applied" } }]);
+    expect(await write).toEqual(["namespace-deleted", "unknown"]);
+    client.close();
+  });
+
   it("[X1] sends unanswered writes again under the same keys, where that was asked for", async () => {
     const client = pipeline({ resend: true });
     const calls = [codeOf(client.put("a", "1")), codeOf(client.put("b", "2"))];

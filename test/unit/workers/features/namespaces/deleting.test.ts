@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { systemKey } from "../../../../../src/store/shared/key-space.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { deletedMessage } from "../../../../../workers/adapters/port.ts";
+import { noteBackup } from "../../../../../workers/features/backup/records.ts";
 import { noteTombstone } from "../../../../../workers/replica-client/tombstones.ts";
 import { readRecord } from "../../../../../workers/replica-client/system.ts";
 import { Deployment, elsewhere, initialized, isOfType, type Call } from "../regions/deployment.ts";
@@ -30,6 +31,7 @@ it("[F12] a name that was only read is not found, and stays usable", async () =>
 it("[F12] a deletion erases only after all objects are closed, and marks the name last", async () => {
   const { deployment, gateway } = await initialized();
   await gateway.must("PUT /decisions/d", marker);
+  await deployment.until(noteBackup(gateway.context, { turnAt: 1 }));
   const attempt = async (isLost: (call: Call) => boolean): Promise<unknown> => {
     deployment.fate = (call) => (isLost(call) ? "lost" : 0);
     const response = await deleteNamespace(gateway);
@@ -46,6 +48,7 @@ it("[F12] a deletion erases only after all objects are closed, and marks the nam
   expect(await attempt(() => false)).toEqual([200, { waitingFor: [] }]);
   const record = await deployment.until(readRecord(gateway.context, systemKey("namespace", "n")));
   expect(record?.value).toEqual({ deleted: true });
+  expect(await deployment.until(readRecord(gateway.context, systemKey("backup", "n")))).toBeNull();
 });
 
 it("[F12] a deletion closes the acceptors of a plan that only votes name", async () => {
@@ -55,6 +58,9 @@ it("[F12] a deletion closes the acceptors of a plan that only votes name", async
   const calls = await deployment.callsOf(async () => deleteNamespace(gateway));
   const erased = calls.filter(({ to, message }) => message === "erase" && to.plan !== undefined);
   expect(new Set(erased.map(({ to }) => to.region))).toEqual(new Set(elsewhere));
+  // The first acceptors have the only links to those of the plan, so they are erased later.
+  const acceptors = calls.filter(({ port, message }) => message === "erase" && port === "acceptor-deletion");
+  expect(acceptors.slice(0, erased.length)).toEqual(erased);
 });
 
 it("[F13] a request that waits for a lock ends at the first tombstone", async () => {
