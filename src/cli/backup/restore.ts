@@ -2,7 +2,7 @@
 import type { Archive } from "../../backup/archive.ts";
 import { SynodError } from "../../client/index.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
-import { skippedAsDeleted } from "../../support/text/phrases.ts";
+import { skippedAsDeleted } from "../../support/text/deletion.ts";
 import { command } from "../command.ts";
 import { connectionFlags, connectionNotes } from "../verbs/client.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";

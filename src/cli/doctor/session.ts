@@ -9,7 +9,8 @@ import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { nextPause } from "../../support/timing/back-off.ts";
 import { pages } from "../tokens/requests.ts";
 import { statusSchema, type ReportedStatus } from "./status.ts";
-import { repeatDeletion, warningPhrases } from "../../support/text/phrases.ts";
+import { repeatDeletion } from "../../support/text/deletion.ts";
+import { warningPhrases } from "../../support/text/phrases.ts";
 
 /** The default time for all checks together, in seconds. With the clean-up, a run then ends within two minutes. */
 export const defaultTimeout = 100;

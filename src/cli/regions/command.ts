@@ -13,7 +13,8 @@ import { log, print } from "../../program/output.ts";
 import { clearProgress, counted, showProgress } from "../progress.ts";
 import { pages } from "../tokens/requests.ts";
 import { changeSet, describeProgress, readSet, regionsAfter, type ChangeOptions, type Wanted } from "./change.ts";
-import { recoverCommand, skippedAsDeleted } from "../../support/text/phrases.ts";
+import { skippedAsDeleted } from "../../support/text/deletion.ts";
+import { recoverCommand } from "../../support/text/phrases.ts";
 
 const changeFlags = "[--force] [--allow-shared-data-centre] [--wait SECONDS]";
 const forms = [`replace REGION [--with REGION] ${changeFlags}`, `set A,B,C ${changeFlags}`] as const;

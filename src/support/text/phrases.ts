@@ -56,9 +56,3 @@ export const handoverPhrase = "still copying the decisions";
 
 /** Marks a queue that lacks a handler in an app with handlers. Its `waiting.reason` is `no-worker`, as for any queue. */
 export const missingHandlerPhrase = "Jobs has no handler";
-
-/** For a namespace that has a tombstone but no mark: its deletion was interrupted, or an older list was restored. */
-export const repeatDeletion = (namespace: string): string =>
-  `${namespace} was deleted, but is still listed. Repeat the deletion: synod namespace delete ${namespace}`;
-
-export const skippedAsDeleted = (namespace: string): string => `${namespace} was deleted, so it is skipped`;

@@ -8,7 +8,7 @@ import { verifyChecksums } from "../../../src/backup/read.ts";
 import { writeBackup, type BackupSource, type WrittenBackup } from "../../../src/backup/write.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
-import { repeatDeletion } from "../../../src/support/text/phrases.ts";
+import { repeatDeletion } from "../../../src/support/text/deletion.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { read } from "../../replica-client/reads.ts";

@@ -6,7 +6,7 @@
  */
 import { SynodError } from "../../../client/index.ts";
 import { systemNamespace } from "../../../support/names/system-namespace.ts";
-import { skippedAsDeleted } from "../../../support/text/phrases.ts";
+import { skippedAsDeleted } from "../../../support/text/deletion.ts";
 import { CommandError } from "../../../program/errors.ts";
 import type { Backup } from "../choose.ts";
 import { isDeleted, marksIn, marksInArchives, sinceMark, type Marks } from "../deleted.ts";
