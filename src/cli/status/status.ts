@@ -73,7 +73,10 @@ function withoutList(error: unknown): undefined {
 function logList(attention: AttentionJson | undefined): void {
   if (attention === undefined) return;
   const { items, filtered } = attention;
-  const lines = items.map(({ severity, message, command: next }) => `  ${severity}: ${visible(message)}\n    ${next}`);
+  const lines = items.map(({ severity, message, command: next }) => {
+    const line = `  ${severity}: ${visible(message)}`;
+    return next === "synod status" ? line : `${line}\n    ${next}`;
+  });
   const note = filtered ? ["This list is filtered: it has only what the API token may read."] : [];
   log(["", items.length === 0 ? "Nothing needs attention." : "Needs attention:", ...lines, ...note].join("\n"));
 }

@@ -1,7 +1,9 @@
 /** What `synod` tells only a person at a terminal, and the advice in its errors. */
 import { spawnSync } from "node:child_process";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
+import { localWorker } from "../../../src/launcher/bundle.ts";
+import { startSingle } from "../../../src/launcher/single.ts";
 import type { Rule } from "../../../src/tokens/rules.ts";
 import { servedSynod, type Served } from "../../support/served.ts";
 import { commandFixture } from "./fixture.ts";
@@ -56,6 +58,15 @@ itOnTerminal("status ends with the list as text, unless JSON was asked for or a 
   const { stdout, stderr } = await run(["status"], as(rootToken));
   expect([JSON.parse(stdout), stderr]).toMatchObject([json, ""]);
   expect((await onTerminal("status --namespace other", rootToken)).text).toMatch(/\n\nNothing needs attention.\n$/);
+});
+
+itOnTerminal("status advises no command for a silent region", { tags: "long" }, async () => {
+  const { url, stop } = await startSingle({ dataDir: null, port: 0, ...localWorker });
+  onTestFinished(stop);
+  await fetch(`${url}/_local/regions/wnam/hang`, { method: "POST" });
+  await expect
+    .poll(async () => (await onTerminal(`status --url ${url}`, "")).text)
+    .toMatch(/:\n {2}warning: wnam does not answer. Writes go on with enam and weur\n$/);
 });
 
 itOnTerminal("status keeps an item in one line, whatever a lock's owner is called", async () => {

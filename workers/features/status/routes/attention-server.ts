@@ -48,7 +48,7 @@ function silentItem(name: string, status: Status): Item {
     isBehind ? `${name} ${warningPhrases.behind}, and catches up by itself when it returns` : null,
   ];
   const message = sentences.filter((sentence) => sentence !== null).join(". ");
-  return { kind: "lost-region", severity: "warning", name, message, command: "synod regions" };
+  return { kind: "lost-region", severity: "warning", name, message, command: "synod status" };
 }
 
 export function serverItems(status: Status): readonly Item[] {
