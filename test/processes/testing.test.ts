@@ -404,6 +404,20 @@ it("passes the tests of the starter and of the guide in a Worker", { timeout: 60
   expect(printed).not.toMatch(/exception|error/i);
 });
 
+it("says that a hang in a Worker needs the class Clock", { tags: "long", timeout: 600_000 }, async () => {
+  const app = mkdtempSync(join(project, "app-"));
+  onTestFinished(() => rmSync(app, { recursive: true }));
+  for (const name of ["src", "vitest.config.ts"])
+    cpSync(join(root, "examples/worker", name), join(app, name), { recursive: true });
+  const config = readFileSync(join(root, "examples/worker/wrangler.jsonc"), "utf8");
+  writeFileSync(join(app, "wrangler.jsonc"), config.replace('"Clock", ', ""));
+  const test = `import { expect, it } from "vitest";
+  import { hang } from "synod/testing/worker";
+  it("is refused", () => expect(hang("wnam")).rejects.toThrow("hang: export the class Clock"));`;
+  writeFileSync(join(app, "hang.test.js"), test);
+  expect(await node("node_modules/vitest/vitest.mjs", "run", "--root", app)).toContain("1 passed (1)");
+});
+
 it.each([
   ["a deployment from the repository", gatewayEntry],
   ["synod/worker and synod start", join(dist, "worker.js")],

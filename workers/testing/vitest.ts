@@ -14,7 +14,15 @@ takeOver();
 
 const send: Send = async (path, init) => local({ ...env }, { exports, waitUntil }).fetch(`http://synod${path}`, init);
 
-export const hang = async (region: string): Promise<void> => changeRegion("hang", region, env, send);
+export async function hang(region: string): Promise<void> {
+  // A hung object waits for a `Clock`. Most of Synod works without that class.
+  const clocks: readonly unknown[] = [Reflect.get(env, "CLOCK"), Reflect.get(exports, "Clock")];
+  // Under Vitest, an undeclared class is a stub that has every method.
+  if (!clocks.some((objects) => Object.prototype.toString.call(objects).includes("DurableObjectNamespace")))
+    throw new Error('hang: export the class Clock of "synod/worker", and declare it in wrangler.jsonc');
+  await changeRegion("hang", region, env, send);
+}
+
 export const resume = async (region: string): Promise<void> => changeRegion("resume", region, env, send);
 
 export async function advance(seconds: number, options?: { wait?: number | undefined }): Promise<void> {
