@@ -54,6 +54,28 @@ describe("G51: a hang on a local server", { tags: "long" }, () => {
     expect([await list(url), await propose(url, "colour")]).toMatchObject([states(), { value: "blue" }]);
   });
 
+  it("outlasts the runtime's limit of 30 s, also in a clock and a tombstone that start during it", async () => {
+    const dataDir = mkdtempSync(join(tmpdir(), "synod-hang-"));
+    onTestFinished(() => rmSync(dataDir, { recursive: true }));
+    const erase = async (url: string): Promise<number> =>
+      (await fetch(`${url}/namespaces/old?confirm=old`, { method: "DELETE" })).status;
+    const first = await start({ dataDir });
+    await propose(`${first.url}/ns/old`, "colour");
+    await expect.poll(async () => erase(first.url)).toBe(200);
+    await first.stop();
+
+    const { url } = await start({ dataDir });
+    const clocks = async (): Promise<string> => (await fetch(`${url}/time/regions`)).text();
+    const stampOfWnam = /"region":"wnam"[^}]*"t2":\d/;
+    await post(url, "wnam/hang");
+    const [refusal, early] = await Promise.all([propose(`${url}/ns/old`, "colour"), clocks(), sleep(31_000)]);
+    expect(refusal).toMatchObject({ status: 410 });
+    expect(early + (await clocks())).not.toMatch(stampOfWnam);
+    await post(url, "wnam/resume");
+    await expect.poll(clocks).toMatch(stampOfWnam);
+    await expect.poll(async () => erase(url)).toBe(200);
+  });
+
   it("stops the calls that objects make by themselves", async () => {
     const { url } = await start();
     let checks = 0;

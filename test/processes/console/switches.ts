@@ -2,8 +2,9 @@
 import { expect } from "vitest";
 import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
-import { createFixture, it, sidewaysPixels, undoAfterTest, violationsOf } from "./fixture.ts";
+import { createFixture, it, rootToken, setHidden, sidewaysPixels, undoAfterTest, violationsOf } from "./fixture.ts";
 import { propose } from "./proposals.ts";
+import { signIn } from "./tokens.ts";
 
 it("decides while one region hangs, fails while two hang, and catches up", { timeout: 600_000 }, async () => {
   const server = await startSingle({ dataDir: null, port: 0, ...localWorker });
@@ -51,4 +52,24 @@ it("shows no switch and no error in a deployment, and asks for the switches only
   await rows.filter({ hasText: "pizza" }).waitFor();
   expect(await page.locator(".hangs, .problem").count()).toBe(0);
   expect(requests.filter((one) => one.url().includes("_local"))).toHaveLength(1);
+});
+
+it("gives the switches to the root token, and polls nothing in a hidden tab", async () => {
+  const server = await startSingle({ dataDir: null, port: 0, environment: { SYNOD_TOKEN: rootToken }, ...localWorker });
+  undoAfterTest(server.stop);
+  const fixture = await createFixture({}, server.url);
+  const { page, sees, requests } = fixture;
+  await page.clock.install();
+  await page.goto(`${server.url}/#/decisions`);
+  await signIn(fixture, rootToken);
+  await page.getByRole("switch", { name: "Hang wnam" }).click();
+  await sees(/Hang wnam\s*Unreachable/);
+  await propose(fixture, "dinner", "soup");
+  await sees("Confirmed by 2 of 3 regions");
+
+  await setHidden(page, true);
+  await page.clock.runFor(1_000);
+  requests.length = 0;
+  await page.clock.runFor(30_000);
+  expect(requests).toEqual([]);
 });

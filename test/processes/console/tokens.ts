@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { createFixture, guardedPrefix, it, loaded, rootToken, violationsOf, type Fixture } from "./fixture.ts";
 
-async function signIn({ page, button }: Fixture, token: string): Promise<void> {
+export async function signIn({ page, button }: Fixture, token: string): Promise<void> {
   await page.getByLabel("API token").fill(token);
   await button("Sign in").click();
 }
