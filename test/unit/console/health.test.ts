@@ -72,3 +72,9 @@ it("asks for no attention while a region catches up", () => {
   const items = [item, { ...item, message: "a disk is full" }];
   expect(headlineOf(summaryOf(status), { ...attention, items }).text).toBe("1 item needs attention");
 });
+
+it("asks for no attention while one region is silent", () => {
+  const item = { kind: "lost-region", severity: "warning", message: "r2 does not answer", command: "" } as const;
+  const attention = { items: [item], filtered: false, region: null, ageMs: null };
+  expect(headlineOf(summaryOf(statusOf([voter, voter, silent])), attention).text).toBe("A majority works");
+});
