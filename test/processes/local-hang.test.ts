@@ -68,9 +68,13 @@ describe("G51: a hang on a local server", { tags: "long" }, () => {
     const clocks = async (): Promise<string> => (await fetch(`${url}/time/regions`)).text();
     const stampOfWnam = /"region":"wnam"[^}]*"t2":\d/;
     await post(url, "wnam/hang");
-    const [refusal, early] = await Promise.all([propose(`${url}/ns/old`, "colour"), clocks(), sleep(31_000)]);
-    expect(refusal).toMatchObject({ status: 410 });
-    expect(early + (await clocks())).not.toMatch(stampOfWnam);
+    expect(await propose(`${url}/ns/old`, "colour")).toMatchObject({ status: 410 });
+    // An idle clock would be evicted, and begin a new hang at its next start.
+    const until = performance.now() + 32_000;
+    while (performance.now() < until) {
+      expect(await clocks()).not.toMatch(stampOfWnam);
+      await sleep(500);
+    }
     await post(url, "wnam/resume");
     await expect.poll(clocks).toMatch(stampOfWnam);
     await expect.poll(async () => erase(url)).toBe(200);
