@@ -2,6 +2,7 @@
 import type { Bindings } from "../bindings.ts";
 import { answerPage } from "../http/permissions/cors.ts";
 import { answerProblem, Problem } from "../http/responses/problems.ts";
+import { jsonResponse } from "../http/responses/responses.ts";
 import { isHung } from "./hangs.ts";
 import { change, regionsIn, type Action, type Send } from "./regions.ts";
 
@@ -56,5 +57,5 @@ async function respond(
     return answerProblem(new Problem("unknown-region", error.message), method);
   }
   const states = regions.map((name) => ({ region: name, hung: isHung(name) }));
-  return Response.json({ regions: states }, { headers: { "cache-control": "no-store" } });
+  return jsonResponse({ regions: states }, 200, { "cache-control": "no-store" });
 }
