@@ -72,6 +72,7 @@ const gate = [
     "faults/hung-region",
     "faults/service-callers",
     "in-worker/clock",
+    "in-worker/library",
     "manual",
     "released-commands",
     "released-data",

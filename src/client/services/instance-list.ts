@@ -47,7 +47,7 @@ interface Refresh {
   /** When its request was sent. Infinity until then. */
   sentAt: number;
   /** False if the platform may stop the refresh with the request that began it. */
-  readonly outlastsRequest: boolean;
+  outlastsRequest: boolean;
   /** Settles when the refresh has ended, or when it is late and there is an earlier list. */
   readonly result: Promise<Instances>;
   /** Resolves when the refresh has ended, however late and with whatever result. */
@@ -218,10 +218,11 @@ export class InstanceList {
     const ended: Promise<void> = Promise.resolve()
       .then(async () => this.#run(refresh, resolve))
       .catch(reject);
-    const outlastsRequest = keepRunning(ended, transport.waitUntil);
-    const refresh: Refresh = { transport, sentAt: Infinity, outlastsRequest, result, ended };
+    const refresh: Refresh = { transport, sentAt: Infinity, outlastsRequest: false, result, ended };
     this.#refresh = refresh;
     this.#expiringAt = Infinity;
+    // This comes last, because workerd runs the pending microtasks when it first loads its `waitUntil`.
+    refresh.outlastsRequest = keepRunning(ended, transport.waitUntil);
     return refresh;
   }
 
