@@ -47,7 +47,7 @@ class Line {
   }
 }
 
-it("[G40] a burst crosses a slow line, and a fast line restores the window", { tags: "long" }, async () => {
+it("[G40] a burst crosses a slow line, and a fast line restores the window", async () => {
   const property = fc.asyncProperty(
     fc.integer({ min: 8, max: 24 }),
     fc.boolean(),

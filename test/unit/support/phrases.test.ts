@@ -11,6 +11,7 @@ it("the phrases keep the words that stored data and other versions of Synod have
     "differ, and no majority",
     "does not answer",
     "expired: ",
+    "has missed decisions",
     "has no handler for the queue",
     "has stopped",
     "is full",
