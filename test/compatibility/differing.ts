@@ -43,7 +43,7 @@ const doublesOf = (type: string): readonly string[] =>
 /** Later releases contradict these types of earlier ones, so no type can suit the programs of both. */
 const differingTypes: readonly Differing[] = [
   {
-    versions: ["0.2.0", "0.3.0"],
+    versions: ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"],
     file: "exports",
     tests: ["ErrorCode cannot be read"],
     wrong: "Later releases have further codes. A program that must handle every code does not know them.",
