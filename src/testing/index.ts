@@ -33,7 +33,7 @@ const timersStand = async (): Promise<boolean> =>
     unmockedTimeout(resolve, 100, true);
   });
 
-export async function startSynod(...args: readonly unknown[]): Promise<TestSynod> {
+export async function startSynod(...args: readonly unknown[]): Promise<Required<TestSynod>> {
   warnOfSurplus("startSynod", args, 0);
   const server = await startSingle({
     dataDir: null,

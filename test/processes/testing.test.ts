@@ -43,7 +43,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 describe("startSynod", () => {
-  let test: TestSynod;
+  let test: Required<TestSynod>;
   let synod: Synod;
 
   beforeAll(async () => {
