@@ -105,9 +105,10 @@ function entryOf(checkout: string, shape: Shape, stoppedAt: number | null): stri
   const clock = JSON.stringify(fileURLToPath(new URL("./slow-clock.ts", import.meta.url)));
   const isApp = shape === "app" || shape === "plans";
   const worker = JSON.stringify(join(checkout, isApp ? "workers/package.ts" : "workers/gateway.ts"));
-  const classes = ["Acceptor", "Checker", "Clock", "Replica"];
-  const slowed = `import { bySlowClock, setClock } from ${clock};
+  const classes = ["Acceptor", "Clock", "Replica"];
+  const slowed = `import { bySlowClock, setClock, withPatientStandbys } from ${clock};
 setClock(${stoppedAt});
+export const Checker = withPatientStandbys(bySlowClock(worker.Checker));
 ${classes.map((name) => `export const ${name} = bySlowClock(worker.${name});`).join("\n")}`;
   const plans = {
     workflows: { welcome: { steps: { send: { queue: "mail" } } } },

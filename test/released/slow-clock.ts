@@ -24,6 +24,9 @@ export function setClock(stoppedAt: number): void {
     from ??= real;
     return Math.floor(stoppedAt + (real - from) / slowness);
   };
+  // The stored health check has a timeout of one second.
+  const timeout = AbortSignal.timeout.bind(AbortSignal);
+  AbortSignal.timeout = (ms) => timeout(ms * slowness);
 }
 
 /** Wraps an object class so that its alarms follow the slow clock. The platform schedules them by the machine's. */
@@ -40,6 +43,28 @@ export function bySlowClock<Environment>(Original: ObjectClass<Environment>): Ob
       });
       super(state, environment);
       this.slowStorage = storage;
+    }
+  };
+}
+
+interface Alarm {
+  readonly scheduledTime: number;
+}
+type CheckerClass = new () => { readonly slowStorage: State["storage"]; alarm(alarm: Alarm): Promise<void> };
+
+/** The Checker in charge has an alarm every second. A later stored alarm is a standby's. */
+const checkIntervalMs = 1_000;
+
+/**
+ * By the machine's clock, every stored alarm is overdue. A standby would then race with the first report of its Checker, and
+ * sometimes write a takeover record, which adds a revision. So its stored alarm waits for the slow clock.
+ */
+export function withPatientStandbys(Checker: CheckerClass): CheckerClass {
+  return class extends Checker {
+    override async alarm(alarm: Alarm): Promise<void> {
+      const isEarly = alarm.scheduledTime > Date.now() + checkIntervalMs;
+      const isStored = alarm.scheduledTime < (from ?? 0);
+      return isStored && isEarly ? this.slowStorage.setAlarm(alarm.scheduledTime) : super.alarm(alarm);
     }
   };
 }
