@@ -149,6 +149,7 @@ export const verbs: Scenarios = {
     await shell.run("synod regions replace weur --force --namespace operating");
     await shell.run("synod regions set wnam,enam,eeur --force --namespace operating");
     await shell.run("synod regions --namespace operating", /eeur/);
+    await shell.run("synod namespace delete operating --yes");
   },
 
   async time(shell) {
