@@ -20,13 +20,21 @@ import { History } from "./history.tsx";
 import { foldersAbove } from "./keys.tsx";
 
 export function Key({ name }: { readonly name: Name }): VNode {
-  const key = useResource<Stored | null>(name.encoded, async (signal, known) => readKey(name, signal, known));
+  // A save drops the old version. An edit or a deletion of that version would conflict with the user's own save.
+  const [saves, setSaves] = useState(0);
+  const key = useResource<Stored | null>(`${name.encoded} ${saves}`, async (signal, known) =>
+    readKey(name, signal, known),
+  );
   const { data: stored } = key;
   const [editing, setEditing] = useState<{ readonly over: Stored | null } | null>(null);
   const refusal = useRefusal("Edit", putRequest(name, new Uint8Array(), null));
   const endEditing = (): void => {
     setEditing(null);
     focusTitle();
+  };
+  const saved = (): void => {
+    setSaves(saves + 1);
+    endEditing();
   };
   const tools = (
     <>
@@ -82,7 +90,7 @@ export function Key({ name }: { readonly name: Name }): VNode {
             )
           }
         </Loaded>
-        {editing !== null && <Editor name={name} over={editing.over} saved={endEditing} cancel={endEditing} />}
+        {editing !== null && <Editor name={name} over={editing.over} saved={saved} cancel={endEditing} />}
       </Panel>
       {stored !== undefined && <History name={name} stored={stored} />}
     </View>

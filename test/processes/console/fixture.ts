@@ -76,6 +76,20 @@ export interface Fixture {
   readonly rows: Locator;
 }
 
+/** With late responses, a test that does not wait for the page fails on every machine, not only on a busy one. */
+const delayMs = Number(process.env["SYNOD_CONSOLE_DELAY_MS"] ?? 0);
+
+function delayResponses(ms: number): void {
+  const send = window.fetch.bind(window);
+  // A test may install another clock later.
+  const after = window.setTimeout.bind(window);
+  window.fetch = async (...request) => {
+    const response = await send(...request);
+    await new Promise((resolve) => after(resolve, ms));
+    return response;
+  };
+}
+
 /** A test fails if its page throws, or violates the content security policy. */
 export async function createFixture(options: BrowserContextOptions = {}, server?: string): Promise<Fixture> {
   if (shared === undefined) throw new Error("the browser has not started");
@@ -98,6 +112,7 @@ export async function createFixture(options: BrowserContextOptions = {}, server?
   await context.addInitScript(
     `addEventListener("securitypolicyviolation", (e) => reportViolation(e.violatedDirective))`,
   );
+  if (delayMs > 0) await context.addInitScript(delayResponses, delayMs);
   const page = await context.newPage();
   const button: Fixture["button"] = (name, within) => (within ?? page).getByRole("button", { name, exact: true });
   return {

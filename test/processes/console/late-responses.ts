@@ -5,7 +5,7 @@ import { createFixture, it, loaded, type Fixture } from "./fixture.ts";
 /** Holds the requests with this method. @returns a function that lets them go on. */
 async function holdRequests({ page }: Fixture, method: string): Promise<() => void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  await page.route(/\/(kv|leases)\//, async (route) => {
+  await page.route(/\/(kv\/|leases\/|txn$)/, async (route) => {
     if (route.request().method() === method) await promise;
     await route.continue();
   });
@@ -72,4 +72,19 @@ it("asks no second question while a write is under way, and stays in the view af
   await expect.poll(announced).toContain("The lease is revoked");
   expect(new URL(page.url()).hash).toBe("#/leases/8");
   expect(await ask("GET", "/leases")).toMatchObject({ leases: [{ id: "8" }] });
+});
+
+it("offers no action on the old version of a key after a save", async () => {
+  const fixture = await createFixture();
+  const { synod, page, show, button, confirm } = fixture;
+  await synod.put("a", "old");
+  await show("keys/a");
+  await button("Edit").click();
+  const releaseReads = await holdRequests(fixture, "POST");
+  await button("Save").click();
+  await page.locator("textarea").waitFor({ state: "detached" });
+  expect([await button("Edit").count(), await button("Delete").count()]).toEqual([0, 0]);
+  releaseReads();
+  await confirm("Delete");
+  expect(await synod.get("a")).toBeFalsy();
 });
