@@ -11,7 +11,8 @@ import { isInWorker } from "../transport/runtime.ts";
 import type { Fetch } from "../transport/transport.ts";
 import type { Test } from "./balancing.ts";
 import type { Call } from "./call-arguments.ts";
-import { endpointOf, placeOf, type Failures, type Report } from "./failures.ts";
+import { endpointOf } from "./endpoints.ts";
+import { placeOf, type Failures, type Report } from "./failures.ts";
 import type { Renewal } from "./instance-list.ts";
 import { AttemptTimer } from "./upload.ts";
 

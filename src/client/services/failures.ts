@@ -1,17 +1,19 @@
 /**
  * Decides which instances a call avoids (SPEC S17). The rule: an instance is avoided for the calls that it has failed
  * since its last answer. A failed connection stands for all calls. A timeout or a status such as 503 stands only for
- * its endpoint, because that endpoint may fail at every instance.
+ * similar calls, because one endpoint may fail at every instance.
  */
 import { Lru } from "../../support/memory/lru.ts";
 import { pauseAfter } from "../../support/timing/back-off.ts";
 import type { InstanceJson } from "../json-types.ts";
+import { FailedCalls } from "./endpoints.ts";
 
 type Located = Pick<InstanceJson, "address" | "port">;
 
 /** The failures of an instance since its last answer. */
 interface Streak {
-  readonly endpoints: Set<string>;
+  /** The calls that these failures stand for. */
+  readonly calls: FailedCalls | "all";
   /** How often the instance was avoided. */
   count: number;
   avoidedUntil: number;
@@ -38,18 +40,10 @@ const firstAvoidedMs = 5_000;
 const mostAvoidedMs = 60_000;
 /** As many as the instances of the largest service. */
 const rememberedAddresses = 20_000;
-/** After failures at this many endpoints, other endpoints are expected to fail too. */
-const mostEndpoints = 3;
 const everyEndpoint = "*";
 
 /** Identifies a process. An id does not, because a new process may take over the id of a dead one. */
 export const placeOf = ({ address, port }: Located): string => `${address}:${port}`;
-
-/** A segment with a digit counts as an id. So `GET /charges/7?full` and `GET /charges/8` have the same endpoint. */
-export function endpointOf(method: string, path: string): string {
-  const segments = path.replace(/[?#].*/s, "").split("/");
-  return `${method.toUpperCase()} ${segments.map((one) => (/\d/.test(one) ? "0" : one)).join("/")}`;
-}
 
 export class Failures {
   readonly #histories = new Lru<History>(rememberedAddresses);
@@ -94,20 +88,21 @@ export class Failures {
 /** @returns null if the instance's failures say nothing about this endpoint. */
 function streakFor({ streak, working }: History, endpoint: string): Streak | null {
   if (streak === null) return null;
-  const { endpoints } = streak;
-  if (endpoints.has(everyEndpoint) || endpoints.has(endpoint)) return streak;
-  return endpoints.size >= mostEndpoints && endpoint !== working ? streak : null;
+  if (streak.calls === "all") return streak;
+  return endpoint !== working && streak.calls.includes(endpoint) ? streak : null;
 }
 
 /** @returns false if the failure was known. Many calls fail together, and they count as one failure. */
 function noteFailure(history: History, endpoint: string): boolean {
   const now = performance.now();
   const isForgotten = history.streak !== null && now > history.streak.avoidedUntil + mostAvoidedMs;
-  const isFirstOfInstance = endpoint === everyEndpoint && !history.streak?.endpoints.has(everyEndpoint);
-  if (history.streak === null || isForgotten || isFirstOfInstance)
-    history.streak = { endpoints: new Set(), count: 0, avoidedUntil: -Infinity, triedUntil: -Infinity };
+  const isFirstOfInstance = endpoint === everyEndpoint && history.streak?.calls !== "all";
+  if (history.streak === null || isForgotten || isFirstOfInstance) {
+    const calls = endpoint === everyEndpoint ? "all" : new FailedCalls(endpoint);
+    history.streak = { calls, count: 0, avoidedUntil: -Infinity, triedUntil: -Infinity };
+  }
   const { streak } = history;
-  if (streak.endpoints.size < mostEndpoints) streak.endpoints.add(endpoint);
+  if (streak.calls !== "all") streak.calls.add(endpoint);
   if (history.working === endpoint) history.working = null;
   if (now < streak.avoidedUntil) return false;
   streak.avoidedUntil = now + pauseAfter(streak.count, firstAvoidedMs, mostAvoidedMs);

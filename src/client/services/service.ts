@@ -21,7 +21,7 @@ import { backOff, segment, type Fetch, type Transport } from "../transport/trans
 import { choose, trafficTests, type Test } from "./balancing.ts";
 import { callOf, pathOf, timeoutRule, type ServiceFetchOptions } from "./call-arguments.ts";
 import { callService, type Balancer } from "./calling.ts";
-import { endpointOf } from "./failures.ts";
+import { endpointOf } from "./endpoints.ts";
 import { InstanceList, isOutage } from "./instance-list.ts";
 import { withParameters } from "./lookup.ts";
 import { memoryOf } from "./memory.ts";

@@ -66,6 +66,32 @@ describe("[S17] an instance", () => {
   });
 
   it.each([
+    [["/users/ann", "/users/bob", "/users/cy", "/users/di", "/users/ed"]],
+    [["/teams/red/users/ann", "/teams/red/users/bob", "/teams/red/users/cy", "/teams/blue/users/di"]],
+    [["/files/a", "/files/b/c", "/files/d/e/f", "/files/g"]],
+  ])("keeps calls of unknown endpoints if %j give 503 everywhere", async (paths) => {
+    for (let count = 1; count <= paths.length; count += 1) {
+      for (const other of ["/", "/users", "/users/ann/orders", "/orders/new", "/teams/red/plans/free"]) {
+        const { web, called } = serviceOf((_, path) => (path === other ? 200 : 503));
+        for (const path of paths.slice(0, count)) await web.fetch(path);
+        await web.fetch(other);
+        expect(called.at(-1), `${other} after ${count} failures`).toBe(1);
+      }
+    }
+  });
+
+  it("that dies fails at most 5 calls, even if each call differs little from the last", async () => {
+    let near = 200;
+    const { web } = serviceOf((port) => (port === 1 ? near : 200));
+    await web.fetch("/worked");
+    near = 502;
+    const paths = Array.from({ length: 20 }, (_, at) => "/a".repeat(20 - at) + "/b".repeat(at));
+    let failures = 0;
+    for (const path of [...paths, "/worked", "/worked"]) if (!(await web.fetch(path)).ok) failures += 1;
+    expect(failures).toBe(5);
+  });
+
+  it.each([
     ["is avoided for all calls after a timeout of a request that another one answers", 0, 2],
     ["is not blamed for a timeout while it answers other calls", 1, 1],
   ])("%s", async (_name, otherCalls, next) => {
