@@ -75,6 +75,10 @@ export class Log {
   get regions(): readonly string[] {
     return this.#group.regions;
   }
+  /** True if the acceptor in `region` has owed an answer from the time `since` on, but a majority has not. */
+  isSilentMinority({ now, clock }: Step, region: string, since: Instant): boolean {
+    return this.#group.isSilentMinority(region, clock - (now - since));
+  }
   get slotsInFlight(): number {
     return this.#inFlight.size;
   }

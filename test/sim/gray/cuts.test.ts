@@ -161,12 +161,25 @@ it.each([
   expect(deployment.failures).toBe(0);
 });
 
-it.each(["enam", "weur"])("[L25] a put outlasts a leader and a relay that hang, seen from %s", async (region) => {
+it.each([
+  ["enam", "weur"],
+  ["weur", "enam"],
+  ["apac-se", "weur"],
+  ["sam", "enam"],
+])("[L25] a put in %s outlasts a hang of the leader and of its relay in %s", async (region, relay) => {
   const deployment = await inUse([region], 300, "worldwide");
-  for (const hung of three.filter((other) => other !== region)) deployment.hang(hung, true);
+  for (const hung of ["wnam", relay]) deployment.hang(hung, true);
   await deployment.world.run(6_000);
   expect(deployment.longestMs("put", region), "[L25] the longest put in ms").toBeLessThanOrEqual(2_000);
   expect(deployment.failures).toBe(0);
+});
+
+it("[L25] a distant relay has the time to take over", async () => {
+  const deployment = await inUse(["enam"], 300, "near");
+  deployment.cluster.network.lag("weur", 150);
+  deployment.hang("wnam", true);
+  await deployment.world.run(6_000);
+  expect(deployment.takeovers, "[L25] ballots").toMatchObject([{ region: "weur" }]);
 });
 
 it("[L43] a replica that is far behind asks the acceptors once for each page", async () => {
