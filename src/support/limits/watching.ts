@@ -17,6 +17,8 @@ export const watchLimits = {
   frequentChangeMs: 2_000,
   /** If that change is this late, in ms, the replica checks whether it is cut off. */
   lateChangeMs: 200,
+  /** How long a replica that is cut off delays a new WebSocket, in ms. A gateway gives up after `hedgeMs`. */
+  cutOffSocketMs: 1_500,
   /** The events in one answer, and the bytes of their keys and values. */
   watchEvents: 1000,
   watchBytes: 1 * MiB,

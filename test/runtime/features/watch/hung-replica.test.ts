@@ -1,7 +1,8 @@
-/** Tests `/watch` over WebSockets while the nearest replica hangs. */
+/** Tests `/watch` over WebSockets while the nearest replica hangs or is cut off. */
 import { runInDurableObject } from "cloudflare:test";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
+import { ReplicaExecutor } from "../../../../workers/objects/replica-executor.ts";
 import { freshNamespace, put } from "../../api.ts";
 import { replicaOf, Socket } from "../../watching.ts";
 
@@ -60,4 +61,36 @@ it("[N3] a client whose `progress` gets no answer continues on a new socket, and
   expect(first.pending).toBe(0);
   await resume();
   for (const { socket } of [first, second]) socket.close();
+});
+
+/** Makes these replicas report a cut. `sim/gray/cuts.test.ts` tests how a replica notices one. */
+function reportCut(regions: readonly string[]): void {
+  const cut = vi.spyOn(ReplicaExecutor.prototype, "isCutOff", "get").mockImplementation(function (
+    this: ReplicaExecutor,
+  ) {
+    return regions.includes(this.running?.row.region ?? "");
+  });
+  onTestFinished(() => cut.mockRestore());
+}
+
+it("[L42] a new socket avoids a replica that is cut off", { tags: "long" }, async () => {
+  const ns = freshNamespace();
+  await put(`${ns}/kv/a`, "1");
+  // A busy machine may need longer for the next replica.
+  const delay = vi.spyOn(limits.watches, "cutOffSocketMs", "get").mockReturnValue(10_000 as never);
+  onTestFinished(() => delay.mockRestore());
+  reportCut(["wnam"]);
+  const socket = await Socket.open(ns, "?place=2");
+  expect(await socketsAtNearest(ns)).toBe(0);
+  expect(await socket.events()).toMatchObject({ events: [{ value: "1" }] });
+  socket.socket.close();
+});
+
+it("[L42] a socket still opens if all replicas are cut off", { tags: "long" }, async () => {
+  const ns = freshNamespace();
+  await put(`${ns}/kv/a`, "1");
+  reportCut(["wnam", "enam", "weur"]);
+  const socket = await Socket.open(ns, "?place=2");
+  expect(await socket.events()).toMatchObject({ events: [{ value: "1" }] });
+  socket.socket.close();
 });
