@@ -148,7 +148,7 @@ export class Replica extends R {
     add(called("replica", "place"));
     return super.place();
   }
-  override fetch(request: Request): Response {
+  override async fetch(request: Request): Promise<Response> {
     add(called("replica", "watch"));
     return super.fetch(request);
   }
