@@ -16,8 +16,26 @@ import { Announcements } from "./announcements.ts";
 import { Departure } from "./departure.ts";
 import { ReplicaHandover } from "./handover.ts";
 
-/** The kinds of calls whose answers count only for the acceptor set that was current when they were sent. */
-const ofOneSet: readonly Purpose["type"][] = ["prepare", "accept", "inquire", "handover", "announce", "departure"];
+/**
+ * Whether an answer counts only for the acceptor set that was current when its call was sent. Each kind of call must
+ * be listed: an old acceptor's counter would retire its successor (F5).
+ */
+const isOfOneSet: Readonly<Record<Purpose["type"], boolean>> = {
+  prepare: true,
+  accept: true,
+  inquire: true,
+  contact: true,
+  handover: true,
+  announce: true,
+  departure: true,
+  founding: false,
+  forward: false,
+  learn: false,
+  digest: false,
+  "catch-up": false,
+  snapshot: false,
+  ignored: false,
+};
 
 /** Identifies the log that a restore began after the loss of a majority. Null for the namespace's original log. */
 const restartOf = (set: AcceptorSet | null): string | null =>
@@ -101,7 +119,7 @@ export class Succession {
     const before = this.#group.set;
     if (set === undefined || set === before || (before !== null && !isLater(set, before))) return;
     const regionsBefore = before === null ? [] : this.#group.regions;
-    this.#calls.forget(({ type }) => ofOneSet.includes(type));
+    this.#calls.forget(({ type }) => isOfOneSet[type]);
     this.#group.follow(step, set);
     const { regions, previousRegions } = this.#group;
     const untold =

@@ -104,6 +104,26 @@ describe("answers of the previous set", () => {
     expect((await gateway.must("GET /status")).json["warnings"]).toEqual([]);
   });
 
+  it("[M20] [L42] do not retire them either if they answer a check of the contact", async () => {
+    const { deployment, gateway } = await initialized();
+    for (let count = 0; count < 20; count += 1) await gateway.must("PUT /kv/a", "2");
+    const follower = deployment.gateway("weur");
+    await follower.must("PUT /kv/a", "3");
+    const isCheck = ({ message }: Call): boolean => message.includes(String(2 ** 48));
+    // The follower checks the contact because the leader does not answer.
+    const isForward = (call: Call): boolean => call.from === "weur" && isOfType(call, "forward");
+    deployment.fate = (call) => (isForward(call) ? "lost" : isCheck(call) ? 1_800 : 0);
+    const put = follower.start("PUT /kv/a", "4");
+    await deployment.pass(200);
+    expect(deployment.calls.filter(isCheck)).toHaveLength(3);
+    deployment.fate = () => 0;
+    await gateway.change(first);
+    await deployment.until(put);
+    await deployment.pass(2_000);
+    await deployment.gateway("weur").must("GET /kv/a");
+    expect((await gateway.must("GET /status")).json["warnings"]).toEqual([]);
+  });
+
   it("[M20] do not complete a barrier together with those of the new set", async () => {
     const { deployment, gateway } = await initialized();
     const isInquiry = ({ from, port }: Call): boolean => from === "weur" && port === "acceptor";
