@@ -373,7 +373,8 @@ export class History {
       const at = slot(numberIn(row, "slot"));
       const isBeyond = "slot" in until ? at > until.slot : numberIn(row, "revision") >= until.revision;
       if (isBeyond) return { last, more: false };
-      if (at > this.#held.compacted) return { last, more: true };
+      // A sweep up to a slot completes a snapshot, so it cannot wait. No peer can fetch batches from its rows.
+      if ("revision" in until && at > this.#held.compacted) return { last, more: true };
       last = at;
       if (row["changes"] === null) continue;
       this.#forgetChanges(last, removeRow);

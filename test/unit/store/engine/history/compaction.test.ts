@@ -156,6 +156,25 @@ describe("[L7] a snapshot taken during a sweep", () => {
     }
   });
 
+  test("[L34] is loaded by a replica that holds history back for a peer", () => {
+    const source = filled();
+    source.one(compact(11));
+    const snapshot = source.store.openSnapshot();
+    const target = new Driver({ limits });
+    target.store.beginLoad();
+    let cursor: string | null = null;
+    do {
+      const page = snapshot.page(cursor);
+      if (page.type !== "page") throw new Error(page.type);
+      expect(target.store.loadPage(page.rows)).toBeNull();
+      cursor = page.next;
+    } while (cursor !== null);
+    target.store.holdHistory(1);
+    expect(target.store.endLoad()).toBeNull();
+    expect(target.store.digest()).toBe(source.store.digest());
+    expect(rows(target)).toEqual(rows(source));
+  });
+
   test("[L7] [N3] read during a compaction reports only the history that it has", () => {
     const source = filled();
     const digest = source.store.digest();
