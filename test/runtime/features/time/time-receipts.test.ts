@@ -109,13 +109,17 @@ describe("a chain", () => {
   it("proves it when a clock breaks its word", async () => {
     const key = await timeKeyOf(env);
     const [first] = await chainOf(["wnam"]);
-    const honest = decodeReceipt(first);
-    if (honest === null) throw new Error("no receipt");
+    const real = decodeReceipt(first);
+    if (real === null) throw new Error("no receipt");
+    // Around the end of a month, a leap second could explain the difference.
+    const midMonth = Date.UTC(2026, 5, 15);
+    const dated = { ...real, t2: midMonth, t3: midMonth };
+    const honest = { ...dated, signature: await key.sign(statementBytes(dated)) };
     // Signed with the right key, but by a clock that is 100 ms behind.
     const t2 = honest.t2 - 100;
     const statement = { ...honest, nonce: "n1", previous: await receiptHash(honest), region: "weur", t2, t3: t2 };
     const late = { ...statement, signature: await key.sign(statementBytes(statement)) };
-    const verdict = await verifyChain([first, receiptJson(late)], await keysHere());
+    const verdict = await verifyChain([receiptJson(honest), receiptJson(late)], await keysHere());
     const byMs = honest.t3 - honest.radiusMs - (t2 + late.radiusMs);
     expect(verdict).toMatchObject({ type: "sound", contradictions: [{ earlier: 0, later: 1, byMs }] });
   });
