@@ -175,8 +175,13 @@ it.each([
 });
 
 it("[L25] a distant relay has the time to take over", async () => {
-  const deployment = await inUse(["enam"], 300, "near");
-  deployment.cluster.network.lag("weur", 150);
+  const deployment = await Deployment.ledBy("wnam", "near");
+  for (const region of ["wnam", "enam"]) {
+    deployment.cluster.network.setRoundTrip(region, "weur", 300);
+    deployment.cluster.network.setRoundTrip("weur", region, 300);
+  }
+  deployment.load(["enam"], 300);
+  await deployment.world.run(2_000);
   deployment.hang("wnam", true);
   await deployment.world.run(6_000);
   expect(deployment.takeovers, "[L25] ballots").toMatchObject([{ region: "weur" }]);
