@@ -67,7 +67,8 @@ async function playEpisodes(stage: Stage): Promise<void> {
     async () =>
       deathWhileServing(stage, drawHolder(stage), lateMs(), world.pick(["reads", "local reads", "a watch"] as const)),
     async () => deathWhileIdle(stage, drawHolder(stage), lateMs()),
-    async () => deathWithoutAlarms(stage, drawHolder(stage, [10, 21, 40]), world.chance(0.5)),
+    // With a shorter ttl, the timer of each barrier reaches the next checkpoint, so the lease can end without an alarm.
+    async () => deathWithoutAlarms(stage, drawHolder(stage, [21, 40]), world.chance(0.5)),
     async () => anyOutage(stage, drawHolder(stage)),
     async () => pauses(stage),
     async () => failedLockInOutage(stage, world.between(45_000, 60_000)),
