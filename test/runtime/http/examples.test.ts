@@ -25,6 +25,18 @@ async function sendExample(namespace: string, route: Route | undefined): Promise
   return response;
 }
 
+/** Sends an example that another one follows, and waits for its effects. */
+async function prepare(namespace: string, id: string): Promise<void> {
+  const route = routes.find((one) => one.id === id);
+  const response = await sendExample(namespace, route);
+  if (id !== "setSchedule") return;
+  // Synod plans a new schedule in a write of its own, which can follow the response.
+  const written = revisionOf(response);
+  await expect.poll(async () => revisionOf(await send("HEAD", `${namespace}/schedules`))).toBeGreaterThan(written);
+}
+
+const revisionOf = ({ headers }: Response): number => Number(headers.get("synod-revision") ?? NaN);
+
 /** Fields whose values depend on the time, the machine or chance. Their schemas are still checked. */
 const varying =
   /At$|_ms$|^(t[1-4]|now|remaining|since|next|ballot|acceptors|region|regions|agreed|refid|dataCentre|kid|x|cluster|namespace|warnings|doors|output|replicas|clocks|gateway|counters)$/;
@@ -59,11 +71,7 @@ it.each(routes)("$method $path", async (route) => {
   const namespace = freshNamespace();
   const { after = [], response: shown } = route.example;
   if (isShared(route)) await (await send("DELETE", "/tokens/orders-api")).arrayBuffer();
-  for (const id of after)
-    await sendExample(
-      namespace,
-      routes.find((one) => one.id === id),
-    );
+  for (const id of after) await prepare(namespace, id);
   const response = await sendExample(namespace, route);
   response.webSocket?.accept();
   response.webSocket?.close();
