@@ -32,6 +32,7 @@ const refusals = {
   "0.4.0": newerFormat,
   "0.5.0": newerFormat,
   "0.6.0": newerFormat,
+  "0.7.0": newerFormat,
 } as const satisfies Record<Release, RegExp>;
 
 export class Operator {

@@ -98,6 +98,7 @@ export const requestsSince: GroupsByRelease = {
     "kept state": async (client) => readKept(client, await writeKept(client)),
     "time of regions": timeOfRegions,
   },
+  "0.7.0": {},
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -108,4 +109,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.4.0": {},
   "0.5.0": {},
   "0.6.0": {},
+  "0.7.0": {},
 };
