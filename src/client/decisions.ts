@@ -10,6 +10,8 @@ import { bytesFrom, decodeValue, Value, valueFields, type Bytes } from "./keys/v
 import { pause } from "./lifetime/limited.ts";
 import { callRules, is, knownOptions, orDigits, type CallOptions, type Rule } from "./arguments/options.ts";
 import { readPages } from "./transport/reads.ts";
+import { LongPoll, waitInQuery } from "./transport/long-poll.ts";
+import type { AttemptParts } from "./transport/request.ts";
 import { newIdentity } from "./transport/identity.ts";
 import { sendAlone } from "./transport/shared-request.ts";
 import { Sharing } from "./transport/sharing.ts";
@@ -151,31 +153,29 @@ export class Decisions {
   async read(id: string, given: DecisionOptions | undefined): Promise<Value | null> {
     const { signal, wait = 0 } = knownOptions("decision", given, { ...callRules, wait: orDigits(is.number(0)) });
     const path = pathOf(id);
-    const until = performance.now() + Math.ceil(wait) * 1000;
-    // Time that a test skips counts as waited. Under test, each request is short, because it may miss a skip.
+    const poll = new LongPoll(Math.ceil(wait), this.#transport.timeoutMs);
+    const encode = (seconds: number): AttemptParts => (seconds > 0 ? waitInQuery(path)(seconds) : {});
     let skippedAtStart = this.#transport.skippedMs;
-    let skippedMs = 0;
-    const leftMs = (): number => Math.max(0, until - skippedMs - performance.now());
     let mostSeconds: number = decisionLimits.waitSeconds;
-    const seconds = (): number =>
-      Math.min(mostSeconds, skippedAtStart === undefined ? Infinity : 1, Math.ceil(leftMs() / 1000));
-    // A retry waits only for the time that is left.
-    const prepare = (): { readonly path: string } => ({ path: seconds() > 0 ? `${path}?wait=${seconds()}` : path });
     for (;;) {
-      const [sent, waitMs, timeoutMs] = [performance.now(), seconds() * 1000, leftMs() + this.#transport.timeoutMs];
-      const request = { method: "GET", path, prepare, repeatable: "reads", signal, waitMs, timeoutMs } as const;
+      // Under test, each request is short, because it may miss that the test skips time.
+      if (skippedAtStart !== undefined) mostSeconds = Math.min(mostSeconds, 1);
+      const sent = performance.now();
+      const waiting = poll.request(encode, mostSeconds);
+      const request = { method: "GET", path, repeatable: "reads", signal, ...waiting } as const;
       try {
         return decisionOf((await this.#transport.send(request)).json as DecisionJson);
       } catch (error) {
         // Servers before 0.5.0 refuse the parameter `wait`.
-        if (waitMs > 0 && SynodError.is(error, "invalid-query")) mostSeconds = 0;
+        if (waiting.waitMs > 0 && SynodError.is(error, "invalid-query")) mostSeconds = 0;
         else if (!SynodError.is(error, "decision-not-found")) throw error;
         else {
           const { skippedBefore, skippedAfter = this.#transport.skippedMs }: TestSkips = error.details;
           skippedAtStart ??= skippedBefore;
-          if (skippedAtStart !== undefined && skippedAfter !== undefined) skippedMs = skippedAfter - skippedAtStart;
-          if (leftMs() === 0) return null;
-          await pause(Math.min(sent + pollMs - performance.now(), leftMs()), this.#transport.lifetime, signal);
+          if (skippedAtStart !== undefined && skippedAfter !== undefined)
+            poll.skippedMs = skippedAfter - skippedAtStart;
+          if (poll.leftMs === 0) return null;
+          await pause(Math.min(sent + pollMs - performance.now(), poll.leftMs), this.#transport.lifetime, signal);
         }
       }
     }

@@ -4,6 +4,7 @@
  */
 import { SynodError } from "../../client/error.ts";
 import { moment, msSince, pause } from "../../client/lifetime/limited.ts";
+import { LongPoll, waitInQuery } from "../../client/transport/long-poll.ts";
 import { backOff, segment, type Transport } from "../../client/transport/transport.ts";
 import { hasHiddenValue } from "../../support/text/hidden-values.ts";
 import { limits } from "../../support/limits.ts";
@@ -27,7 +28,7 @@ interface Listed {
 }
 
 /** How long Synod may hold the long poll for the list of checks. Proxies keep an idle connection for longer. */
-const waitMs = 50_000;
+const waitSeconds = 50;
 /** How often the whole list of checks is read. A long poll may miss that Synod's data was replaced. */
 const wholeListMs = 300_000;
 /** How long a report waits for the results of other checks. Also the shortest pause between two reads of the list. */
@@ -95,11 +96,13 @@ export class Agent {
 
   async #list(since: number | null): Promise<Listed> {
     const query = this.#options.addresses.map((address) => `address=${encodeURIComponent(address)}`);
-    if (since !== null) query.push(`since=${since}`, `wait=${waitMs / 1000}`);
-    const waiting = { waitMs, timeoutMs: waitMs + this.#transport.timeoutMs, signal: this.#outdated.signal };
+    if (since !== null) query.push(`since=${since}`);
+    const path = `${this.#path}/checks?${query.join("&")}`;
+    const poll = new LongPoll(waitSeconds, this.#transport.timeoutMs);
+    const waiting = { ...poll.request(waitInQuery(path)), signal: this.#outdated.signal };
     const { json } = await this.#transport.send({
       method: "GET",
-      path: `${this.#path}/checks?${query.join("&")}`,
+      path,
       repeatable: "reads",
       // A network error is not retried here. Synod may come back with other data, so the whole list is read next.
       final: ["network"],

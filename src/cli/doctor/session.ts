@@ -31,7 +31,7 @@ export const isLostMajority = (warning: string): boolean =>
   warning.startsWith(warningPhrases.lostMajority) || warning.startsWith(warningPhrases.closed);
 
 type Method = Request["method"];
-type Options = Partial<Pick<Request, "headers" | "repeatable" | "waitMs" | "timeoutMs" | "final">>;
+type Options = Partial<Pick<Request, "headers" | "repeatable" | "prepare" | "waitMs" | "timeoutMs" | "final">>;
 
 export class DoctorSession {
   /** Part of the names of keys, locks and instances, so that a run ignores the leftovers of earlier runs. */

@@ -1,5 +1,6 @@
 /** The checks of `synod doctor` that use keys, locks and streams. */
 import * as v from "valibot";
+import { LongPoll } from "../../client/transport/long-poll.ts";
 import { SynodError } from "../../client/error.ts";
 import { failed, milliseconds, ok, platformAdvice, seconds, warning, type Finding } from "./finding.ts";
 import type { DoctorSession } from "./session.ts";
@@ -56,11 +57,12 @@ export async function checkLock(session: DoctorSession, lease: string): Promise<
   if (first === null) return failed("each lock expired before Synod had confirmed it", platformAdvice);
   const { ttl: lockTtl, requestedAt } = first;
   const heldAt = performance.now();
+  const responseMs = 6_000;
   const wait = Math.min(60, Math.ceil(session.within(lockWaitMs) / 1000));
   const options = {
     repeatable: "once",
-    waitMs: wait * 1000,
-    timeoutMs: lockWaitMs + 6_000,
+    ...new LongPoll(wait, responseMs).waitListRequest(wait),
+    timeoutMs: lockWaitMs + responseMs,
     final: ["lock-held"],
   } as const;
   const second = await unless(

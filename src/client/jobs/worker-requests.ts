@@ -7,6 +7,7 @@ import { SynodError } from "../error.ts";
 import type { ClaimJson, ReportResultsJson } from "../json-types.ts";
 import { after, type Moment } from "../lifetime/limited.ts";
 import { emptyWrite } from "../transport/abandoned-writes.ts";
+import { LongPoll } from "../transport/long-poll.ts";
 import { newIdentity } from "../transport/identity.ts";
 import { segment, type Request, type Transport } from "../transport/transport.ts";
 import { Reports, type WorkerReport, type Reported } from "./reports.ts";
@@ -67,6 +68,9 @@ export class WorkerRequests {
       cancelLimit = after(withdrawalMs, () => connection.abort());
       void this.#withdraw(key, connection);
     };
+    const withWait = (seconds: number): { readonly body: string } => ({
+      body: JSON.stringify({ max, wait: seconds, worker: this.#worker }),
+    });
     stopping?.addEventListener("abort", withdraw);
     try {
       const {
@@ -76,9 +80,8 @@ export class WorkerRequests {
       } = await this.#transport.send({
         ...{ method: "POST", path: this.#claimPath, repeatable: "never", signal: connection.signal },
         headers: stopping === undefined ? headers : { ...headers, "synod-claim-key": key },
-        body: JSON.stringify({ max, wait, worker: this.#worker }),
-        waitMs: wait * 1000,
-        timeoutMs: wait * 1000 + this.#transport.timeoutMs,
+        ...withWait(wait),
+        ...new LongPoll(wait, this.#transport.timeoutMs).request(withWait),
       });
       claim = { ...(json as ClaimJson), sent };
       this.takesStacks = received?.has("synod-stack-limit") === true;

@@ -11,6 +11,7 @@ import type { ElectedJson, LockJson, LockTakenJson } from "../json-types.ts";
 import { valueFields, type Bytes } from "../keys/value.ts";
 import { Lifetime, moment, msSince, pause, type Moment } from "../lifetime/limited.ts";
 import { callRules, is, knownOptions, orDigits, ttlRule, type Rule } from "../arguments/options.ts";
+import { LongPoll } from "../transport/long-poll.ts";
 import { processName } from "../transport/process-name.ts";
 import { jsonBody } from "../transport/request.ts";
 import { backOff, segment, type Request, type Transport } from "../transport/transport.ts";
@@ -99,31 +100,24 @@ async function acquire(
   awaitsWithdrawal = false,
 ): Promise<Held> {
   const path = waitListPath(kind, name);
-  const first = performance.now();
-  const waitUntil = first + wait * 1000;
-  const until = waitUntil + transport.timeoutMs;
+  const poll = new LongPoll(wait, transport.timeoutMs);
+  const until = performance.now() + poll.leftMs + transport.timeoutMs;
   for (let kept: Kept | null = null; ;) {
     if (kept === null) signal?.throwIfAborted();
-    const left = Math.min(Number.MAX_SAFE_INTEGER, Math.max(0, Math.ceil((waitUntil - performance.now()) / 1000)));
-    // A retry must have the body of the first request, so only the header can shorten the last wait.
-    const seconds: number = kept === null ? Math.min(longestWait, left) : longestWait;
+    const seconds: number = kept === null ? Math.min(longestWait, poll.leftSeconds) : longestWait;
     const idempotencyKey: string = kept?.idempotencyKey ?? newIdentity();
-    const waited = Math.floor((performance.now() - first) / 1000);
+    const waited = Math.floor(poll.waitedMs / 1000);
     const request = {
       method: "POST",
       path,
       ...jsonBody(
         { ...fields, ttl, wait: seconds },
-        {
-          ...headers,
-          ...(waited > 0 && { "synod-waited": String(waited) }),
-          ...(left !== seconds && { "synod-wait-left": String(left) }),
-        },
+        { ...headers, ...(waited > 0 && { "synod-waited": String(waited) }) },
       ),
       repeatable: "once",
       idempotencyKey,
       final: ["lock-held", "not-elected"],
-      waitMs: seconds * 1000,
+      ...poll.waitListRequest(seconds),
     } as const;
     const began = moment();
     let token: number | undefined;
@@ -151,7 +145,7 @@ async function acquire(
       signal?.throwIfAborted();
       if (hasEnded && wasRemoved(error, ttl, kept?.renewed ?? began)) throw error;
       kept = null;
-      const mayGoOn = hasEnded ? performance.now() < until : transport.mayRetry(error) && performance.now() < waitUntil;
+      const mayGoOn = hasEnded ? performance.now() < until : transport.mayRetry(error) && poll.leftMs > 0;
       if (!mayGoOn) throw error;
       // Pause before the retry, because the server may refuse at once instead of letting the client wait.
       await pause(backOff(3), transport.lifetime, signal);

@@ -2,6 +2,7 @@
 import { withFixedMessage } from "../errors/call-site.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { CallOptions } from "../arguments/options.ts";
+import { LongPoll, waitInQuery } from "./long-poll.ts";
 import { jsonBody } from "./request.ts";
 import { segment, type Fence, type ReceivedResponse, type Request, type Transport } from "./transport.ts";
 import { remedies } from "../arguments/mistakes.ts";
@@ -34,10 +35,8 @@ export function resource(transport: Transport, kind: string, name: string, fence
 export const resourceAt =
   (transport: Transport, path: string, fence?: Fence): Resource =>
   async <Result>(method: Request["method"], rest: string, { signal, wait }: WaitOptions = {}, body?: unknown) => {
-    const waitMs = (wait ?? 0) * 1000;
-    const query = wait === undefined ? "" : `${rest.includes("?") ? "&" : "?"}wait=${wait}`;
-    const limits = { fence, signal, waitMs, timeoutMs: waitMs + transport.timeoutMs };
-    return (await exchange(transport, method, path + rest + query, body, limits)).json as Result;
+    const poll = wait === undefined ? {} : new LongPoll(wait, transport.timeoutMs).request(waitInQuery(path + rest));
+    return (await exchange(transport, method, path + rest, body, { ...poll, fence, signal })).json as Result;
   };
 
 /** Matches the server's messages about a field that is unknown or has the wrong type. */
