@@ -1393,6 +1393,13 @@ export interface PartPageJson {
   readonly until?: number;
   /** Why the step has failed. Present only in the state `failed`. */
   readonly error?: string;
+  /** The job of this step that has failed last, also if the step tolerates the failure. Absent if that job failed before the upgrade to Synod 0.8.0. */
+  readonly failedJob?: {
+    /** The job's id. */
+    readonly id: string;
+    /** The number of the job in the step's list of jobs, counted from 0. */
+    readonly index: number;
+  };
   /** The result of the step, once it is done. For a step with `each`, this is the list of its jobs' results. */
   readonly result?: unknown;
   /** Present if the step is done, but its `result` is too large for this response. Read the results of the step's jobs with `run.parts(step)` or `GET /runs/{id}/steps/{step}`. */
@@ -2059,6 +2066,13 @@ export interface RunStepJson {
   readonly until?: number;
   /** Why the step has failed. Present only in the state `failed`. */
   readonly error?: string;
+  /** The job of this step that has failed last, also if the step tolerates the failure. Absent if that job failed before the upgrade to Synod 0.8.0. */
+  readonly failedJob?: {
+    /** The job's id. */
+    readonly id: string;
+    /** The number of the job in the step's list of jobs, counted from 0. */
+    readonly index: number;
+  };
   /** The result of the step, once it is done. For a step with `each`, this is the list of its jobs' results. */
   readonly result?: unknown;
   /** Present if the step is done, but its `result` is too large for this response. Read the results of the step's jobs with `run.parts(step)` or `GET /runs/{id}/steps/{step}`. */

@@ -12,7 +12,7 @@ import { digestAtOnce } from "../support/gateway/http.ts";
 import type { AcceptorStepRecord } from "./nodes/acceptor-node.ts";
 import { faultFree } from "./swarm.ts";
 import { World } from "./world.ts";
-import { oldestSemantics } from "../../src/store/shared/semantics.ts";
+import { oldestSemantics, SEMANTICS } from "../../src/store/shared/semantics.ts";
 
 const faults = ["cut-link", "isolate", "region-down", "evict-replica", "restart-gateway", "failing-disk"];
 /** One command in the new form, and two in the old one. */
@@ -85,7 +85,7 @@ it.for([1, 2, 3])("[L4] [L10] new forms are written only after the last upgrade 
   await world.run(20_000);
 
   expect(beforeLastUpgrade).toBeGreaterThan(0);
-  for (const semantics of [1, 2, 9]) expect(world.counts[`semantics-${semantics}`]).toBeGreaterThan(0);
+  for (const semantics of [1, 2, SEMANTICS]) expect(world.counts[`semantics-${semantics}`]).toBeGreaterThan(0);
   const lookups: string[] = [];
   for (const gateway of cluster.gateways.values()) {
     gateway.fetch(new Request("http://synod/services/web"), (received) =>

@@ -37,10 +37,12 @@ export const logSemantics = {
    * A put outside a transaction can keep its key's ttl (E15).
    */
   rulesOf060: 9,
+  /** 0.8.0: every run keeps late results (J95). A retry cancels dead jobs (J96), and a step names its failed job (J97). */
+  rulesOf080: 10,
 } as const;
 
 /** The newest semantics that this code can apply. A batch with higher ones stops a replica (SPEC L4). */
-export const SEMANTICS = logSemantics.rulesOf060;
+export const SEMANTICS = logSemantics.rulesOf080;
 
 /** The semantics that every version can apply. */
 export const oldestSemantics = logSemantics.original;

@@ -293,7 +293,7 @@ describe.each(kinds)("[W1] %s", (_, messages, encode, decode) => {
 
   it.each(each.map((m, i) => [i, m.type, m] as const))("%i %s survives", (_i, _type, message) => {
     // L10: replicas report the semantics that they support.
-    const said = encode === client.encodeClientReply && { semantics: 9 };
+    const said = encode === client.encodeClientReply && { semantics: 10 };
     expect(withoutText(decode(text(message)))).toEqual({ ok: true, body: message, ...said });
   });
 

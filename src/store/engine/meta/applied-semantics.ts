@@ -15,10 +15,12 @@ const formats = [
   { name: "store", format: 9, from: logSemantics.rulesOf050 },
   // Version 0.5.0 would apply the same commands by its own rules.
   { name: "store", format: 10, from: logSemantics.rulesOf060 },
+  // Versions 0.6.0 and 0.7.0 would drop the late results of runs.
+  { name: "store", format: 11, from: logSemantics.rulesOf080 },
 ] as const;
 
 /** @throws {NewerFormat} when a newer version wrote the store. */
-export const storeFormatOf = (sql: Sql): number => readableFormat(sql, formats[2]);
+export const storeFormatOf = (sql: Sql): number => readableFormat(sql, formats[3]);
 
 export class AppliedSemantics {
   readonly #sql: Sql;

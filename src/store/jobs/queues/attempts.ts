@@ -329,7 +329,7 @@ function cancelBefore7(work: JobWork, queue: OpenQueue, job: JobName, record: Jo
   if (deadline > 0) tendBy(work, queue, deadline);
 }
 
-/** Cancels a waiting or running job at once. @returns its new record. */
+/** Cancels a waiting, running or dead job at once. @returns its new record. */
 export function abort(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): JobRecord {
   const after: JobRecord = { ...record, state: "cancelled", endedAt: work.now, cancelling: false };
   if (record.state === "running") {

@@ -59,9 +59,10 @@ export class JobWork {
   readonly hasJobRows: boolean;
   /** True once the log has switched to the job rules of 0.4.0. Until then a command must act exactly as in 0.3.0. */
   readonly hasRulesOf040: boolean;
-  /** The same for the rules of 0.5.0 and 0.6.0. */
+  /** The same for the rules of 0.5.0, 0.6.0 and 0.8.0. */
   readonly hasRulesOf050: boolean;
   readonly hasRulesOf060: boolean;
+  readonly hasRulesOf080: boolean;
   readonly order: JobOrder;
   readonly limits: StoreLimits;
   readonly #tables: JobTables;
@@ -82,6 +83,7 @@ export class JobWork {
     this.hasRulesOf040 = tables.semantics.newest >= logSemantics.jobRulesOf040;
     this.hasRulesOf050 = tables.semantics.newest >= logSemantics.rulesOf050;
     this.hasRulesOf060 = tables.semantics.newest >= logSemantics.rulesOf060;
+    this.hasRulesOf080 = tables.semantics.newest >= logSemantics.rulesOf080;
     this.order = tables.jobOrder;
     this.limits = tables.limits;
     this.#budget = budget;

@@ -68,8 +68,8 @@ function finishedParts(run: OpenRun, room: number): readonly Finished[] {
   const finished: Finished[] = [];
   let left = room;
   for (const { name: step } of run.work.hasRulesOf040 ? run.definitions : []) {
-    const { interrupted, parts, done } = run.step(step);
-    if (interrupted === null || (parts > 0 && done === 0)) continue;
+    const { interrupted, parts } = run.step(step);
+    if (interrupted === null || !mayHaveResults(run, step)) continue;
     const listed: string[] = [];
     let fits = parts <= limits.jobs.joinedParts;
     // The loop does not stop at `parts`, because after a retry a step can have jobs that it has not counted yet.
@@ -85,6 +85,13 @@ function finishedParts(run: OpenRun, room: number): readonly Finished[] {
     if (!fits || listed.length > 0) finished.push({ step, json: fits ? `[${listed.join()}]` : null });
   }
   return finished;
+}
+
+function mayHaveResults(run: OpenRun, step: string): boolean {
+  const { parts, done } = run.step(step);
+  if (parts === 0 || done > 0) return true;
+  // J95: `done` lacks the results from before a retry that the step has not reached again.
+  return run.work.hasRulesOf080 && run.part(step, parts) !== null;
 }
 
 /** J35: refers to one shared copy of a result. It is a copy, as a retry may replace the result while old jobs exist. */

@@ -154,19 +154,24 @@ export function partEnded(run: OpenRun, { job, record, part: { step, index } }: 
   }
   const error = record.state === "dead" ? (record.errors.at(-1)?.message ?? "") : "the job was cancelled";
   run.writePart(step, index, before, { state: "failed", job, error });
-  run.changeStep(step, { open: open - 1, failed: failed + 1, error });
+  const failedPart = run.work.hasRulesOf080 ? { index, job } : null;
+  run.changeStep(step, { open: open - 1, failed: failed + 1, error, failedPart });
 }
 
-/** J40: keeps the result of a job that finished although the run had cancelled it after a failure. */
+/** J40, J95: keeps the result of a job that finished although the run had cancelled it. */
 export function cancelledPartEnded(run: OpenRun, { job, record, part: { step, index } }: EndedPart): void {
-  const { interrupted, done } = run.step(step);
+  const { interrupted, done, parts } = run.step(step);
+  if (interrupted === null && !run.work.hasRulesOf080) return;
   // A cancelled job has a result only if it finished but its writes or follow-up jobs were refused (`keepForCleanUp`).
   const effectsRefused = record.state === "cancelled" && record.result !== null;
-  if (interrupted === null || (record.state !== "done" && !effectsRefused)) return;
+  if (record.state !== "done" && !effectsRefused) return;
   const before = run.part(step, index);
   if (before?.job !== job) return;
   run.writePart(step, index, before, { state: "done", job, result: record.result ?? "null", effectsRefused });
-  run.changeStep(step, { interrupted: Math.max(0, interrupted - 1), done: done + 1 });
+  // After a retry, the step goes through its list again, and `addParts` counts the result.
+  const isCountedLater = index >= parts;
+  if (interrupted !== null) run.changeStep(step, { interrupted: Math.max(0, interrupted - 1), done: done + 1 });
+  else if (!isCountedLater) run.changeStep(step, { done: done + 1 });
   if (effectsRefused) run.changeStep(step, { effectsRefused });
 }
 

@@ -9,6 +9,7 @@ import { cancelledPartEnded, cancelParts, completeIfFinished, continueJobs, part
 import { OpenRun } from "./open-run.ts";
 import { hasEnded, isActive, isInPhase, isSkipped } from "./readiness.ts";
 import type { RunState } from "./record.ts";
+import { cancelReplacedJobs } from "./replaced-jobs.ts";
 import { retireOldRuns } from "./retention.ts";
 import { followersOf, noteStopped, waitsForStops } from "./stopping.ts";
 import { continueWaiting } from "./waiting-steps.ts";
@@ -43,6 +44,7 @@ export function advance(run: OpenRun): void {
   if (work.isSpent) return postpone();
   const deadline = run.isFailing ? null : run.record.deadline;
   if (deadline !== null && deadline.at <= work.now) return fail(run, null, deadlineError(deadline.ms));
+  if (!cancelReplacedJobs(run)) return postpone();
   if (waitsForStops(run)) return run.change({ wakeAt: deadline?.at ?? null });
   if (!completeFinishedSteps(run)) return postpone();
   let hasProgressed = false;

@@ -3,7 +3,7 @@ import { limits } from "../../../support/limits.ts";
 import type { JobName } from "../storage/keys.ts";
 import { rowIn, wholeNamespace, type OrderRow } from "../storage/order.ts";
 import { codecOf } from "../storage/record.ts";
-import { runId, type RunName } from "./keys.ts";
+import { runId, type RunName, type StepRound } from "./keys.ts";
 
 export const runStates = ["running", "done", "failed", "cancelled"] as const;
 export type RunState = (typeof runStates)[number];
@@ -35,6 +35,15 @@ export interface RunRecord {
   readonly follows: readonly string[];
   /** J33: a newer run has taken this run's key, so this run cannot be retried. */
   readonly lostKey: boolean;
+  /** J96: the steps that a retry has reset, and whose dead jobs are not all cancelled yet. */
+  readonly replaced: readonly ReplacedStep[];
+}
+
+/** A step as it was before a retry. Its first `parts` parts are not examined yet, and `failed` of them have failed. */
+export interface ReplacedStep extends StepRound {
+  readonly queue: string;
+  readonly parts: number;
+  readonly failed: number;
 }
 
 export const runForm = codecOf<RunRecord>({
@@ -53,6 +62,7 @@ export const runForm = codecOf<RunRecord>({
   stopping: 0,
   follows: [],
   lostKey: false,
+  replaced: [],
 });
 
 export const countsForm = codecOf<Readonly<Record<RunState, number>>>({ running: 0, done: 0, failed: 0, cancelled: 0 });
@@ -85,6 +95,8 @@ export interface StepRecord {
   readonly interrupted: number | null;
   /** J40: one of the step's parts has `effectsRefused`. */
   readonly effectsRefused: boolean;
+  /** J97: the last part that failed. */
+  readonly failedPart: { readonly index: number; readonly job: JobName } | null;
 }
 
 export const stepForm = codecOf<StepRecord>({
@@ -102,6 +114,7 @@ export const stepForm = codecOf<StepRecord>({
   timedOut: false,
   interrupted: null,
   effectsRefused: false,
+  failedPart: null,
 });
 
 /** One position in the list of a step's results. It outlives its job, which the queue may delete. */

@@ -11,6 +11,7 @@ import { eventKey, inputKey, pinnedKey, uniqueRunKey, workflowKey } from "./keys
 import { OpenRun } from "./open-run.ts";
 import { advance, deadlineError, endRun, stepError } from "./progress.ts";
 import { isKeptByRetry, runForm, stepForm, type RunRecord } from "./record.ts";
+import { noteReplacedJobs } from "./replaced-jobs.ts";
 import { deleteSome, isKeyFree } from "./retention.ts";
 import { queueBeyond } from "./queue-scope.ts";
 import { runsToFollow } from "./stopping.ts";
@@ -153,11 +154,17 @@ function resetSteps(run: OpenRun, steps: readonly StepDefinition[], isChosen: (s
     const { round } = before;
     if (isChosen(step) || needsOf(step).some((one) => restarted.has(one))) {
       restarted.add(step.name);
-      run.changeStep(step.name, { ...stepForm.defaults, round: round + 1 });
+      resetStep(run, step, round + 1);
       // The old event is deleted, because it referred to results that the retry replaces.
       if (step.type === "event") run.work.delete(eventKey(run.name, step.event));
-    } else run.changeStep(step.name, isKeptByRetry(before) ? { interrupted: null } : { ...stepForm.defaults, round });
+    } else if (isKeptByRetry(before)) run.changeStep(step.name, { interrupted: null });
+    else resetStep(run, step, round);
   }
+}
+
+function resetStep(run: OpenRun, step: StepDefinition, round: number): void {
+  noteReplacedJobs(run, step);
+  run.changeStep(step.name, { ...stepForm.defaults, round });
 }
 
 function wake(work: JobWork): RunResult {

@@ -77,6 +77,16 @@ export const stepFields = {
     v.optional(integer),
   ),
   error: about("Why the step has failed. Present only in the state `failed`", v.optional(v.string())),
+  failedJob: about(
+    "The job of this step that has failed last, also if the step tolerates the failure. Absent if that job failed " +
+      "before the upgrade to Synod 0.8.0",
+    v.optional(
+      fields({
+        id: about("The job's id", v.string()),
+        index: about("The number of the job in the step's list of jobs, counted from 0", integer),
+      }),
+    ),
+  ),
   result: about(
     "The result of the step, once it is done. For a step with `each`, this is the list of its jobs' results",
     v.optional(anyJson),
@@ -132,7 +142,7 @@ export function stepToJson(
   { definition, record }: FoundStep,
   result: string | undefined,
 ): FieldsJson<typeof stepFields> {
-  const { state, open, done, failed, wakeAt, error } = record;
+  const { state, open, done, failed, wakeAt, error, failedPart } = record;
   if (state === "pending") return { state };
   if (record.skipped) return { state, skipped: true, result: null };
   const outcome = result === undefined ? { omitted: true as const } : { result: parseWithDigits(result) };
@@ -142,6 +152,9 @@ export function stepToJson(
     ...(definition.type === "jobs" ? { jobs: { open, done, failed } } : {}),
     ...(definition.type !== "jobs" && wakeAt !== null ? { until: wakeAt } : {}),
     ...(state === "failed" && error !== null ? { error } : {}),
+    ...(definition.type === "jobs" && failedPart !== null
+      ? { failedJob: { id: jobId(definition.queue, failedPart.job), index: failedPart.index } }
+      : {}),
     ...(state === "done" ? outcome : {}),
   };
 }

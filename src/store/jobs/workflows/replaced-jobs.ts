@@ -1,0 +1,38 @@
+/**
+ * Cancels the dead jobs of the steps that a retry has reset, so that a repaired run raises no alarm (SPEC J96). The jobs
+ * are found through their records in the run ("parts"). No step may start meanwhile, because it would overwrite them.
+ */
+import { abort } from "../queues/attempts.ts";
+import type { StepDefinition } from "./definition.ts";
+import { partKey } from "./keys.ts";
+import type { OpenRun } from "./open-run.ts";
+import { partForm, type ReplacedStep } from "./record.ts";
+
+/** Records where the step's failed jobs are. Must be called before a retry resets the step. */
+export function noteReplacedJobs(run: OpenRun, step: StepDefinition): void {
+  const { round, parts, failed } = run.step(step.name);
+  if (!run.work.hasRulesOf080 || step.type !== "jobs" || failed === 0) return;
+  run.change({ replaced: [...run.record.replaced, { step: step.name, queue: step.queue, round, parts, failed }] });
+}
+
+/** @returns false if the command's budget is spent, so that a timer must continue (J7). */
+export function cancelReplacedJobs(run: OpenRun): boolean {
+  const left = [...run.record.replaced];
+  for (let step = left.pop(); step !== undefined; step = left.pop()) {
+    const rest = examineLastPart(run, step);
+    if (rest.failed > 0 && rest.parts > 0) left.push(rest);
+    if (run.work.isSpent) break;
+  }
+  run.change({ replaced: left });
+  return left.length === 0;
+}
+
+/** The search goes backwards, because a step adds no job after its failure. @returns what is left to examine. */
+function examineLastPart({ work, name }: OpenRun, step: ReplacedStep): ReplacedStep {
+  const index = step.parts - 1;
+  const part = work.read(partKey(name, step, index), partForm.read);
+  if (part?.state !== "failed") return { ...step, parts: index };
+  const job = work.job(step.queue, part.job);
+  if (job?.state === "dead") abort(work, work.queue(step.queue), part.job, job);
+  return { ...step, parts: index, failed: step.failed - 1 };
+}
