@@ -13,6 +13,7 @@ export const failed = (failure: Failure, outcome: "not-applied" | "unknown", det
 
 /** M22: the detail of the failure that a replica returns after its region has left the acceptor set. */
 export const regionHasLeft = "the namespace has no replica in this region. Another one can answer";
+export const awaitsSnapshot = "this replica waits to load a snapshot. Another one can answer";
 
 /** The reply to a write. It has the revision at which the client can read its own write. */
 export function outcomeReply(outcome: Outcome, current: Revision): ClientReply {

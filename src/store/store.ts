@@ -56,6 +56,8 @@ export class Store extends StoreReader {
   readonly registryFormat: RegistryFormat;
   readonly backups: OpenBackups;
   readonly loadAttempts: LoadAttempts;
+  /** The last slot that all other replicas are known to have. They may still fetch the later batches (O5). */
+  peersSlot = 0;
   readonly #sql: Sql;
   readonly #limits: StoreLimits;
   readonly #memory: MemoryShare;
@@ -195,13 +197,13 @@ export class Store extends StoreReader {
   /** True if there is work for an idle replica: many delayed rows, a migration, or space to free. */
   get mayRest(): boolean {
     const { history, keys } = this.tables;
-    if (hasValuesToMove(this.tables) || (!this.loading && this.#space.mayReclaim)) return true;
+    if (hasValuesToMove(this.tables) || (!this.loading && this.#space.mayReclaim(this.peersSlot))) return true;
     return this.hasTables && history.newest !== null && keys.mayRest(history.newest, this.#limits.unwrittenRows);
   }
 
   /** Writes some of the delayed rows, so that the next start need not restore them, and continues a migration. */
   rest(): void {
-    if (!this.loading) this.#space.rest();
+    if (!this.loading) this.#space.rest(this.peersSlot);
     moveSomeValues(this.tables);
     const { history, keys } = this.tables;
     if (this.hasTables && history.newest !== null) keys.rest(history.newest, this.#limits.unwrittenRows);

@@ -30,6 +30,9 @@ interface Fetch {
   readonly dueAt: number | null;
 }
 
+/** L35: how long a replica relies on a peer's answer that it is too far behind. The leader prompts another sooner. */
+const refusalMs = 10_000;
+
 export class CatchUp {
   readonly #calls: Calls;
   readonly #log: Log;
@@ -40,6 +43,7 @@ export class CatchUp {
   readonly #tried = new Set<string>();
   #exhausted = false;
   #notBefore = 0;
+  #paused: { readonly slot: Slot; readonly until: number } | null = null;
 
   constructor(calls: Calls, log: Log, peers: Peers, store: Store) {
     this.#calls = calls;
@@ -55,6 +59,11 @@ export class CatchUp {
 
   get isFetching(): boolean {
     return this.#fetch !== null;
+  }
+
+  /** L35: true if the replica needs a snapshot, but may not load one yet. Progress or silent peers end that state. */
+  isPaused(now: number): boolean {
+    return this.#paused?.slot === this.#store.appliedSlot && now < this.#paused.until;
   }
 
   /** Begins to fetch, unless a fetch is in progress. @param from a peer that is known to be ahead, or null. */
@@ -90,7 +99,10 @@ export class CatchUp {
 
   #askForSnapshot(step: Step, region: string): void {
     const { reload, loadAttempts, ownSlot } = this.#store;
-    if (!loadAttempts.mayBegin(ownSlot, step.now)) return this.#failed(region);
+    if (!loadAttempts.mayBegin(ownSlot, step.now)) {
+      if (reload === null) this.#paused = { slot: ownSlot, until: step.now + refusalMs };
+      return this.#failed(region);
+    }
     // L14: after a rollback to an older release, version 0.2.0 passes on outdated keys. Two replicas with such keys
     // would outvote a correct replica. So this replica asks for rows that were checked for a rollback.
     const takesAnyRows = reload === null || reload.reason === "requested" || this.#peers.runsFirstVersion(region);

@@ -97,6 +97,11 @@ export class Peers {
     return Math.min(SEMANTICS, ...[...this.#peers.values()].map((p) => p.knows ?? oldestSemantics));
   }
 
+  /** The last slot that all peers are known to have. */
+  get commonSlot(): number {
+    return Math.min(...[...this.#peers.values()].map((p) => p.offered));
+  }
+
   /** The peers that have not reported these semantics. */
   below(semantics: number): readonly { readonly region: string; readonly knows: number | null }[] {
     return [...this.#peers]

@@ -28,23 +28,16 @@ export class StoreSpace {
   }
 
   /** True if `rest` has work. */
-  get mayReclaim(): boolean {
-    return this.#needsSpace || mayFreeCompacted(this.#tables);
+  mayReclaim(peersSlot: number): boolean {
+    return this.#needsSpace || mayFreeCompacted(this.#tables, peersSlot);
   }
 
   get #needsSpace(): boolean {
     if (this.#reclaiming !== "no") return this.#reclaiming !== "done";
     if (this.#tables.semantics.newest < logSemantics.administration) return false;
     const state = stateOf(this.usage);
-    return state === "exceeded" || (state === "near" && this.#isReloadable);
-  }
-
-  /**
-   * A peer that misses deleted batches needs a snapshot, for which a large store may have no room. So a large store
-   * deletes batches early only once it has exceeded the quota.
-   */
-  get #isReloadable(): boolean {
-    return this.usage.usedBytes <= limits.store.reloadableBytes;
+    // A peer that misses deleted batches needs a snapshot, for which a large store may have no room.
+    return state === "exceeded" || (state === "near" && this.usage.usedBytes <= limits.store.reloadableBytes);
   }
 
   /** Beyond the quota all old history goes. Freeing only the excess would leave no room for the next burst of writes. */
@@ -69,11 +62,11 @@ export class StoreSpace {
   }
 
   /** Frees some space while no batches arrive. */
-  rest(): void {
-    if (!this.mayReclaim) return;
+  rest(peersSlot: number): void {
+    if (!this.mayReclaim(peersSlot)) return;
     const scope = this.#scope;
     if (this.#needsSpace) this.#reclaiming = reclaim(this.#tables, 0, scope) ? scope : "done";
-    else freeCompacted(this.#tables, this.#isReloadable ? "delete" : "keep");
+    else freeCompacted(this.#tables, peersSlot);
     this.#usedBytes = null;
   }
 }

@@ -56,6 +56,19 @@ class Return {
     cluster.replica("weur").setUp(true);
   }
 
+  /** Crashes each load, until the replica has just begun a pause of more than two minutes. */
+  async pause(): Promise<void> {
+    const returned = this.stage.cluster.replica("weur");
+    let crashes = true;
+    await this.begin(({ type }) => {
+      if (crashes && type === "snapshot" && this.pages.length % 20 === 19) returned.restart();
+      return 0;
+    });
+    const failures = () => returned.store.loadAttempts.failures(returned.store.ownSlot);
+    expect(await this.stage.passUntil(() => failures()?.count === 9, 900_000)).toBe(true);
+    crashes = false;
+  }
+
   async expectCaughtUp(withinMs: number): Promise<void> {
     const { cluster, foremost } = this.stage;
     const returned = cluster.replica("weur");
@@ -160,4 +173,35 @@ it("[L35] loads that crash their replica become rare, and /status and /attention
   await stage.pass(1_000);
   expect(await warnings()).not.toContain("snapshot");
   expect(JSON.stringify(await items())).not.toContain("snapshot");
+});
+
+it.for(["GET /kv/69", "GET /kv/69?consistency=local", "PUT /kv/69"])(
+  "[L35] another replica answers at once for a paused one: %s",
+  async (line) => {
+    const [method = "", path = ""] = line.split(" ");
+    const episode = new Return();
+    const { stage } = episode;
+    await episode.pause();
+    for (let times = 0; times < 5; times += 1) {
+      const before = stage.world.now;
+      await stage.call({ method, path }, "weur");
+      expect(stage.world.now - before, "[L35] the call does not wait").toBeLessThan(500);
+      await stage.pass(17_000);
+    }
+    expect(episode.starts).toBe(9);
+    await episode.expectCaughtUp(600_000);
+  },
+);
+
+it("[L35] overdue timers do not keep a paused replica busy", async () => {
+  const episode = new Return();
+  const { stage } = episode;
+  await stage.call({ method: "PUT", path: "/kv/brief?ttl=30" }, "wnam");
+  await stage.call({ method: "POST", path: "/queues/mail/jobs", body: { delay: 30 } }, "wnam");
+  await episode.pause();
+  await stage.call({ method: "GET", path: "/kv/69" }, "weur");
+  const before = stage.events;
+  await stage.pass(60_000);
+  expect(stage.events - before).toBeLessThan(500);
+  await episode.expectCaughtUp(600_000);
 });

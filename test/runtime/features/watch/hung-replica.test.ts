@@ -94,3 +94,23 @@ it("[L42] a socket still opens if all replicas are cut off", { tags: "long" }, a
   expect(await socket.events()).toMatchObject({ events: [{ value: "1" }] });
   socket.socket.close();
 });
+
+it("[L35] a paused replica closes its sockets, and new ones open at the next replica", { tags: "long" }, async () => {
+  const ns = freshNamespace();
+  const begin = vi.spyOn(ReplicaExecutor.prototype, "begin");
+  const delay = vi.spyOn(limits.watches, "cutOffSocketMs", "get").mockReturnValue(10_000 as never);
+  onTestFinished(() => [begin, delay].forEach((spy) => spy.mockRestore()));
+  await put(`${ns}/kv/a`, "1");
+  // On a busy machine, a socket may open at another replica.
+  while ((await socketsAtNearest(ns)) === 0) await Socket.open(ns);
+  // `unit/replica/sync/paused.test.ts` tests when a replica pauses.
+  for (const { running } of new Set(begin.mock.contexts as readonly ReplicaExecutor[])) {
+    if (running?.row.region === "wnam") vi.spyOn(running.core, "isPaused", "get").mockReturnValue(true);
+  }
+  await put(`${ns}/kv/a`, "2");
+  await expect.poll(async () => socketsAtNearest(ns)).toBe(0);
+  const socket = await Socket.open(ns, "?place=4");
+  await put(`${ns}/kv/a`, "3");
+  expect(await socket.events()).toMatchObject({ events: [{ value: "3" }] });
+  socket.socket.close();
+});

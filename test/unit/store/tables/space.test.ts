@@ -202,6 +202,7 @@ it("a store far below its quota measures once for each batch", () => {
 describe("an idle store far below its quota, after a compaction", () => {
   function filled(keys: number, valueBytes: number): Driver {
     const driver = measured(limits.store.defaultQuotaBytes);
+    driver.store.peersSlot = Infinity;
     driver.one(put("kept", "1"));
     fill(driver, valueBytes, keys);
     driver.now += 60_000;
@@ -232,6 +233,7 @@ describe("an idle store far below its quota, after a compaction", () => {
     for (let step = 0; step < 40; step += 1) {
       driver.store.rest();
       driver.reopen();
+      driver.store.peersSlot = Infinity;
     }
     expect([driver.store.mayRest, rowsOf(driver)]).toEqual([false, 3]);
     expect(driver.store.usage.usedBytes).toBeLessThan(150_000);
@@ -301,12 +303,19 @@ describe("an idle store far below its quota, after a compaction", () => {
     expect(rowsOf(driver)).toBe(3);
   });
 
-  it("[O5] frees the keys but keeps the batches, if a peer may have no room for a snapshot", () => {
-    const driver = sized(limits.store.reloadableBytes + 1);
+  it("[O5] frees the keys at once, and each batch when all peers have it", () => {
+    const driver = sized(0);
     for (let times = 0; times < 2; times += 1) fill(driver, 1_000, 100);
     deleteAndPass(driver);
     rest(driver);
     expect([rowsOf(driver), driver.store.firstKeptSlot]).toEqual([1, 1]);
+    const digest = driver.store.digest();
+    for (const peersSlot of [150, 200]) {
+      driver.store.peersSlot = peersSlot;
+      rest(driver);
+      expect(driver.store.firstKeptSlot).toBe(peersSlot + 1);
+    }
+    expect(loadFrom(driver).store.digest()).toBe(digest);
   });
 });
 
