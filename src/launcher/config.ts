@@ -2,6 +2,7 @@
  * Builds workerd's configuration (Cap'n Proto text) for one process: the Worker, its Durable Objects, its sockets, and
  * the other regions as external services. Pure.
  */
+import { rootCertificates } from "node:tls";
 import { peerBinding } from "./regions.ts";
 
 export interface RuntimeConfig {
@@ -33,6 +34,12 @@ export const remoteCalls = `http = (capnpConnectHost = "synod-door")`;
  */
 const engineFlags = `v8Flags = ["--min-semi-space-size=8", "--no-parallel-scavenge", "--no-turbofan"]`;
 
+/**
+ * The runtime trusts the certificate authorities of the system, and those that come with Node. Without Node's, it would
+ * refuse to start on a system that has none, such as a slim container.
+ */
+const tlsOptions = `tlsOptions = (trustBrowserCas = true, trustedCertificates = ${JSON.stringify(rootCertificates)})`;
+
 /** The name of the storage directory in the configuration. The command line contains its path. */
 export const storageName = "objects";
 
@@ -53,8 +60,8 @@ const config :Workerd.Config = (
   services = [
     (name = "main", worker = .worker),
     (name = ${quote(storageName)}, disk = (path = "objects", writable = true)),
-    # What health checks reach; nothing else asks the network.
-    (name = "internet", network = (allow = [${reachable(config.bindings).map(quote).join(", ")}])),
+    # For health checks, pushes and the keys of JWT issuers.
+    (name = "internet", network = (allow = [${reachable(config.bindings).map(quote).join(", ")}], ${tlsOptions})),
 ${peers.map(([region, address]) => `    (name = ${quote(`peer-${region}`)}, external = (address = ${quote(address)}, ${remoteCalls})),\n`).join("")}  ],
   sockets = [
 ${config.sockets.map(writeSocket).join("")}  ],

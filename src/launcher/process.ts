@@ -63,8 +63,13 @@ export class RuntimeProcess {
       stdio: ["ignore", "pipe", "pipe", "pipe"],
       // The runtime gets its own process group, so that Ctrl-C reaches only the launcher.
       detached: true,
-      // glibc must not register restartable sequences (rseq): the runtime's allocator needs them for its fast caches.
-      env: { TZ: "UTC", GLIBC_TUNABLES: "glibc.pthread.rseq=0" },
+      env: {
+        TZ: "UTC",
+        // glibc must not register restartable sequences (rseq): the runtime's allocator needs them for its fast caches.
+        GLIBC_TUNABLES: "glibc.pthread.rseq=0",
+        // A file with private certificate authorities. The runtime reads it in place of the system's list.
+        SSL_CERT_FILE: process.env["SSL_CERT_FILE"] || undefined,
+      },
     });
     // The `error` event is ignored. A failed start shows as a missing pid, and a failed signal as a live process.
     this.#child.on("error", () => undefined);

@@ -3,6 +3,7 @@ import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
+import { createServer as createHttpsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -13,10 +14,13 @@ import { Synod, type RunningJob } from "../../src/client/index.ts";
 import { gatewayEntry } from "../../src/launcher/bundle.ts";
 import { startSingle } from "../../src/launcher/single.ts";
 import type { startSynod, TestSynod } from "../../src/testing/types.d.ts";
+import { certificateAuthority } from "../support/certificates.ts";
+import { served } from "../support/served.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const project = mkdtempSync(join(tmpdir(), "synod-testing-"));
 const dist = join(project, "node_modules/synod/dist");
+const authority = certificateAuthority(project);
 const day = 86_400;
 const guide = readFileSync(join(root, "docs/guides/testing.md"), "utf8");
 const [inNode = "", inWorker = "", inOutage = ""] = [...guide.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code);
@@ -47,7 +51,9 @@ describe("startSynod", () => {
   let synod: Synod;
 
   beforeAll(async () => {
+    vi.stubEnv("SSL_CERT_FILE", authority.certFile);
     test = await ((await import(join(dist, "testing.js"))) as { startSynod: typeof startSynod }).startSynod();
+    vi.unstubAllEnvs();
     synod = new Synod(test.url, { timeout: 120 });
   });
   beforeEach(async (context) => test.reset(context));
@@ -61,6 +67,14 @@ describe("startSynod", () => {
     const worker = synod.work(queue, { onFailure: () => undefined }, handler);
     onTestFinished(async () => worker.stop());
   }
+
+  it("pushes a job over HTTPS", async () => {
+    const { url, stop } = await served(createHttpsServer(authority.issue(), (_, response) => response.end()));
+    onTestFinished(stop);
+    await synod.queue("secure").put({ push: { url } });
+    const { id } = await synod.enqueue("secure", {});
+    expect(await synod.job(id, { wait: 60 })).toMatchObject({ state: "done" });
+  });
 
   it("warns of unknown options, but not of a runner's context", async (context) => {
     const warnings = spyOnWarnings();

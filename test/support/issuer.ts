@@ -1,6 +1,8 @@
 /** An OpenID Connect issuer on loopback: discovery, keys, and the endpoint at which GitHub Actions hands out a JWT. */
-import { createServer, type IncomingMessage } from "node:http";
+import { createServer, type IncomingMessage, type RequestListener } from "node:http";
+import { createServer as createHttpsServer } from "node:https";
 import { exportJWK, generateKeyPair, SignJWT, type CryptoKey } from "jose";
+import type { Certificate } from "./certificates.ts";
 import { served } from "./served.ts";
 
 export class Issuer {
@@ -22,12 +24,14 @@ export class Issuer {
     this.#privateKey = privateKey;
   }
 
-  static async start(): Promise<Issuer> {
+  /** @param certificate makes the issuer use HTTPS. */
+  static async start(certificate?: Certificate): Promise<Issuer> {
     const { publicKey, privateKey } = await generateKeyPair("RS256");
     const issuer = new Issuer(publicKey, privateKey);
-    const server = createServer((request, response) => {
+    const listener: RequestListener = (request, response) => {
       void issuer.#answer(request).then((json) => response.writeHead(issuer.status).end(JSON.stringify(json)));
-    });
+    };
+    const server = certificate === undefined ? createServer(listener) : createHttpsServer(certificate, listener);
     return Object.assign(issuer, await served(server));
   }
 

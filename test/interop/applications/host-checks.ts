@@ -30,7 +30,7 @@ async function startTargets(site: Site) {
   site.until(web.stop);
   const grpc = site.runs(python, ["-B", join(import.meta.dirname, "serves_health.py"), key, cert]);
   const [, plain, tls] = await grpc.says(/ports (\d+) (\d+)\n/);
-  return { grpc, https: web.url.replace("http:", "https:"), plain: `127.0.0.1:${plain}`, tls: `localhost:${tls}` };
+  return { grpc, https: web.url, plain: `127.0.0.1:${plain}`, tls: `localhost:${tls}` };
 }
 
 export async function hostChecks(tally: Tally, site: Site): Promise<void> {
