@@ -130,7 +130,12 @@ const layers: readonly Layer[] = [
   { folder: "src/cli/start.ts", mayImport: ["src/cli/", "src/launcher/launch.ts"], packages: [] },
   {
     folder: "src/bridges/etcd/",
-    mayImport: ["src/program/", "src/support/", "src/client/transport/send-window.ts"],
+    mayImport: [
+      "src/program/",
+      "src/support/",
+      "src/client/errors/intermediaries.ts",
+      "src/client/transport/send-window.ts",
+    ],
     packages: ["node:"],
   },
   {

@@ -6,6 +6,7 @@ import * as v from "valibot";
 import { randomIdentity, type Random } from "../support/random.ts";
 import type { Answer, TimeFailure } from "../time/answer.ts";
 import { leapUnsynchronised } from "../time/leap.ts";
+import { redirectAdvice } from "./errors/intermediaries.ts";
 import { routeAt } from "./transport/address.ts";
 import { Lifetime, limited } from "./lifetime/limited.ts";
 import { TimeNonce } from "./time-nonce.ts";
@@ -165,5 +166,7 @@ export async function regionsAt(url: string, fetch: Fetch, signal: AbortSignal):
   const reply = v.safeParse(regionsSchema, json);
   if (reply.success) return reply.output.regions.map(({ region }) => region);
   const cause = v.is(detailSchema, json) ? `: ${json.detail}` : "";
-  throw new Error(`${url} does not say which regions it has. It answered ${response.status}${cause}`);
+  throw new Error(
+    `${url} does not say which regions it has. It answered ${response.status}${cause}${redirectAdvice(url, response)}`,
+  );
 }

@@ -5,6 +5,7 @@
  * A response with SERVFAIL counts as a failure, too. The responses of several deployments are never merged.
  */
 import { SynodError } from "../../client/error.ts";
+import { redirectAdvice } from "../../client/errors/intermediaries.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { dnsCodes, messageBytes, parseAnswer, type AnswerLayout, type DnsQuery } from "../../dns/message.ts";
 import { foldedLabel } from "../../dns/labels.ts";
@@ -81,9 +82,11 @@ async function ask(
   const headers = { "content-type": messageType, accept: messageType };
   try {
     const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
-    const response = await transport.open("", { method: "POST", headers, body, signal, redirect: "error" });
+    const response = await transport.open("", { method: "POST", headers, body, signal, redirect: "manual" });
     if (response.status !== 200 || response.headers.get("content-type") !== messageType) {
       await response.body?.cancel();
+      const redirect = redirectAdvice(response.url, response);
+      if (redirect !== "") return `cannot be reached${redirect}`;
       return `answers ${response.status} as ${response.headers.get("content-type") ?? "nothing"}, and not a DNS message`;
     }
     const bytes = await bodyWithin(response, messageBytes);

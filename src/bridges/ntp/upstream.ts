@@ -4,6 +4,7 @@
  */
 import { SynodClock } from "../../client/clock.ts";
 import { SynodError } from "../../client/error.ts";
+import { redirectAdvice } from "../../client/errors/intermediaries.ts";
 import { usualPlatform } from "../../client/platform.ts";
 import { httpTimeSource, type Fetch, type TimeSource } from "../../client/time-source.ts";
 import type { Conclusion } from "../../time/estimator/estimator.ts";
@@ -112,7 +113,9 @@ function singleAttempts(from: string, token: string | undefined, failed: (what: 
     const { pathname, search } = new URL(url);
     try {
       const response = await deployment.open(`${pathname}${search}`, { signal });
-      if (!response.ok) failed(`${from}${pathname} answers ${response.status}`);
+      const isPage = response.headers.get("content-type")?.startsWith("text/html") === true;
+      const answer = `${response.status}${isPage ? " with a web page" : ""}`;
+      if (!response.ok || isPage) failed(`${from}${pathname} answers ${answer}${redirectAdvice(from, response)}`);
       return response;
     } catch (error) {
       if (SynodError.is(error)) failed(error.message);

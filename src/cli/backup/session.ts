@@ -72,6 +72,7 @@ export class BackupSession {
       try {
         const response = await transport.open(path, { signal });
         if (!response.ok) await transport.jsonIn(response);
+        await transport.refusePage(response);
         return new Uint8Array(await response.arrayBuffer());
       } catch (thrown) {
         this.signal.throwIfAborted();

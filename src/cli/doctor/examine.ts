@@ -2,6 +2,7 @@
 import * as v from "valibot";
 import { causeOf } from "../../client/errors/call-site.ts";
 import { SynodError, withTokenHint } from "../../client/error.ts";
+import { redirectPhrase } from "../../client/errors/intermediaries.ts";
 import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { appRegionFinding, checkHandlers } from "./app-checks.ts";
@@ -32,6 +33,8 @@ const silenceMs = 6_000;
 const addressAdvice =
   "If Synod runs inside your app, the URL needs Synod's path, as in https://my-app.example/synod. " +
   "Otherwise check the URL, and that no login page or firewall stands before Synod.";
+
+const redirectedAdvice = "Check that the URL begins with https://, and that no login page stands before Synod.";
 
 const adviceByCode: Readonly<Record<string, string>> = {
   unauthorized: "Set SYNOD_TOKEN to the API token of the deployment.",
@@ -66,8 +69,10 @@ const pathAdvice = (url: string): string =>
 
 export function findingOf(error: unknown, advice: string = platformAdvice): Finding {
   if (!SynodError.is(error)) throw error;
+  const text = `${withTokenHint(causeOf(error), "")} (${error.code})`;
+  if (error.message.includes(redirectPhrase)) return failed(text, redirectedAdvice);
   return failed(
-    `${withTokenHint(causeOf(error), "")} (${error.code})`,
+    text,
     (error.code === "network" ? adviceByStatus[error.status ?? 0] : undefined) ?? adviceByCode[error.code] ?? advice,
   );
 }

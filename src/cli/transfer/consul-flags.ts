@@ -35,6 +35,7 @@ export async function writeFlags(transport: Transport, records: readonly StoredR
     const response = await transport.open("/v1/txn", { method: "PUT", body, signal }).catch((error: unknown) => {
       throw signal.aborted ? transport.unreachable(error) : error;
     });
+    if (response.ok) await transport.refusePage(response);
     const reason = (await response.text().catch(() => "")).trim().slice(0, 300);
     if (!response.ok) throw new CommandError(`Consul's flags could not be set (${response.status}): ${reason}`);
   }

@@ -22,5 +22,7 @@ export const fetchWithDigits: Fetch = async (url, init) => {
   const response = await fetch(url, typeof init.body === "string" ? { ...init, body: withoutMarks(init.body) } : init);
   if (response.body === null || response.headers.get("content-type")?.startsWith("application/json") !== true)
     return response;
-  return new Response(withMarks(await response.text()), response);
+  const marked = new Response(withMarks(await response.text()), response);
+  // Error messages name a redirect, which the constructor does not copy.
+  return Object.defineProperties(marked, { redirected: { value: response.redirected }, url: { value: response.url } });
 };

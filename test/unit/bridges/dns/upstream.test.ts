@@ -93,7 +93,7 @@ describe("upstreamOf", () => {
     [
       "a redirection",
       (_, __, response) => response.writeHead(302, { location: "http://127.0.0.1:1/" }).end(),
-      "cannot be reached",
+      "redirected to http://127.0.0.1:1/",
     ],
     ["nothing", (_, __, response) => response.destroy(), "cannot be reached"],
   ])("rejects %s, logs it once, asks the next deployment and retries the first later", async (_, bad, why) => {
