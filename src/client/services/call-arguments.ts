@@ -1,13 +1,5 @@
 /** Turns the arguments of `service.fetch` into a request without a host (SPEC S18). */
-import {
-  callRules,
-  checkArgument,
-  checkedOptions,
-  is,
-  orDigits,
-  warnOfUnknown,
-  type Rule,
-} from "../arguments/options.ts";
+import { callRules, checkArgument, checkedOptions, is, orDigits, type Rule } from "../arguments/options.ts";
 import { invalid } from "../error.ts";
 import { limited, type Lifetime } from "../lifetime/limited.ts";
 import { isInWorker } from "../transport/runtime.ts";
@@ -52,13 +44,6 @@ const pathRule: Rule = [
   (value) => typeof value === "string" && value.startsWith("/"),
 ];
 const fetchRules = { ...callRules, timeout: timeoutRule, idempotent: is.boolean };
-const fetchNames = [
-  Object.keys(fetchRules),
-  ["method", "headers", "body", "redirect", "cache", "credentials", "duplex", "integrity", "keepalive", "mode"],
-  ["priority", "referrer", "referrerPolicy", "window"],
-  // The additions of Node, Workers, Next.js, Deno and Bun.
-  ["dispatcher", "cf", "encodeResponseBody", "next", "client", "proxy", "tls", "decompress", "verbose"],
-].flat();
 
 /** These headers describe the connection on which a request has arrived. Node's `fetch` refuses most of them. */
 const connectionHeaders = ["host", "connection", "proxy-connection", "keep-alive", "transfer-encoding", "te", "expect"];
@@ -116,8 +101,8 @@ export async function callOf(
 ): Promise<Call> {
   const path = pathOf(input);
   checkArgument("fetch: the path", path, pathRule);
+  // Runtimes and HTTP libraries add options of their own, so an unknown one gets no warning.
   const own = checkedOptions<OwnOptions>("fetch", given, fetchRules);
-  warnOfUnknown("fetch", given, fetchNames);
   const request = isRequest(input) ? input : undefined;
   const base = request === undefined ? {} : optionsOf(request);
   const signal = (own.signal === undefined ? base.signal : own.signal) ?? undefined;

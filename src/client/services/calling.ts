@@ -11,8 +11,7 @@ import { isInWorker } from "../transport/runtime.ts";
 import type { Fetch } from "../transport/transport.ts";
 import type { Test } from "./balancing.ts";
 import type { Call } from "./call-arguments.ts";
-import { endpointOf } from "./endpoints.ts";
-import { placeOf, type Failures, type Report } from "./failures.ts";
+import { placeOf, type Failures } from "./failures.ts";
 import type { Renewal } from "./instance-list.ts";
 import { AttemptTimer } from "./upload.ts";
 
@@ -24,12 +23,7 @@ export interface Balancer {
   /** Sends a request to an instance. */
   readonly fetch: Fetch;
   /** @returns an allowed instance, if possible a preferred one. */
-  readonly pick: (
-    endpoint: string,
-    isAllowed: Test,
-    isPreferred: Test,
-    signal?: AbortSignal,
-  ) => Promise<InstanceJson | undefined>;
+  readonly pick: (isAllowed: Test, isPreferred: Test, signal?: AbortSignal) => Promise<InstanceJson | undefined>;
   /** Waits for a new list of instances. */
   readonly renew: (renewal: Renewal) => Promise<unknown>;
   readonly notFound: () => SynodError;
@@ -38,8 +32,8 @@ export interface Balancer {
 interface Failure {
   readonly instance: InstanceJson;
   readonly cause: unknown;
-  /** What has failed, as far as this attempt shows. */
-  readonly scope: "instance" | "endpoint" | "caller";
+  /** The caller's upload has failed or stalled, so the instance is not to blame. */
+  readonly isCallersFault?: boolean;
   readonly isLate: boolean;
   readonly mayHaveArrived: boolean;
 }
@@ -58,15 +52,10 @@ const wrongRequest = /UND_ERR_(INVALID_ARG|NOT_SUPPORTED|REQ_CONTENT_LENGTH_MISM
 const wrongRedirect = /^(unexpected redirect|redirect count exceeded)/;
 /** Cloudflare responds with these statuses in place of a server that it cannot reach. */
 const unreachableStatuses = [521, 522, 523];
-/** A proxy sends these statuses for a dead instance. A live one may send them too, so the caller gets the response. */
-const isGatewayError = (status: number): boolean =>
-  (status >= 502 && status <= 504) || (status >= 520 && status <= 530);
 
 export async function callService(balancer: Balancer, call: Call): Promise<Response> {
   const { signal, timeoutMs } = call;
-  const endpoint = endpointOf(call.init.method, call.path);
   const failed: Failure[] = [];
-  const timedOut: Report[] = [];
   const isUntried: Test = ({ address, port }) =>
     !failed.some(({ instance }) => instance.port === port && instance.address === address);
   // A whole region may be down. So the call leaves a region after one timeout, or after two other failures.
@@ -76,28 +65,22 @@ export async function callService(balancer: Balancer, call: Call): Promise<Respo
   };
   let hasNewFailure = false;
   const pick = async (): Promise<InstanceJson | undefined> => {
-    const known = await balancer.pick(endpoint, isUntried, isInLiveRegion, signal);
+    const known = await balancer.pick(isUntried, isInLiveRegion, signal);
     if (known !== undefined) return known;
     // The instances may have been replaced. Known failures cause no lookup, so a dead service does not flood Synod.
     await balancer.renew({ when: hasNewFailure ? "always" : "if-late", signal, timeoutMs });
-    return balancer.pick(endpoint, isUntried, isInLiveRegion, signal);
+    return balancer.pick(isUntried, isInLiveRegion, signal);
   };
   for (let instance = await pick(); instance !== undefined; instance = await pick()) {
     signal?.throwIfAborted();
-    const report = balancer.failures.beginAttempt(instance, endpoint, timeoutMs);
+    balancer.failures.noteAttempt(instance, timeoutMs);
     const result = await attempt(balancer, call, instance);
     if (!("cause" in result)) {
-      if (isGatewayError(result.status)) report.failed("endpoint");
-      else {
-        report.answered();
-        // The endpoint works here, so it was not the cause of the timeouts.
-        for (const earlier of timedOut) earlier.failed("instance");
-      }
+      balancer.failures.noteResponse(instance, result.status);
       return result;
     }
     failed.push(result);
-    if (result.scope === "endpoint") timedOut.push(report);
-    if (result.scope !== "caller") hasNewFailure = report.failed(result.scope) || hasNewFailure;
+    if (!result.isCallersFault && balancer.failures.noteFailure(instance)) hasNewFailure = true;
     signal?.throwIfAborted();
     const arrivals = failed.filter(({ mayHaveArrived }) => mayHaveArrived).length;
     if (call.isStreamed || arrivals === (call.isIdempotent ? mostArrivals : 1) || failed.length === mostAttempts) break;
@@ -139,8 +122,7 @@ function forwardable(response: Response): Response {
 async function attempt({ lifetime, fetch }: Balancer, call: Call, instance: InstanceJson): Promise<Response | Failure> {
   const { path, request, init, signal, timeoutMs } = call;
   const origin = originOf(instance);
-  if (origin === null)
-    return { instance, cause: "the address is no host", scope: "instance", isLate: false, mayHaveArrived: false };
+  if (origin === null) return { instance, cause: "the address is no host", isLate: false, mayHaveArrived: false };
   const late = `no response within ${timeoutMs / 1000} s`;
   const ended = new AbortController();
   const stopListening = onEnd(lifetime, signal, (reason) => ended.abort(reason));
@@ -155,7 +137,7 @@ async function attempt({ lifetime, fetch }: Balancer, call: Call, instance: Inst
     if (body && signal) signalsOfBody.set(body, [request, signal, either]);
     if (!unreachableStatuses.includes(status)) return request === undefined ? response : forwardable(response);
     void body?.cancel().catch(() => undefined);
-    return { instance, cause: `the status ${status}`, scope: "instance", isLate: status === 522, mayHaveArrived: true };
+    return { instance, cause: `the status ${status}`, isLate: status === 522, mayHaveArrived: true };
   } catch (cause) {
     // The caller's own time limit counts as a failure. If it is below `timeout`, nothing else notices a hanging instance.
     if (Reflect.get(Object(signal?.reason) as object, "name") !== "TimeoutError") signal?.throwIfAborted();
@@ -164,10 +146,8 @@ async function attempt({ lifetime, fetch }: Balancer, call: Call, instance: Inst
     if (wrongRequest.test(text)) throw invalid(`fetch: the request is invalid: ${text}`);
     // After a redirect, the connection that failed may be the second one.
     const mayHaveArrived = init.redirect === "follow" || !notConnected.test(text);
-    const failure = { instance, cause, isLate: cause === late, mayHaveArrived };
-    if (timer.hasBodyFailed) return { ...failure, scope: "caller" };
-    if (!ended.signal.aborted) return { ...failure, scope: "instance" };
-    return { ...failure, scope: timer.awaitsCaller ? "caller" : "endpoint" };
+    const isCallersFault = timer.hasBodyFailed || (ended.signal.aborted && timer.awaitsCaller);
+    return { instance, cause, isCallersFault, isLate: cause === late, mayHaveArrived };
   } finally {
     timer.stop();
     stopListening();

@@ -1,112 +1,76 @@
 /**
- * Decides which instances a call avoids (SPEC S17). The rule: an instance is avoided for the calls that it has failed
- * since its last answer. A failed connection stands for all calls. A timeout or a status such as 503 stands only for
- * similar calls, because one endpoint may fail at every instance.
+ * Decides which instances calls avoid (SPEC S17). An instance is avoided after a failed connection, a timeout, or five
+ * gateway statuses in a row. Any other response ends that. The method and the path of a call do not matter.
  */
 import { Lru } from "../../support/memory/lru.ts";
 import { pauseAfter } from "../../support/timing/back-off.ts";
 import type { InstanceJson } from "../json-types.ts";
-import { FailedCalls } from "./endpoints.ts";
 
 type Located = Pick<InstanceJson, "address" | "port">;
 
-/** The failures of an instance since its last answer. */
+/** The failures of an instance since its last response without a gateway status. */
 interface Streak {
-  /** The calls that these failures stand for. */
-  readonly calls: FailedCalls | "all";
-  /** How often the instance was avoided. */
-  count: number;
+  gatewayStatuses: number;
+  timesAvoided: number;
   avoidedUntil: number;
   /** The timeout of a trial call. */
   triedUntil: number;
 }
 
-interface History {
-  answers: number;
-  /** The endpoint of the last answer. Null once that endpoint has failed. */
-  working: string | null;
-  streak: Streak | null;
-}
-
-/** Takes the result of one attempt. */
-export interface Report {
-  readonly answered: () => void;
-  /** @returns false if the failure was known. */
-  readonly failed: (scope: "endpoint" | "instance") => boolean;
-}
-
 /** How long an address is avoided after its first failure, in ms. The time doubles with each failure. */
 const firstAvoidedMs = 5_000;
 const mostAvoidedMs = 60_000;
+/** Envoy's outlier detection has the same default. */
+const gatewayStatusesInARow = 5;
 /** As many as the instances of the largest service. */
 const rememberedAddresses = 20_000;
-const everyEndpoint = "*";
+
+/** A proxy sends these statuses for a dead instance. A live one may send them too, so the caller gets the response. */
+const isGatewayStatus = (status: number): boolean =>
+  (status >= 502 && status <= 504) || (status >= 520 && status <= 530);
 
 /** Identifies a process. An id does not, because a new process may take over the id of a dead one. */
 export const placeOf = ({ address, port }: Located): string => `${address}:${port}`;
 
 export class Failures {
-  readonly #histories = new Lru<History>(rememberedAddresses);
+  readonly #streaks = new Lru<Streak>(rememberedAddresses);
 
-  isAvoided(instance: Located, endpoint: string): boolean {
-    const history = this.#histories.get(placeOf(instance));
-    const streak = history && streakFor(history, endpoint);
+  isAvoided(instance: Located): boolean {
+    const streak = this.#streaks.size === 0 ? null : this.#streaks.get(placeOf(instance));
     return streak !== null && performance.now() < Math.max(streak.avoidedUntil, streak.triedUntil);
   }
 
-  avoid(instance: Located): void {
-    noteFailure(this.#historyOf(instance), everyEndpoint);
+  /** Keeps other calls away from an instance that was avoided, while one call tries it again. */
+  noteAttempt(instance: Located, timeoutMs: number): void {
+    const streak = this.#streaks.get(placeOf(instance));
+    if (streak === null || streak.timesAvoided === 0) return;
+    streak.triedUntil = performance.now() + Math.min(timeoutMs, mostAvoidedMs);
   }
 
-  /** If the instance has failed before, other calls keep away from it while this attempt lasts. */
-  beginAttempt(instance: Located, endpoint: string, timeoutMs: number): Report {
-    const history = this.#historyOf(instance);
-    const streak = streakFor(history, endpoint);
-    if (streak !== null) streak.triedUntil = performance.now() + Math.min(timeoutMs, mostAvoidedMs);
-    const answersBefore = history.answers;
-    return {
-      answered: () => {
-        history.answers += 1;
-        history.working = endpoint;
-        history.streak = null;
-      },
-      failed: (scope) => {
-        // The instance has answered another call since this attempt began, so it is not blamed.
-        if (history.answers > answersBefore) return true;
-        return noteFailure(history, scope === "instance" ? everyEndpoint : endpoint);
-      },
-    };
+  noteResponse(instance: Located, status: number): void {
+    if (!isGatewayStatus(status)) return void this.#streaks.delete(placeOf(instance));
+    const streak = this.#streakOf(instance);
+    streak.gatewayStatuses += 1;
+    streak.triedUntil = -Infinity;
+    if (streak.gatewayStatuses >= gatewayStatusesInARow) this.noteFailure(instance);
   }
 
-  #historyOf(instance: Located): History {
-    const history = this.#histories.get(placeOf(instance)) ?? { answers: 0, working: null, streak: null };
-    this.#histories.set(placeOf(instance), history);
-    return history;
+  /** @returns false if the failure was known. Many calls fail together, and they count as one failure. */
+  noteFailure(instance: Located): boolean {
+    const streak = this.#streakOf(instance);
+    const now = performance.now();
+    if (now < streak.avoidedUntil) return false;
+    if (now > streak.avoidedUntil + mostAvoidedMs) streak.timesAvoided = 0;
+    streak.avoidedUntil = now + pauseAfter(streak.timesAvoided, firstAvoidedMs, mostAvoidedMs);
+    streak.triedUntil = -Infinity;
+    streak.timesAvoided += 1;
+    return true;
   }
-}
 
-/** @returns null if the instance's failures say nothing about this endpoint. */
-function streakFor({ streak, working }: History, endpoint: string): Streak | null {
-  if (streak === null) return null;
-  if (streak.calls === "all") return streak;
-  return endpoint !== working && streak.calls.includes(endpoint) ? streak : null;
-}
-
-/** @returns false if the failure was known. Many calls fail together, and they count as one failure. */
-function noteFailure(history: History, endpoint: string): boolean {
-  const now = performance.now();
-  const isForgotten = history.streak !== null && now > history.streak.avoidedUntil + mostAvoidedMs;
-  const isFirstOfInstance = endpoint === everyEndpoint && history.streak?.calls !== "all";
-  if (history.streak === null || isForgotten || isFirstOfInstance) {
-    const calls = endpoint === everyEndpoint ? "all" : new FailedCalls(endpoint);
-    history.streak = { calls, count: 0, avoidedUntil: -Infinity, triedUntil: -Infinity };
+  #streakOf(instance: Located): Streak {
+    const empty = { gatewayStatuses: 0, timesAvoided: 0, avoidedUntil: -Infinity, triedUntil: -Infinity };
+    const streak = this.#streaks.get(placeOf(instance)) ?? empty;
+    this.#streaks.set(placeOf(instance), streak);
+    return streak;
   }
-  const { streak } = history;
-  if (streak.calls !== "all") streak.calls.add(endpoint);
-  if (history.working === endpoint) history.working = null;
-  if (now < streak.avoidedUntil) return false;
-  streak.avoidedUntil = now + pauseAfter(streak.count, firstAvoidedMs, mostAvoidedMs);
-  streak.triedUntil = -Infinity;
-  streak.count += 1;
-  return true;
 }

@@ -21,7 +21,6 @@ import { backOff, segment, type Fetch, type Transport } from "../transport/trans
 import { choose, trafficTests, type Test } from "./balancing.ts";
 import { callOf, pathOf, timeoutRule, type ServiceFetchOptions } from "./call-arguments.ts";
 import { callService, type Balancer } from "./calling.ts";
-import { endpointOf } from "./endpoints.ts";
 import { InstanceList, isOutage } from "./instance-list.ts";
 import { withParameters } from "./lookup.ts";
 import { memoryOf } from "./memory.ts";
@@ -275,7 +274,7 @@ export class Service {
     });
     const excluded = new Set([not].flat().map(({ instance }) => instance));
     const isAllowed: Test = ({ instance }) => !excluded.has(instance);
-    const found = await this.#pick(endpointOf("GET", "/"), isAllowed, () => true, signal);
+    const found = await this.#pick(isAllowed, () => true, signal);
     if (found === undefined) throw this.#notFound();
     return found;
   }
@@ -287,7 +286,7 @@ export class Service {
    */
   avoid(instance: Pick<Instance, "address" | "port">): void {
     checkArgument("avoid: the argument", instance, locatedRule);
-    memoryOf(this.#transport).failures.avoid(instance);
+    memoryOf(this.#transport).failures.noteFailure(instance);
   }
 
   /**
@@ -349,14 +348,9 @@ export class Service {
     return call(body === undefined ? "DELETE" : "PUT", rest, options, body);
   }
 
-  async #pick(
-    endpoint: string,
-    isAllowed: Test,
-    isPreferred: Test,
-    signal?: AbortSignal,
-  ): Promise<InstanceJson | undefined> {
+  async #pick(isAllowed: Test, isPreferred: Test, signal?: AbortSignal): Promise<InstanceJson | undefined> {
     const { failures } = memoryOf(this.#transport);
-    const tests = [(one: InstanceJson) => !failures.isAvoided(one, endpoint), ...trafficTests, isPreferred];
+    const tests = [(one: InstanceJson) => !failures.isAvoided(one), ...trafficTests, isPreferred];
     // The reserve is kept current before it is needed, because Synod may fail together with a region.
     const reserve = this.#reserve?.current(this.#transport, signal).catch(() => []);
     const near = (await this.#list.current(this.#transport, signal)).filter(isAllowed);

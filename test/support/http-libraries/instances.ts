@@ -9,6 +9,7 @@ export const expectedResponses = [
   'PUT /charges/8?full 4 "ky"',
   "PUT /payments/9 5 proxy",
   "POST /payments/large 2000000 aaaaaaaa",
+  "PUT /payments/10 7 secured",
 ];
 
 /** @returns the result of a lookup, and a function that stops the servers. */

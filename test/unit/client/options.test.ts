@@ -103,7 +103,9 @@ describe("every method", () => {
       const plain = await sent(path, args, { signal: new AbortController().signal, unset: undefined }, undefined);
       expect(warn(), path).toEqual([]);
       expect(await sent(path, args, further), path).toEqual(plain);
-      expect(warn(), path).toEqual([expect.stringMatching(/options url, data, fence, .+ known options are: .*signal/)]);
+      const warning: unknown = expect.stringMatching(/options url, data, fence, .+ known options are: .*signal/);
+      // `service.fetch` passes its further options on to the runtime.
+      expect(warn(), path).toEqual(path === "service.fetch" ? [] : [warning]);
       expect(await sent(path, args, {}, { ttl: 5 }), path).toEqual(plain);
       expect(warn(), path).toEqual([expect.stringContaining(`argument ${args.length + 2} { ttl } is ignored`)]);
     }

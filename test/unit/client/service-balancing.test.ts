@@ -36,73 +36,59 @@ function serviceOf(
 }
 
 describe("[S17] an instance", () => {
-  it.each([502, 503, 504, 530])("that always gives %d fails few calls, and is used once it works", async (status) => {
-    for (const pathOf of [(at: number) => `/charges/${at}`, (at: number) => `/${"a".repeat(at)}`]) {
-      let near = status;
-      const { web, called } = serviceOf((port) => (port === 1 ? near : 200));
-      expect(await web.fetch(pathOf(0))).toMatchObject({ status });
-      for (let at = 1; at < 100; at += 1) await web.fetch(pathOf(at));
-      expect(called.filter((port) => port === 1).length).toBeLessThanOrEqual(3);
-      near = 200;
-      await vi.advanceTimersByTimeAsync(5000);
-      await web.fetch(pathOf(0));
-      await web.fetch(pathOf(1));
-      expect(called.slice(100)).toEqual([1, 1]);
-    }
+  it.each([502, 503, 504, 520, 530])("is avoided after %d five times in a row, until it works", async (status) => {
+    let near = status;
+    const { web, called } = serviceOf((port) => (port === 1 ? near : 200));
+    const portsOf = async (calls: number): Promise<readonly number[]> => {
+      for (let at = 0; at < calls; at += 1) await web.fetch(`/${"a".repeat(at)}`);
+      return called.splice(0);
+    };
+    expect(await portsOf(7)).toEqual([1, 1, 1, 1, 1, 2, 2]);
+    await vi.advanceTimersByTimeAsync(5000);
+    expect(await portsOf(2)).toEqual([1, 2]);
+    near = 200;
+    await vi.advanceTimersByTimeAsync(9999);
+    expect(await portsOf(1)).toEqual([2]);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(await portsOf(2)).toEqual([1, 1]);
   });
 
-  describe.each([
-    ["is slow", never],
-    ["gives 503", () => 503],
-  ])("keeps its other traffic if an endpoint %s everywhere", (_name, fault) => {
-    it.each(["GET", "POST"])("for %s", async (method) => {
-      const { web, called } = serviceOf(async (_, path) => (path === "/fast" ? 200 : fault()), { timeout: 0.1 });
-      for (const ids of ["1", "123456", "abc", "abcdef"]) {
-        for (const id of ids) expect(await within(200, web.fetch(`/reports/${id}`, { method }))).not.toBe("pending");
-        await web.fetch("/fast");
-        expect(called.at(-1)).toBe(1);
-      }
-    });
+  it.each([200, 404, 500, 501, 505])("is not avoided if each fifth status is %d", async (status) => {
+    const { web, called } = serviceOf((_, path) => (path === "/4" ? status : 503));
+    for (let at = 0; at < 20; at += 1) await web.fetch(`/${at % 5}`);
+    expect(called).not.toContain(2);
   });
 
-  it.each([
-    [["/users/ann", "/users/bob", "/users/cy", "/users/di", "/users/ed"]],
-    [["/teams/red/users/ann", "/teams/red/users/bob", "/teams/red/users/cy", "/teams/blue/users/di"]],
-    [["/files/a", "/files/b/c", "/files/d/e/f", "/files/g"]],
-  ])("keeps calls of unknown endpoints if %j give 503 everywhere", async (paths) => {
-    for (let count = 1; count <= paths.length; count += 1) {
-      for (const other of ["/", "/users", "/users/ann/orders", "/orders/new", "/teams/red/plans/free"]) {
-        const { web, called } = serviceOf((_, path) => (path === other ? 200 : 503));
-        for (const path of paths.slice(0, count)) await web.fetch(path);
-        await web.fetch(other);
-        expect(called.at(-1), `${other} after ${count} failures`).toBe(1);
-      }
-    }
+  it("gets concurrent calls after one gateway status", async () => {
+    const { web, called } = serviceOf(async (_, path) => (path === "/sick" ? 503 : never()));
+    await web.fetch("/sick");
+    for (const path of ["/a", "/b"]) await within(1, web.fetch(path));
+    expect(called).toEqual([1, 1, 1]);
   });
 
-  it("that dies fails at most 5 calls, even if each call differs little from the last", async () => {
-    let near = 200;
-    const { web } = serviceOf((port) => (port === 1 ? near : 200));
-    await web.fetch("/worked");
-    near = 502;
-    const paths = Array.from({ length: 20 }, (_, at) => "/a".repeat(20 - at) + "/b".repeat(at));
-    let failures = 0;
-    for (const path of [...paths, "/worked", "/worked"]) if (!(await web.fetch(path)).ok) failures += 1;
-    expect(failures).toBe(5);
+  it("is used again if its trial after a failed connection gets one gateway status", async () => {
+    const { web, called } = serviceOf(() => 503);
+    web.avoid({ address: "127.0.0.1", port: 1 });
+    await vi.advanceTimersByTimeAsync(5000);
+    await web.fetch("/");
+    await web.fetch("/");
+    expect(called).toEqual([1, 1]);
   });
 
-  it.each([
-    ["is avoided for all calls after a timeout of a request that another one answers", 0, 2],
-    ["is not blamed for a timeout while it answers other calls", 1, 1],
-  ])("%s", async (_name, otherCalls, next) => {
-    const { web, called } = serviceOf(async (port, path) => (port === 1 && path === "/slow" ? never() : 200));
-    const slow = web.fetch("/slow");
-    await within(1000, slow);
-    if (otherCalls > 0) await web.fetch("/fast");
-    expect(await within(4000, slow)).toMatchObject(ok);
-    await web.fetch("/other");
-    expect(called.at(-1)).toBe(next);
+  it("is avoided for all calls after a timeout, although it has answered another call meanwhile", async () => {
+    const { web, called } = serviceOf(async (_, path) => (path === "/orders" ? never() : 200));
+    const write = web.fetch("/orders", { method: "POST" });
+    await within(1000, write);
+    await web.fetch("/prices");
+    expect(await within(4000, write)).toMatchObject({ code: "deadline" });
+    await web.fetch("/prices");
+    expect(called).toEqual([1, 1, 2]);
   });
+});
+
+it("fetch does not warn of the options that an HTTP library adds", async () => {
+  await serviceOf(() => 200).web.fetch("/", { baseURL: "/", retry: 0 } as RequestInit);
+  expect(console.warn).not.toHaveBeenCalled();
 });
 
 describe("[S18] an upload", () => {
