@@ -6,8 +6,8 @@ const twins: readonly Omit<Twin, "area" | "rule" | "check">[] = [
     name: "keeps-its-window-on-a-slow-line",
     wrong: "The requests of a full window share the line, so all of them time out again and again.",
     file: "src/client/transport/send-window.ts",
-    find: "start.size / 4",
-    replace: "start.size",
+    find: "room * (factor - 1)",
+    replace: "limits.windowSize",
     expected: /the burst has failed/,
   },
   {
@@ -22,8 +22,8 @@ const twins: readonly Omit<Twin, "area" | "rule" | "check">[] = [
     name: "never-restores-its-window",
     wrong: "One slow period limits the client for the rest of its life.",
     file: "src/client/transport/send-window.ts",
-    find: "this.#size + roomOf(upload)",
-    replace: "this.#size",
+    find: "Math.min(2, limits",
+    replace: "Math.min(1, limits",
     expected: /the window has stayed small/,
   },
 ];
