@@ -7,6 +7,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { parseSync, Visitor } from "oxc-parser";
 
 const repository = resolve(import.meta.dirname, "../..");
 
@@ -32,11 +33,14 @@ interface Module {
   /** Declarations by name, without `export`. */
   readonly declared: ReadonlyMap<string, string>;
   readonly imported: readonly string[];
+  /** The names that the module declares or imports. Any other type that it uses is a global one. */
+  readonly ownNames: ReadonlySet<string>;
   /** The names that the module exports, with `type ` before those of types. */
   readonly exported: readonly string[];
 }
 
-function bundled(entry: string): string {
+/** @throws {Error} if a name would change its meaning in one file. */
+export function bundled(entry: string): string {
   const modules = new Map<string, Module>();
   const read = (path: string): void => {
     if (modules.has(path)) return;
@@ -47,30 +51,53 @@ function bundled(entry: string): string {
   read(entry);
   const exported = modules.get(entry)?.exported ?? [];
   const kept = new Map<string, string>();
+  const globals = new Set<string>();
   const keep = (name: string): void => {
-    const found = [...modules.values()].flatMap(({ declared }) => declared.get(name) ?? []);
-    if (found.length === 0 || kept.has(name)) return;
-    const [text = "", ...others] = found;
+    const [module, ...others] = [...modules.values()].filter(({ declared }) => declared.has(name));
+    if (module === undefined || kept.has(name)) return;
+    const text = module.declared.get(name) ?? "";
     if (others.length > 0) throw new Error(`two modules behind ${entry} declare ${name}: rename one of them`);
     kept.set(name, text);
     // Types begin with a capital letter. Values matter only where a type is made of them.
     const code = text.replaceAll(/\/\*\*.*?\*\//gs, "");
-    for (const [word] of code.matchAll(/(?<!globalThis\.)\b[A-Z]\w*/g)) keep(word);
+    const parameters = typeParametersIn(code);
+    for (const [word] of code.matchAll(/(?<!globalThis\.)\b[A-Z]\w*/g)) {
+      if (module.ownNames.has(word)) keep(word);
+      else if (!parameters.has(word)) globals.add(word);
+    }
     for (const [, word = ""] of code.matchAll(/(?:typeof |\[)([a-z]\w*)/g)) keep(word);
   };
   for (const name of exported) keep(name.replace("type ", ""));
+  const hidden = [...globals].filter((name) => kept.has(name));
+  if (hidden.length > 0) {
+    throw new Error(
+      `declarations behind ${entry} hide the global ${hidden.join(", ")}: rename them, or use globalThis`,
+    );
+  }
   return `${head}${[...kept.values()].join("\n")}\nexport { ${exported.join(", ")} };\n`;
+}
+
+function typeParametersIn(code: string): ReadonlySet<string> {
+  const names = new Set<string>();
+  const visitor = new Visitor({
+    TSTypeParameter: ({ name }) => void names.add(name.name),
+    TSMappedType: ({ key }) => void names.add(key.name),
+  });
+  visitor.visit(parseSync("declaration.d.ts", code).program);
+  return names;
 }
 
 function moduleIn(text: string): Module {
   const declared = new Map<string, string>();
   const imported: string[] = [];
+  const importedNames: string[] = [];
   const exported: string[] = [];
   for (const part of partsOf(text)) {
     const code = part.slice(part.search(/^[a-z]/m));
     const from = /^(?:import|export) .*from "([^"]+)";$/m.exec(code)?.[1];
     if (from !== undefined) {
       imported.push(from);
+      importedNames.push(...(/^import [^"]*/.exec(code)?.[0].match(/\w+/g) ?? []));
       const [, type = "", names] = /^export (type )?\{ (.*) \}/.exec(code) ?? [];
       // A list that has several lines in the source ends with a comma.
       for (const name of names?.replace(/,$/, "").split(", ") ?? []) exported.push(`${type}${name}`);
@@ -84,7 +111,7 @@ function moduleIn(text: string): Module {
     const [comment = ""] = /\/\*\*(?:(?!\/\*\*).)*\*\/\n$/s.exec(part.slice(0, part.length - code.length)) ?? [];
     declared.set(name, withoutInternals(`${comment}${code.replace("export ", "")}`));
   }
-  return { declared, imported, exported };
+  return { declared, imported, ownNames: new Set([...importedNames, ...declared.keys()]), exported };
 }
 
 /** The statements with their comments. `tsc` begins each at the start of a line, and indents all within. */

@@ -6,6 +6,7 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleCommand } from "../../scripts/package/bundles.ts";
+import { declarationsOf } from "../../scripts/package/declarations.ts";
 import { launch, type Launched } from "../released/launch.ts";
 import { blocksOf, examplesOf, manualPages, patternOf, programName } from "./support/manual-page.ts";
 
@@ -30,7 +31,7 @@ beforeAll(async () => {
   write("node_modules/synod/package.json", '{"type":"module","exports":{".":"./index.js","./time":"./time.js"}}');
   write("node_modules/synod/time.js", `export * from ${JSON.stringify(timeLibrary)};`);
   write("node_modules/synod/index.js", `export * from ${JSON.stringify(library)};`);
-  for (const name of ["@types", "hono", "valibot", "etcd3", "consul"]) {
+  for (const name of ["@types", "hono", "ky", "valibot", "etcd3", "consul"]) {
     symlinkSync(join(root, "node_modules", name), join(directory, "node_modules", name));
   }
   write("bin/synod", `#!/bin/sh\nexec node "${join(directory, "synod.mjs")}" "$@"\n`, 0o755);
@@ -96,7 +97,11 @@ const undeclared = /\/fragment-\d+\.ts\(.*error TS(2304|2307|2448|2454|2503|2552
 
 const givenTest = "declare function it(name: string, test: () => Promise<void>): void;";
 
-it("the TypeScript of the manual compiles", () => {
+it("the TypeScript of the manual compiles with the types of the package", () => {
+  const modules = ["index", "time"];
+  for (const [at, text] of declarationsOf(modules).entries()) {
+    writeFileSync(join(directory, `node_modules/synod/${modules[at]}.d.ts`), text);
+  }
   const given = ["Synod", "SynodError", "json", "op"].map(
     (name) => `declare const ${name}: typeof import("synod").${name};`,
   );
@@ -107,7 +112,7 @@ it("the TypeScript of the manual compiles", () => {
   const lenient = { noUnusedLocals: false, noUnusedParameters: false, noImplicitAny: false };
   const project = {
     extends: join(root, "tsconfig.base.json"),
-    compilerOptions: { ...lenient, types: ["node"], paths: { synod: [library], "synod/time": [timeLibrary] } },
+    compilerOptions: { ...lenient, types: ["node"] },
     include: ["given.d.ts", "*/*.ts"],
   };
   writeFileSync(join(directory, "tsconfig.json"), JSON.stringify(project));
