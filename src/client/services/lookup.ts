@@ -1,6 +1,7 @@
 /** Reads all instances that match a lookup, also if they do not fit into one response. */
 import type { InstanceJson, LookupJson } from "../json-types.ts";
 import type { Lifetime } from "../lifetime/limited.ts";
+import { LongPoll, waitInQuery } from "../transport/long-poll.ts";
 import { pagesOf } from "../transport/reads.ts";
 import type { Transport } from "../transport/transport.ts";
 
@@ -31,19 +32,19 @@ export const withParameters = ({ path, parameters }: Lookup, more: Parameters): 
 
 export async function lookUp(transport: Transport, lookup: Lookup, reading: Reading): Promise<LookupJson> {
   const { lifetime, signal, index } = reading;
-  const ask = async (more: Parameters, waitMs = 0): Promise<LookupJson> => {
+  const ask = async (more: Parameters, poll?: LongPoll): Promise<LookupJson> => {
     const query = new URLSearchParams();
     for (const [name, values = []] of Object.entries({ ...lookup.parameters, ...more })) {
       for (const value of [values].flat()) query.append(name, value);
     }
     const request = { method: "GET", path: `${lookup.path}?${query.toString()}`, repeatable: "reads" } as const;
-    const timeoutMs = transport.timeoutMs + waitMs;
-    const { json } = await transport.send({ ...request, lifetime, signal, waitMs, timeoutMs });
+    const waiting = poll?.request(waitInQuery(request.path));
+    const { json } = await transport.send({ ...request, ...waiting, lifetime, signal });
     return json as LookupJson;
   };
   const first = await (index === undefined
     ? ask({})
-    : ask({ index: `${index}`, wait: `${waitSeconds}` }, waitSeconds * 1000));
+    : ask({ index: `${index}` }, new LongPoll(waitSeconds, transport.timeoutMs)));
   if (!first.more) return first;
 
   // Only the order of names has pages, so the instances are sorted here.
