@@ -44,8 +44,6 @@ const headers = {
   "content-type": "text/event-stream",
   ...streamHeaders,
   "x-content-type-options": "nosniff",
-  // Without this header, nginx and similar proxies hold events back until their buffers are full.
-  "x-accel-buffering": "no",
 };
 
 const encoder = new TextEncoder();

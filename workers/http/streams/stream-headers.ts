@@ -3,4 +3,9 @@
  * holds small parts back. Cloudflare compresses JSON unless it sees `no-transform`, and `wrangler dev` does so unless the
  * response names its encoding.
  */
-export const streamHeaders = { "cache-control": "no-store, no-transform", "content-encoding": "identity" } as const;
+export const streamHeaders = {
+  "cache-control": "no-store, no-transform",
+  "content-encoding": "identity",
+  // Without this header, nginx and similar proxies hold the parts back until their buffers are full.
+  "x-accel-buffering": "no",
+} as const;
