@@ -9,10 +9,20 @@ import time
 import uuid
 from http.client import HTTPException
 from urllib.error import HTTPError
-from urllib.request import Request, urlopen
+from urllib.request import HTTPRedirectHandler, Request, build_opener
 
 URL = os.environ.get("SYNOD_URL", "http://127.0.0.1:8787") + "/kv/counter"
 TOKEN = os.environ.get("SYNOD_TOKEN")
+
+
+class NoRedirects(HTTPRedirectHandler):
+    """urllib would send the token to the new address."""
+
+    def redirect_request(self, request: Request, body: object, status: int, reason: str, headers: object, target: str) -> None:
+        sys.exit(f"{request.full_url} redirects to {target}: check SYNOD_URL")
+
+
+urlopen = build_opener(NoRedirects).open
 
 
 def call(method: str, headers: dict[str, str], body: bytes | None = None) -> tuple[int, str, str]:

@@ -1,12 +1,12 @@
 # config.py: prints the configuration, and every new one.
 import http.client, json, sys, time, urllib.request
-from synod import HEADERS, SYNOD
+from synod import HEADERS, SYNOD, urlopen
 
 def use(value):
     print(value, flush=True)
 
 def ask(path):  # the stream says something every 10 s
-    return urllib.request.urlopen(urllib.request.Request(SYNOD + path, headers=HEADERS), timeout=30)
+    return urlopen(urllib.request.Request(SYNOD + path, headers=HEADERS), timeout=30)
 
 place = None  # where to continue in the history of the store
 while True:
