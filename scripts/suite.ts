@@ -5,6 +5,7 @@ runMenu("suite", {
   package: { summary: "the tarball, with publint and attw", command: node("scripts/check-package.ts") },
   "dry-run": { summary: "the deployment's build, with wrangler", command: node("scripts/dry-run.ts") },
   installed: { summary: "the installed package on Node 20", command: node("test/installed/main.ts") },
+  proxy: { summary: "the installed package behind nginx, over HTTPS", command: node("test/proxy/main.ts") },
   starter: { summary: "the projects of `synod init`", command: node("scripts/check-init.ts") },
   platforms: {
     summary: "the package with Deno, Bun, frameworks and other versions of npm; installs more than 1 GB",

@@ -85,7 +85,7 @@ export class Shell {
   }
 }
 
-export async function install(scratch: string, tarball: string): Promise<Shell> {
+export async function install(scratch: string, tarball: string, packages: readonly string[] = []): Promise<Shell> {
   const project = join(scratch, "project");
   const env = userEnvironment(scratch);
   mkdirSync(project);
@@ -97,7 +97,7 @@ export async function install(scratch: string, tarball: string): Promise<Shell> 
     SYNOD_TOKEN: "root-token-of-the-installed-package",
   });
   shell.write("package.json", JSON.stringify({ type: "module", allowScripts: { node: true } }));
-  run(project, env, "npm", "install", tarball, `node@${nodeVersion}`);
+  run(project, env, "npm", "install", tarball, `node@${nodeVersion}`, ...packages);
   assert.equal(await shell.run("node --version"), `v${nodeVersion}`);
   return shell;
 }
