@@ -11,6 +11,7 @@ import { startJobs } from "./jobs.ts";
 import { Keys } from "./keys.ts";
 import { Load } from "./load.ts";
 import { startLocks } from "./locks.ts";
+import { payouts, Payouts } from "./payouts.ts";
 import { startRuns } from "./runs.ts";
 import { services } from "./services.ts";
 
@@ -146,7 +147,41 @@ export class Operator {
     await this.#caller.until("a command of the current version is accepted", async () => {
       return (await this.#caller.once(regions[0], "PUT /kv/missing?keepTtl=true")).status === 404;
     });
+    // Semantics 10 have no command of their own.
+    await this.#caller.until("a run keeps its late results", async () => {
+      const run = await this.failPayouts(regions[0]);
+      return (await run.repair()) === payouts;
+    });
     await this.expectAnswers(...regions);
+  }
+
+  async failPayouts(region: Region): Promise<Payouts> {
+    return Payouts.failed(this.#caller, region);
+  }
+
+  async expectPayments(run: Payouts, expected: number): Promise<void> {
+    const payments = await run.repair();
+    if (payments !== expected) throw new Violation(`a repaired run made ${payments} payments, not ${expected}`);
+  }
+
+  /** Repairs a run through each follower. The clients wait, because a busy gateway sends its writes to the leader. */
+  async repairThroughFollowers(expectedPayments: number): Promise<void> {
+    await this.#load.paused(async () => {
+      const served = new Set<Region>();
+      await this.#caller.until("each follower has answered the claims of a run", async () => {
+        const [leader, ...followers] = await this.leaderFirst();
+        const region = followers.find((one) => !served.has(one));
+        if (region === undefined) return true;
+        const run = await this.failPayouts(region);
+        await this.expectPayments(run, expectedPayments);
+        const [leaderAfter] = await this.leaderFirst();
+        if (leaderAfter === leader && run.claimedAt.every((one) => one === region)) {
+          served.add(region);
+          this.#note(`${expectedPayments} payments through ${region}, which follows ${leader}`);
+        }
+        return false;
+      });
+    });
   }
 
   /** Starts a release on newer data. Its replica must refuse the data, and must answer no request. */

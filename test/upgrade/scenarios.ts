@@ -2,15 +2,13 @@
 import { includes, oldestAndLatest, released, type Release } from "../released/versions.ts";
 import { regions } from "./deployment.ts";
 import type { Operator, Scenario } from "./operator.ts";
+import { paymentsWithoutLateResults, payouts } from "./payouts.ts";
 
 /** The first and the last statement of the migration of a replica. */
 const migrationStatements = ["^ALTER TABLE", "INTO formats"];
 
 /** The current version migrates this release's data when it opens it. Later data keeps its format until all regions are upgraded. */
 const migratesAtOnce = (from: Release): boolean => !includes(from, "0.3.0");
-
-/** The current version has the formats and the semantics of this release, so all regions can return to it. */
-const opensCurrentData = (from: Release): boolean => includes(from, "0.6.0");
 
 /** Starting a cluster takes long, so each scenario has several parts. */
 const upgrades: Readonly<Record<string, (operator: Operator, from: Release) => Promise<void>>> = {
@@ -27,10 +25,6 @@ const upgrades: Readonly<Record<string, (operator: Operator, from: Release) => P
     }
     await operator.deploy("current", ...(await operator.leaderFirst()));
     await operator.expectNewSemantics();
-    if (opensCurrentData(from)) {
-      await operator.deploy(from, ...(await operator.leaderFirst()));
-      return upgradeAtOnce(operator);
-    }
     const [leader] = await operator.leaderFirst();
     await operator.rollBack(from, leader);
     await operator.deploy("current", leader);
@@ -120,6 +114,24 @@ const betweenReleases: readonly Scenario[] = [
   },
 ];
 
-export const scenarios: readonly Scenario[] = [...released.flatMap(ofRelease), ...betweenReleases];
+/** J95: replicas of both versions follow the old rules until the last region is upgraded. */
+const repairOfRuns: Scenario = {
+  name: "0.7.0/repair-through-followers",
+  from: "0.7.0",
+  async steps(operator) {
+    const [leader, second, third] = await operator.leaderFirst();
+    for (const region of [second, leader]) {
+      await operator.deploy("current", region);
+      await operator.repairThroughFollowers(paymentsWithoutLateResults);
+    }
+    const stillStopping = await operator.failPayouts(third);
+    await operator.deploy("current", third);
+    await operator.expectNewSemantics();
+    await operator.expectPayments(stillStopping, payouts);
+    await operator.repairThroughFollowers(payouts);
+  },
+};
 
-export const gateScenarios: readonly Scenario[] = oldestAndLatest(released).flatMap(ofRelease);
+export const scenarios: readonly Scenario[] = [...released.flatMap(ofRelease), ...betweenReleases, repairOfRuns];
+
+export const gateScenarios: readonly Scenario[] = [...oldestAndLatest(released).flatMap(ofRelease), repairOfRuns];
