@@ -37,6 +37,7 @@ import { registering } from "./services/registering.ts";
 import { registry } from "./services/registry.ts";
 import { renewals } from "./replica/renewals.ts";
 import { queues } from "./jobs/queues.ts";
+import { repair } from "./jobs/repair.ts";
 import { serviceDiscovery } from "./services/service-discovery.ts";
 import { snapshot } from "./store/snapshot.ts";
 import { storage } from "./store/storage.ts";
@@ -75,6 +76,7 @@ export const catalogue: readonly Twin[] = [
   ...sharedReads,
   ...jobs,
   ...queues,
+  ...repair,
   ...jobClusters,
   ...handlers,
   ...watches,
