@@ -88,6 +88,20 @@ describe("a run", () => {
     expect(await jsonIn(await send("POST", `${run}/retry`))).toEqual({ id, state: "running" });
     expect(await jsonIn(await send("DELETE", run))).toEqual({ id, state: "cancelled" });
   });
+
+  it("[J96] [J97] names its failed job, which a retry cancels", async () => {
+    const { ns, run, work } = await started(steps, { input: { parts: 2 } });
+    const [, job] = await work(() => ({ failed: { message: "no codec", retry: false } }));
+    const failedJob = { id: job?.id, index: 1 };
+    expect(await shown(run)).toMatchObject({ steps: { encode: { failedJob } } });
+    expect(await shown(`${run}/steps/encode`)).toMatchObject({ failedJob });
+    await send("POST", `${run}/retry`);
+    expect(await shown(`${run}/steps/encode`)).not.toHaveProperty("failedJob");
+    expect(await shown(`${ns}/jobs/${job?.id}`)).toMatchObject({
+      state: "cancelled",
+      errors: [{ message: "no codec" }],
+    });
+  });
 });
 
 describe("the clean-up of a run", () => {
