@@ -76,3 +76,20 @@ export async function startRuns(api: ApiDriver, client: string): Promise<void> {
     if (rng.chance(0.5)) await send("POST", `/runs/${rng.pick(ids)}/retry`, {});
   }
 }
+
+/** Cancels and retries one run at a time until it is done, so that many results arrive late. */
+export async function repairRuns(api: ApiDriver, client: string): Promise<void> {
+  const { rng } = api;
+  const send = async (method: Sent["method"], path: string, body?: object) =>
+    json((await api.call(client, { method, path, body, ...api.named(client) })).body);
+  while (api.running) {
+    const { id } = await send("POST", "/workflows/film/runs", { key: api.mark(client), input: runInput });
+    while (api.running) {
+      await api.pause(rng.between(100, 1_500));
+      if (typeof id !== "string") break;
+      await send("POST", `/runs/${id}/events/approved`, {});
+      if (rng.chance(0.4) && (await send("DELETE", `/runs/${id}`))["state"] === "done") break;
+      await send("POST", `/runs/${id}/retry`, {});
+    }
+  }
+}

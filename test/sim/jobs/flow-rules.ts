@@ -1,4 +1,4 @@
-/** Checks J5 to J8 and J30 to J35 against the jobs that runs and schedules added, and the data that workers received. */
+/** Checks J5 to J8, J30 to J35, J95 and J96 against the jobs that runs and schedules added, and the data that workers received. */
 import { isDeepStrictEqual } from "node:util";
 import { isEnded } from "../../../src/store/jobs/storage/record.ts";
 import { json, listOf } from "../actors/api/answers.ts";
@@ -51,6 +51,7 @@ export function checkRuns(history: JobHistory, api: ApiDriver): void {
         violated("J35", `${job.id} got another input`);
     }
     checkBranches(history, id, jobs, api);
+    checkReplacements(history, jobs, api);
     if (state === "running") violated("J7", `${id} is still running at the end`);
     if (state === "done" && history.at(merges.at(-1)?.id ?? "")?.state !== "done")
       violated("J5", `${id} is done without its merge`);
@@ -61,6 +62,22 @@ export function checkRuns(history: JobHistory, api: ApiDriver): void {
     const holders = ids.filter((id) => history.runs.get(id)?.key !== null);
     if (!ids.includes(String(json(body)["id"])) || holders.join() !== ids.at(-1))
       violated("J33", `${JSON.stringify(body)} was accepted, and its key has the runs [${ids.join()}]`);
+  }
+}
+
+/** Checks the jobs that retries have replaced. No client passes `from`. @param jobs as the run added them. */
+function checkReplacements(history: JobHistory, jobs: readonly Version[], api: ApiDriver): void {
+  for (const [at, { id, part }] of jobs.entries()) {
+    const next = jobs.slice(at + 1).find((later) => isDeepStrictEqual(later.part, part));
+    if (next === undefined) continue;
+    const replaced = history.at(id, next.revision);
+    if (replaced?.state === "done" && part?.step !== "clean")
+      violated("J95", `${next.id} repeats ${id}, which is done`);
+    const dead = history.jobs.get(id)?.find(({ state }) => state === "dead");
+    if (dead === undefined) continue;
+    api.driver.world.count("run-dead-job-replaced");
+    if (replaced?.state !== "cancelled") violated("J96", `${next.id} replaces ${id}, which is ${replaced?.state}`);
+    if (!isDeepStrictEqual(replaced.errors, dead.errors)) violated("J96", `${id} has lost its errors`);
   }
 }
 

@@ -33,3 +33,8 @@ it("[J26] jobs of version 0.2.0 go on while a replica is upgraded", async () => 
   const { missing } = await exercise([8], converted, () => ({ jobs: true }));
   expect(missing).toEqual([]);
 });
+
+it("[J95] [J96] hold while clients cancel and retry runs", async () => {
+  const { missing } = await exercise([7], ["run-retried", "run-dead-job-replaced"], () => ({ jobs: true }));
+  expect(missing).toEqual([]);
+});

@@ -16,7 +16,7 @@ import type { RunOptions, RunResult } from "../run-options.ts";
 import { drawSwarm } from "../swarm.ts";
 import { World } from "../world.ts";
 import { checkDeletions } from "./deletions.ts";
-import { defineFlows, deleteSchedules, startRuns } from "./flow-clients.ts";
+import { defineFlows, deleteSchedules, repairRuns, startRuns } from "./flow-clients.ts";
 import { checkRuns, checkSchedules } from "./flow-rules.ts";
 import { JobHistory } from "./job-history.ts";
 import { setPushUrl, SimulatedTarget } from "./push-target.ts";
@@ -109,6 +109,9 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   });
   const scheduled = { from: logTimeOf(cluster), until: 0 };
   driver.begin(async () => startRuns(api, "starter"));
+  // Only some seeds have these clients, because their runs slow down the others.
+  for (const client of options.seed % 7 === 0 ? ["retrier0", "retrier1", "retrier2"] : [])
+    driver.begin(async () => repairRuns(api, client));
   driver.begin(async () => operate(api, "repairer"));
   await failUntil(world.now + faultPhaseMs);
   heal(cluster);

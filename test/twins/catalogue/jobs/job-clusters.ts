@@ -2,13 +2,14 @@
 import type { Twin } from "../../twin.ts";
 import { jobs } from "./jobs.ts";
 import { queues } from "./queues.ts";
+import { repair } from "./repair.ts";
 
 const area = "jobs in clusters";
 const check = "job simulation";
 
 /** Reuses a twin of the property test, which the simulation must also catch. */
 function inCluster(name: string): Twin {
-  const twin = [...jobs, ...queues].find((one) => one.name === name);
+  const twin = [...jobs, ...queues, ...repair].find((one) => one.name === name);
   if (twin === undefined) throw new Error(`no twin is called ${name}`);
   return { ...twin, name: `${name}-in-a-cluster`, area, check, expected: new RegExp(`\\[${twin.rule}\\]`) };
 }
@@ -41,6 +42,7 @@ export const jobClusters: readonly Twin[] = [
   inCluster("forgets-the-jobs-of-a-dead-worker"),
   inCluster("starts-a-delayed-job-early"),
   inCluster("lets-a-job-overtake-a-retry"),
+  inCluster("drops-a-late-result"),
   {
     name: "takes-a-failed-attempt-for-a-failed-part",
     area,
