@@ -55,11 +55,15 @@ export const requestLimits = {
    */
   attentionPages: 21,
   attentionMs: 3_000,
-  /** The queues with waiting jobs for which `/attention` looks up why they wait. */
+  /** The queues for which `/attention` looks up why jobs wait, and the workflows whose last failure it reads. */
   attentionQueues: 1_000,
   /** The locks with waiters that `/attention` examines. Each costs a read of its first waiters. */
   attentionLocks: 50,
   attentionWaiters: 10,
+  /** A failed run and its dead jobs are critical for this time, in ms, so that a daily check sees each failure. */
+  attentionFailedRunMs: 86_400_000,
+  /** The dead jobs that `/attention` reads to learn whether they belong to old runs. Each has its errors and stacks. */
+  attentionDeadJobs: 200,
   /** The items of one kind that `/attention` lists. It counts the rest. */
   attentionItems: 10,
   /** The recent failed attempts from which a queue's jobs "keep failing". One or two are what retries are for. */

@@ -22,6 +22,7 @@ import { listQueues, oldestReadyTimes } from "../../jobs/queues.ts";
 import { whyQueuesWait } from "../../jobs/waiting.ts";
 import { waitListPage } from "../../locks/routes/wait-list-pages.ts";
 import { entriesOf } from "../../locks/wait-list.ts";
+import { withOldDeadSteps, withOldFailedRuns } from "./attention-ages.ts";
 import { counted, durationText, withName, type Item } from "./attention-item.ts";
 
 export const local = { type: "local", maxAgeMs: null } as const;
@@ -84,6 +85,7 @@ async function scan<Position>(
 
 function queuePages(context: RequestContext): Pages<string> {
   let room: number = limits.requests.attentionQueues;
+  let deadRoom: number = limits.requests.attentionDeadJobs;
   return async (after) => {
     const page = await listQueues(context, local, { after, limit: limits.requests.pageKeys });
     const queues = page.queues.filter(({ name }) => may(context, onName("jobs:read", name)));
@@ -98,12 +100,20 @@ function queuePages(context: RequestContext): Pages<string> {
       if (!(error instanceof Problem)) throw error;
       failures.push(error);
     });
+    const withDead: QueueView[] = [];
+    for (const queue of queues) {
+      if (queue.state.dead === 0 || queue.state.dead > deadRoom) continue;
+      deadRoom -= queue.state.dead;
+      withDead.push(queue);
+    }
+    const old = await withOldDeadSteps(context, withDead);
     const items = queues.flatMap((queue) => {
       const { stalled = false, message = "" } = reasons.get(queue.name) ?? {};
       const found = stalled ? [stalledItem(queue, message)] : failingItems(queue, now);
       const isStuck = found.length === 0 && (readyTimes?.get(queue.name) ?? now) <= now - stuckMs;
       const stuck = `No job has ended for at least ${durationText(stuckMs)}. ${message}`;
-      return [...deadItems(queue), ...(isStuck ? [stalledItem(queue, stuck)] : found)];
+      const dead = deadItems(queue, old.has(queue.name) ? "warning" : "critical");
+      return [...dead, ...(isStuck ? [stalledItem(queue, stuck)] : found)];
     });
     return { items, next: page.next, isPartial: examined.length < waiting.length, failure: failures[0] };
   };
@@ -118,11 +128,11 @@ function mayBeStuck({ state }: QueueView, wait: Wait | undefined, now: number): 
   return last === undefined || last.at + limits.jobs.throughputPeriodMs <= now - stuckMs;
 }
 
-function deadItems({ name, state: { dead: count } }: QueueView): readonly Item[] {
+function deadItems({ name, state: { dead: count } }: QueueView, severity: Item["severity"]): readonly Item[] {
   if (count === 0) return [];
   const message = `the queue ${name} has ${counted(count, "dead job")}, which will not run again without a retry`;
   const command = withName("synod queue jobs --state dead", name);
-  return [{ kind: "dead-jobs", severity: "critical", name, count, message, command }];
+  return [{ kind: "dead-jobs", severity, name, count, message, command }];
 }
 
 function stalledItem({ name, settings, state: { waiting: count } }: QueueView, reason: string): Item {
@@ -143,20 +153,25 @@ function failingItems({ name, state }: QueueView, now: number): readonly Item[] 
   return [{ kind: "failing-jobs", severity: "warning", name, count, message, command }];
 }
 
-const workflowPages =
-  (context: RequestContext): Pages<string> =>
-  async (after) => {
+function workflowPages(context: RequestContext): Pages<string> {
+  let room: number = limits.requests.attentionQueues;
+  return async (after) => {
     const prefix = jobPrefixes["run-counts"];
     const { entries, next } = await readPage(context, local, prefix, { after, limit: limits.requests.pageKeys });
-    const items = entries.flatMap(({ key, value }): readonly Item[] => {
-      const [name, count] = [key.slice(prefix.length), countsForm.read(value).failed];
-      if (count === 0 || !may(context, onName("jobs:read", name))) return [];
+    const failed = entries
+      .map(({ key, value }) => ({ name: key.slice(prefix.length), count: countsForm.read(value).failed }))
+      .filter(({ name, count }) => count > 0 && may(context, onName("jobs:read", name)));
+    const examined = failed.slice(0, room).map(({ name }) => name);
+    room -= examined.length;
+    const old = await withOldFailedRuns(context, examined);
+    const items = failed.map(({ name, count }): Item => {
       const message = `the workflow ${name} has ${counted(count, "failed run")}`;
       const command = withName("synod run list --state failed", name);
-      return [{ kind: "failed-runs", severity: "critical", name, count, message, command }];
+      return { kind: "failed-runs", severity: old.has(name) ? "warning" : "critical", name, count, message, command };
     });
     return { items, next };
   };
+}
 
 const servicePages =
   (context: RequestContext): Pages<ServiceName> =>

@@ -76,6 +76,37 @@ it("lists nothing while all is well, and the worst first otherwise, with local r
   expect(requests.filter((one) => one.type !== "read" || one.consistency.type === "linearizable")).toEqual([]);
 });
 
+const hourMs = 3_600_000;
+
+async function failRun(site: Site): Promise<void> {
+  await site.root.must("PUT /workflows/flow", { steps: { only: { queue: "step", attempts: 1 } } });
+  await site.root.must("POST /workflows/flow/runs", {});
+  await site.fail("step", 1);
+}
+
+const severitiesOf = async ({ root }: Site): Promise<readonly string[]> =>
+  (await attentionOf(root)).items.map(({ severity, kind }) => `${severity} ${kind}`);
+
+it("calls a failed run and its dead job critical for a day, and again after the next failure", async () => {
+  const site = new Site();
+  await failRun(site);
+  site.store.skip(23 * hourMs);
+  expect(await severitiesOf(site)).toEqual(["critical dead-jobs", "critical failed-runs"]);
+  site.store.skip(2 * hourMs);
+  expect(await severitiesOf(site)).toEqual(["warning dead-jobs", "warning failed-runs"]);
+  await failRun(site);
+  expect(await severitiesOf(site)).toEqual(["critical dead-jobs", "critical failed-runs"]);
+});
+
+it("keeps an old dead job critical if it belongs to no run", async () => {
+  const site = new Site();
+  await failRun(site);
+  await site.addDead("step");
+  await failRun(site);
+  site.store.skip(25 * hourMs);
+  expect(await severitiesOf(site)).toEqual(["critical dead-jobs", "warning failed-runs"]);
+});
+
 it("lists jobs that keep failing before they are dead", async () => {
   const site = new Site();
   await site.root.must("PUT /queues/mail", { attempts: 10, backoff: { delay: 0 } });
