@@ -1,8 +1,9 @@
 /** `synod workflow` stores and shows workflows, and `synod run` starts and steers their runs. */
+import type { RunShown } from "../../client/jobs/workflow.ts";
 import { segment } from "../../client/transport/transport.ts";
 import { command } from "../command.ts";
 import { readChoice, readInteger } from "../flags.ts";
-import { print } from "../../program/output.ts";
+import { log, print } from "../../program/output.ts";
 import {
   alwaysJson,
   clientOf,
@@ -62,6 +63,15 @@ const runForms = [
   "retry ID [--from STEP]",
 ];
 
+/** Names the job at which each step has failed, because it is hard to find in the JSON of a large run. */
+function noteFailedJobs({ steps }: RunShown): void {
+  for (const [step, { state, failedJob }] of Object.entries(steps)) {
+    if (state !== "failed" || failedJob === undefined) continue;
+    const { id, index } = failedJob;
+    log(`synod: job no. ${index} of the step ${step} has failed. For its data and errors: synod job get ${id}`);
+  }
+}
+
 export const run = command({
   name: "run",
   about: "start, show, cancel or retry a run of a workflow",
@@ -86,6 +96,8 @@ export const run = command({
   notes: `INPUT and DATA are JSON, or text. start prints the run's id.
 get and list say in "waiting" what a run waits for. find has the exit code 1 if no run has the key.
 wait prints the run when it has ended. Its exit code is 1 unless the run is done.
+A failed step names its job in "failedJob". synod job get shows that job's data and errors.
+retry keeps the jobs that are done, even if a clean-up step has undone them. --from repeats them.
 ${connectionNotes}`,
   run: async (invocation) =>
     explained(async () => {
@@ -114,6 +126,7 @@ ${connectionNotes}`,
         }
         case "wait": {
           const ended = await synod.run(name).ended();
+          noteFailedJobs(ended);
           return printResponse(ended, ended.state === "done");
         }
         case "parts":
@@ -124,8 +137,12 @@ ${connectionNotes}`,
           return printResponse(await synod.run(name).cancel());
         case "retry":
           return printResponse(await synod.run(name).retry({ from: values.from }));
-        default:
-          return printResponse(await synod.run(name).get());
+        default: {
+          const found = await synod.run(name).get();
+          // This verb succeeds, and a script may treat any standard error as a failure.
+          if (process.stderr.isTTY) noteFailedJobs(found);
+          return printResponse(found);
+        }
       }
     }),
 });

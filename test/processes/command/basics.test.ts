@@ -97,6 +97,21 @@ describe("synod workflow, run and schedule", () => {
     });
   });
 
+  it("leads from a failed run to the item that has failed", async () => {
+    const workflow = client().workflow("scan");
+    await workflow.put({ pages: { queue: "pages", each: "input", attempts: 1 } });
+    const worker = client().work<{ item: string }>("pages", { onFailure: () => undefined }, ({ data }) => {
+      if (data.item === "torn") throw new Error("unreadable");
+    });
+    const { id } = await workflow.start(["whole", "torn"]);
+    const { stderr } = await run(["run", "wait", id]);
+    await worker.stop();
+    expect(stderr).toContain("job no. 1 of the step pages has failed");
+    const advised = /synod (job get .*)/.exec(stderr)?.[1] ?? "";
+    expect(await answer(advised.split(" "))).toMatchObject({ state: "dead", data: { item: "torn" } });
+    expect(await answer(["run", "get", id])).toMatchObject({ steps: { pages: { failedJob: { index: 1 } } } });
+  });
+
   it("sets and lists schedules", async () => {
     await answer(["schedule", "put", "yearly", "@yearly", "--zone", "Asia/Tokyo", "--queue", "y", "--data", "[1]"]);
     const shown = await client().schedule("yearly").get({ next: 1 });
