@@ -4,6 +4,8 @@
  *
  *   node film.ts                    a worker; start as many as you like
  *   node film.ts in.mov out.mp4     encodes one film
+ *
+ * If the run fails, its parts stay. Retry the run in the console, and the workers finish the film.
  */
 import { execFile } from "node:child_process";
 import { access, mkdir, mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
@@ -12,12 +14,12 @@ import { promisify } from "node:util";
 import { Synod } from "synod";
 import type { RunningJob, StepData } from "synod";
 
-type FilmJob = RunningJob<StepData<{ source: string; folder: string }, string>>;
+type FilmJob = RunningJob<StepData<{ source: string; target: string; folder: string }, string>>;
 
 const synod = new Synod(process.env["SYNOD_URL"] ?? "http://127.0.0.1:8787", { token: process.env["SYNOD_TOKEN"] });
 
 async function doStep({ id, token, data, signal }: FilmJob): Promise<unknown> {
-  const { source, folder } = data.input;
+  const { source, target, folder } = data.input;
   const ffmpeg = async (...args: string[]): Promise<unknown> =>
     promisify(execFile)("ffmpeg", ["-nostdin", "-v", "error", ...args], { cwd: folder, signal });
   // Each attempt writes its own files, because the ffmpeg of a killed worker may still be writing.
@@ -47,6 +49,7 @@ async function doStep({ id, token, data, signal }: FilmJob): Promise<unknown> {
     await ffmpeg("-i", data.item, "-fps_mode", "passthrough", "-c:v", "libx264", "-crf", "18", `${own}.mp4`);
     return `${own}.mp4`;
   }
+  if (data.step === "tidy") return rm(folder, { recursive: true, force: true });
   let list = "";
   for await (const { result } of synod.run(data.run).parts("encode")) list += `file ${String(result)}\n`;
   await writeFile(join(folder, `${own}.txt`), list);
@@ -66,7 +69,8 @@ async function doStep({ id, token, data, signal }: FilmJob): Promise<unknown> {
     "copy",
     `${own}.mp4`,
   );
-  return `${own}.mp4`;
+  await rename(join(folder, `${own}.mp4`), target);
+  return target;
 }
 
 async function encode(source: string, target: string): Promise<void> {
@@ -77,14 +81,13 @@ async function encode(source: string, target: string): Promise<void> {
     cut: { queue: "film" },
     encode: { queue: "film", each: "cut.parts" },
     join: { queue: "film", after: ["encode"] },
+    tidy: { queue: "film", after: ["join"] },
   });
   const folder = await mkdtemp(`${target}.parts-`);
-  const run = await film.start({ source, folder });
+  const run = await film.start({ source, target, folder });
   console.log(run.id);
-  const { state, error = state, steps } = await run.ended();
-  if (state === "done") await rename(join(folder, String(steps["join"]?.result)), target);
-  await rm(folder, { recursive: true });
-  if (state !== "done") throw new Error(error);
+  const { state, error = state } = await run.ended();
+  if (state !== "done") throw new Error(`${error}\nRetry the run ${run.id}, or delete ${folder}`);
 }
 
 const [source, target] = process.argv.slice(2);

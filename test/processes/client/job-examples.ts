@@ -2,7 +2,7 @@
 import { buildSync } from "esbuild";
 import { execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
@@ -85,6 +85,24 @@ describe("the example", { timeout: 300_000 }, () => {
       "-i out.mp4 -fps_mode passthrough -vf extractplanes=y,scale=1:1 -f rawvideo -".split(" "),
     );
     expect([...frames].map((brightness) => Math.round(brightness / 4) - 5)).toEqual([...Array(50).keys()]);
+  });
+
+  it("film.ts finishes a film whose failed run is retried", async ({ skip }) => {
+    skip(!isInstalled(ffmpeg !== "", "ffmpeg"));
+    const { cwd, synod, start, output } = await example("film.ts");
+    await output(ffmpeg, "-f lavfi -i color=s=64x48:r=2:d=25 -c:v ffv1 -g 1 in.mkv".split(" "));
+    const setFfmpeg = (before: string): void =>
+      writeFileSync(join(cwd, "ffmpeg"), `#!/bin/sh\n${before}\nexec "${ffmpeg}" "$@"\n`, { mode: 0o755 });
+    setFfmpeg('case "$*" in *00002.mkv*) exit 1;; esac');
+    start([], cwd);
+    const { code, printed } = await start(["in.mkv", "out.mp4"]).ended;
+    expect(code).toBe(1);
+    // From now on, the parts that are done would fail.
+    setFfmpeg('case "$*" in *0000[01].mkv*) exit 1;; esac');
+    const run = synod.run(printed.trim());
+    await run.retry();
+    expect((await run.ended()).state).toBe("done");
+    expect(readdirSync(cwd).filter((name) => name.startsWith("out."))).toEqual(["out.mp4"]);
   });
 
   it(`word-count.ts counts ${textMegabytes} MB as awk does, with one worker and with four`, async () => {
