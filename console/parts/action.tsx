@@ -3,14 +3,16 @@
  * open even if the button has disappeared.
  */
 import type { ComponentChildren, VNode } from "preact";
+import { useState } from "preact/hooks";
 import type { SynodError } from "../../src/client/error.ts";
 import { useRefusal } from "../state/access.ts";
 import { address } from "../state/address.ts";
-import { failureOf, write, type Request } from "../state/api.ts";
+import { failureOf, write, type Body, type Request } from "../state/api.ts";
 import { Shared, useShared } from "../state/shared.ts";
 import { Button } from "./access.tsx";
 import { announce } from "./announcer.tsx";
-import { Dialog } from "./controls.tsx";
+import { Dialog, Form } from "./controls.tsx";
+import { Icon } from "./icon.tsx";
 import { Code } from "./inline.tsx";
 import { Problem } from "./problem.tsx";
 
@@ -19,6 +21,12 @@ interface Step {
   readonly request: Request;
   /** Shown for confirmation before the request is sent. It names what will be lost or changed. */
   readonly question?: ComponentChildren;
+  /** Asks for the body of the request. */
+  readonly form?: {
+    readonly fields: VNode;
+    /** @returns the body, or what is wrong with the input. */
+    readonly bodyOf: (field: (name: string) => string) => Body | string;
+  };
   /** Announced after the success. */
   readonly done: string;
   readonly after?: (response: unknown) => void;
@@ -37,12 +45,12 @@ const close = (): void => progress.update({ step: null, error: null });
 // Navigation closes the dialog, because its request could otherwise go to another namespace.
 address.listen(close);
 
-async function perform(step: Step): Promise<void> {
+async function perform(step: Step, body: Body = {}): Promise<void> {
   if (progress.value.isSending) return;
   progress.update({ isSending: true });
   const from = address.value;
   try {
-    const response = await write(step.request);
+    const response = await write({ ...step.request, ...body });
     close();
     announce(step.done);
     if (address.value === from) step.after?.(response);
@@ -59,7 +67,7 @@ async function perform(step: Step): Promise<void> {
 function begin(step: Step): void {
   // One request at a time: the pending response would close this step's dialog, or replace it with its own error.
   if (progress.value.isSending) return;
-  if (step.question === undefined) void perform(step);
+  if (step.question === undefined && step.form === undefined) void perform(step);
   else progress.update({ step });
 }
 
@@ -75,25 +83,49 @@ export const Action = (step: Step): VNode => (
 );
 
 export function ActionDialog(): VNode | null {
-  const { step, error, isSending } = useShared(progress);
-  if (step === null) return null;
-  const maySend = error === null || error.retryable || error.outcome === "unknown";
+  const { step, ...rest } = useShared(progress);
+  return step && <OpenDialog step={step} {...rest} />;
+}
+
+function OpenDialog({ step, error, isSending }: Progress & { readonly step: Step }): VNode {
+  const [mistake, setMistake] = useState<string | null>(null);
+  const mayRepeat = error !== null && (error.retryable || error.outcome === "unknown");
+  // The user can correct a form that the server has refused.
+  const maySend = error === null || mayRepeat || step.form !== undefined;
+  const submit = (field: (name: string) => string): void => {
+    const body = step.form?.bodyOf(field);
+    if (typeof body === "string") return setMistake(body);
+    setMistake(null);
+    void perform(step, body);
+  };
   return (
     <Dialog title={step.label} close={close}>
-      {error === null ? <p>{step.question}</p> : <Problem error={error} isWrite />}
-      {!step.request.path.startsWith("/tokens/") && (
-        <p class="muted">
-          In the namespace <Code of={address.value.namespace} />
-        </p>
-      )}
-      <div class="buttons">
-        <button onClick={close}>{error === null && !isSending ? "Back" : "Close"}</button>
-        {maySend && (
-          <button class={`primary ${step.kind ?? ""}`} aria-disabled={isSending} onClick={() => void perform(step)}>
-            {error === null ? step.label : "Retry"}
-          </button>
+      <Form class="fields" submit={submit}>
+        {error === null && step.question !== undefined && <p>{step.question}</p>}
+        {step.form?.fields}
+        {mistake !== null && (
+          <p class="notice bad" role="alert">
+            <Icon name="bad" />
+            {mistake}. Nothing was sent.
+          </p>
         )}
-      </div>
+        {error !== null && <Problem error={error} isWrite />}
+        {!step.request.path.startsWith("/tokens/") && (
+          <p class="muted">
+            In the namespace <Code of={address.value.namespace} />
+          </p>
+        )}
+        <div class="buttons">
+          <button type="button" onClick={close}>
+            {error === null && !isSending ? "Back" : "Close"}
+          </button>
+          {maySend && (
+            <button class={`primary ${step.kind ?? ""}`} aria-disabled={isSending}>
+              {mayRepeat ? "Retry" : step.label}
+            </button>
+          )}
+        </div>
+      </Form>
     </Dialog>
   );
 }

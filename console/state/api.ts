@@ -27,7 +27,9 @@ export interface Request {
   readonly isGlobal?: boolean;
 }
 
-export const jsonBody = (value: unknown): Pick<Request, "headers" | "body"> => ({
+export type Body = Pick<Request, "headers" | "body">;
+
+export const jsonBody = (value: unknown): Body => ({
   headers: { "content-type": "application/json" },
   body: JSON.stringify(value),
 });

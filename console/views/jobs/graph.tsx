@@ -19,6 +19,9 @@ interface Props {
 const [width, margin, layerGap, nodeGap, barWidth] = [156, 16, 44, 16, 132];
 /** The graph shrinks to fit, but not below this scale, where text gets hard to read. Then it scrolls instead. */
 const leastScale = 0.8;
+/** A longer text of progress is condensed, so that it stays inside its box. */
+const progressCharacters = 17;
+const condensed = { textLength: 116, lengthAdjust: "spacingAndGlyphs" };
 
 function useWidth() {
   const frame = useRef<HTMLDivElement>(null);
@@ -95,8 +98,8 @@ export function Graph({ steps, run, chosen, linkOf }: Props): VNode {
             <g transform="translate(12 48)">
               <Icon name={tone} />
             </g>
-            <text class="progress" x="33" y="60">
-              {shortened(progress.text, 19)}
+            <text class="progress" x="33" y="60" {...(progress.text.length > progressCharacters && condensed)}>
+              {shortened(progress.text, 22)}
             </text>
             <rect class="track" x="12" y="70" width={barWidth} height="4" rx="2" />
             <rect class="fill" x="12" y="70" width={barWidth * progress.done} height="4" rx="2" />

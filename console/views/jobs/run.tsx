@@ -11,11 +11,13 @@ import { JsonPreview } from "../../parts/value.tsx";
 import { Clipped } from "../../parts/clipped.tsx";
 import { View } from "../../parts/view.tsx";
 import { linkTo, linkWith, parameter } from "../../state/address.ts";
-import { jsonBody } from "../../state/api.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useJson, useList } from "../../state/resource.ts";
+import { FailedJob } from "./failed-job.tsx";
 import { Graph } from "./graph.tsx";
 import { JsonPanel, timeIfAny } from "./job.tsx";
+import { RetryRun } from "./retry-run.tsx";
+import { SendEvent } from "./send-event.tsx";
 import { kindOf } from "./steps.ts";
 import { WaitingNotice } from "./waiting.tsx";
 import { durationOf } from "./workflows.tsx";
@@ -26,6 +28,11 @@ export function Run({ name }: { readonly name: Name }): VNode {
   const { data } = run;
   const [workflow = ""] = name.text.split(":");
   const step = useChosenStep(data);
+  // A failure that a step tolerates is shown only while that step is chosen.
+  const notable = Object.entries(data?.steps ?? {}).filter(([one, { state }]) => state === "failed" || one === step);
+  const waitingStep = data?.waiting?.step;
+  // The panel of the chosen step has its own button.
+  const send = data && waitingStep !== undefined && waitingStep !== step && <SendEvent run={data} step={waitingStep} />;
   const tools = (
     <>
       {data?.state === "running" && (
@@ -37,14 +44,7 @@ export function Run({ name }: { readonly name: Name }): VNode {
           done="The run is cancelled"
         />
       )}
-      {(data?.state === "failed" || data?.state === "cancelled") && (
-        <Action
-          label="Retry run"
-          kind="primary"
-          request={{ method: "POST", path: `${at}/retry` }}
-          done="The run continues"
-        />
-      )}
+      {data !== undefined && data.state !== "running" && <RetryRun run={data} />}
     </>
   );
   return (
@@ -63,7 +63,10 @@ export function Run({ name }: { readonly name: Name }): VNode {
           <Clipped text={data.error} />
         </p>
       )}
-      <WaitingNotice of={data?.waiting} />
+      <WaitingNotice of={data?.waiting} tools={send} />
+      {notable.map(
+        ([one, { failedJob, error }]) => failedJob && <FailedJob key={one} step={one} job={failedJob} error={error} />,
+      )}
       <Panel title="Run">
         <Loaded from={run}>
           {(json) => (
@@ -85,7 +88,7 @@ export function Run({ name }: { readonly name: Name }): VNode {
         </Loaded>
       </Panel>
       {/* The notice at the top already explains one step. */}
-      {step !== data?.waiting?.step && <WaitingNotice of={data?.steps[step ?? ""]?.waiting} />}
+      {step !== waitingStep && <WaitingNotice of={data?.steps[step ?? ""]?.waiting} />}
       {data !== undefined && step !== undefined && <Step key={step} run={data} name={step} />}
       <JsonPanel title="Input" of={data?.input} />
     </View>
@@ -117,18 +120,9 @@ function outcomeOf({ error, result, sameAs }: PartJson): VNode | false {
 
 function Step({ run, name }: { readonly run: RunJson; readonly name: string }): VNode {
   const [step, definition = {}] = [run.steps[name], run.definition?.[name]];
-  const { event, queue } = definition;
-  if (queue !== undefined) return <Parts run={run.id} name={name} />;
-  const send = event !== undefined && step?.state === "running" && (
-    <Action
-      label="Send the event"
-      request={{ method: "POST", path: path`/runs/${run.id}/events/${event}`, ...jsonBody({}) }}
-      question={`Send the event ${event} without data? The run then continues.`}
-      done="The event is sent"
-    />
-  );
+  if (definition.queue !== undefined) return <Parts run={run.id} name={name} />;
   return (
-    <Panel title={`Step ${name}`} tools={send}>
+    <Panel title={`Step ${name}`} tools={<SendEvent run={run} step={name} />}>
       <Facts
         of={{
           State: step && <State state={step.skipped ? "skipped" : step.state} />,

@@ -1,4 +1,4 @@
-/** What the graph tells about a step: the steps that it needs, its kind and its progress. Pure. */
+/** What the console tells about a step: the steps that it needs, its kind and its progress. Pure. */
 import type { RunJson, StepJson } from "../../../src/client/json-types.ts";
 import { countText, durationText } from "../../state/format.ts";
 
@@ -18,6 +18,17 @@ export function kindOf({ queue, each, event, sleep, until }: StepJson): string {
 }
 
 type Run = Pick<RunJson, "input" | "steps" | "definition">;
+
+/** One sentence for each step whose condition reads the result of `source`, with a result that meets the condition. */
+export function readersOf({ definition = {} }: Pick<Run, "definition">, source: string): readonly string[] {
+  return Object.entries(definition).flatMap(([name, { if: condition, unless, equals = true }]) => {
+    const [first, ...fields] = (condition ?? unless)?.split(".") ?? [];
+    if (first !== source) return [];
+    const example = fields.reduceRight<unknown>((value, field) => ({ [field]: value }), equals);
+    const effect = condition === undefined ? "is skipped" : "runs only";
+    return [`The step ${name} ${effect} with data such as ${JSON.stringify(example)}`];
+  });
+}
 
 /** The number of jobs that a step with `each` will have. 0 if the number cannot be computed from the run's JSON. */
 function plannedJobs({ input, steps, definition }: Run, { each = "", chunk = 1, key }: StepJson): number {
@@ -50,9 +61,12 @@ export function progressOf(run: Run, name: string): Progress {
   }
   const { open, done, failed } = jobs;
   const planned = state === "done" ? done + failed : plannedJobs(run, step);
-  // Shows no total while it is unknown, because the step may still add jobs.
-  const counted = planned === 0 ? `${countText(done)} done` : `${countText(done)} of ${countText(planned)}`;
-  const text = `${state === "cancelled" ? "cancelled, " : ""}${counted}${failed === 0 ? "" : `, ${countText(failed)} failed`}`;
+  // Shows no total while it is unknown, because the step may still add jobs. Failures leave no room for it.
+  const counted =
+    planned === 0 || failed > 0 ? `${countText(done)} done` : `${countText(done)} of ${countText(planned)}`;
+  // The failures come first, because the graph cuts off a long text.
+  const failures = failed === 0 ? "" : `${countText(failed)} failed, `;
+  const text = `${failures}${state === "cancelled" ? "cancelled, " : ""}${counted}`;
   const total = Math.max(planned, open + done + failed, 1);
   return { state, text, done: done / total, failed: failed / total };
 }

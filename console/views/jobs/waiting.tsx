@@ -1,5 +1,5 @@
 /** Why a job, a queue or a run waits. The words are the server's, so the API and the command say the same. */
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import type { WaitingJson } from "../../../src/client/json-types.ts";
 import { Action } from "../../parts/action.tsx";
 import { Icon } from "../../parts/icon.tsx";
@@ -38,7 +38,7 @@ export const Why = ({ of }: Props): VNode | null =>
   of === undefined ? null : <bdi class={toneOf(of) === "warn" ? "why" : "why muted"}>{wordsOf(of)}</bdi>;
 
 /** The reason at the top of a page, with the ways to end the wait. */
-export function WaitingNotice({ of }: Props): VNode | null {
+export function WaitingNotice({ of, tools }: Props & { readonly tools?: ComponentChildren }): VNode | null {
   if (of === undefined) return null;
   const { reason, queue, job } = of;
   const { view, name, namespace } = address.value;
@@ -56,6 +56,7 @@ export function WaitingNotice({ of }: Props): VNode | null {
         )}
       </div>
       <span class="tools">
+        {tools}
         {reason === "backoff" && job !== undefined && (
           <Action
             label="Try now"

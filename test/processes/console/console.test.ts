@@ -5,6 +5,7 @@ import "./keys.ts";
 import "./counters.ts";
 import "./late-responses.ts";
 import "./jobs.ts";
+import "./repair.ts";
 import "./attempts.ts";
 import "./waiting.ts";
 import "./proposals.ts";

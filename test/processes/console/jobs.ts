@@ -4,7 +4,7 @@ import type { ClaimJson, JobJson, QueueJson, RunJson, ScheduleJson } from "../..
 import { createFixture, it, loaded, type Fixture } from "./fixture.ts";
 
 /** Claims the next job of a queue, and reports on it. */
-async function finish({ ask }: Fixture, queue: string, report: object): Promise<string> {
+export async function finish({ ask }: Fixture, queue: string, report: object): Promise<string> {
   const { id = "", token } = (await ask<ClaimJson>("POST", `/queues/${queue}/claims`, { wait: 30 })).jobs[0] ?? {};
   await ask("POST", "/attempts", { attempts: [{ id, token, ...report }] });
   return id;
@@ -99,10 +99,12 @@ it("draws a run in the layers of its own version, follows its progress, and repa
   await finish(fixture, "encode", { failed: { message: "no codec" } });
   await node("encode").click();
   await sees(/Jobs of step encode.*no codec/s);
-  await button("Retry run").click();
+  await confirm("Retry run");
   await finish(fixture, "encode", { done: 2 });
   await node("review").click();
-  await confirm("Send the event");
+  await button("Send the event", page.locator(".panel")).click();
+  await page.getByLabel("Data (JSON)").fill("null");
+  await button("Send the event", page.getByRole("dialog")).click();
   await sees("Steps done3 of 3");
 });
 

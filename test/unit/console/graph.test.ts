@@ -66,9 +66,10 @@ it.each<[StepJson, RunStepJson, string, number]>([
   [{ queue: "q" }, { state: "done", jobs }, "done", 1],
   [{ queue: "q" }, { state: "running", jobs }, "running", 0],
   [{ event: "e" }, { state: "running" }, "waiting", 0],
-  [{ each: "input.list" }, { state: "running", jobs }, "2 of 10, 1 failed", 0.2],
-  [{ each: "input.count", chunk: 3 }, { state: "running", jobs }, "2 of 5, 1 failed", 0.4],
-  [{ each: "input.list", key: "id" }, { state: "running", jobs }, "2 done, 1 failed", 0.5],
+  [{ each: "input.list" }, { state: "running", jobs }, "1 failed, 2 done", 0.2],
+  [{ each: "input.list" }, { state: "running", jobs: { ...jobs, failed: 0 } }, "2 of 10", 0.2],
+  [{ each: "input.count", chunk: 3 }, { state: "running", jobs }, "1 failed, 2 done", 0.4],
+  [{ each: "input.list", key: "id" }, { state: "running", jobs }, "1 failed, 2 done", 0.5],
   [{ each: "omitted.list" }, { state: "cancelled", jobs: { ...jobs, failed: 0, open: 0 } }, "cancelled, 2 done", 1],
 ])("tells the progress of %j in %j", (definition, step, text, done) => {
   const input = { list: Array.from({ length: 10 }), count: 13 };

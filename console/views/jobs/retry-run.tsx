@@ -1,0 +1,85 @@
+/** The button that retries a run. Its dialog says which steps run again, and what a clean-up may have undone. */
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import type { RunJson } from "../../../src/client/json-types.ts";
+import { Action } from "../../parts/action.tsx";
+import { Icon } from "../../parts/icon.tsx";
+import { jsonBody } from "../../state/api.ts";
+import { path } from "../../state/names.ts";
+import { cleanUpsOf, planOfRetry } from "./retry-plan.ts";
+
+/** The choice of a retry without `from`. No step has this name. */
+const whereStopped = "(stopped)";
+
+export function RetryRun({ run }: { readonly run: RunJson }): VNode {
+  const request = { method: "POST", path: path`/runs/${run.id}/retry` } as const;
+  return (
+    <Action
+      label="Retry run"
+      {...(run.state !== "done" && { kind: "primary" })}
+      request={request}
+      form={{
+        fields: <Fields run={run} />,
+        bodyOf: (field) => jsonBody(field("from") === whereStopped ? {} : { from: field("from") }),
+      }}
+      done="The run continues"
+    />
+  );
+}
+
+function Fields({ run }: { readonly run: RunJson }): VNode {
+  const cleanUps = cleanUpsOf(run);
+  const isDone = run.state === "done";
+  // After a clean-up no choice is always safe, so the user must make one.
+  const [choice, choose] = useState(isDone || cleanUps.length > 0 ? "" : whereStopped);
+  const steps = Object.entries(run.definition ?? {}).filter(([, { onFailure }]) => onFailure !== true);
+  return (
+    <>
+      {cleanUps.length > 0 && (
+        <p>
+          The clean-up has run: <strong>{cleanUps.join(", ")}</strong>. If it has undone steps, choose the earliest of
+          them. If it has refunded a payment, you may need a new run, because a bank ignores a payment whose idempotency
+          key it has seen.
+        </p>
+      )}
+      <label>
+        Retry from
+        <select name="from" required value={choice} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+          {choice === "" && <option value="">Choose a step</option>}
+          {!isDone && <option value={whereStopped}>Where the run stopped</option>}
+          {steps.map(([name]) => (
+            <option value={name}>The start of {name}</option>
+          ))}
+          {cleanUps.map((name) => (
+            <option value={name}>The clean-up step {name}</option>
+          ))}
+        </select>
+      </label>
+      <div class="fields" aria-live="polite">
+        {choice !== "" && <Effects run={run} from={choice === whereStopped ? null : choice} />}
+      </div>
+    </>
+  );
+}
+
+function Effects({ run, from }: { readonly run: RunJson; readonly from: string | null }): VNode {
+  const { restarted, undone, isCleanUp } = planOfRetry(run, from);
+  return (
+    <>
+      {from === null ? (
+        <p>Jobs that are done keep their results. Only the others run.</p>
+      ) : (
+        <p>
+          These steps start over, <strong>even their jobs that are done</strong>: {restarted.join(", ")}.{" "}
+          {isCleanUp ? "The run then ends as failed." : "Other steps keep their results."}
+        </p>
+      )}
+      {undone.length > 0 && (
+        <p class="notice warn">
+          <Icon name="warn" />
+          The clean-up may have undone work that this retry does not repeat: {undone.join(", ")}.
+        </p>
+      )}
+    </>
+  );
+}
