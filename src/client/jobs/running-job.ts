@@ -9,7 +9,10 @@ import type { Store } from "../keys/store.ts";
  * `Pick<RunningJob, "data" | "signal">`.
  */
 export interface RunningJob<Data = unknown> {
-  /** The job's id, which is the same in all attempts. Pass the id to other systems as an idempotency key. */
+  /**
+   * The job's id, which is the same in all attempts, and unique only within its namespace. After the retry of a run or
+   * a restore, the same work can have another id. So as an idempotency key, use your own id, such as an order number.
+   */
   readonly id: string;
   /** The data that was passed to `enqueue`. If the job belongs to a workflow, the data has the type `StepData`. */
   readonly data: Data;
