@@ -37,8 +37,6 @@ async function writeEverything({ urls: [url = ""], connect }: Running): Promise<
   await writeExpiring(at("default"), synod);
   await writeKept(at("kept"));
   await writeKinds(at("kinds"));
-  // The results of its health check could differ between two backups.
-  await at("kinds").send("deregister", "DELETE /services/web/web-3");
   await writeJobs(at("jobs"), { every: 1, job: { queue: "reports" } });
   await writeSettings(at("jobs"));
   const system = new Client(url, "", false);

@@ -69,7 +69,10 @@ function comparisonOf(module: string, declarations: string): string | null {
     text.replaceAll('"./index.js"', '"../dist/index.js"'),
     `import type { ${names.join(", ")} } from "../dist/${module}.js";`,
     `import type * as Faults from ${JSON.stringify(join(import.meta.dirname, "type-faults.ts"))};`,
-    ...exported.map((one) => `export const has${one.name}: never = "" as \`${one.name}\${${faultsOf(one)}}\`;`),
+    // The overloads of a function give the same line.
+    ...new Set(
+      exported.map((one) => `export const has${one.name}: never = "" as \`${one.name}\${${faultsOf(one)}}\`;`),
+    ),
   ].join("\n");
 }
 

@@ -22,12 +22,13 @@ const library = Object.entries(publicModules).map(([name, file]): readonly [stri
   `export * from "../../dist/${file}.js";`,
 ]);
 
-const copyOfCommand = `import { copyFileSync } from "node:fs";
-export const bundleCommand = async (file: string) => copyFileSync(new URL("../../dist/synod.js", import.meta.url), file);`;
+const copiesOfBundles = `import { copyFileSync, cpSync } from "node:fs";
+export const bundleCommand = async (file: string) => copyFileSync(new URL("../../dist/synod.js", import.meta.url), file);
+export const bundleWorkerModule = async (file: string) => cpSync(new URL("../../dist/worker.js", import.meta.url), file);`;
 
 const command: readonly (readonly [string, string])[] = [
   ["src/cli/main.ts", 'import "../../dist/synod.js";'],
-  ["scripts/package/bundles.ts", copyOfCommand],
+  ["scripts/package/bundles.ts", copiesOfBundles],
 ];
 
 const current = (path: string): string => `export * from ${JSON.stringify(join(root, path))};`;

@@ -16,10 +16,10 @@ async function inDirectory<Result>(use: (directory: string) => Promise<Result>):
   }
 }
 
-/** @returns the files of the backups of all namespaces and of the API tokens. */
-export const takeBackup = async ({ synod }: Running): Promise<readonly Json[]> =>
+/** @returns the files of the backups, by default of all namespaces and of the API tokens. */
+export const takeBackup = async ({ synod }: Running, flags: readonly string[] = ["--all"]): Promise<readonly Json[]> =>
   inDirectory(async (directory) => {
-    await synod("backup", directory, "--all");
+    await synod("backup", directory, ...flags);
     return readdirSync(directory, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map(({ parentPath, name }) => join(parentPath, name))

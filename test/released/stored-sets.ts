@@ -8,8 +8,10 @@ import { createServer } from "node:http";
 import { Client } from "./client.ts";
 import { isObject, listIn, memberOf, numberIn, type Json } from "./json.ts";
 import type { Running, Shape } from "./opened.ts";
+import type { Requests } from "./requests/all.ts";
 import { readApp, writeApp } from "./stored-app.ts";
 import { readRestoredJobs, readRestoredKinds, restoreBackup, takeBackup } from "./stored-backup.ts";
+import { deletedName, readDeleted, writeAfterDeletion, writeBeforeDeletion } from "./stored-deleted.ts";
 import { readExpiring, writeExpiring } from "./stored-expiring.ts";
 import { readAgents, readJobs, readTimers, writeAgents, writeJobs, writeTimers } from "./stored-jobs.ts";
 import { readKept, writeKept } from "./stored-kept.ts";
@@ -245,13 +247,30 @@ const kept: StoredSet = {
   },
 };
 
+/** Its notes are the files of a backup from before the deletion. */
+const deleted = (...readers: readonly Requests[]): StoredSet => ({
+  shape: "single",
+  async write(running) {
+    await writeBeforeDeletion(withoutNamespace(running));
+    const files = await takeBackup(running, ["--namespace", deletedName, "--no-tokens"]);
+    await running.synod("namespace", "delete", deletedName, "--yes");
+    return files;
+  },
+  async read(running) {
+    const client = withoutNamespace(running);
+    for (const read of readers) await read(client);
+    return new Map(plain(client));
+  },
+});
+
 /** @param member the name under which the backup's notes have those of `set`. */
 const backupOf = (set: StoredSet, member: string): StoredSet => ({
   ...set,
   opensEmpty: true,
   write: async (running) => ({ [member]: await set.write(running), files: await takeBackup(running) }),
   async read(running, notes) {
-    await restoreBackup(running, listIn(notes, "files"));
+    // The backup of a deleted namespace stays in the directory, and the restore must skip it.
+    await restoreBackup(running, [...listIn(memberOf(notes, member), "deleted"), ...listIn(notes, "files")]);
     return set.read(running, memberOf(notes, member));
   },
 });
@@ -300,6 +319,7 @@ const separateSets = {
 
 const joinedSets = {
   "all-killed": joined({
+    deleted: deleted(readDeleted, writeAfterDeletion),
     operated,
     app,
     kept,
@@ -308,7 +328,7 @@ const joinedSets = {
     expiring,
     workers: killedWorkers,
   }),
-  "all-backup": backupOf(joined({ restorable, app, kept, expiring }), "parts"),
+  "all-backup": backupOf(joined({ deleted: deleted(readDeleted), restorable, app, kept, expiring }), "parts"),
 } as const;
 
 const sets = { ...separateSets, ...joinedSets } satisfies Readonly<Record<string, StoredSet>>;

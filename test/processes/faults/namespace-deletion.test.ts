@@ -10,7 +10,7 @@ import { bundleWorker } from "../../../src/launcher/bundle.ts";
 import { startCluster, type Cluster } from "../../../src/launcher/cluster.ts";
 import { checkoutOf, isMissingRelease } from "../../released/checkout.ts";
 import { start } from "../../released/opened.ts";
-import { released } from "../../released/versions.ts";
+import { includes, released } from "../../released/versions.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 import { ask, eventually, put, urlOf } from "../../support/processes/gateway.ts";
 import { replaceAcceptors } from "../../support/processes/regions.ts";
@@ -250,7 +250,8 @@ describe("[F12] after a rollback", () => {
     }
   });
 
-  it.for(released)("%s fails on the tombstones, and leaves them as they are", async (version, { skip }) => {
+  const beforeDeletions = released.filter((version) => !includes(version, "0.7.0"));
+  it.for(beforeDeletions)("%s fails on the tombstones, and leaves them as they are", async (version, { skip }) => {
     const checkout = await checkoutOf(version).catch((error: unknown) => {
       if (isMissingRelease(error)) skip();
       throw error;

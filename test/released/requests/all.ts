@@ -3,13 +3,14 @@
  * that groups can run side by side and every revision is the same each time. A name is never reused for another request.
  */
 import type { Client } from "../client.ts";
+import { namespaceDeletion } from "../stored-deleted.ts";
 import { readKept, writeKept } from "../stored-kept.ts";
 import type { Release } from "../versions.ts";
 import { additions } from "./additions.ts";
 import { consulKeys, consulSessions } from "./consul.ts";
 import { consulRegistry } from "./consul-services.ts";
 import { counters, rateLimits, refunds } from "./counting.ts";
-import { decisions, manyDecisions } from "./decisions.ts";
+import { decisions, defaultProposalKey, manyDecisions } from "./decisions.ts";
 import { diagnosis } from "./diagnosis.ts";
 import { dns } from "./dns.ts";
 import { etcdKeys, etcdLeases } from "./etcd.ts";
@@ -98,7 +99,7 @@ export const requestsSince: GroupsByRelease = {
     "kept state": async (client) => readKept(client, await writeKept(client)),
     "time of regions": timeOfRegions,
   },
-  "0.7.0": {},
+  "0.7.0": { "default key of proposals": defaultProposalKey },
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -109,5 +110,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.4.0": {},
   "0.5.0": {},
   "0.6.0": {},
-  "0.7.0": {},
+  "0.7.0": { "namespace deletion": namespaceDeletion },
 };

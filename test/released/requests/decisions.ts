@@ -36,3 +36,10 @@ export async function manyDecisions(client: Client): Promise<void> {
   await client.send("list", "GET /decisions?prefix=orders/");
   await client.send("quota", "PUT /quota", { bytes: 500_000_000, decisions: true });
 }
+
+export async function defaultProposalKey(client: Client): Promise<void> {
+  const once = { "idempotency-key": "race" };
+  for (const [name, value] of Object.entries({ propose: "ada", repeat: "ada", "change the value": "bob" })) {
+    await client.send(name, "POST /decisions", { proposals: [{ id: "winner", value }] }, once);
+  }
+}
