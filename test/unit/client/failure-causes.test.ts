@@ -9,13 +9,15 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Upstream as EtcdUpstream } from "../../../src/bridges/etcd/upstream.ts";
 import { Upstream as NtpUpstream } from "../../../src/bridges/ntp/upstream.ts";
 import { findingOf } from "../../../src/cli/doctor/examine.ts";
+import { writeFlags } from "../../../src/cli/transfer/consul-flags.ts";
 import { clientOf, explained } from "../../../src/cli/verbs/client.ts";
 import { Synod } from "../../../src/client/index.ts";
 import { Pipeline } from "../../../src/client/pipeline.ts";
 import { regionsAt } from "../../../src/client/time-source.ts";
+import { Transport } from "../../../src/client/transport/transport.ts";
 import { certificateAuthority } from "../../support/certificates.ts";
 import { served } from "../../support/served.ts";
-import { problemOf, useVirtualTime, within } from "./scripted-server.ts";
+import { html, problemOf, scripted, silent, useVirtualTime, within } from "./scripted-server.ts";
 
 const token = "a-token";
 
@@ -106,6 +108,12 @@ describe.each([
   });
 });
 
+it("an import does not take a login page for the confirmation of Consul's flags", async () => {
+  const transport = new Transport(await redirectTo(await serve(page(200, "Sign in"))), {});
+  const record = { key: Uint8Array.of(97), value: Uint8Array.of(), consulFlags: "1", revision: 1 };
+  await expect(writeFlags(transport, [record])).rejects.toThrow("Sign in");
+});
+
 it("still follows a redirect that works", async () => {
   const job = { id: "a:1-0", state: "done" };
   const url = await redirectTo(await serve((_, response) => response.end(JSON.stringify(job))));
@@ -159,6 +167,12 @@ it("a pipeline says that its WebSocket does not open", async () => {
 
 describe("a timeout", () => {
   useVirtualTime();
+
+  it("names the failure of an earlier attempt", async () => {
+    const error = (await within(16_000, scripted(html(502), silent).client.get("a"))) as Error;
+    expect(error).toMatchObject({ code: "deadline" });
+    expect(error.message).toContain("An earlier attempt failed: http://synod.test answered 502");
+  });
 
   it.each([
     ["https", 150, 150],
