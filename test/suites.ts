@@ -62,7 +62,7 @@ const quickProcesses = filesOf("processes", ["{api,cli,documentation,miniflare,r
 /** The long tests of the gate. A simulation that demands rare events does not belong here, because its seeds go stale. */
 const gate = [
   ...filesOf("{linearizability,model,property,time}", ["*"]),
-  ...filesOf("sim", ["modes", "twins"]),
+  ...filesOf("sim", ["drills/drills", "modes", "twins"]),
   ...filesOf("interop", ["etcdctl", "ntp/ntp", "services"]),
   ...filesOf("processes", [
     "client",
@@ -73,7 +73,9 @@ const gate = [
     "faults/service-callers",
     "in-worker/clock",
     "in-worker/library",
+    "job-guides",
     "manual",
+    "outgoing-https",
     "released-commands",
     "released-data",
     "testing",

@@ -370,7 +370,21 @@ export const differing: readonly Differing[] = [
     wrong: privateCopy,
   },
   {
-    versions: ["0.5.0", "0.6.0"],
+    versions: ["0.7.0"],
+    file: "types",
+    tests: [
+      "src/cli/verbs/client.ts:82 TS2741",
+      "test/unit/client/background-failures.test.ts:116 TS2345",
+      "test/unit/client/pushed.test.ts:23 TS2322",
+      "test/unit/client/region-times.test.ts:17 TS7053",
+      "test/unit/client/region-times.test.ts:26 TS7053",
+      "test/unit/client/replica-gone.test.ts:43 TS2345",
+      "test/unit/client/snooze.test.ts:24 TS2345",
+    ],
+    wrong: privateCopy,
+  },
+  {
+    versions: ["0.5.0", "0.6.0", "0.7.0"],
     file: "types",
     tests: ["better-auth.md.1.ts:1", "express-rate-limit.md.1.ts:1", "frameworks.md.2.ts:3"].map(
       (line) => `docs/guides/${line} TS2307`,
