@@ -75,6 +75,16 @@ describe("[S17] an instance", () => {
     expect(called).toEqual([1, 1]);
   });
 
+  it("is avoided for only 5 s if its previous failure was long ago", async () => {
+    const { web, called } = serviceOf(() => 200);
+    web.avoid({ address: "127.0.0.1", port: 1 });
+    await vi.advanceTimersByTimeAsync(70_000);
+    web.avoid({ address: "127.0.0.1", port: 1 });
+    await vi.advanceTimersByTimeAsync(5000);
+    await web.fetch("/");
+    expect(called).toEqual([1]);
+  });
+
   it("is avoided for all calls after a timeout, although it has answered another call meanwhile", async () => {
     const { web, called } = serviceOf(async (_, path) => (path === "/orders" ? never() : 200));
     const write = web.fetch("/orders", { method: "POST" });
