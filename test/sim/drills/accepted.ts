@@ -23,6 +23,11 @@ export const accepted: readonly Accepted[] = [
       "0.7.0 shrinks it to a quarter at the first slow answer, and so fails up to half of the calls of a slow server.",
   },
   {
+    drill: "steady puts with a short timeout, a slow line",
+    atMost: { failed: 720 },
+    reason: "The same overload. With less time for each call, every release fails about half of them or more.",
+  },
+  {
     drill: "one route hangs everywhere",
     atMost: { far: 360 },
     reason:

@@ -58,6 +58,12 @@ export const drills = {
   "steady reads, a slow server": { call: get, before: [0, 5300], load: steady(15, 40, 11), fault: slowServer },
   "steady puts, broken connections for 8 s": { call: put(10), load: steady(30, 15), fault: outage("reset", 8) },
   "steady puts, a slow line": { call: put(900), load: steady(35, 30), fault: slowLine(256) },
+  "steady puts with a short timeout, a slow line": {
+    call: put(900),
+    load: steady(35, 30),
+    options: { timeout: 8 },
+    fault: slowLine(256),
+  },
   "steady large puts, a slow server": { call: put(16_000), load: steady(10, 30), fault: slowServer },
   "steady large puts, one request in 5 lost": { call: put(16_000), load: steady(20, 20), fault: lostRequests(5) },
   "steady puts, an outage and then a slow server": {
