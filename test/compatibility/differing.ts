@@ -121,6 +121,33 @@ export const differing: readonly Differing[] = [
     wrong: unknownOptions,
   },
   {
+    versions: ["0.7.0"],
+    file: "test/unit/client/service-balancing.test.ts",
+    tests: [
+      "[S17] an instance > that always gives 502 fails few calls, and is used once it works",
+      "[S17] an instance > that always gives 503 fails few calls, and is used once it works",
+      "[S17] an instance > that always gives 504 fails few calls, and is used once it works",
+      "[S17] an instance > that always gives 530 fails few calls, and is used once it works",
+      "[S17] an instance > keeps its other traffic if an endpoint is slow everywhere > for POST",
+      "[S17] an instance > keeps its other traffic if an endpoint gives 503 everywhere > for GET",
+      "[S17] an instance > keeps its other traffic if an endpoint gives 503 everywhere > for POST",
+      '[S17] an instance > keeps calls of unknown endpoints if ["/users/ann","/users/bob","/users/cy","/users/di","/users/ed"] give 503 everywhere',
+      "[S17] an instance > is not blamed for a timeout while it answers other calls",
+    ],
+    wrong:
+      "The library avoided an instance only for calls like the failed ones, and so kept calling one that hung on writes. " +
+      "These tests expect that choice of instances.",
+  },
+  {
+    versions: ["0.7.0"],
+    file: "test/unit/client/options.test.ts",
+    tests: [
+      "every method > sends the same request with further fields in its options, and warns of them and of a further argument",
+    ],
+    wrong:
+      "`service.fetch` warned of the options that HTTP libraries add. The test also resets warnings through a private module.",
+  },
+  {
     versions: ["0.4.0", "0.5.0", "0.6.0"],
     file: "test/unit/client/call-site.test.ts",
     tests: ["a common mistake > that may be meant gets only the warning: did you mean ttl?"],
