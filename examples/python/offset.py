@@ -1,10 +1,15 @@
 # offset.py: measures how far this machine's clock is behind Synod's.
-import http.client, json, time, urllib.parse
+import http.client, json, time, urllib.parse, urllib.request
 from synod import HEADERS, SYNOD
 
 url = urllib.parse.urlsplit(SYNOD)
 Connection = http.client.HTTPSConnection if url.scheme == "https" else http.client.HTTPConnection
 connection = Connection(url.netloc, timeout=40)
+proxy = urllib.request.getproxies().get("https")  # HTTPS_PROXY, without a password
+if proxy and url.scheme == "https" and not urllib.request.proxy_bypass(url.netloc):
+    via = urllib.parse.urlsplit(proxy if "://" in proxy else "//" + proxy)
+    connection = Connection(via.hostname, via.port, timeout=40)
+    connection.set_tunnel(url.netloc)
 connection.connect()  # a handshake during a measurement would distort the offset
 
 def measure():

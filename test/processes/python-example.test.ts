@@ -1,9 +1,14 @@
-/** The Python examples behind a server that redirects, or refuses urllib's `User-Agent`, as Cloudflare can. */
+/** The Python examples behind a proxy, or a server that redirects, or refuses urllib's `User-Agent`, as Cloudflare can. */
 import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
+import { createServer as createHttpsServer } from "node:https";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
+import { certificateAuthority } from "../support/certificates.ts";
 import { served } from "../support/served.ts";
 import { hasProgram } from "../support/missing.ts";
 
@@ -41,4 +46,40 @@ it
   const env = { PATH: process.env["PATH"], SYNOD_URL: server.url };
   await expect(promisify(execFile)("python3", ["-B", ...words], { cwd, env })).rejects.toThrow("/login");
   expect(paths).toHaveLength(1);
+});
+
+it.skipIf(!hasProgram("python3")).each([
+  ["uses HTTPS_PROXY", "http://", "", true],
+  ["uses HTTPS_PROXY without a scheme", "", "", true],
+  ["obeys NO_PROXY", "http://", "127.0.0.1", false],
+])("offset.py %s", async (_, scheme, exceptions, isTunnelled) => {
+  const directory = mkdtempSync(join(tmpdir(), "synod-python-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const authority = certificateAuthority(directory);
+  const clock = createHttpsServer(authority.issue(), (_request, response) => {
+    response.end(JSON.stringify({ t2: Date.now(), t3: Date.now(), radius_ms: 1 }));
+  });
+  const server = await served(clock);
+  onTestFinished(server.stop);
+  const tunnels: unknown[] = [];
+  const proxy = await served(
+    createServer().on("connect", ({ url }, socket) => {
+      tunnels.push(url);
+      socket.write("HTTP/1.1 200 OK\r\n\r\n");
+      clock.emit("connection", socket);
+    }),
+  );
+  onTestFinished(proxy.stop);
+
+  const cwd = new URL("../../examples/python", import.meta.url);
+  const env = {
+    PATH: process.env["PATH"],
+    SYNOD_URL: server.url,
+    SSL_CERT_FILE: authority.certFile,
+    HTTPS_PROXY: scheme + new URL(proxy.url).host,
+    NO_PROXY: exceptions,
+  };
+  const { stdout } = await promisify(execFile)("python3", ["-B", "offset.py"], { cwd, env });
+  expect(stdout).toMatch(/^offset /);
+  expect(tunnels).toEqual(isTunnelled ? [new URL(server.url).host] : []);
 });
