@@ -29,8 +29,9 @@ const namespaces = "default,plain,http2,waits-plain,waits-http2,consul,guide,key
 /** Also creates the namespaces of the scenarios, which a rule with a pattern does not allow. */
 export async function withApiToken(operator: Shell): Promise<Shell> {
   await operator.run(`${curl} --fail -X PUT --data-binary 1 "$SYNOD_URL/ns/{${namespaces}}/kv/created"`);
-  const rules = ["keys", "locks", "decisions", "services"].map((kind) => `'*:${kind}:read,write'`);
-  const token = await operator.run(`synod token create app ${rules.join(" ")} '*:jobs:read,add,work,manage'`);
+  const rules = ["keys", "locks", "decisions"].map((kind) => `'*:${kind}:read,write'`);
+  rules.push("'*:services:read,write,check'", "'*:jobs:read,add,work,manage'");
+  const token = await operator.run(`synod token create app ${rules.join(" ")}`);
   return operator.with({ SYNOD_TOKEN: token });
 }
 
@@ -49,12 +50,29 @@ export const waiting: Scenarios = {
     const watch = etcd.open("Watch", [{ create_request: { key: btoa("colour") } }]);
     await until("etcd's watch", async () => watch.received.length > 0);
 
+    const checker = shell.start("synod check --address 127.0.0.1");
+    await checker.prints(/no checks yet/);
+
     const programs = ["plain", "http2"].map((client) =>
       inNamespace(shell, `waits-${client}`).with({ TIMEOUT: "15" }).start(`node waits.js ./${client}.js`),
     );
     for (const program of programs) await program.prints(/cut now/);
     await nginx.reload();
     shell.write("reloaded", "");
+
+    const port = Number(new URL(nginx.url).port);
+    const checks = [{ kind: "tcp", host: "127.0.0.1", port, interval: 5 }];
+    const instance = `${nginx.url}/services/proxy/nginx-1`;
+    await shell.run(
+      `${curl} --fail-with-body -X PUT --json '${JSON.stringify({ address: "127.0.0.1", port, checks })}' ${instance}`,
+    );
+    await checker.prints(/running 1 check/);
+    await until("the result of the check", async () =>
+      (await shell.run(`${curl} ${instance}`)).includes('"status":"passing"'),
+    );
+    await checker.stop();
+    await shell.run(`${curl} --fail -X DELETE ${instance}`);
+
     for (const program of [...programs, pipeline]) await program.succeeds();
 
     await shell.run("synod kv put colour blue");

@@ -16,6 +16,8 @@ async function first<Item>(items: AsyncIterable<Item>, matches: (item: Item) => 
 }
 
 const lock = await synod.lock("deploy", { ttl });
+// `once` waits for this lock, as if another process were doing the work.
+const refreshing = await synod.lock("report:once", { ttl });
 const seat = await synod.stand("primary", { value: "ada", ttl });
 await synod.workflow("order").put({ paid: { event: "paid" } });
 const run = await synod.workflow("order").start({});
@@ -35,6 +37,7 @@ const lasting = [
   synod.decision("colour", { wait: 600 }).then((value) => assert.equal(value?.text(), "blue")),
   synod.job(job.id, { wait: 600 }).then(({ result }) => assert.equal(result, "sent")),
   run.ended().then(({ state }) => assert.equal(state, "done")),
+  synod.once("report", { ttl, lockTtl: ttl }, async () => "made").then((result) => assert.equal(result, "made")),
   first(synod.watch({ key: "colour" }), ({ type }) => type === "put"),
   first(synod.leader("primary"), (leader) => leader?.text() === "bob"),
   first(synod.service("web").changes(), (instances) => instances.length === 1),
@@ -48,6 +51,7 @@ await sleep(cutAfterMs);
 while (!existsSync("reloaded")) await sleep(100);
 
 await lock.release();
+await refreshing.release();
 await seat.release();
 await synod.decide("colour", "blue");
 await synod.promoteJob(job.id);
