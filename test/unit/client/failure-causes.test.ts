@@ -8,6 +8,7 @@ import { getCACertificates, setDefaultCACertificates } from "node:tls";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Upstream as EtcdUpstream } from "../../../src/bridges/etcd/upstream.ts";
 import { Upstream as NtpUpstream } from "../../../src/bridges/ntp/upstream.ts";
+import { BackupSession } from "../../../src/cli/backup/session.ts";
 import { findingOf } from "../../../src/cli/doctor/examine.ts";
 import { writeFlags } from "../../../src/cli/transfer/consul-flags.ts";
 import { clientOf, explained } from "../../../src/cli/verbs/client.ts";
@@ -17,7 +18,7 @@ import { regionsAt } from "../../../src/client/time-source.ts";
 import { Transport } from "../../../src/client/transport/transport.ts";
 import { certificateAuthority } from "../../support/certificates.ts";
 import { served } from "../../support/served.ts";
-import { html, problemOf, scripted, silent, useVirtualTime, within } from "./scripted-server.ts";
+import { html, problemOf, refuse, scripted, silent, useVirtualTime, within } from "./scripted-server.ts";
 
 const token = "a-token";
 
@@ -40,7 +41,9 @@ const page =
 const refusal =
   (status: number, code: string): RequestListener =>
   (_, response) =>
-    response.writeHead(status).end(JSON.stringify(problemOf(status, code)));
+    response
+      .writeHead(status, { "content-type": "application/problem+json" })
+      .end(JSON.stringify(problemOf(status, code)));
 
 const errorOf = async (call: Promise<unknown>): Promise<Error> =>
   call.then(
@@ -83,6 +86,13 @@ describe.each([
     expect(JSON.stringify(findingOf(error.cause))).not.toContain("SYNOD_TOKEN");
   });
 
+  it("is named by the download of a backup's file", async () => {
+    const { url, cause } = await redirect();
+    const flags = { values: { url }, switches: new Set<string>(), words: [], program: [] };
+    const session = new BackupSession(flags, new AbortController().signal);
+    await expect(session.bytes("default", "/backups/a")).rejects.toThrow(cause);
+  });
+
   it("is named by regionsAt", async () => {
     const { url, cause } = await redirect();
     await expect(regionsAt(url, fetch, new AbortController().signal)).rejects.toThrow(cause);
@@ -112,6 +122,14 @@ it("an import does not take a login page for the confirmation of Consul's flags"
   const transport = new Transport(await redirectTo(await serve(page(200, "Sign in"))), {});
   const record = { key: Uint8Array.of(97), value: Uint8Array.of(), consulFlags: "1", revision: 1 };
   await expect(writeFlags(transport, [record])).rejects.toThrow("Sign in");
+});
+
+it("the command names a redirect to another server's JSON", async () => {
+  const target = await serve((_, response) =>
+    response.writeHead(200, { "content-type": "application/json" }).end("{}"),
+  );
+  const synod = clientOf({ url: await redirectTo(target) });
+  await expect(synod.job("a:1-0")).rejects.toThrow(`redirected to ${target}`);
 });
 
 it("still follows a redirect that works", async () => {
@@ -172,6 +190,23 @@ describe("a timeout", () => {
     const error = (await within(16_000, scripted(html(502), silent).client.get("a"))) as Error;
     expect(error).toMatchObject({ code: "deadline" });
     expect(error.message).toContain("An earlier attempt failed: http://synod.test answered 502");
+  });
+
+  it("names a missing majority rather than a later failure of the proxy", async () => {
+    const { client } = scripted(refuse(503, "no-quorum"), html(502), silent);
+    const error = (await within(16_000, client.get("a"))) as Error;
+    expect(error.message).toContain("An earlier attempt found no majority");
+  });
+
+  it("does not take consecutive calls for a burst", async () => {
+    const job = { id: "a:1-0", state: "done" };
+    const fetched = vi.spyOn(globalThis, "fetch").mockImplementation(async () => Response.json(job));
+    const synod = new Synod("https://127.0.0.1:1");
+    for (let calls = 0; calls < 150; calls += 1) await synod.job(job.id);
+    fetched.mockImplementation(async () => new Promise(() => undefined));
+    const error = (await within(16_000, synod.job(job.id))) as Error;
+    expect(error).toMatchObject({ code: "deadline" });
+    expect(error.message).not.toContain("Busy Node programs");
   });
 
   it.each([

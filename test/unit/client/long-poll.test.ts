@@ -67,6 +67,16 @@ it("[G8] does not round the rest of a wait up beyond a short timeout", async () 
   expect(await within(31_000, client.job("a:1-0", { wait: 30 }))).toEqual(done);
 });
 
+it("[G8] follows a service for the time that is left", async () => {
+  const unchanged = { service: "a", instances: [], revision: 1, index: 1, more: false };
+  const server = scripted(() => unchanged, slow(20_000, broken), silent);
+  const changes = server.client.service("a").changes()[Symbol.asyncIterator]();
+  await within(0, changes.next());
+  await within(25_000, changes.next());
+  server.client.close();
+  expect(server.lines.map(secondsIn)).toEqual([0, 30, 10]);
+});
+
 it("ends a wait if Synod stays away", async () => {
   const { client } = scripted(broken);
   expect(await within(45_000, client.job("a:1-0", { wait: 30 }))).toMatchObject({ retryable: true });

@@ -365,6 +365,20 @@ describe("a pipeline", () => {
     expect(await codeOf(client.get("a"))).toEqual(["closed", "not-applied"]);
   });
 
+  it("does not blame a failure to open once a later connection has opened", async () => {
+    const client = pipeline({ timeoutMs: 1_000 });
+    const message = client.get("a").catch(String);
+    await turn();
+    at(0).onerror?.(undefined as never);
+    at(0).lose();
+    await vi.advanceTimersByTimeAsync(200);
+    at(1).open();
+    await vi.advanceTimersByTimeAsync(1_300);
+    expect(await message).toContain("no answer");
+    expect(await message).not.toContain("did not open");
+    client.close();
+  });
+
   it("replaces a connection that was silent while a call timed out", async () => {
     const client = pipeline({ timeoutMs: 1_000 });
     const first = codeOf(client.get("a"));
