@@ -107,6 +107,18 @@ it("keeps an old dead job critical if it belongs to no run", async () => {
   expect(await severitiesOf(site)).toEqual(["critical dead-jobs", "warning failed-runs"]);
 });
 
+it.each([{ claimedBytes: 1 }, { attentionDeadJobs: 1 }])(
+  "keeps dead jobs critical that it has not read: %o",
+  async (limit) => {
+    const site = new Site();
+    await failRun(site);
+    await failRun(site);
+    site.store.skip(25 * hourMs);
+    onTestFinished(lower(limit));
+    expect(await severitiesOf(site)).toEqual(["critical dead-jobs", "warning failed-runs"]);
+  },
+);
+
 it("lists jobs that keep failing before they are dead", async () => {
   const site = new Site();
   await site.root.must("PUT /queues/mail", { attempts: 10, backoff: { delay: 0 } });
