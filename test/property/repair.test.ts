@@ -7,7 +7,9 @@ import { logSemantics } from "../../src/store/shared/semantics.ts";
 import { checkoutOf, isMissingRelease } from "../released/checkout.ts";
 import { firstSeed } from "../support/seed.ts";
 import type { Driver } from "../support/store/driver.ts";
-import { Flows, type Task } from "../support/store/workflow-driver.ts";
+import { failed as failedUpdate } from "../support/store/job-driver.ts";
+import { Flows, queue, type Task } from "../support/store/workflow-driver.ts";
+import { backUp, restore } from "../unit/store/restore/driver.ts";
 import { cleanUp, histories, Player, type History, type Observer } from "./repair-histories.ts";
 
 /** To shrink a failure, remove `endOnFailure`: that takes hundreds of runs. */
@@ -87,15 +89,58 @@ class BesideRelease extends Flows {
   }
 }
 
-test("[L3] under semantics 9, each batch gives the outcomes and the bytes of version 0.7.0", async ({ skip }) => {
+/** The `Driver` of version 0.7.0. Skips the test if the repository lacks that release. */
+async function releasedDriver(skip: (note: string) => void): Promise<typeof Driver> {
   const checkout = await checkoutOf("0.7.0").catch((error: unknown) => {
     if (isMissingRelease(error)) skip(error.message);
     throw error;
   });
   const release = (await import(join(checkout, "test/support/store/driver.ts"))) as { Driver: typeof Driver };
+  return release.Driver;
+}
+
+test("[L3] under semantics 9, each batch gives the outcomes and the bytes of version 0.7.0", async ({ skip }) => {
+  const Released = await releasedDriver(skip);
   const property = fc.property(histories, (history) => {
-    const older = new release.Driver({ limits: { jobCommandKeys: history.jobCommandKeys } });
+    const older = new Released({ limits: { jobCommandKeys: history.jobCommandKeys } });
     new Player(new BesideRelease(older), history).play();
   });
   fc.assert(property, { ...options, numRuns: 20 });
+});
+
+const dead = failedUpdate({ retry: false });
+
+test.for([
+  { when: "had a tolerated failure", deadJobs: 1, isRetried: false },
+  { when: "had failed", deadJobs: 20, isRetried: false },
+  { when: "was cancelling its dead jobs", deadJobs: 20, isRetried: true },
+])("[L3] under semantics 9, a run that $when in a newer backup goes on as in 0.7.0", async (backedUp, { skip }) => {
+  const Released = await releasedDriver(skip);
+  const source = new Flows({ limits: { jobCommandKeys: 25 } });
+  const run = source.define({ pay: { queue, each: "input", tolerate: 19 } }).start(20);
+  source.wake();
+  for (const task of source.tasks(backedUp.deadJobs)) source.end(task, dead);
+  if (backedUp.isRetried) source.send({ type: "retry", ...run, from: null });
+
+  const flows = restore(new BesideRelease(new Released(source.options)), backUp(source));
+  flows.work(() => dead);
+  flows.send({ type: "retry", ...run, from: null });
+  flows.work();
+  expect(flows.run(run)?.state).toBe("done");
+});
+
+test("[L3] under semantics 9, a clean-up after a retry gets the data that it gets in 0.7.0", async ({ skip }) => {
+  const Released = await releasedDriver(skip);
+  const flows = new BesideRelease(new Released()).define({
+    pay: { queue, each: "input", concurrency: 2, tolerate: 1 },
+    undo: { queue, onFailure: true },
+  });
+  const run = flows.start(3);
+  const [first, second] = flows.tasks();
+  flows.end(first, dead);
+  flows.work();
+  flows.end(second, dead);
+  flows.work();
+  flows.send({ type: "retry", ...run, from: null });
+  expect(flows.work(() => dead)?.step).toBe("undo");
 });

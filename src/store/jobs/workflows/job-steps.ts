@@ -154,8 +154,8 @@ export function partEnded(run: OpenRun, { job, record, part: { step, index } }: 
   }
   const error = record.state === "dead" ? (record.errors.at(-1)?.message ?? "") : "the job was cancelled";
   run.writePart(step, index, before, { state: "failed", job, error });
-  const failedPart = run.work.hasRulesOf080 ? { index, job } : null;
-  run.changeStep(step, { open: open - 1, failed: failed + 1, error, failedPart });
+  const named = run.work.hasRulesOf080 ? { failedPart: { index, job } } : {};
+  run.changeStep(step, { open: open - 1, failed: failed + 1, error, ...named });
 }
 
 /** J40, J95: keeps the result of a job that finished although the run had cancelled it. */

@@ -17,6 +17,8 @@ export function noteReplacedJobs(run: OpenRun, step: StepDefinition): void {
 
 /** @returns false if the command's budget is spent, so that a timer must continue (J7). */
 export function cancelReplacedJobs(run: OpenRun): boolean {
+  // L3: a restored backup can have `replaced` under older semantics.
+  if (!run.work.hasRulesOf080) return true;
   const left = [...run.record.replaced];
   for (let step = left.pop(); step !== undefined; step = left.pop()) {
     const rest = examineLastPart(run, step);

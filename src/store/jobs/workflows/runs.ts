@@ -164,7 +164,9 @@ function resetSteps(run: OpenRun, steps: readonly StepDefinition[], isChosen: (s
 
 function resetStep(run: OpenRun, step: StepDefinition, round: number): void {
   noteReplacedJobs(run, step);
-  run.changeStep(step.name, { ...stepForm.defaults, round });
+  // L3: a restored backup can have `failedPart` under older semantics, and version 0.7.0 keeps unknown fields.
+  const failedPart = run.work.hasRulesOf080 ? null : run.step(step.name).failedPart;
+  run.changeStep(step.name, { ...stepForm.defaults, round, failedPart });
 }
 
 function wake(work: JobWork): RunResult {
