@@ -76,6 +76,7 @@ const gate = [
     "job-guides",
     "manual",
     "outgoing-https",
+    "python-example",
     "released-commands",
     "released-data",
     "testing",
