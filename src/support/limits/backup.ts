@@ -38,8 +38,12 @@ export const backupLimits = {
   scheduledBackupsMs: 600_000,
   /** The platform's limit for one cron run, in ms. */
   cronRunMs: 900_000,
-  /** A cron run also starts no further backup if less than this fraction of its allowed calls is left. */
-  scheduledCallsShare: 0.5,
+  /** The namespaces that a cron run saves at once. Only one of them may hold more than a page in memory. */
+  backupLanes: 16,
+  /** The subrequests that a cron run sets aside for the backup of one small namespace. */
+  callsPerBackup: 40,
+  /** The subrequests of one invocation on Cloudflare's paid plan, unless `limits.subrequests` allows more. */
+  paidPlanCalls: 10_000,
   /**
    * The pause after the second failure in a row of a namespace's scheduled backup, in ms. It doubles up to the maximum.
    * An hourly trigger first leaves out one run, and a daily trigger never does.

@@ -20,6 +20,12 @@ export const tokenLimits = {
   /** How often a change of a token is tried if other changes come between its read and its write. */
   tokenChangeAttempts: 8,
 
+  // --- warnings ---
+  /** Synod warns this long before a long-lived API token expires, in ms. */
+  expiringMs: 14 * 86_400_000,
+  /** A token is long-lived if it is valid for more than this time from its creation, in ms. */
+  longLivedMs: 30 * 86_400_000,
+
   // --- lookups ---
   /** A gateway uses a token's record for this long after it sent the read, in ms. This is the delay of a revocation. */
   tokenGoodMs: 10_000,

@@ -72,16 +72,24 @@ export async function firstPage(context: RequestContext, replica: string | null,
  * @throws {Problem} `backup-gone` if the replica has lost the state, `invalid-cursor`, or like `read`.
  */
 export async function laterPage(context: RequestContext, cursor: string, mostDecisions?: number): Promise<Lines> {
-  const bytes = bytesOfBase64(cursor);
-  const parsed = v.safeParse(cursorSchema, parseJson((bytes === null ? null : textOf(bytes)) ?? ""));
-  if (!parsed.success) throw new Problem("invalid-cursor", "the cursor is not that of a backup");
-  const { state, next } = parsed.output;
+  const { state, next } = decodeCursor(cursor);
   if (next.type !== "rows") return decisionsAfter(context, state, next, mostDecisions);
   const { page } = (await askOne(context, next.region, next.id, next.cursor)).result;
   // Y8: if the first request was delivered again, the replica now has a newer state under the same id.
   if (page?.slot !== state.slot || page.revision !== state.revision)
     throw new Problem("backup-gone", `the replica in ${next.region} no longer has this state`);
   return linesOf(state, next, page);
+}
+
+/** A cursor alone does not show this, because even the smallest backup has a second page for its decisions. */
+export const hasMoreRows = ({ cursor }: FetchedPage): boolean =>
+  cursor !== null && decodeCursor(cursor).next.type === "rows";
+
+function decodeCursor(cursor: string): Cursor {
+  const bytes = bytesOfBase64(cursor);
+  const parsed = v.safeParse(cursorSchema, parseJson((bytes === null ? null : textOf(bytes)) ?? ""));
+  if (!parsed.success) throw new Problem("invalid-cursor", "the cursor is not that of a backup");
+  return parsed.output;
 }
 
 async function askOne(context: RequestContext, region: string, id: string, cursor: string | null) {

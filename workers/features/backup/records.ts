@@ -19,10 +19,10 @@ export interface BackupRecord {
     /** How many attempts in a row had failed before this one. */
     readonly earlierFailures?: number;
   };
-  /** The name of the last scheduled backup, and the result of `decisionsMark` just before that backup began. */
+  /** The name of the last scheduled backup, and the mark of the `AcceptorReport` just before that backup began. */
   readonly decisions?: { readonly backup: string; readonly mark: string | null };
   /**
-   * When the namespace last had its turn: a scheduled attempt that came first in its cron run, or that ended within the
+   * When the namespace last had its turn: a scheduled attempt that ran alone in its cron run, or that ended within the
    * run's limits. The next run begins with the namespace whose turn is the oldest.
    */
   readonly turnAt?: number;

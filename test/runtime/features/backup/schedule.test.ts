@@ -3,6 +3,7 @@ import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
 import { encodeManifest } from "../../../../src/backup/manifest.ts";
 import { finishedManifest } from "../../../../src/backup/read.ts";
+import { systemKey } from "../../../../src/store/shared/key-space.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { backupWarnings } from "../../../../workers/features/status/routes/backup.ts";
 import type { StatusJson } from "../../../../workers/features/status/routes/schema.ts";
@@ -13,7 +14,7 @@ import { BucketArchive } from "../../../../workers/features/backup/bucket.ts";
 import { backupStatusOf as statusOfRecord, noteBackup } from "../../../../workers/features/backup/records.ts";
 import { backUpAll, scheduledNamespaces } from "../../../../workers/features/backup/schedule.ts";
 import { addNamespace } from "../../../../workers/features/tokens/namespaces.ts";
-import { inNamespace } from "../../../../workers/replica-client/system.ts";
+import { changeRecords, inNamespace, putRecord } from "../../../../workers/replica-client/system.ts";
 import { freshNamespace, get, jsonIn, put, send, until } from "../../api.ts";
 import { contextWith } from "../../contexts.ts";
 
@@ -110,7 +111,7 @@ it.each(["calls", "time"])(
       const calls = archive.calls;
       const hasBegun = (): boolean => archive.calls > calls;
       return limit === "calls"
-        ? { callsLeft: () => (hasBegun() ? 499 : 1000) }
+        ? { callsLeft: () => (hasBegun() ? 139 : 1000) }
         : { now: () => Date.now() + (hasBegun() ? limits.backup.scheduledBackupsMs + 1 : 0) };
     };
     expect(await runOn(0, names, afterOne())).toMatchObject({ written: [names[0]], postponed: [names[1]] });
@@ -133,7 +134,7 @@ it("a large namespace for which the small ones have left too few calls goes firs
   const [small, large] = [await written(), await written()];
   const costs = new Map([
     [small, 400],
-    [large, 700],
+    [large, 880],
   ]);
   expect(await runWithCosts(0, costs)).toMatchObject({ written: [small], postponed: [large], failed: [] });
   expect(await runWithCosts(1, costs)).toMatchObject({ written: [large], postponed: [small], failed: [] });
@@ -251,6 +252,9 @@ it(
     const names = await scheduledNamespaces(context);
     expect(names).toContain("_system");
     expect(names).not.toContain(name);
+    expect(await backUpAll(context, archive, [name], day)).toMatchObject({ written: [], failed: [] });
+    // A deletion that was interrupted before its last step has left no mark.
+    await changeRecords(context, [], [putRecord(systemKey("namespace", name), {})]);
     for (let run = 0; run < 3; run += 1)
       expect((await backUpAll(context, archive, [name], day)).failed[0]?.message).toContain(
         `synod namespace delete ${name}`,

@@ -4,7 +4,7 @@ import { logTime } from "../../../../../src/support/brand.ts";
 import { encodeBatch } from "../../../../../src/store/commands/batch-codec.ts";
 import { forceSuccessor } from "../../../../../workers/features/decisions/change.ts";
 import { decisionPage, type DecisionPage } from "../../../../../workers/features/decisions/transfer.ts";
-import { decisionsMark } from "../../../../../workers/features/backup/decisions-mark.ts";
+import { acceptorReport } from "../../../../../workers/features/backup/acceptor-report.ts";
 import { lower } from "../../../../support/lower-limits.ts";
 import { elsewhere, first, isOfType, load, type Call, type Deployment } from "../regions/deployment.ts";
 import { idAt, moveWhileListing, withDecisions } from "./many.ts";
@@ -124,11 +124,11 @@ it("[P12] pages during a handover are complete although each old acceptor has ga
 it("[Y11] sealed and inheriting acceptors give no mark of their decisions", async () => {
   const deployment = await withDecisions(3);
   const { context } = deployment.gateway("enam");
-  expect(await deployment.until(decisionsMark(context))).not.toBeNull();
+  expect((await deployment.until(acceptorReport(context))).mark).not.toBeNull();
   deployment.fate = (call) => (isCopy(call) ? "lost" : 0);
   await beginChange(deployment);
   for (const asking of [context, deployment.gateway("enam").context])
-    expect(await deployment.until(decisionsMark(asking))).toBeNull();
+    expect((await deployment.until(acceptorReport(asking))).mark).toBeNull();
 });
 
 it("[P12] after a restart, a page waits until the survivor's votes are inherited", async () => {

@@ -276,8 +276,11 @@ export class Deployment {
         };
         return inquiries.mayHold(request) ? inquiries.hold(request.body.subject, request.holdMs, handle) : handle();
       }
-      case "acceptor-status":
-        return reply(JSON.stringify(acceptorStatusOf(this.#acceptor(to).executor.storage, to.region, dataCentre)));
+      case "acceptor-status": {
+        const { storage } = this.#acceptor(to).executor;
+        const status = acceptorStatusOf(storage, to.region, dataCentre);
+        return reply(JSON.stringify({ ...status, decisionBytes: storage.decisionBytes() }));
+      }
       case "client":
         return this.#replica(to).client(to, message, (text) => reply(text()), onAlive);
       case "peer":
