@@ -5,9 +5,7 @@ import { requestTimer } from "./adapters/timers.ts";
 import { contextFrom } from "./arrival.ts";
 import type { Bindings } from "./bindings.ts";
 import { BucketArchive } from "./features/backup/bucket.ts";
-import { backUpAll, scheduledNamespaces } from "./features/backup/schedule.ts";
-import { summaryOf, summaryWarnings, writeSummary } from "./features/backup/summary.ts";
-import { expiringTokens } from "./features/tokens/expiring.ts";
+import { cronRun } from "./features/backup/cron-run.ts";
 import { systemContext } from "./replica-client/system.ts";
 
 /** @throws {Error} if a backup has failed, so that the platform shows the run as failed. */
@@ -22,13 +20,6 @@ export async function scheduled(
   const archive = new BucketArchive(env.BACKUPS);
   const system = systemContext(contextFrom(env, { namespace: systemNamespace, region: "" }, execution, requestTimer));
   const context = { ...system, callsLeft: (): number => system.callsLeft() - archive.calls };
-  const expiring = await expiringTokens(context);
-  const run = await backUpAll(context, archive, await scheduledNamespaces(context), days * 86_400_000);
-  const summary = summaryOf(context, run, expiring.length);
-  // The warnings come first, because the platform cuts off a long log.
-  const head = { message: "scheduled backups", warnings: summaryWarnings(summary) };
-  const { written, unchanged, postponed, failed, damaged } = run;
-  console.log(JSON.stringify({ ...head, failed, damaged, postponed, unchanged: unchanged.length, written }));
-  await writeSummary(context, summary);
+  const { failed } = await cronRun(context, archive, days * 86_400_000);
   if (failed.length > 0) throw new Error(`no backup of ${failed.map(({ namespace }) => namespace).join(", ")}`);
 }

@@ -2,6 +2,7 @@
  * The outcome of the last finished cron run: one record of bounded size in the system namespace (SPEC Y23). Monitors
  * read it instead of the records of all namespaces. A run that the platform ends leaves the earlier summary.
  */
+import type { Consistency } from "../../../src/replica/messages.ts";
 import { systemKey } from "../../../src/store/shared/key-space.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
@@ -32,9 +33,9 @@ export interface RunSummary {
 /** No namespace can have this name, so earlier versions ignore the record. */
 const summaryKey = systemKey("backup", "_run");
 
-/** A linearizable read. @returns null if no run has finished yet. @throws {Problem} like `read`. */
-export async function readSummary(context: RequestContext): Promise<RunSummary | null> {
-  return (await readRecord<RunSummary>(context, summaryKey))?.value ?? null;
+/** Linearizable by default. @returns null if no run has finished yet. @throws {Problem} like `read`. */
+export async function readSummary(context: RequestContext, consistency?: Consistency): Promise<RunSummary | null> {
+  return (await readRecord<RunSummary>(context, summaryKey, consistency))?.value ?? null;
 }
 
 /** @throws {Problem} like `write`. */

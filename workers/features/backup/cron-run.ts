@@ -1,0 +1,26 @@
+/** All that a cron run does, apart from the platform: the backups, the log line and the summary. Upholds Y23. */
+import type { WritableArchive } from "../../../src/backup/archive.ts";
+import type { RequestContext } from "../../context.ts";
+import { expiringTokens } from "../tokens/expiring.ts";
+import { backUpAll, scheduledNamespaces, type ScheduledRun } from "./schedule.ts";
+import { summaryOf, summaryWarnings, writeSummary } from "./summary.ts";
+
+/**
+ * @param context its `callsLeft` must include the calls to `archive`.
+ * @throws {Problem} if the system namespace cannot be read or written. A failed backup is only part of the result.
+ */
+export async function cronRun(
+  context: RequestContext,
+  archive: WritableArchive,
+  keptMs: number,
+): Promise<ScheduledRun> {
+  const expiring = await expiringTokens(context);
+  const run = await backUpAll(context, archive, await scheduledNamespaces(context), keptMs);
+  const summary = summaryOf(context, run, expiring.length);
+  // The warnings come first, because the platform cuts off a long log.
+  const head = { message: "scheduled backups", warnings: summaryWarnings(summary) };
+  const { written, unchanged, postponed, failed, damaged } = run;
+  console.log(JSON.stringify({ ...head, failed, damaged, postponed, unchanged: unchanged.length, written }));
+  await writeSummary(context, summary);
+  return run;
+}
