@@ -1,6 +1,9 @@
 /**
  * Server-Sent Events over `fetch`, resumed after every interruption: a broken connection, a stream that ends, and a
  * stream that is silent for longer than `silenceMs`. Closes the connection when its reader leaves.
+ *
+ * Synod ends a stream when its secret ends. A program's own `fetch` may send a newer secret by then, so the stream is
+ * resumed too. A second refusal in a row is final.
  */
 import { problem, SynodError } from "../error.ts";
 import { limited, pause } from "../lifetime/limited.ts";
@@ -31,15 +34,24 @@ export async function* resumedEvents(
   onBreak?: () => void,
   subject?: string,
 ): AsyncGenerator<ServerEvent, never> {
+  /** The event `unauthorized`, until another event follows. Unlike a refused request, it names the place to resume. */
+  let secretEnded: SynodError | null = null;
   for (let failures = 0; ; failures += 1) {
     let afterMs = 0;
     try {
       for await (const one of eventsOf(transport, signal, path())) {
-        if (one.event === "error") throw problem(one.data as Readonly<Record<string, unknown>>);
+        if (one.event === "error") {
+          const error = problem(one.data as Readonly<Record<string, unknown>>);
+          if (error.code !== "unauthorized" || secretEnded !== null) throw error;
+          secretEnded = error;
+          break;
+        }
+        secretEnded = null;
         failures = 0;
         yield one;
       }
     } catch (error) {
+      if (SynodError.is(error, "unauthorized")) throw secretEnded ?? error;
       if (!SynodError.is(error) || !transport.mayRetry(error)) throw error;
       if (subject !== undefined && failures >= quietFailures)
         warnOfFailure(`${subject} is interrupted, and keeps trying`, error);

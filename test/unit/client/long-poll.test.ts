@@ -126,3 +126,28 @@ describe.each([
     expect(await within(1000, taking)).toMatchObject({ token: holder.token + 1 });
   });
 });
+
+describe("a wait whose secret ends", () => {
+  const unauthorized = refuse(401, "unauthorized");
+
+  it("continues, because `fetch` may have a newer secret", async () => {
+    const server = scripted(
+      slow(20_000, unauthorized),
+      afterWait(() => done),
+    );
+    expect(await within(31_000, server.client.job("a:1-0", { wait: 30 }))).toEqual(done);
+    expect(server.lines.map(secondsIn)).toEqual([30, 10]);
+  });
+
+  it("fails with the second refusal", async () => {
+    const server = scripted(slow(20_000, unauthorized), unauthorized);
+    expect(await within(20_000, server.client.job("a:1-0", { wait: 30 }))).toMatchObject({ code: "unauthorized" });
+    expect(server.requests).toHaveLength(2);
+  });
+
+  it("differs from a request without a wait, which fails with the first refusal", async () => {
+    const server = scripted(unauthorized);
+    expect(await within(0, server.client.job("a:1-0"))).toMatchObject({ code: "unauthorized" });
+    expect(server.requests).toHaveLength(1);
+  });
+});

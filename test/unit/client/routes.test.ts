@@ -72,12 +72,12 @@ describe("the command", () => {
       const lines: string[] = [];
       const refusing = vi.spyOn(globalThis, "fetch").mockImplementation(async (url, init) => {
         lines.push(`${init?.method ?? "GET"} ${(url as string).replace("http://synod.test/ns/a", "")}`);
-        return Promise.resolve(Response.json(problemOf(401, "unauthorized"), { status: 401 }));
+        return Promise.resolve(Response.json(problemOf(403, "forbidden"), { status: 403 }));
       });
       onTestFinished(() => refusing.mockRestore());
       const [name, ...args] = `${verb} --url http://synod.test --namespace a`.split(" ");
       const declared = commands.find((one) => one.name === name) ?? expect.fail(`there is no command ${name}`);
-      await expect(invoke(declared, args)).rejects.toThrow("unauthorized");
+      await expect(invoke(declared, args)).rejects.toThrow("forbidden");
       expect(lines.map((line) => routeOf(line)?.id)).toEqual([id]);
     },
   );

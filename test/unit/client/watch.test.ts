@@ -1,7 +1,17 @@
 /** Watches, history and pages: outages, the state of a watch, and the end of finite loops. */
 import { describe, expect, it, vi } from "vitest";
 import type { WatchState } from "../../../src/client/index.ts";
-import { broken, events, eventText, refuse, scripted, useVirtualTime, within, type Script } from "./scripted-server.ts";
+import {
+  broken,
+  events,
+  eventText,
+  problemOf,
+  refuse,
+  scripted,
+  useVirtualTime,
+  within,
+  type Script,
+} from "./scripted-server.ts";
 
 useVirtualTime();
 
@@ -137,5 +147,25 @@ describe("`ready` of a watch", () => {
     if (hasStarted) await within(0, watch.ready);
     await watch.return();
     expect(await within(0, watch.ready)).toMatchObject({ code: "closed" });
+  });
+});
+
+describe("a watch whose secret ends", () => {
+  const ended = eventText("error", problemOf(401, "unauthorized", { next: "2" }));
+
+  it("[G5] continues at its place after each rotation", async () => {
+    const server = scripted(events(ready(1, 2), ended), events(ready(1, 2), ended), events(ready(2, 2), changed(2)));
+    expect(await within(1000, server.client.watch(all).next())).toMatchObject({ value: { revision: 2 } });
+    expect(server.lines.at(-1)).toBe("GET /watch?prefix=&place=2");
+  });
+
+  it.each([
+    ["a status", refuse(401, "unauthorized")],
+    ["an event", events(ended)],
+  ])("fails with its place if the next connection is refused by %s", async (_, refusal) => {
+    const server = scripted(events(ready(1, 2), ended), refusal);
+    const error = await within(1000, server.client.watch(all).next());
+    expect(error).toMatchObject({ code: "unauthorized", details: { next: "2" } });
+    expect(server.requests).toHaveLength(2);
   });
 });
