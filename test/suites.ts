@@ -80,6 +80,7 @@ const gate = [
     "released-commands",
     "released-data",
     "testing",
+    "token-rotation",
   ]),
 ];
 

@@ -113,14 +113,14 @@ async function printSecret(
   request: Omit<Request, "method" | "repeatable">,
   { switches }: TokenInvocation,
   advice: string,
-): Promise<number> {
+): Promise<TokenJson> {
   const { json } = await transport.send({ ...request, method: "POST", repeatable: "never" }).catch((error: unknown) => {
     if (SynodError.is(error) && error.outcome === "unknown") log(`synod: ${advice}`);
     throw error;
   });
   const { id, secret } = json as { readonly id: string; readonly secret: string | null };
   print(switches.has("json") ? line(json) : `${secret ?? id}\n`);
-  return 0;
+  return json as TokenJson;
 }
 
 /** Warns of a key prefix without a separator: `orders` also covers `orders2`, which is rarely meant. */
@@ -140,7 +140,8 @@ async function create(transport: Transport, name: string, invocation: TokenInvoc
   warnOfPrefixes(settings.rules);
   const request = { path: "/tokens", ...jsonBody({ name, ...settings, ...formatOf(invocation) }) };
   const advice = `if the token exists now, get a secret with: synod token rotate ${name} --overlap 0`;
-  return printSecret(transport, request, invocation, advice);
+  await printSecret(transport, request, invocation, advice);
+  return 0;
 }
 
 async function change(transport: Transport, path: string, invocation: TokenInvocation): Promise<number> {
@@ -164,7 +165,17 @@ async function rotate(transport: Transport, path: string, invocation: TokenInvoc
   const overlap = readSeconds("--overlap", values.overlap);
   const body = { ...(overlap !== undefined && { overlap }), replace: switches.has("replace"), ...formatOf(invocation) };
   const advice = "the new secret may be lost: run this command again with --replace";
-  return printSecret(transport, { path: `${path}/rotate`, ...jsonBody(body) }, invocation, advice);
+  const rotated = await printSecret(transport, { path: `${path}/rotate`, ...jsonBody(body) }, invocation, advice);
+  logExpiry(rotated);
+  return 0;
+}
+
+/** A rotation keeps the token's expiry, although a new secret suggests a new lifetime. */
+function logExpiry({ name, expires }: TokenJson): void {
+  if (expires === null) return;
+  const verb = expires > Date.now() ? "expires" : "expired";
+  log(`synod: the token ${name} ${verb} at ${new Date(expires).toISOString()}. A rotation does not change that`);
+  log(`synod: for a later expiry, run: synod token change ${name} --expires DURATION`);
 }
 
 interface Explanation {
