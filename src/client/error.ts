@@ -30,7 +30,7 @@ export type ErrorCode = ProblemCodeJson | ClientErrorCode;
 
 /**
  * Says whether a write took effect although its call failed. `unknown` means that the library cannot tell, for example
- * because no response arrived. In that case, read the data before you repeat the write.
+ * because no response arrived. Such a write can still take effect after you have read the old value.
  */
 export type Outcome = "applied" | "not-applied" | "unknown";
 

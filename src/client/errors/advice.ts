@@ -35,7 +35,8 @@ export function adviceFor(error: SynodError): string | null {
   const own = ownAdviceOf(error);
   const advice = own === undefined ? usualAdvice(error) : own;
   if (error.outcome !== "unknown") return advice;
-  return `The write may have been applied, so check that before you repeat it${advice === null ? "" : `. ${advice}`}`;
+  const doubt = "The write may have been applied, or may still be, so a repetition can take effect twice";
+  return advice === null ? doubt : `${doubt}. ${advice}`;
 }
 
 function usualAdvice({ code, details: { owner } }: SynodError): string | null {
