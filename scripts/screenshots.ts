@@ -6,7 +6,9 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { fillDemo } from "../src/cli/demo/fill.ts";
 import { Synod } from "../src/client/index.ts";
+import { localWorker } from "../src/launcher/bundle.ts";
 import { startCluster } from "../src/launcher/cluster.ts";
+import { startSingle } from "../src/launcher/single.ts";
 import { startChromium } from "../test/processes/console/chromium.ts";
 
 const folder = resolve(import.meta.dirname, "../docs/images");
@@ -53,3 +55,18 @@ await save("console-run");
 await page.goto(`${url}/#/`);
 await page.locator(".region.leader").waitFor();
 await save("console-overview");
+
+// Only the server of `npm start` has the switches that hang a region.
+const single = await startSingle({ dataDir: null, port: 0, ...localWorker });
+undo.defer(single.stop);
+await undo.use(new Synod(single.url)).decide("winner", "ada");
+await page.setViewportSize({ width: 1280, height: 860 });
+await page.goto(`${single.url}/#/decisions`);
+await page.getByRole("switch", { name: "Hang wnam" }).click();
+await page.getByText("Unreachable").first().waitFor();
+await page.getByLabel("Id", { exact: true }).fill("second");
+await page.getByLabel("Value", { exact: true }).fill("eve");
+await page.getByRole("button", { name: "Propose" }).click();
+await page.getByText("Your proposal won").waitFor();
+await page.getByRole("row", { name: /second/ }).waitFor();
+await save("console-decisions");

@@ -59,7 +59,7 @@ async function serve(values: Values, isJson: boolean, demo: Demo | null): Promis
 const withToken = (greeted: string): string =>
   greeted
     .replace("\n\n", "\n  token    SYNOD_TOKEN is set, so requests need an API token\n\n")
-    .replaceAll("  curl ", '  curl --oauth2-bearer "$SYNOD_TOKEN" ');
+    .replaceAll(" curl ", ' curl --oauth2-bearer "$SYNOD_TOKEN" ');
 
 const demoGreeting = (url: string): string => `Synod is up, with the data of an online shop.
   console  ${url}/
@@ -79,11 +79,15 @@ function greeting(url: string, regions: readonly string[], dataDir: string): str
   regions  ${regions.join(", ")}
   data     ${dataDir}
 
-Try
-  curl -X PUT --data-binary hello ${url}/kv/greeting
-  curl ${url}/kv/greeting
-  curl -X PUT --data-binary blue ${url}/decisions/colour
-  curl ${url}/status
+Try a proposal. The first value for an id wins:
+  curl -X PUT -d blue ${url}/decisions/colour
+Register a service, and look it up:
+  curl -X PUT -H 'content-type: application/json' -d '{"address":"127.0.0.1","port":8080,"ttl":60}' \\
+    ${url}/services/web/web-1 && curl ${url}/services/web
+Get the time:
+  curl ${url}/time
+Hang a region, and propose for another id. To end the hang, write "resume" for "hang":
+  curl -X POST ${url}/_local/regions/${regions[0]}/hang
 
 Ctrl-C ends it.
 `;

@@ -1,4 +1,5 @@
 /** `npm start`: what it prints, what it refuses, and that it leaves nothing behind. */
+import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import {
@@ -14,7 +15,7 @@ import {
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { endLaunched, launch, processesNaming, type Launched } from "../support/processes/launched.ts";
 
 let directory: string;
@@ -48,6 +49,20 @@ function hashes(path: string): Readonly<Record<string, string>> {
 }
 
 describe("npm start", () => {
+  it("prints commands that decide, find a service, get the time and hang a region, also with a token", async () => {
+    vi.stubEnv("SYNOD_TOKEN", "t".repeat(32));
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const greeting = (await up()).stdout();
+    const commands = greeting.slice(greeting.indexOf("\nTry")).match(/^ .*/gm) ?? [];
+    const shell = { env: { ...process.env, NO_PROXY: "*" }, encoding: "utf8", stdio: "pipe" } as const;
+    const answers = execFileSync("sh", ["-c", commands.join("\n")], shell);
+    expect(greeting).toContain("SYNOD_TOKEN is set");
+    expect(answers).toContain('"yours":true');
+    expect(answers).toContain('"instances":[{"instance":"web-1"');
+    expect(answers).toContain('"t2":');
+    expect(answers).toContain('{"region":"wnam","hung":true}');
+  });
+
   it("answers, remembers over a restart, and ends on Ctrl-C leaving no process", async () => {
     const first = await up();
     expect(first.stdout()).toContain("wnam, enam, weur");
