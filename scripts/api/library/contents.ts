@@ -31,6 +31,21 @@ export const modulePaths = {
 /** Most methods have these options, so they have entries of their own, to which the methods link. */
 export const commonOptions: readonly string[] = ["CallOptions", "ReadOptions"];
 
+/** Few programs need these types, so the page leaves them to the editor. */
+const clockExtensions = [
+  "TimeSource",
+  "Asked",
+  "PollResult",
+  "Answer",
+  "AnswerRefusal",
+  "TimeFailure",
+  "ClockPlatform",
+  "Conclusion",
+  "Correction",
+];
+
+const timeModule = "The module `synod/time`";
+
 /** The headings to which the page links for declarations that have no entry of their own. */
 export const shownAs: Readonly<Record<string, string>> = {
   Store: "Keys",
@@ -41,6 +56,11 @@ export const shownAs: Readonly<Record<string, string>> = {
   Target: "ScheduleSettings",
   WithoutTimes: "ScheduleSettings",
   WaitingJson: "Waiting",
+  SynodSettings: "new Synod",
+  OnceOptions: "synod.once",
+  OnceResultOptions: "synod.once",
+  ProblemCodeJson: "Errors",
+  ...Object.fromEntries(clockExtensions.map((name) => [name, timeModule])),
 };
 
 /** The section to which the page links for the objects of `json-types.ts`. */
@@ -233,10 +253,10 @@ export const sections: readonly Section[] = [
     entries: ["Pipeline", "PipelineAnswer", "PipelineConsistency", "PipelineCondition", "PipelineError"],
   },
   {
-    title: "The module `synod/time`",
+    title: timeModule,
     module: "synod/time",
     introduction:
-      "This module has clocks for your program. It also has functions that verify time receipts. A time receipt is a response of Synod that states the time and is signed, so you can later prove what time Synod reported. See also the [guide to time](../guides/time.md).",
+      "This module has clocks for your program. It also has functions that verify time receipts. A time receipt is a response of Synod that states the time and is signed, so you can later prove what time Synod reported. Your editor describes the types for a time source or a platform of your own, and the argument of `onRound`. See also the [guide to time](../guides/time.md).",
     entries: [
       ...[{ name: "SynodClock", as: "clock" }, "Reading", "httpTimeSource", "regionsAt", "usualPlatform"],
       ...[{ name: "HybridClock", as: "hybridClock" }, "HybridStamp", "compareStamps"],
