@@ -48,7 +48,7 @@ export class Failures {
   }
 
   noteResponse(instance: Located, status: number): void {
-    if (!isGatewayStatus(status)) return void this.#streaks.delete(placeOf(instance));
+    if (!isGatewayStatus(status)) return this.#streaks.delete(placeOf(instance));
     const streak = this.#streakOf(instance);
     streak.gatewayStatuses += 1;
     streak.triedUntil = -Infinity;
