@@ -19,6 +19,7 @@ import { change } from "./paxos/change.ts";
 import { changeModels } from "./paxos/change-models.ts";
 import { lostPlan } from "./paxos/lost-plan.ts";
 import { recovery } from "./paxos/recovery.ts";
+import { scheduledBackups } from "./gateway/scheduled-backups.ts";
 import { identity } from "./paxos/identity.ts";
 import { handlers } from "./jobs/handlers.ts";
 import { jobClusters } from "./jobs/job-clusters.ts";
@@ -61,6 +62,7 @@ export const catalogue: readonly Twin[] = [
   ...change,
   ...lostPlan,
   ...recovery,
+  ...scheduledBackups,
   ...deletion,
   ...changeModels,
   ...snapshot,

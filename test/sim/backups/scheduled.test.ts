@@ -1,0 +1,173 @@
+/** Cron runs over many namespaces on virtual time: at the platform's limits, with crashes, and while a region hangs. */
+import { createHash } from "node:crypto";
+import { expect, it, onTestFinished } from "vitest";
+import { backupName } from "../../../src/backup/archive.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { backupRecords, failuresOf } from "../../../workers/features/backup/records.ts";
+import { summaryWarnings } from "../../../workers/features/backup/summary.ts";
+import { lower } from "../../support/lower-limits.ts";
+import { day, Tenants } from "./tenants.ts";
+
+const pageBytes = 4_000;
+const rules = [{ ns: "*", on: "keys", may: ["read"] }];
+
+/** Stores more than a page, even after compression. */
+async function enlarge(tenants: Tenants, names: readonly string[], kind = "kv"): Promise<void> {
+  onTestFinished(lower({ backupPageBytes: pageBytes }));
+  for (const id of ["a", "b", "c"]) {
+    const value = createHash("shake256", { outputLength: 2_000 }).update(id).digest("base64");
+    for (const name of names) await tenants.must(`PUT /ns/${name}/${kind}/${id}`, value);
+  }
+}
+
+function addOldBackups({ names, bucket }: Tenants, count: number): void {
+  for (const name of names)
+    for (let at = 0; at < count; at += 1)
+      bucket.files.set(`${name}/${backupName(at, 1)}/manifest.json`, Uint8Array.of());
+}
+
+/** Each transfer of a large file takes this long. @returns the most that have run at once. */
+function slowLargeFiles({ bucket, deployment }: Tenants, ms: number): () => number {
+  let [running, most] = [0, 0];
+  bucket.onTransfer = async (_, bytes) => {
+    if (bytes <= pageBytes) return;
+    running += 1;
+    most = Math.max(most, running);
+    await deployment.sleep(ms);
+    running -= 1;
+  };
+  return () => most;
+}
+
+/** The namespaces whose last attempt has failed, or will count as failed. */
+async function blamed({ deployment, gateway }: Tenants): Promise<readonly string[]> {
+  const records = await deployment.until(backupRecords(gateway.context));
+  return [...records].filter(([, record]) => failuresOf(record, Infinity) > 0).map(([name]) => name);
+}
+
+it("[Y21] every run saves the system namespace first, and the others take turns", async () => {
+  const tenants = await Tenants.create(9);
+  await tenants.must("POST /tokens", JSON.stringify({ name: "reader", rules }));
+  const saved = new Set<string>();
+  for (let round = 0; round < 3; round += 1) {
+    const { written, postponed } = await tenants.run(230);
+    expect(written[0], "the first backup").toBe("_system");
+    expect(postponed).not.toEqual([]);
+    for (const name of written) saved.add(name);
+  }
+  expect(saved).toEqual(new Set(["_system", ...tenants.names]));
+});
+
+it.each(["kv", "decisions"])("[Y22] namespaces with much data in %s are held one at a time", async (kind) => {
+  const tenants = await Tenants.create(4);
+  await enlarge(tenants, tenants.names, kind);
+  const mostAtOnce = slowLargeFiles(tenants, 1_000);
+  expect((await tenants.run()).written).toHaveLength(4);
+  expect(mostAtOnce(), "large backups written at once").toBe(1);
+  addOldBackups(tenants, 1);
+  expect((await tenants.run()).unchanged).toHaveLength(4);
+  expect(mostAtOnce(), "large backups verified at once").toBe(1);
+});
+
+it("[Y22] a run that is ended blames only the large namespace that holds the lock", async () => {
+  const tenants = await Tenants.create(5);
+  await enlarge(tenants, ["t02", "t03"]);
+  tenants.bucket.onTransfer = async (name) => (name === "t00" ? undefined : new Promise(() => undefined));
+  void tenants.start();
+  await tenants.deployment.pass(20_000);
+  expect(await blamed(tenants), "the blamed namespaces").toEqual([expect.stringMatching(/t02|t03/)]);
+});
+
+it("[Y22] a namespace is saved although its snapshot expires while it waits for the lock", async () => {
+  const tenants = await Tenants.create(3);
+  await enlarge(tenants, ["t01", "t02"]);
+  slowLargeFiles(tenants, limits.backup.backupUnreadMs);
+  expect((await tenants.run()).written).toHaveLength(3);
+});
+
+it("[Y22] a namespace that gets the lock too late is postponed, and goes first in the next run", async () => {
+  onTestFinished(lower({ scheduledBackupsMs: 10_000 }));
+  const tenants = await Tenants.create(3);
+  await enlarge(tenants, ["t01", "t02"]);
+  slowLargeFiles(tenants, 10_000);
+  const { postponed } = await tenants.run();
+  expect(postponed).toHaveLength(1);
+  expect(await blamed(tenants)).toEqual([]);
+  expect(summaryWarnings(await tenants.summary())).toEqual([expect.stringContaining("it ran out of time")]);
+  expect((await tenants.run()).written).toEqual(postponed);
+});
+
+it("[Y23] the summary names a failed namespace, whose lock the others get", async () => {
+  const tenants = await Tenants.create(3);
+  await enlarge(tenants, ["t01", "t02"]);
+  tenants.bucket.onTransfer = async (name) => {
+    if (name === "t01") throw new Error("the bucket refuses the file");
+  };
+  expect((await tenants.run()).written).toEqual(["t00", "t02"]);
+  expect(summaryWarnings(await tenants.summary())).toEqual([
+    expect.stringContaining("failed for t01: `synod status --namespace t01`"),
+  ]);
+});
+
+it("[Y23] the summary counts the postponed namespaces, and its advice cures that", async () => {
+  const tenants = await Tenants.create(16);
+  await tenants.run(200);
+  const summary = await tenants.summary();
+  expect(summary.saved + summary.postponed.count, "the counted namespaces").toBe(16);
+  expect(summary.postponed.names).toHaveLength(10);
+  expect(summaryWarnings(summary).join()).toMatch(/postponed t.* and \d more: .* raise SYNOD_SUBREQUESTS to 1000$/);
+  expect(summaryWarnings({ ...summary, subrequests: 11_000 }).join()).toContain("limits.subrequests to 11000");
+  await tenants.run(1_000);
+  expect(summaryWarnings(await tenants.summary())).toEqual([]);
+});
+
+it("[Y23] a run keeps calls for its summary although all lanes delete old backups", async () => {
+  const tenants = await Tenants.create(20);
+  addOldBackups(tenants, limits.backup.deletedBackupsPerRun);
+  expect((await tenants.run(1_000)).failed).toEqual([]);
+});
+
+it("[Y23] the summary names the namespaces that have lost an acceptor", async () => {
+  const tenants = await Tenants.create(2);
+  await tenants.run();
+  tenants.deployment.wipe("weur");
+  expect((await tenants.run()).failed).toEqual([]);
+  expect(summaryWarnings(await tenants.summary())).toEqual([expect.stringContaining("a lost acceptor in t00, t01")]);
+});
+
+it("[Y23] the summary counts only the long-lived tokens that expire within 14 days", async () => {
+  const tenants = await Tenants.create(1);
+  const { now } = tenants.deployment;
+  for (const days of [30, 31, 90])
+    await tenants.must("POST /tokens", JSON.stringify({ name: `days-${days}`, rules, expires: now + days * day }));
+  for (const [days, expiring] of [
+    [16, 0],
+    [18, 1],
+    [32, 0],
+  ] as const) {
+    tenants.clockAheadMs = days * day;
+    await tenants.run();
+    expect((await tenants.summary()).expiringTokens).toBe(expiring);
+  }
+});
+
+it("[Y20] a run skips a namespace that is deleted after the run has listed it", async () => {
+  const tenants = await Tenants.create(3);
+  const deleted = Promise.withResolvers<void>();
+  tenants.bucket.onTransfer = async () => deleted.promise;
+  const running = tenants.start();
+  await tenants.deployment.pass(5_000);
+  await tenants.must("DELETE /namespaces/t01?confirm=t01");
+  deleted.resolve();
+  const { written, failed } = await tenants.deployment.until(running);
+  expect(written).toEqual(["t00", "t02"]);
+  expect(failed).toEqual([]);
+});
+
+it("the waits for a hanging region do not add up", async () => {
+  const tenants = await Tenants.create(20);
+  onTestFinished(lower({ scheduledBackupsMs: 10 * limits.log.statusMs }));
+  tenants.deployment.fate = ({ to }) => (to.region === "weur" ? 60_000 : 0);
+  expect((await tenants.run()).written).toHaveLength(20);
+  expect(summaryWarnings(await tenants.summary())).toEqual([]);
+});
