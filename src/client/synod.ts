@@ -139,6 +139,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   readonly #transport: Transport;
+  readonly #namespace: string | undefined;
   readonly #once: Once;
   readonly #decisions: Decisions;
   #limiter: Limiter | undefined;
@@ -153,12 +154,13 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * @throws {SynodError} `invalid-argument` if the address or an option is invalid.
    */
   constructor(target: string | URL | Binding | SynodSettings, options: SynodOptions = {}) {
-    const transport = isSettings(target)
-      ? transportTo(target.url, { ...optionsIn(target), ...options })
-      : transportTo(target, options);
+    const address = isSettings(target) ? target.url : target;
+    const settings = isSettings(target) ? { ...optionsIn(target), ...options } : options;
+    const transport = transportTo(address, settings);
     super(transport);
     warnOfSurplus("Synod", arguments, 2);
     this.#transport = transport;
+    this.#namespace = namespaceIn(address, settings);
     this.#once = new Once(transport, this);
     this.#decisions = new Decisions(transport);
   }
@@ -458,7 +460,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   // With `& WorkOptions` and `_none`, a subclass or a test double that has only the second form still compiles.
   work(queue: string, options: WorkOptions, handler?: (job: never) => unknown): Work {
     if (typeof options === "function" && handler === undefined) return this.work(queue, {}, options);
-    return new Work(this.#transport, queue, handler as Handler, options);
+    return new Work(this.#transport, queue, handler as Handler, options, this.#namespace);
   }
 
   /**
@@ -563,4 +565,10 @@ function transportTo(target: string | URL | Binding, given: SynodOptions): Trans
   const location = locationOf(options.near);
   const fetch: Fetch = async (url, init) => target.fetch(url, { ...init, ...location });
   return new Transport(bindingUrl, { ...options, share, waitUntil, binding, fetch });
+}
+
+/** The namespace that the options name, or the end of the address, as in `/ns/shop`. */
+function namespaceIn(target: string | URL | Binding, options: SynodOptions | null): string | undefined {
+  const path = typeof target === "string" || target instanceof URL ? new URL(target).pathname : "";
+  return options?.namespace ?? /\/ns\/([^/]+)\/*$/.exec(path)?.[1];
 }

@@ -42,6 +42,8 @@ const isStepData = (data: unknown): boolean =>
 
 /** What an attempt needs from the worker or app that runs it. */
 export interface Owner {
+  /** The namespace that the push or the worker's client names, if any. */
+  readonly namespace?: string | undefined;
   readonly transport: Transport;
   readonly requests: WorkerRequests;
   readonly onError: (error: unknown) => void;
@@ -197,6 +199,11 @@ export class Attempt {
     await this.#renewal;
     await this.renew();
     return this.#phase === "settling" && !this.#stops.has("cancel");
+  }
+
+  /** Undefined if an old server has pushed the job, which can then be from any namespace. */
+  get namespace(): string | undefined {
+    return this.#owner.namespace ?? (this.#isPushed ? undefined : "default");
   }
 
   get signal(): AbortSignal {
@@ -443,7 +450,8 @@ export class Attempt {
     const { id, data, attempt } = this.#job;
     const next = nextAfter(failed?.retry, attempt, this.#attemptLimit);
     const details = { error, id, queue: queueOf(this.#job), data, attempt, attemptLimit: this.#attemptLimit, next };
-    return (this.#announced ??= announce(details, this.#owner.onFailure));
+    const { namespace, onFailure } = this.#owner;
+    return (this.#announced ??= announce({ ...details, ...(namespace !== undefined && { namespace }) }, onFailure));
   }
 
   /** The handler may never return. One that obeys its signal returns before the timer, and its own error is announced. */
@@ -518,10 +526,10 @@ function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, tran
     headers: { "if-attempt": `${job.id};${job.token}` },
     onError: ({ code }) => void (code === "attempt-lost" && attempt.fence()),
   });
-  const { progress, withResult, keepResult, snooze } = attempt;
+  const { namespace, progress, withResult, keepResult, snooze } = attempt;
   const lease = leaseMs / 1000;
   const running = {
-    ...{ ...job, store, progress, withResult, keepResult, snooze, lease },
+    ...{ ...job, namespace, store, progress, withResult, keepResult, snooze, lease },
     get signal() {
       return attempt.signal;
     },
@@ -531,5 +539,6 @@ function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, tran
   };
   countArguments("job", running, { progress: 2, withResult: 1, keepResult: 0, snooze: 1 });
   // Loggers write the job as JSON. Without this function they would take `signal`, as a handler that obeys it does.
-  return Object.defineProperty(running, "toJSON", { value: () => ({ ...job, lease, deadline: attempt.deadline }) });
+  const toJSON = (): object => ({ ...job, namespace, lease, deadline: attempt.deadline });
+  return Object.defineProperty(running, "toJSON", { value: toJSON });
 }

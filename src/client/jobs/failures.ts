@@ -10,6 +10,8 @@ export interface JobFailure {
   readonly error: unknown;
   /** The job's id. */
   readonly id: string;
+  /** The name of the job's namespace. Absent in `synod.work` if the client names no namespace. */
+  readonly namespace?: string;
   /** The name of the job's queue. */
   readonly queue: string;
   /** The job's data. */
@@ -64,14 +66,17 @@ function runIn(data: unknown): string | null {
   return isOfStep && /^[\w.-]+:[\d-]+$/.test(run) ? run : null;
 }
 
-function log({ error, id, queue, data, attempt, attemptLimit, next }: JobFailure): void {
+function log({ error, id, namespace = "default", queue, data, attempt, attemptLimit, next }: JobFailure): void {
   const run = runIn(data);
   // Synod refuses to retry one job of a run. A step with `tolerate` can succeed despite a dead job.
   const remedy = run === null ? `To run it again: synod job retry ${id}` : `If its run fails: synod run retry ${run}`;
+  // Without the flag, a command would act on another job with the same id.
+  const flag = namespace === "default" ? "" : ` --namespace ${namespace}`;
+  const place = namespace === "default" ? "" : ` in the namespace ${namespace}`;
   const outlook = {
-    retry: "The job will be tried again",
-    dead: `The job is dead. ${remedy}`,
-    unknown: `To see what follows: synod job get ${id}`,
+    retry: `The job will be tried again${place}`,
+    dead: `The job is dead. ${remedy}${flag}`,
+    unknown: `To see what follows: synod job get ${id}${flag}`,
   }[next];
   const count = `${attempt}${attemptLimit === undefined ? "" : ` of ${attemptLimit}`}`;
   console.error(`synod: attempt ${count} at the job ${id} of the queue ${queue} has failed. ${outlook}\n`, error);

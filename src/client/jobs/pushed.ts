@@ -67,7 +67,8 @@ export async function runPushed<Env>(push: Push, app: App<Env>, replica: Calling
     if (SynodError.is(error, "attempt-lost")) return;
     console.error(`synod: attempt ${job.attempt} at the job ${job.id} has a problem with a report:`, error);
   };
-  const owner = { transport, requests: new WorkerRequests(transport, queue), onError, onFailure: app.onFailure };
+  const requests = new WorkerRequests(transport, queue);
+  const owner = { namespace, transport, requests, onError, onFailure: app.onFailure };
   const attempt = new Attempt(job, { lease, pushTimeout, attemptLimit }, owner);
 
   const mayStart = (await replica.begin?.()) !== false && !replica.stop.aborted && !replica.gone?.aborted;

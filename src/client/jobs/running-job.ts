@@ -14,6 +14,11 @@ export interface RunningJob<Data = unknown> {
    * a restore, the same work can have another id. So as an idempotency key, use your own id, such as an order number.
    */
   readonly id: string;
+  /**
+   * The name of the job's namespace, such as `"default"` or `"tenant-7"`. Every real job has this string, unless a
+   * server before version 0.4.0 has pushed it. Its type lets a fake job leave it out.
+   */
+  readonly namespace?: Unchecked;
   /** The data that was passed to `enqueue`. If the job belongs to a workflow, the data has the type `StepData`. */
   readonly data: Data;
   /**

@@ -107,7 +107,13 @@ export class Work {
   readonly finished: Promise<void>;
 
   /** @internal */
-  constructor(transport: Transport, queue: string, handler: (job: RunningJob) => unknown, given: WorkOptions) {
+  constructor(
+    transport: Transport,
+    queue: string,
+    handler: (job: RunningJob) => unknown,
+    given: WorkOptions,
+    namespace?: string,
+  ) {
     if (typeof handler !== "function") throw invalid("the handler is missing: call work(queue, options, handler)");
     const {
       concurrency = 1,
@@ -124,6 +130,7 @@ export class Work {
     this.#handler = handler;
     this.#concurrency = concurrency;
     this.#owner = {
+      namespace,
       requests: new WorkerRequests(transport, queue, worker, this.#claimant),
       // In a task of its own, because a callback that throws must not interrupt a report.
       onError: (error) => void (SynodError.is(error, "closed") || queueMicrotask(() => (onError ?? logError)(error))),
