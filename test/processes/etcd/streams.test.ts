@@ -87,6 +87,20 @@ async function memory(): Promise<{ readonly live: number; readonly resident: num
   return { live: Math.round(Number(live) / MiB), resident: Math.round(Number(resident) / MiB) };
 }
 
+it("[F13] the deletion of a namespace cancels its watches, with the reason", async () => {
+  await put("a", "1", `${url}/ns/leaving`);
+  const own = await startBridge(url, ["--namespace", "leaving"]);
+  onTestFinished(async () => void (await own.stop()));
+  const client = new GrpcClient(own.endpoint);
+  clients.push(client);
+  const stream = await created(client.watch(folder("a/")));
+  const deletion = async (): Promise<number> =>
+    (await ask(`${url}/namespaces/leaving?confirm=leaving`, { method: "DELETE" })).status;
+  await expect.poll(deletion).toBe(200);
+  const reason = "etcdserver: the namespace leaving was deleted";
+  await expect.poll(() => stream.received.at(-1)).toMatchObject({ canceled: true, cancel_reason: reason });
+});
+
 it("[I12] [I15] 57 streams share one request, and progress follows writes that they cannot see", async () => {
   const client = connect();
   const streams = Array.from({ length: 57 }, (_, at) => client.watch({ ...folder(`registry/${at}/`), prev_kv: true }));

@@ -6,6 +6,7 @@ import { configOf } from "../../../workers/config.ts";
 import { local } from "../../../workers/package.ts";
 import { isolateMemory } from "../../../workers/replica-client/memory.ts";
 import { expectProblem, freshNamespace, get, jsonIn, patiently, postJson, put, send, until } from "../api.ts";
+import { b64, etcd, Lines } from "../compat/etcd/client.ts";
 import { createToken } from "../tokens.ts";
 
 const bindings = env as unknown as Bindings;
@@ -54,6 +55,27 @@ it("a Worker that declares no Checker deletes a namespace, and writes the audit 
   expect(logged).toHaveBeenCalledWith(
     expect.stringMatching(`"audit":"operator".*"namespace":"${name}","method":"DELETE"`),
   );
+});
+
+it("[F13] a deletion cancels etcd's watch, with the reason", async () => {
+  const name = await usedName();
+  const watch = await Lines.open(`/ns/${name}/v3/watch`, { create_request: { key: b64("a") } });
+  expect(await watch.result()).toMatchObject({ created: true });
+  await untilDeleted(async () => send("DELETE", pathOf(name)));
+  const reason = `etcdserver: the namespace ${name} was deleted`;
+  expect(await watch.result()).toMatchObject({ canceled: true, cancel_reason: reason });
+  await watch.close();
+});
+
+it("[F13] a deletion ends the stream that observes an election of etcd, with the reason", async () => {
+  const name = await usedName();
+  await etcd(`/ns/${name}/v3/lease/grant`, { ID: 17, TTL: 600 });
+  await etcd(`/ns/${name}/v3/election/campaign`, { name: b64("e"), lease: 17 });
+  const observer = await Lines.open(`/ns/${name}/v3/election/observe`, { name: b64("e") });
+  expect(await observer.result()).toHaveProperty("kv");
+  await untilDeleted(async () => send("DELETE", pathOf(name)));
+  expect(await observer.next()).toMatchObject({ error: { message: `etcdserver: the namespace ${name} was deleted` } });
+  expect(await observer.next()).toBeNull();
 });
 
 describe("[F13] after a deletion", () => {

@@ -59,10 +59,11 @@ interface Request {
 
 const listRefused: Response = { canceled: true, cancel_reason: "Synod has refused the list of ranges" };
 
-const permissionDenied = 7;
+const namespaceDeleted = /^etcdserver: the namespace \S+ was deleted$/;
 
+/** Whether Synod refuses a watch for good. The watch is then cancelled, because clients reopen a stream that fails. */
 export const isDenial = (error: unknown): error is RpcError =>
-  error instanceof RpcError && error.code === permissionDenied;
+  error instanceof RpcError && (error.code === codes.permissionDenied || namespaceDeleted.test(error.message));
 
 /** Whether a failed read may be retried. Reads have no effect, so internal errors are retried too. */
 export const isPassing = (error: unknown): boolean =>

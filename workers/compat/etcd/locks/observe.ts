@@ -5,6 +5,7 @@ import { startOf, type StoreEvent } from "../../../../src/store/engine/history/e
 import type { KeyRange } from "../../../../src/store/shared/transaction.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { isSpent, pause, type RequestContext } from "../../../context.ts";
+import { namespaceDeleted } from "../../../replica-client/tombstones.ts";
 import { readEvents } from "../../../replica-client/watching/watching.ts";
 import { header, keyValue } from "../responses.ts";
 import type { EtcdCall } from "../calls.ts";
@@ -43,8 +44,10 @@ class Observer {
       try {
         await this.#reign();
       } catch (error) {
-        // Compacted history is no error here, because the current leader is read again.
         if (!(error instanceof Problem) || error.code === "internal" || isDenial(error)) throw error;
+        // A new error, because the unknown outcome of the interrupted call would be reported as a timeout.
+        if (error.code === "namespace-deleted") throw namespaceDeleted(this.#context);
+        // Compacted history is no error here, because the current leader is read again.
         if (error.code !== "revision-compacted") await pause(this.#context, pauseMs);
       }
     }

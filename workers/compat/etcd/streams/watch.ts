@@ -9,6 +9,7 @@ import { limits } from "../../../../src/support/limits.ts";
 import type { EventPosition, StoreEvent } from "../../../../src/store/engine/history/events.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { isSpent, pause, type RequestContext } from "../../../context.ts";
+import { namespaceDeleted } from "../../../replica-client/tombstones.ts";
 import { readEvents, readFurtherEvents } from "../../../replica-client/watching/watching.ts";
 import type { WatchFilter, EventPage } from "../../../replica-client/watching/event-page.ts";
 import { base64OfKey, header, keyValue, message } from "../responses.ts";
@@ -138,13 +139,15 @@ export class EtcdWatch {
       const responseHeader = header(this.#context, this.#context.regions[0] ?? "", null);
       return message({ header: responseHeader, watch_id: String(watch), canceled: true, compact_revision: String(at) });
     }
-    if (error.code !== "too-many-watches" && error.code !== "forbidden") return null;
+    if (!["too-many-watches", "forbidden", "namespace-deleted"].includes(error.code)) return null;
+    // The call that a deletion interrupts has an unknown outcome, which `etcdErrorOf` would report as a timeout.
+    const reason = error.code === "namespace-deleted" ? namespaceDeleted(this.#context) : error;
     const responseHeader = header(this.#context, this.#context.regions[0] ?? "", this.#from.revision - 1);
     return message({
       header: responseHeader,
       watch_id: String(watch),
       canceled: true,
-      cancel_reason: etcdErrorOf(error).message,
+      cancel_reason: etcdErrorOf(reason).message,
     });
   }
 
