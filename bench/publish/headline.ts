@@ -1,4 +1,4 @@
-/** The README's table of the three main jobs. It repeats cells of the page on performance. Pure. */
+/** The README's figures of the three main jobs. They repeat cells of the page on performance. Pure. */
 import { CommandError } from "../../src/program/errors.ts";
 import { markdownOf } from "../../test/support/measuring/report.ts";
 
@@ -37,11 +37,15 @@ export function headlineOf(page: string): string {
     const [synod = "", etcd = ""] = rowIn(page, table, load, clients);
     return etcd === "" ? synod : `${synod} (etcd: ${etcd})`;
   };
+  const [warm = "", , cold = ""] = rowIn(page, "cold", "proposal");
   const lookups = "lookups of 3 instances";
-  return markdownOf([
+  const table = markdownOf([
     ["Job", "Longest call while the leader's region hangs", "Per second, 63 clients", "Per second, one client"],
     ["A proposal", hang("decision"), rate("http", "decisions", "63"), rate("http", "decisions", "1")],
     ["A lookup", hang("lookup"), rate("lookups", lookups, "63"), rate("lookups", lookups, "1")],
-    ["The time", hang("time"), rate("lookups", "the time", "63"), ""],
+    ["A lookup of 100 instances", "", rate("lookups", "lookups of 100 instances", "63"), ""],
+    ["The time", "", rate("lookups", "the time", "63"), ""],
   ]);
+  const proposal = `In a simulation of distant regions, a proposal takes ${warm} ms if Synod is warm, and ${cold} ms if it is cold.`;
+  return `${table}\n\n${proposal}`;
 }

@@ -23,13 +23,15 @@ const rowsOf = (...rows: readonly string[]): readonly (readonly string[])[] =>
   ["Name", ...rows].map((row) => row.split(";"));
 const tables = {
   ...Object.fromEntries(names.split(" ").map((name) => [name, rowsOf(`$& ${name}`)])),
-  outage: rowsOf(
-    "decision;1;2 (3);4 (5);500 (900);1,500 (2,000)",
-    "lookup;1;2 (3);;120 (130);",
-    "time;1;2 (3);;10 (20);",
-  ),
+  cold: rowsOf("proposal;170;250;860"),
+  outage: rowsOf("decision;1;2 (3);4 (5);500 (900);1,500 (2,000)", "lookup;1;2 (3);;120 (130);"),
   http: rowsOf("puts;63;1;2", "decisions;1;80;280", ";63;510;1,100"),
-  lookups: rowsOf("lookups of 3 instances;1;3;4", "lookups of 3 instances;63;5;6", "the time;63;7;"),
+  lookups: rowsOf(
+    "lookups of 3 instances;1;3;4",
+    "lookups of 3 instances;63;5;6",
+    "lookups of 100 instances;63;8;9",
+    "the time;63;7;",
+  ),
 };
 const report: Report = { tables, ratios, pauses, programs: ["etcd 1"] };
 
@@ -51,11 +53,15 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
   const files = publish();
   const around = (text = ""): string => text.replaceAll(/^<!-- measured:[^]*?^<!-- end -->/gm, "");
   for (const [path, text] of files) if (path.endsWith(".md")) expect(around(text)).toBe(around(readPage(path)));
-  expect(files.get("docs/operating/performance.md")).toContain("cold -->\n\n| Name |\n|---|\n| $& cold |\n\n<!-- end");
+  expect(files.get("docs/operating/performance.md")).toContain(
+    "latency -->\n\n| Name |\n|---|\n| $& latency |\n\n<!-- end",
+  );
   expect(files.get("docs/operating/performance.md")).toContain("commit abc");
   expect(files.get("README.md")).toContain(
     "| A proposal | 0.50 s (etcd: 1.5 s) | 510 (etcd: 1,100) | 80 (etcd: 280) |",
   );
+  expect(files.get("README.md")).toContain("| A lookup of 100 instances | | 8 (etcd: 9) | |");
+  expect(files.get("README.md")).toContain("170 ms if Synod is warm, and 860 ms if it is cold");
   expect(publish({}, false, (path) => files.get(path) ?? "")).toEqual(files);
 });
 
