@@ -30,6 +30,7 @@ function tokenize(question: string): string[] {
     [/\bback(ing)? up\b/, "backup"],
     [/\bin (\d+|an?) (second|minute|hour|day|week)s?\b/, "delay later"],
     [/\b(every (night|day)|nightly|daily)\b/, "schedule day"],
+    [/\bpassword\b/, "authentication token"],
     [/\benv vars?\b/, "environment variables"],
     [/\bproduction.ready\b|\bready for production\b/, "was not tested"],
   ] as const;
