@@ -303,9 +303,7 @@ tests:
       - { series: 'synod_queue_jobs{namespace="shop",queue="mail",state="done"}', values: 0+1x160 }
       - { series: 'synod_queue_jobs{namespace="shop",queue="new",state="dead"}', values: _x80 1x80 }
       - { series: 'synod_queue_jobs{namespace="shop",queue="retried",state="dead"}', values: 5x69 0x9 3x80 }
-      - { series: 'synod_queues_up{namespace="shop"}', values: 1x160 }
-      - { series: 'synod_queue_jobs{namespace="scraped-late",queue="old",state="dead"}', values: _x50 4x110 }
-      - { series: 'synod_queues_up{namespace="scraped-late"}', values: _x50 1x110 }
+      - { series: 'synod_queue_jobs{namespace="shop",queue="missed-once",state="dead"}', values: 4x18 stale 4x140 }
     alert_rule_test:
       - { alertname: SynodJobsDied, eval_time: 79m, exp_alerts: [] }
       - { alertname: SynodJobsDied, eval_time: 140m, exp_alerts: [] }
@@ -381,3 +379,43 @@ tests:
             exp_annotations: { summary: "Some queues of shop are missing from its metrics." }
           - exp_labels: { severity: warning, namespace: shop, instance: b }
             exp_annotations: { summary: "Some queues of shop are missing from its metrics." }
+
+  - name: a job dies in a new queue during Prometheus's first hour
+    interval: 1m
+    input_series:
+      - { series: 'synod_queue_jobs{namespace="shop",queue="mail",state="dead"}', values: _x10 1x10 }
+    alert_rule_test:
+      - alertname: SynodJobsDied
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: shop, queue: mail, state: dead }
+            exp_annotations: { summary: "Jobs of the queue mail of shop have died in the last hour." }
+
+  - name: one scrape in ten fails
+    interval: 1m
+    input_series:
+      - { series: 'synod_backup_failing{namespace="shop"}', values: 1x8 stale 1x8 stale 1x8 stale }
+      - { series: 'synod_acceptor_up{namespace="shop",region="wnam"}', values: 0x8 stale 0x8 stale 0x8 stale }
+    alert_rule_test:
+      - alertname: SynodBackupFailing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: shop }
+            exp_annotations: { summary: "The last backup of shop has failed. /status has the reason." }
+      - alertname: SynodRegionDown
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: shop, region: wnam }
+            exp_annotations: { summary: "The region wnam of shop does not answer." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_needs_operator{namespace="shop"}', values: 0x9 1x4 0x5 }
+    alert_rule_test:
+      - { alertname: SynodNeedsOperator, eval_time: 11m, exp_alerts: [] }
+      - { alertname: SynodNeedsOperator, eval_time: 15m, exp_alerts: [] }
+      - alertname: SynodNeedsOperator
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: critical, namespace: shop }
+            exp_annotations: { summary: "Clients of shop cannot write, or the operator must act." }

@@ -1,5 +1,6 @@
 # Alert rules for Synod's /metrics, for a scrape interval of up to a minute.
 # `npm run api` copies each summary and each comment "Remedy" into docs/operating/monitoring.md, to which the links are relative.
+# A failed scrape ends every series, which would restart the wait of `for`. So the rules read each series with `last_over_time`.
 groups:
   - name: synod
     rules:
@@ -11,9 +12,17 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}. Check the address and the API token."
 
+      - alert: SynodNeedsOperator
+        # Remedy: Request `/monitor` with Prometheus's token. Each reason names the next command.
+        expr: last_over_time(synod_needs_operator[3m]) == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Clients of {{ $labels.namespace }} cannot write, or the operator must act."
+
       - alert: SynodNoMajority
         # Remedy: Run `synod status`, and see [Recovery](recovery.md).
-        expr: synod_up == 0
+        expr: last_over_time(synod_up[3m]) == 0
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -21,7 +30,7 @@ groups:
 
       - alert: SynodRegionDown
         # Remedy: See [An outage: a region is down](operations.md#an-outage-a-region-is-down).
-        expr: synod_acceptor_up == 0 or synod_replica_up == 0
+        expr: last_over_time(synod_acceptor_up[3m]) == 0 or last_over_time(synod_replica_up[3m]) == 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -29,7 +38,7 @@ groups:
 
       - alert: SynodAcceptorLost
         # Remedy: [Replace the region](regions.md).
-        expr: synod_acceptor_voting == 0 and ignoring (region) synod_initialized == 1
+        expr: last_over_time(synod_acceptor_voting[3m]) == 0 and ignoring (region) last_over_time(synod_initialized[3m]) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -37,7 +46,7 @@ groups:
 
       - alert: SynodRegionChangeStuck
         # Remedy: The command shows which region the change waits for.
-        expr: synod_regions_changing == 1
+        expr: last_over_time(synod_regions_changing[3m]) == 1
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -56,7 +65,7 @@ groups:
       - alert: SynodReplicaStuck
         # Remedy: Read the warnings of `synod status`.
         expr: |
-          synod_replica_lag_slots > 0
+          last_over_time(synod_replica_lag_slots[3m]) > 0
           and increase(synod_replica_applied_slots_total[15m]) == 0
           and ignoring (region) max without (region) (increase(synod_replica_applied_slots_total[15m])) > 0
         for: 15m
@@ -66,7 +75,7 @@ groups:
 
       - alert: SynodReplicaHalted
         # Remedy: Complete the [upgrade](upgrading.md).
-        expr: synod_replica_halted == 1
+        expr: last_over_time(synod_replica_halted[3m]) == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -74,7 +83,7 @@ groups:
 
       - alert: SynodReplicaReloading
         # Remedy: See [A replica's rows are wrong](operations.md#a-replicas-rows-are-wrong).
-        expr: synod_replica_reloading == 1
+        expr: last_over_time(synod_replica_reloading[3m]) == 1
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -82,7 +91,7 @@ groups:
 
       - alert: SynodRowsDisputed
         # Remedy: See [A replica's rows are wrong](operations.md#a-replicas-rows-are-wrong).
-        expr: max without (region) (synod_replica_disputed) == 1
+        expr: max without (region) (last_over_time(synod_replica_disputed[3m])) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -90,7 +99,7 @@ groups:
 
       - alert: SynodClockWrong
         # Remedy: See [A clock is wrong](operations.md#a-clock-is-wrong).
-        expr: abs(synod_clock_skew_seconds) > 0.5
+        expr: abs(last_over_time(synod_clock_skew_seconds[3m])) > 0.5
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -98,7 +107,7 @@ groups:
 
       - alert: SynodSharedDataCentre
         # Remedy: [Move to regions](regions.md#move-to-other-regions) that are farther apart.
-        expr: count without (region) (synod_acceptor_info{data_centre!~"local|unknown"}) > 1
+        expr: count without (region) (last_over_time(synod_acceptor_info{data_centre!~"local|unknown"}[3m])) > 1
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -106,7 +115,7 @@ groups:
 
       - alert: SynodDatabaseNearlyFull
         # Remedy: [Free space](quota.md), or [move keys](moving-keys.md) to another namespace.
-        expr: synod_replica_stored_bytes > 8e9 or synod_acceptor_stored_bytes > 8e9
+        expr: last_over_time(synod_replica_stored_bytes[3m]) > 8e9 or last_over_time(synod_acceptor_stored_bytes[3m]) > 8e9
         for: 15m
         labels: { severity: critical }
         annotations:
@@ -114,7 +123,7 @@ groups:
 
       - alert: SynodQuotaNearlyUsed
         # Remedy: Free space, or raise the [quota](quota.md).
-        expr: synod_storage_used_bytes / synod_storage_quota_bytes > 0.8
+        expr: last_over_time(synod_storage_used_bytes[3m]) / last_over_time(synod_storage_quota_bytes[3m]) > 0.8
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -122,7 +131,7 @@ groups:
 
       - alert: SynodQuotaExceeded
         # Remedy: Free space, or raise the [quota](quota.md).
-        expr: synod_storage_quota_exceeded == 1
+        expr: last_over_time(synod_storage_quota_exceeded[3m]) == 1
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -130,7 +139,7 @@ groups:
 
       - alert: SynodDecisionQuotaNearlyUsed
         # Remedy: Raise the [quota](quota.md#decisions), because decisions cannot be deleted.
-        expr: synod_storage_decision_bytes / synod_storage_quota_bytes >= 0.8
+        expr: last_over_time(synod_storage_decision_bytes[3m]) / last_over_time(synod_storage_quota_bytes[3m]) >= 0.8
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -138,7 +147,7 @@ groups:
 
       - alert: SynodDecisionQuotaExceeded
         # Remedy: Raise the [quota](quota.md#decisions), because decisions cannot be deleted.
-        expr: synod_storage_decision_bytes >= synod_storage_quota_bytes
+        expr: last_over_time(synod_storage_decision_bytes[3m]) >= last_over_time(synod_storage_quota_bytes[3m])
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -155,7 +164,7 @@ groups:
 
       - alert: SynodBackupOld
         # Remedy: Check the Worker's cron trigger, or your own cron job that runs `synod backup`.
-        expr: time() - synod_backup_last_timestamp_seconds > 26 * 3600
+        expr: time() - last_over_time(synod_backup_last_timestamp_seconds[3m]) > 26 * 3600
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -163,7 +172,7 @@ groups:
 
       - alert: SynodBackupFailing
         # Remedy: Read the reason in `synod status`.
-        expr: synod_backup_failing == 1
+        expr: last_over_time(synod_backup_failing[3m]) == 1
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -171,7 +180,7 @@ groups:
 
       - alert: SynodChecksLate
         # Remedy: Run `synod status --checkers`.
-        expr: synod_checks_late_seconds > 5 or synod_checks_unserved > 0
+        expr: last_over_time(synod_checks_late_seconds[3m]) > 5 or last_over_time(synod_checks_unserved[3m]) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -179,19 +188,18 @@ groups:
 
       - alert: SynodQueueStalled
         # Remedy: `synod queue get` says why the jobs wait.
-        expr: synod_queue_oldest_ready_age_seconds > 900 unless synod_queue_paused == 1
+        expr: last_over_time(synod_queue_oldest_ready_age_seconds[3m]) > 900 unless last_over_time(synod_queue_paused[3m]) == 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "A job in the queue {{ $labels.queue }} of {{ $labels.namespace }} has waited for more than 15 minutes. Check its workers."
 
-      # A queue that is new counts from 0. One that was only not scraped an hour ago does not.
+      # A queue that is new to Prometheus counts from 0, so older dead jobs also fire in Prometheus's first hour.
       - alert: SynodJobsDied
         # Remedy: Read their errors in the [console](../guides/console.md).
         expr: |
-          synod_queue_jobs{state="dead"} > min_over_time(synod_queue_jobs{state="dead"}[1h])
-          or (synod_queue_jobs{state="dead"} > 0 unless synod_queue_jobs{state="dead"} offset 1h)
-          and ignoring (queue, state) synod_queues_up offset 1h == 1
+          last_over_time(synod_queue_jobs{state="dead"}[3m]) > min_over_time(synod_queue_jobs{state="dead"}[1h])
+          or (last_over_time(synod_queue_jobs{state="dead"}[3m]) > 0 unless last_over_time(synod_queue_jobs{state="dead"}[1h] offset 1h))
         labels: { severity: warning }
         annotations:
           summary: "Jobs of the queue {{ $labels.queue }} of {{ $labels.namespace }} have died in the last hour."
@@ -213,8 +221,8 @@ groups:
         expr: |
           increase(synod_queue_jobs_added_total[30m]) > 1.5 * (increase(synod_queue_jobs_done_total[30m]) + increase(synod_queue_jobs_dead_total[30m]))
           and increase(synod_queue_jobs_done_total[30m]) > 0
-          and synod_queue_oldest_ready_age_seconds > 300
-          unless synod_queue_paused == 1
+          and last_over_time(synod_queue_oldest_ready_age_seconds[3m]) > 300
+          unless last_over_time(synod_queue_paused[3m]) == 1
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -222,7 +230,7 @@ groups:
 
       - alert: SynodQueuesNotMonitored
         # Remedy: Check whether the namespace has more than the 500 queues that a scrape reports.
-        expr: synod_queues_up == 0 or synod_queues_truncated == 1
+        expr: last_over_time(synod_queues_up[3m]) == 0 or last_over_time(synod_queues_truncated[3m]) == 1
         for: 15m
         labels: { severity: warning }
         annotations:

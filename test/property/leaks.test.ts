@@ -8,13 +8,13 @@ import { operationsOf, type ApiDocument } from "../../scripts/api/document.ts";
 import { openApiText } from "../../workers/features/openapi/routes/document.js";
 import { permissions as consul } from "../../workers/compat/consul/permissions.ts";
 import { calls as etcd } from "../../workers/compat/etcd/permissions.ts";
-import { generators, notGenerated } from "./leaks/requests.ts";
+import { generators, monitorRequests, notGenerated } from "./leaks/requests.ts";
 import { runSeed, type Result } from "./leaks/run.ts";
 import { seedsPerRound } from "./leaks/plan.ts";
 
 const chosen = process.env["SEEDS"];
 const [first = 1, last = first] = (chosen ?? `1-${seedsPerRound}`).split("-").map(Number);
-const generated = Object.values(generators).flatMap((some) => Object.keys(some));
+const generated = [...new Set([...Object.values(generators), monitorRequests].flatMap((some) => Object.keys(some)))];
 
 it("each declared route is generated, or has a reason", () => {
   const declared = [

@@ -19,7 +19,7 @@ export const jobErrorPhrases = {
 /** The output of a health check is stored as text. A push can also fail with `sameZone`. */
 export const checkPhrases = { sameZone: "with error 1042", command: "synod check" } as const;
 
-/** The `warnings` of `/status` are a list of strings. `synod doctor` and `/attention` rank them. */
+/** The `warnings` of `/status` are a list of strings. `synod doctor`, `/attention` and `/monitor` rank them. */
 export const warningPhrases = {
   behind: "has missed decisions",
   silent: "does not answer",
@@ -36,6 +36,7 @@ export const warningPhrases = {
   closed: "the namespace has new acceptors",
   backup: "scheduled backup",
   quota: "writes that add data",
+  refused: "are refused",
 } as const;
 
 /** The code `invalid-body` covers wrong values too. The library reports these faults as `invalid-argument`. */

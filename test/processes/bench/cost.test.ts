@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Client, inTurn, keysFrom } from "../../support/cost/client.ts";
 import { startCounted, type Counted } from "../../support/cost/counted.ts";
 import { called, requestsIn, rowsByTable, rowsReadIn, rowsWrittenIn, slotsIn } from "../../support/cost/counts.ts";
@@ -85,7 +85,7 @@ describe("with three acceptors and three replicas", () => {
 
 it("a scrape initializes no namespace, writes no row, and makes three calls for all queues", async () => {
   const unused = await synod.count(async () => new Client(synod.url, "unused").ask("GET", "/metrics"));
-  expect([requestsIn(unused), rowsWrittenIn(unused)]).toEqual([16, 0]);
+  expect([requestsIn(unused), rowsWrittenIn(unused)]).toEqual([24, 0]);
   expect(await new Client(synod.url, "unused").ask("GET", "/metrics")).toContain(
     'synod_initialized{namespace="unused"} 0',
   );
@@ -94,5 +94,27 @@ it("a scrape initializes no namespace, writes no row, and makes three calls for 
   // J81: a moment after several adds, a follower asks the acceptors whether it has missed one.
   await expect.poll(async () => (await synod.reading()).timers).toBe(0);
   const counts = await synod.count(async () => client.ask("GET", "/metrics"), "scraped");
-  expect([withoutGossip(counts), rowsWrittenIn(counts)]).toEqual([19, 0]);
+  expect([withoutGossip(counts), rowsWrittenIn(counts)]).toEqual([27, 0]);
+});
+
+it.each([
+  { ns: "default", calls: 27, rowsRead: 1_400 },
+  { ns: "*", calls: 35, rowsRead: 2_000 },
+])("a poll of /monitor for $ns that starts all objects has a bounded cost", async (usual) => {
+  const dataDir = mkdtempSync(join(directory, "monitor-"));
+  let own = await startCounted(dataDir, 600);
+  onTestFinished(async () => own.single.stop());
+  const client = (): Client => new Client(own.url, "default");
+  await client().put("key");
+  const rules = [{ ns: usual.ns, on: "store", may: ["read"] }];
+  const { secret } = JSON.parse(await client().ask("POST", "/tokens", { name: "uptime", rules })) as { secret: string };
+  const poll = async () => client().ask("GET", "/monitor", undefined, { authorization: `Bearer ${secret}` });
+  await own.count(poll);
+  await own.single.stop();
+  own = await startCounted(dataDir, 600);
+  const counts = await own.count(poll);
+  console.log({ calls: requestsIn(counts), rowsRead: rowsReadIn(counts), rowsWritten: rowsWrittenIn(counts) });
+  // A slow start adds a second look, or the copy of a call.
+  expect(requestsIn(counts)).toBeLessThan(2 * usual.calls);
+  expect(rowsReadIn(counts)).toBeLessThan(2 * usual.rowsRead);
 });

@@ -11,6 +11,8 @@ export interface Plan {
   readonly requests: number;
   /** Root resets the keys before every third request, because only the first write of a key can test a guess. */
   readonly resetsKeys?: boolean;
+  /** The token sends only `monitorRequests`, and the deployments also differ in the backups of another tenant. */
+  readonly monitors?: boolean;
 }
 
 /** Subjects with many routes get more seeds. */
@@ -39,10 +41,14 @@ const writers: readonly (readonly [Subject, Rule["may"], RegExp, "all names"?])[
   ["services", ["read", "write"], /^listServices|agent\/(service\/register|health\/service\/id)/, "all names"],
 ];
 
-/** The last seeds of each round are those of the writers. */
-export const seedsPerRound = 2 * turns.length + writers.length;
+/** The last seeds of each round are those of the writers, and then that of a monitor. */
+export const seedsPerRound = 2 * turns.length + writers.length + 1;
 
 export function planOf(seed: number): Plan {
+  if (seed % seedsPerRound === 0) {
+    const grants = new Grants([{ ns: "n*", on: "store", may: ["read"] }]);
+    return { subject: "keys", grants, routes: /./, requests: 10, monitors: true };
+  }
   const random = new RandomStream(-seed);
   const writer = writers[((seed - 1) % seedsPerRound) - 2 * turns.length];
   if (writer === undefined) {

@@ -74,6 +74,12 @@ export const generators: Readonly<Record<Subject, Generators>> = {
   },
 };
 
+/** The routes that tell an operator about other namespaces. */
+export const monitorRequests: Generators = {
+  getMonitor: (d) => [`${d.pick(["GET", "HEAD"])} /monitor`],
+  getAttention: () => ["GET /attention"],
+};
+
 /** For each reason, the routes that are not generated. */
 export const notGenerated: Readonly<Record<string, RegExp>> = {
   "It needs the WebSockets of the Workers runtime. Its messages are those of /batch.": /^openPipeline$/,

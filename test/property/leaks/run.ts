@@ -3,7 +3,7 @@ import { digestAtOnce, drawUuids } from "../../support/gateway/http.ts";
 import { Contents } from "./contents.ts";
 import { Draws } from "./draws.ts";
 import { planOf, type Plan } from "./plan.ts";
-import { generators } from "./requests.ts";
+import { generators, monitorRequests } from "./requests.ts";
 import { answerFetches, Site, type Received, type Sent } from "./site.ts";
 
 export interface Exchange {
@@ -47,6 +47,7 @@ async function play(seed: number, plan: Plan, side: 0 | 1): Promise<Played> {
     const site = new Site();
     const contents = new Contents(site.root, grants, side);
     await contents.fill(subject === "jobs" || seed % 5 === 0);
+    if (plan.monitors === true) await site.recordRun(side === 0 ? [] : ["other-tenant"]);
     const paths = contents.protectedPaths;
     // This also fills the gateway's caches with root's reads.
     const before = await readAll(site, paths);
@@ -65,7 +66,7 @@ async function play(seed: number, plan: Plan, side: 0 | 1): Promise<Played> {
 async function sendRequests(
   site: Site,
   contents: Contents,
-  { subject, grants, routes, requests, resetsKeys }: Plan,
+  { subject, grants, routes, requests, resetsKeys, monitors }: Plan,
   draw: Draws,
 ): Promise<readonly Exchange[]> {
   const token = site.token(...grants.rules);
@@ -76,7 +77,8 @@ async function sendRequests(
   const exchanges: Exchange[] = [];
   while (exchanges.length < requests) {
     if (resetsKeys === true && exchanges.length % 3 === 2) await contents.resetKeys();
-    const [route, generate] = draw.pick(draw.chance(own.length > 2 ? 0.9 : 0.2) ? own : all);
+    const usual = draw.chance(own.length > 2 ? 0.9 : 0.2) ? own : all;
+    const [route, generate] = draw.pick(monitors === true ? Object.entries(monitorRequests) : usual);
     draw.revision = site.store.driver.store.revision;
     const sent = generate(draw);
     const received = await site.exchange(token, sent);

@@ -2,6 +2,7 @@
 import { dueSchedules } from "../../../src/planning/plan.ts";
 import type { JobCommand } from "../../../src/store/jobs/commands.ts";
 import type { RequestContext } from "../../../workers/context.ts";
+import { summaryOf, writeSummary } from "../../../workers/features/backup/summary.ts";
 import { AcceptorObjects } from "../../support/acceptor-objects.ts";
 import { Gateway, type Client } from "../../support/gateway/permissions.ts";
 import { answerStatus } from "../../support/gateway/status.ts";
@@ -46,6 +47,13 @@ export class Site extends Gateway {
       return port === "acceptor" ? acceptors.transport(port, ...rest) : context.transport.call(port, ...rest);
     };
     this.context = { ...context, config: { ...context.config, checkPrivate: true }, transport: { call } };
+  }
+
+  /** Stores the summary of a scheduled run, which no token of these tests may see. */
+  async recordRun(postponed: string[]): Promise<void> {
+    this.env = { BACKUPS: {} };
+    const run = { written: [], unchanged: [], failed: [], damaged: [], postponed };
+    await writeSummary(this.context, summaryOf(this.context, run, 0));
   }
 
   async exchange(client: Client, [line, body, headers = {}]: Sent): Promise<Received> {

@@ -83,7 +83,7 @@ export class Client {
       ...(sent === undefined ? {} : { body: sent, duplex: "half" }),
     });
     contexts.set(request, this.context);
-    return answer(request, {}, { waitUntil: () => undefined });
+    return answer(request, this.#gateway.env, { waitUntil: () => undefined });
   }
 
   async send(line: string, body?: Sent["body"], headers: Sent["headers"] = {}): Promise<Result> {
@@ -107,6 +107,8 @@ export class Gateway {
   context: RequestContext = { ...this.store.context, open: false };
   /** Whether the namespace is known to be initialized. */
   exists = true;
+  /** The bindings of the Worker. */
+  env: object = {};
   #tokens = 0;
 
   token(...rules: readonly Rule[]): Client {

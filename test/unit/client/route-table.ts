@@ -178,6 +178,7 @@ export const table: Readonly<Record<string, readonly [library: Method | Reason, 
 
   getStatus: [(synod) => synod.status(), "status"],
   getAttention: [{ reason: "is for operators" }, { during: "status" }],
+  getMonitor: [{ reason: "is for uptime monitors" }, { reason: "`synod status` shows the same problems" }],
   getRegions: [{ reason: "is for operators" }, { during: "regions" }],
   changeRegions: [{ reason: "is for operators" }, { during: "regions" }],
   reloadDoctorReplica: [{ reason: "works only in the namespaces of `synod doctor`" }, { during: "doctor" }],

@@ -44,7 +44,7 @@ export const isOperatorPath = (path: string): boolean => /^\/(regions|backups?|r
 
 /** The only paths that work in the system namespace, which stores API tokens. So no request can reach its keys. */
 const isSystemPath = (path: string): boolean =>
-  ["/status", "/metrics", "/attention"].includes(path) || isOperatorPath(path);
+  ["/status", "/metrics", "/attention", "/monitor"].includes(path) || isOperatorPath(path);
 
 /** @throws {Problem} if the path contains an invalid namespace. */
 export function namespaceOf(url: string): string {
@@ -106,4 +106,4 @@ export function pathBytes(rest: string): Uint8Array<ArrayBuffer> {
 }
 
 /** True for routes that never create a namespace, so the gateway need not check whether it exists (SPEC Z4). */
-export const initializesNothing = (path: string): boolean => path === "/status" || path === "/metrics";
+export const initializesNothing = (path: string): boolean => ["/status", "/metrics", "/monitor"].includes(path);

@@ -39,11 +39,21 @@ const byRegion =
     parts.filter(({ reachable }) => reachable).map((part) => [{ region: part.region, ...labels(part) }, value(part)]);
 
 /** @param gatewayNow the gateway's clock, in ms since 1970. */
-export function familiesOf(status: StatusJson, queues: ScrapedQueues | null, gatewayNow: number): readonly Family[] {
+export function familiesOf(
+  status: StatusJson,
+  queues: ScrapedQueues | null,
+  gatewayNow: number,
+  needsOperator?: boolean,
+): readonly Family[] {
   // Use the median of the regions' clocks, so that every gateway reports the same ages.
   const now = gatewayNow - (status.gateway?.clockLeadMs ?? 0);
   return [
     ...ofNamespace(status),
+    gauge(
+      "needs_operator",
+      "1 if clients cannot write, or the operator must act. /monitor gives the reasons to the same API token.",
+      single(needsOperator),
+    ),
     ...ofAcceptors(status),
     ...ofReplicas(status),
     ...ofOtherParts(status),

@@ -3,6 +3,7 @@ import { answerWith } from "../../../http/responses/responses.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { namespaceStatus } from "../../status/routes/status.ts";
+import { namespaceReasons, systemReasons } from "../../status/routes/verdict.ts";
 import { exposition, formatFor, mediaTypes } from "./exposition.ts";
 import { familiesOf } from "./families.ts";
 import { scrapeQueues } from "./queues.ts";
@@ -33,8 +34,14 @@ synod_up{namespace="default"} 1
 export const metricsServed: Served = served(metricsRoute, metrics);
 
 async function metrics({ request, context, env }: Call<typeof metricsRoute>): Responds<typeof metricsRoute> {
-  const status = await namespaceStatus(context, env, false, true);
-  const families = familiesOf(status, await scrapeQueues(context, status), context.clock());
+  const surveyed = namespaceStatus(context, env, false, true);
+  const [status, queues, ...reasons] = await Promise.all([
+    surveyed,
+    surveyed.then(async (found) => scrapeQueues(context, found)),
+    surveyed.then(async (found) => namespaceReasons(context, env, found)),
+    systemReasons(context, env),
+  ]);
+  const families = familiesOf(status, queues, context.clock(), reasons.flat().length > 0);
   const format = formatFor(request.headers.get("accept"));
   const headers = { "content-type": mediaTypes[format], "cache-control": "no-store", vary: "Accept" };
   return answerWith(exposition(families, { namespace: context.namespace }, format), 200, headers);

@@ -7,7 +7,7 @@ export const severities = ["critical", "warning", "notice"] as const;
 
 /** When an item of each kind is listed, in the words of the manual. Items of one severity are listed in this order. */
 export const kindMeanings = {
-  "no-majority": "Most acceptors cannot vote. This is critical",
+  "no-majority": "Most acceptors cannot vote, or `_system` cannot confirm API tokens. This is critical",
   "lost-region": "The acceptor and the replica of a region do not respond",
   "dead-jobs":
     "A queue has dead jobs. This is critical, and the item stays until you retry or delete those jobs. Up to 200 dead jobs of runs become a warning after a day",
@@ -19,8 +19,9 @@ export const kindMeanings = {
   "critical-service":
     "Instances of a service are `critical`, apart from those in maintenance. The item is critical if no healthy instance is left",
   "held-lock": "A client has waited for a lock for 60 s",
-  "old-backup": "The last backup is older than 26 hours, or the last scheduled backup has failed",
-  server: "`/status` has a warning that no other kind covers",
+  "old-backup":
+    "The last backup is older than 26 hours, or the last scheduled run has failed, postponed a namespace or found a lost acceptor",
+  server: "`/status` or `/monitor` has a warning that no other kind covers, such as an expiring API token",
   unchecked:
     "The namespace has too much to examine in one request, or a read has failed. Further problems may exist. The item is only a notice, unless no replica could be read",
 } as const;
@@ -56,6 +57,12 @@ export function withName(command: string, name: string): string {
   const quoted = /^[\w./:@-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
   return `${command}${name.startsWith("-") ? " --" : ""} ${quoted}`;
 }
+
+/** Adds the flag before a name that is quoted or follows `--`. `synod doctor` works in namespaces of its own. */
+export const withNamespace = (command: string, namespace: string): string =>
+  namespace === "default" || command === "synod doctor"
+    ? command
+    : command.replace(/(?= -- | ')|$/, ` --namespace ${namespace}`);
 
 /** As in "1 dead job" and "1,200 dead jobs". */
 export const counted = (count: number, noun: string): string =>

@@ -9,7 +9,7 @@ type Status = Pick<StatusJson, "set" | "acceptors" | "replicas" | "backup" | "wa
   Partial<Pick<StatusJson, "storage">>;
 
 /** Most warnings that have a repair name its command. `synod doctor` examines the others. */
-const commandIn = (warning: string): string => /`(synod [^`]+)`/.exec(warning)?.[1] ?? "synod doctor";
+export const commandIn = (warning: string): string => /`(synod [^`]+)`/.exec(warning)?.[1] ?? "synod doctor";
 
 export const hasMajority = ({ set }: Pick<Status, "set">): boolean =>
   set === undefined || 2 * (set.lost.length + set.silent.length) <= set.regions.length;
@@ -68,7 +68,7 @@ export function serverItems(status: Status): readonly Item[] {
   return [...ofRegions, old, ...ofWarnings];
 }
 
-function warningItem(warning: string): Item {
+export function warningItem(warning: string): Item {
   const message = warning.replaceAll("`", '"');
   if (warning.includes(warningPhrases.noMajority) || warning.includes(warningPhrases.lostMajority))
     return { kind: "no-majority", severity: "critical", message, command: commandIn(warning) };

@@ -18,11 +18,12 @@ import { regionsOf } from "../../../replica-client/current-regions.ts";
 import { readRevision } from "../../../replica-client/reads.ts";
 import { lookingUpQueues } from "../../jobs/permissions.ts";
 import { dataItems, local } from "./attention-data.ts";
-import { counted, itemSchema, kinds, severities, type Item } from "./attention-item.ts";
-import { hasMajority, noMajority, serverItems } from "./attention-server.ts";
+import { counted, itemSchema, kinds, severities, withNamespace, type Item } from "./attention-item.ts";
+import { hasMajority, noMajority, serverItems, warningItem, commandIn } from "./attention-server.ts";
 import type { StatusJson } from "./schema.ts";
 import { deploymentWarnings, namespaceStatus } from "./status.ts";
 import { mostAdvanced } from "./summary.ts";
+import { seesAllNamespaces, systemOutage, systemWarnings } from "./system.ts";
 
 const rights = ["jobs:read", "services:read", "locks:read", "store:read"] as const;
 
@@ -73,9 +74,10 @@ export const attentionServed: Served = served(attentionRoute, attention);
 async function attention({ query, context, env }: Call<typeof attentionRoute>): Responds<typeof attentionRoute> {
   // Every token needs the status to find a replica, but only one with `store:read` is told what the status contains.
   const isOperator = may(context, onAll("store:read"));
-  const [status, warnings] = await Promise.all([
+  const [status, warnings, ofSystem] = await Promise.all([
     namespaceStatus(actingAs(context, system), env, false, false),
     isOperator ? deploymentWarnings(context, env) : [],
+    seesAllNamespaces(context) ? systemWarnings(context, env) : [],
   ]);
   const ofServer = isOperator ? serverItems({ ...status, warnings: [...status.warnings, ...warnings] }) : [];
   const longWaitMs = 1000 * (query.get(longWaitParameter) ?? limits.requests.longWaitSeconds);
@@ -83,12 +85,21 @@ async function attention({ query, context, env }: Call<typeof attentionRoute>): 
   // Without a majority, a worker that asks gets no job. Its queue would blame the worker.
   const ofData = hasMajority(status) ? items : items.filter(({ kind }) => kind !== "stalled-queue");
   const all = [...(isOperator || hasMajority(status) ? ofServer : [noMajority]), ...ofData];
+  const ofNamespace = all.map((item) => ({ ...item, command: withNamespace(item.command, context.namespace) }));
+  // Regions usually fail for all namespaces at once, and one item says enough.
+  const ofDeployment = ofSystem.filter((warning) => warning !== systemOutage || hasMajority(status)).map(systemItem);
   const json = {
-    items: ranked(all).map((item) => ({ ...item, command: inNamespace(item.command, context.namespace) })),
+    items: ranked([...ofNamespace, ...ofDeployment]),
     filtered: !rights.every((right) => may(context, onAll(right))),
     ...source,
   };
   return jsonResponse(json, 200, { "cache-control": "no-store" });
+}
+
+/** Uses only kinds of earlier releases, because programs may have a table of all kinds. */
+function systemItem(warning: string): Item {
+  const item = { ...warningItem(warning), command: commandIn(warning) };
+  return warning === systemOutage ? { ...item, kind: "no-majority", severity: "critical" } : item;
 }
 
 /** Reads the nearest of the most advanced replicas. The nearest of all may be cut off. */
@@ -137,9 +148,3 @@ function ranked(items: readonly Item[]): readonly Item[] {
   });
   return ofKinds.toSorted(bySeverity);
 }
-
-/** Adds the flag before a name that is quoted or follows `--`. `synod doctor` works in namespaces of its own. */
-const inNamespace = (command: string, namespace: string): string =>
-  namespace === "default" || command === "synod doctor"
-    ? command
-    : command.replace(/(?= -- | ')|$/, ` --namespace ${namespace}`);

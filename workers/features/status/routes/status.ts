@@ -4,6 +4,7 @@
  */
 import { exchange } from "../../../../src/time/exchange.ts";
 import { limits } from "../../../../src/support/limits.ts";
+import { systemNamespace } from "../../../../src/support/names/system-namespace.ts";
 import { exhaustedLimits } from "../../../adapters/exhausted-limits.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { flagParameter } from "../../../http/routing/parameters.ts";
@@ -24,6 +25,7 @@ import { accountWarnings, freePlanWarnings, fullDiskWarnings } from "./plan-limi
 import { namespaceStatusSchema, statusExample, type StatusJson } from "./schema.ts";
 import { decisionWarnings, storageOf, storageWarnings } from "./storage.ts";
 import { alarmWarnings, lagOf, leaderOf, setWarnings, warningsOf } from "./summary.ts";
+import { systemOutage, systemWarnings } from "./system.ts";
 import { trustWarnings } from "./trusts.ts";
 import { planWarnings } from "../../jobs/routes/plans/requests.ts";
 import { flagWarnings } from "../../../config.ts";
@@ -62,13 +64,15 @@ export const statusRoutes: readonly Served[] = [served(statusRoute, status)];
 
 async function status({ query, context, env }: Call<typeof statusRoute>): Responds<typeof statusRoute> {
   const [digest, wantsCheckers] = [query.get(digestParameter) ?? false, query.get(checkersParameter) ?? false];
-  const [json, more] = await Promise.all([
+  const [json, more, ofSystem] = await Promise.all([
     namespaceStatus(context, env, digest, wantsCheckers),
     deploymentWarnings(context, env),
+    // `synod doctor` reads these warnings here.
+    context.namespace === systemNamespace ? systemWarnings(context, env) : [],
   ]);
-  return jsonResponse({ ...json, ...appOf(context, env), warnings: [...json.warnings, ...more] }, 200, {
-    "cache-control": "no-store",
-  });
+  // The warning of an outage would only refer to this response.
+  const warnings = [...json.warnings, ...more, ...ofSystem.filter((warning) => warning !== systemOutage)];
+  return jsonResponse({ ...json, ...appOf(context, env), warnings }, 200, { "cache-control": "no-store" });
 }
 
 function appOf(context: RequestContext, env: Bindings): Pick<StatusJson, "app"> {
@@ -88,7 +92,7 @@ export const deploymentWarnings = async (context: RequestContext, env: Bindings)
   ...(context.principal.root && !context.open ? rootTokenWarnings(env) : []),
 ];
 
-/** Collects the state of all objects of the namespace, for `/status`, `/attention` and `/metrics`. */
+/** Collects the state of all objects of the namespace, for `/status`, `/attention`, `/monitor` and `/metrics`. */
 export async function namespaceStatus(
   context: RequestContext,
   env: Pick<Bindings, "BACKUPS">,

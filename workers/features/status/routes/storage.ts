@@ -54,7 +54,7 @@ export function storageOf(
 export function storageWarnings(storage: Storage | null): readonly string[] {
   if (storage === null) return [];
   const { state, usedBytes } = storage;
-  const ofQuota = `${usageText(storage)}: ${warningPhrases.quota} ${state === "near" ? "will soon be" : "are"} refused`;
+  const ofQuota = `${usageText(storage)}: ${warningPhrases.quota} ${state === "near" ? "will soon be refused" : warningPhrases.refused}`;
   const ofSize = `a replica stores more than ${sizeText(limits.store.reloadableBytes)}: if its rows are ever wrong, it may have no room to reload them`;
   return [...(state === "ok" ? [] : [ofQuota]), ...(usedBytes > limits.store.reloadableBytes ? [ofSize] : [])];
 }
@@ -79,6 +79,6 @@ export function decisionWarnings(storage: Storage | null, acceptors: AcceptorSiz
     const state = stateOf(usage);
     if (state === "ok") return [];
     const size = `${subject} ${sizeText(usage.usedBytes)} of ${sizeText(usage.quotaBytes)} allowed`;
-    return [`${size}: new decisions ${state === "near" ? "will soon be" : "are"} refused. ${remedy}`];
+    return [`${size}: new decisions ${state === "near" ? "will soon be refused" : warningPhrases.refused}. ${remedy}`];
   });
 }

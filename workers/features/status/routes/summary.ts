@@ -87,7 +87,7 @@ export function setWarnings({ regions, lost, silent, change }: RegionSet): reado
 }
 
 /** G42: only an acceptor that answers can show that its data is lost. */
-function repairOf(regions: number, lost: readonly string[], silent: readonly string[]): readonly string[] {
+export function repairOf(regions: number, lost: readonly string[], silent: readonly string[]): readonly string[] {
   const recover = "run `synod recover DIR`, with your backups in DIR";
   if (2 * lost.length > regions) return [`${warningPhrases.lostMajority} its data: ${recover}`];
   const remedy = `bring back ${silent.join(", ")}, or reduce the load if it is high. The Worker's log has the errors of failed calls`;

@@ -33,12 +33,21 @@ import { NodeSql } from "../../../../support/node-sql.ts";
 import { contextWith } from "../../../../support/gateway/context.ts";
 
 type Handler = (request: Request, env: object, execution: object) => Promise<Response> | Response;
+type Entered = RequestContext | Promise<RequestContext>;
 
-/** Loaded by name, because its types are those of the Workers runtime. */
+/** Loaded by name, because their types are those of the Workers runtime. */
 const app: string = "../../../../../workers/app.ts";
-const { answering } = (await import(app)) as { answering: (enter: (request: Request) => RequestContext) => Handler };
+const admission: string = "../../../../../workers/token-admission.ts";
+const { asToken } = (await import(admission)) as {
+  asToken: (context: RequestContext, request: Request, secret: string, mayBeForeign: boolean) => Entered;
+};
+const { answering } = (await import(app)) as { answering: (enter: (request: Request) => Entered) => Handler };
 const contexts = new WeakMap<Request, RequestContext>();
-const answer = answering((request) => contexts.get(request) ?? expect.fail("a request without a context"));
+const answer = answering((request) => {
+  const context = contexts.get(request) ?? expect.fail("a request without a context");
+  const secret = /^Bearer (synod_.*)/.exec(request.headers.get("authorization") ?? "")?.[1];
+  return secret === undefined ? context : asToken(context, request, secret, false);
+});
 
 export const tripMs = 100;
 export const first = ["wnam", "enam", "weur"];
@@ -66,6 +75,8 @@ export const isOfType = ({ message }: Call, type: string): boolean => message.in
 
 const kindAt = (port: Port): ObjectKind =>
   (["acceptor", "checker"] as const).find((kind) => port.startsWith(kind)) ?? "replica";
+
+const sizeQuery = "SELECT page_count * page_size AS bytes FROM pragma_page_count, pragma_page_size";
 
 function dropTables(sql: NodeSql): void {
   for (const { name } of sql.all("SELECT name FROM sqlite_master WHERE type = 'table'"))
@@ -118,6 +129,8 @@ export class Deployment {
   fate: (call: Call) => "lost" | "reply-lost" | number = () => 0;
   /** Whether an object crashes after it has emptied its database, and before it writes its tombstone again. */
   crashesInErasure: () => boolean = () => false;
+  /** Whether replicas know the size of their database, which the quota needs. */
+  measuresSizes = false;
   readonly #random;
   readonly #trimming: Trimming | undefined;
   readonly #objects = new Map<string, Held>();
@@ -389,6 +402,7 @@ export class Deployment {
       ...platform,
       settings: () => ({
         self,
+        ...(this.measuresSizes && { usedBytes: () => Number(held.sql.all(sizeQuery)[0]?.["bytes"]) }),
         random: this.#random,
         ...(this.#trimming && {
           trimming: this.#trimming,

@@ -1,0 +1,52 @@
+/** `GET /monitor`, for uptime monitors, which read only a status code. It initializes no namespace of users. */
+import * as v from "valibot";
+import type { RequestContext } from "../../../context.ts";
+import { about, fields } from "../../../http/bodies/schemas.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import { jsonResponse } from "../../../http/responses/responses.ts";
+import { needs } from "../../../http/routing/permissions.ts";
+import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
+import { readSummary } from "../../backup/summary.ts";
+import { namespaceStatus } from "./status.ts";
+import { seesAllNamespaces, systemOutage } from "./system.ts";
+import { namespaceReasons, systemReasons } from "./verdict.ts";
+
+const json = fields({ reasons: about("Each reason names a problem and the next command", v.array(v.string())) });
+
+const monitorRoute = route({
+  id: "getMonitor",
+  method: "GET",
+  path: "/monitor",
+  about: "get the status 503 if clients cannot write or the operator must act, for an uptime monitor",
+  permission: needs("namespace", "store:read"),
+  responses: {
+    200: { about: "Nobody has to act", json },
+    503: { about: "Clients cannot write, or the operator must act", json },
+  },
+  example: { url: "/monitor", status: 200, response: { reasons: [] } },
+});
+
+export const monitorServed: Served = served(monitorRoute, monitor);
+
+async function monitor({ context, env }: Call<typeof monitorRoute>): Responds<typeof monitorRoute> {
+  const found = await Promise.all([
+    namespaceStatus(context, env, false, false).then(async (status) => namespaceReasons(context, env, status)),
+    probeSystem(context),
+    // Other tokens would learn nothing beyond the probe's result.
+    seesAllNamespaces(context) ? systemReasons(context, env) : [],
+  ]);
+  const reasons = [...new Set(found.flat())];
+  return jsonResponse({ reasons }, reasons.length === 0 ? 200 : 503, { "cache-control": "no-store" });
+}
+
+/** A linearizable read needs a majority, like the check of an API token. It also fails at the limit of written rows. */
+async function probeSystem(context: RequestContext): Promise<readonly string[]> {
+  try {
+    await readSummary(context);
+    return [];
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    // No API token exists before the system namespace is initialized.
+    return error.code === "founding-incomplete" ? [] : [systemOutage];
+  }
+}

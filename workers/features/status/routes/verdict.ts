@@ -1,0 +1,52 @@
+/**
+ * The reasons why clients cannot write, or the operator must act, for `/monitor` and its gauge in `/metrics`.
+ * A second look confirms an outage, because the first may only have woken the Durable Objects.
+ */
+import { warningPhrases } from "../../../../src/support/text/phrases.ts";
+import type { Bindings } from "../../../bindings.ts";
+import type { RequestContext } from "../../../context.ts";
+import { withNamespace } from "./attention-item.ts";
+import { warningItem } from "./attention-server.ts";
+import type { StatusJson } from "./schema.ts";
+import { namespaceStatus } from "./status.ts";
+import { mostAdvanced, repairOf } from "./summary.ts";
+import { systemOutage, systemWarnings } from "./system.ts";
+
+/** @param first the result of the first look. */
+export async function namespaceReasons(
+  context: RequestContext,
+  env: Bindings,
+  first: StatusJson,
+): Promise<readonly string[]> {
+  if (urgentWarnings(first).length === 0) return [];
+  const second = await namespaceStatus(context, env, false, false);
+  return urgentWarnings(second).map((warning) => reasonOf(warning, context.namespace));
+}
+
+export async function systemReasons(context: RequestContext, env: Bindings): Promise<readonly string[]> {
+  const first = await systemWarnings(context, env);
+  return first.includes(systemOutage) ? systemWarnings(context, env) : first;
+}
+
+function urgentWarnings({ set, replicas, warnings }: StatusJson): readonly string[] {
+  return [
+    ...warnings.filter(stopsWrites),
+    ...(set === undefined ? [] : repairOf(set.regions.length, set.lost, set.silent)),
+    ...(mostAdvanced(replicas) === undefined ? ["no replica serves requests: run `synod status`"] : []),
+  ];
+}
+
+function stopsWrites(warning: string): boolean {
+  const { accountLimit, fullDisk, refused, closed, backup } = warningPhrases;
+  // The warning about a failed backup quotes an error of the past.
+  if (warning.includes(backup)) return false;
+  return [accountLimit, fullDisk, refused, closed].some((phrase) => warning.includes(phrase));
+}
+
+/** Adds the namespace, and the command that `/attention` gives for the warning. */
+function reasonOf(warning: string, namespace: string): string {
+  const { command } = warningItem(warning);
+  const quoted = `\`${command}\``;
+  const text = warning.includes(quoted) ? warning : `${warning}. Run ${quoted}`;
+  return `in ${namespace}: ${text.replace(quoted, `\`${withNamespace(command, namespace)}\``)}`;
+}
