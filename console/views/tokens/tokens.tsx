@@ -92,7 +92,7 @@ export function Token({ name }: { readonly name: Name }): VNode {
         <Action
           label="Rotate"
           request={{ method: "POST", path: `${at}/rotate`, ...jsonBody({ overlap: overlapSeconds }), isUnkeyed: true }}
-          question={`Create a new secret for ${data.name}? The present one works for one more day.`}
+          question={`Create a new secret for ${data.name}? The present one works for one more day. The expiry stays.`}
           done="The token has a new secret"
           after={(json) => setSecret((json as WithSecret).secret)}
         />
