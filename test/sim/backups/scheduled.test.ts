@@ -164,6 +164,17 @@ it("[Y20] a run skips a namespace that is deleted after the run has listed it", 
   expect(failed).toEqual([]);
 });
 
+it("a stall of the system namespace for longer than a request fails no backup", async () => {
+  const tenants = await Tenants.create(3);
+  const { deployment, bucket } = tenants;
+  let stalledUntil = 0;
+  bucket.onTransfer = async (name) => {
+    if (name === "t01") stalledUntil = deployment.now + limits.gateway.gatewayMs + 1_000;
+  };
+  deployment.fate = ({ to }) => (to.namespace === "_system" ? Math.max(0, stalledUntil - deployment.now) : 0);
+  expect((await tenants.run()).written).toHaveLength(3);
+});
+
 it("the waits for a hanging region do not add up", async () => {
   const tenants = await Tenants.create(20);
   onTestFinished(lower({ scheduledBackupsMs: 10 * limits.log.statusMs }));

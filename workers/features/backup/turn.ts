@@ -15,6 +15,7 @@ import { decisionPage } from "../decisions/transfer.ts";
 import { acceptorReport, type AcceptorReport } from "./acceptor-report.ts";
 import { historyOf } from "./history.ts";
 import { nextAttempt, noteBackup, type BackupRecord } from "./records.ts";
+import { retried } from "./retried.ts";
 import { sourceOf } from "./source.ts";
 
 /** What the turns of one run share. */
@@ -58,7 +59,7 @@ export class Turn {
   async take(): Promise<Outcome> {
     try {
       // Record the turn now, or after a crash this namespace would be first again.
-      if (this.#isAlone) await noteBackup(this.#context, { turnAt: this.#time });
+      if (this.#isAlone) await this.#note({ turnAt: this.#time });
       return { type: await this.#backUp() };
     } catch (error) {
       return await this.#recordError(error);
@@ -71,7 +72,10 @@ export class Turn {
     const [context, time] = [this.#context, this.#time];
     const { namespace } = context;
     const { archive, keptMs } = this.#run;
-    const [folders, acceptors] = await Promise.all([archive.names(namespace), acceptorReport(context)]);
+    const [folders, acceptors] = await Promise.all([
+      archive.names(namespace),
+      retried(context, async () => acceptorReport(context)),
+    ]);
     if (acceptors.hasLostAcceptor) this.#run.onLostAcceptor(namespace);
     const names = folders.filter((name) => timeOfBackup(name) !== null).toSorted();
     const isOld = (name: string): boolean => (timeOfBackup(name) ?? time) < time - keptMs;
@@ -85,12 +89,12 @@ export class Turn {
     const good = current ?? (await this.#writeNew(acceptors));
     if (good === "empty") {
       if (newest !== undefined) throw new Error("the namespace has lost its data");
-      await noteBackup(context, { attempt: { time, failure: null }, turnAt: time });
+      await this.#note({ attempt: { time, failure: null }, turnAt: time });
       return "unchanged";
     }
     const last = { time, revision: good.manifest.revision, by: "schedule" } as const;
     const marked = current === null ? { decisions: { backup: good.place.name, mark: acceptors.mark } } : {};
-    await noteBackup(context, { last, ...marked, attempt: { time, failure: null }, turnAt: time });
+    await this.#note({ last, ...marked, attempt: { time, failure: null }, turnAt: time });
     for (const name of old) {
       if (isSpent(context)) break;
       await archive.remove({ namespace, name });
@@ -107,11 +111,8 @@ export class Turn {
     const { archive } = this.#run;
     try {
       const manifest = await readManifest(archive, place);
-      const { result, revision, headers } = await read(
-        context,
-        { type: "linearizable" },
-        { type: "position" },
-        "position",
+      const { result, revision, headers } = await retried(context, async () =>
+        read(context, { type: "linearizable" }, { type: "position" }, "position"),
       );
       if (manifest?.slot !== result.slot || manifest.revision !== revision || result.isClosed) return null;
       if (manifest.history !== (await historyOf(context, headers["synod-region"]))) return null;
@@ -156,7 +157,7 @@ export class Turn {
     if (this.#isAttemptRecorded) return;
     await this.#holdLock();
     this.#isAttemptRecorded = true;
-    await noteBackup(this.#context, { attempt: nextAttempt(this.#before, this.#time) });
+    await this.#note({ attempt: nextAttempt(this.#before, this.#time) });
   }
 
   /** Holds the lock until the turn ends. @throws {Postponed} */
@@ -164,6 +165,10 @@ export class Turn {
     if (this.#isAlone || this.#unlock !== null) return;
     this.#unlock = await this.#run.lock();
     if (!this.#run.hasRoom()) throw new Postponed();
+  }
+
+  async #note(changes: BackupRecord): Promise<void> {
+    await retried(this.#context, async () => noteBackup(this.#context, changes));
   }
 
   async #recordError(error: unknown): Promise<Outcome> {

@@ -1,7 +1,7 @@
 /** Twins of the scheduled backups. */
 import type { Twin } from "../../twin.ts";
 
-const area = "scheduled backups";
+const area = "backups";
 const check = "test/sim/backups/scheduled.test.ts";
 const schedule = "workers/features/backup/schedule.ts";
 const source = "workers/features/backup/source.ts";
@@ -59,8 +59,8 @@ export const scheduledBackups: readonly Twin[] = [
     rule: "Y22",
     wrong: "The backups of small namespaces pause because a large one ends each run.",
     file: turn,
-    find: "if (this.#isAlone) await noteBackup(this.#context, { turnAt: this.#time });",
-    replace: "await noteBackup(this.#context, { turnAt: this.#time, attempt: nextAttempt(this.#before, this.#time) });",
+    find: "if (this.#isAlone) await this.#note({ turnAt: this.#time });",
+    replace: "await this.#note({ turnAt: this.#time, attempt: nextAttempt(this.#before, this.#time) });",
     check,
     expected: /the blamed namespaces/,
   },
