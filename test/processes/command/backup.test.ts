@@ -1,14 +1,13 @@
 /** `synod backup` and `synod restore` against real servers, and the cron trigger with Miniflare's R2. */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { expect, it, onTestFinished } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
-import { bundleWorker, compatibilityDate, gatewayEntry } from "../../../src/launcher/bundle.ts";
 import { servedSynod } from "../../support/served.ts";
 import { eventually } from "../../support/processes/gateway.ts";
 import { sessionsOf, typeSession } from "../support/manual-session.ts";
 import { commandFixture } from "./fixture.ts";
+import { deployWithBucket, rootToken } from "./with-bucket.ts";
 
 const { command, directory, run, start, startProgram, url, proxy } = commandFixture();
 
@@ -206,30 +205,10 @@ it("[Y10] makes the old secrets work on a new deployment, and revives none on on
 });
 
 it("the cron trigger of synod/worker writes to R2, and the command lists, verifies and restores from there", async () => {
-  const path = join(directory, "gateway.js");
-  await bundleWorker(join(gatewayEntry, "../package.ts"), path);
-  const objects = ["Acceptor", "Replica", "Clock", "Checker"].map(
-    (name) => [name.toUpperCase(), { className: name, useSQLite: true }] as const,
-  );
-  const miniflare = new Miniflare({
-    ...convertV4MiniflareOptions({
-      modules: [{ type: "ESModule", path, contents: readFileSync(path, "utf8") }],
-      modulesRoot: directory,
-      compatibilityDate: compatibilityDate(),
-      bindings: { SYNOD_REGIONS: "wnam,enam,weur", SYNOD_CLUSTER: "synod", SYNOD_TOKEN: "r".repeat(32) },
-      durableObjects: Object.fromEntries(objects),
-      r2Buckets: ["BACKUPS"],
-      host: "127.0.0.1",
-      port: 0,
-      cf: false,
-    }),
-    handleStructuredLogs: () => undefined,
-    telemetry: { enabled: false },
-  });
-  onTestFinished(async () => miniflare.dispose());
-  const options = { url: (await miniflare.ready).origin, env: { SYNOD_TOKEN: "r".repeat(32) } };
+  const deployment = await deployWithBucket(directory, "synod");
+  const options = { url: deployment.url, env: { SYNOD_TOKEN: rootToken } };
   const root = { authorization: `Bearer ${options.env.SYNOD_TOKEN}` };
-  const cron = async () => expect((await (await miniflare.getWorker()).scheduled({})).outcome).toBe("ok");
+  const cron = async () => expect(await deployment.cron()).toBe("ok");
   await succeeds("kv put k old", options);
   const listing = async () => JSON.stringify((await call(`${options.url}/namespaces`, "GET", undefined, root)).json);
   await eventually("the namespace", async () => ((await listing()).includes("default") ? true : null));
