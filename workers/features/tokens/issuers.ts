@@ -9,7 +9,7 @@ import { Lru } from "../../../src/support/memory/lru.ts";
 import { memoryPart, type RequestContext } from "../../context.ts";
 import { bytesWithin } from "../../http/bodies/bodies.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { within } from "./lookup.ts";
+import { SharedWork } from "../../http/permissions/shared-work.ts";
 
 /** Requires HTTPS except on loopback, because keys that arrive without TLS could be forged. */
 export function isIssuerUrl(text: string): boolean {
@@ -29,7 +29,7 @@ interface KeySet {
   /** Why the last fetch failed, or null. */
   failure: string | null;
   /** The fetch that is under way. Never rejects. */
-  fetching: Promise<void> | null;
+  fetching: SharedWork<void> | null;
 }
 
 const cacheOf = memoryPart(() => new Lru<KeySet>(limits.tokens.cachedIssuers));
@@ -54,12 +54,10 @@ export async function keysOf(context: RequestContext, trust: Trust, keyId: unkno
   if (known !== null && set.ids.includes(keyId)) return known;
   if (now >= set.triedAt + limits.tokens.issuerAgainMs) {
     set.triedAt = now;
-    set.fetching = refresh(context, trust, set);
-    context.afterwards(set.fetching);
+    set.fetching = new SharedWork(context, refresh(context, trust, set));
   }
   const { fetching } = set;
-  // Wait with a timeout: if the platform ends the request that began the fetch, the promise never settles.
-  if (fetching !== null) await within(context, 2 * limits.tokens.issuerMs, fetching);
+  if (fetching !== null) await fetching.join(context, 2 * limits.tokens.issuerMs);
   const keys = usable();
   const isCurrent = fetching !== null && set.fetchedAt === set.triedAt;
   if (keys !== null && (isCurrent || typeof keyId !== "string" || set.ids.includes(keyId))) return keys;

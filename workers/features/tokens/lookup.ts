@@ -12,6 +12,7 @@ import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
 import { EndedToken } from "../../http/permissions/auth.ts";
+import { SharedWork } from "../../http/permissions/shared-work.ts";
 import { checkAddress } from "../../http/permissions/token-limits.ts";
 import { tokenMemoryOf, type KnownSecret, type TokenPrincipal } from "../../http/permissions/token-memory.ts";
 import { hexDigest } from "../../http/identity.ts";
@@ -115,17 +116,15 @@ async function shared(context: RequestContext, secret: string, read: () => Promi
   const { reads } = tokenMemoryOf(context);
   const running = context.coalesces ? reads.get(secret) : null;
   if (running !== null && context.now() < running.sentAt + limits.tokens.tokenReadSharedMs) {
-    // Wait with a timeout: if the platform ends the request that began the shared read, its promise never settles.
-    const answered = await within(context, limits.tokens.tokenReadSharedMs, running.result);
+    const answered = await running.work.join(context, limits.tokens.tokenReadSharedMs);
     if (answered !== null) return answered;
   }
   const result = read().finally(() => reads.delete(secret));
-  reads.set(secret, { sentAt: context.now(), result });
-  context.afterwards(result.catch(() => null));
+  reads.set(secret, { sentAt: context.now(), work: new SharedWork(context, result) });
   return result;
 }
 
-/** @returns the result of `work`, or null if it takes longer than `ms`. */
+/** @returns the result of this request's own `work`, or null if it takes longer than `ms`. */
 export async function within<T>(context: RequestContext, ms: number, work: Promise<T>): Promise<T | null> {
   const { promise, resolve } = Promise.withResolvers<null>();
   const cancel = context.after(ms, () => resolve(null));

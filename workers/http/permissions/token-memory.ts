@@ -5,6 +5,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
 import { memoryPart, type Principal } from "../../context.ts";
 import { Buckets } from "./rates.ts";
+import type { SharedWork } from "./shared-work.ts";
 
 export interface TokenPrincipal extends Principal {
   readonly credential: Credential;
@@ -37,7 +38,7 @@ class TokenMemory {
   /** The rate of failed logins, by client network (`networkOf`). */
   readonly failedLogins = new Buckets();
   /** The lookups of token records that are in progress, by secret. */
-  readonly reads = new Lru<{ readonly sentAt: number; readonly result: Promise<KnownSecret> }>(
+  readonly reads = new Lru<{ readonly sentAt: number; readonly work: SharedWork<KnownSecret> }>(
     limits.tokens.cachedTokens,
   );
 
