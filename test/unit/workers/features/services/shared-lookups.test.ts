@@ -139,3 +139,23 @@ it("[R17] a change costs 300 waiting clients at most 20 calls", { tags: "long" }
   });
   expect(calls.filter(({ port }) => port === "client").length).toBeLessThanOrEqual(20);
 });
+
+it("[R17] concurrent lookups of one service each get the instances of their own filter", async () => {
+  const { root } = sharingGateway();
+  for (const tag of ["blue", "green"]) await root.must(`PUT /services/web/${tag}`, { ...address, tags: [tag] });
+  const findTagged = async (tag: string) =>
+    (await lookUp(root.context, { type: "linearizable" }, { ...wholeService(serviceOf("web")), tags: [tag] })).result
+      .instances;
+  const tags = ["blue", "green", "blue", "green"];
+  const found = await Promise.all(tags.map(findTagged));
+  expect(found.flat().map(({ instance }) => instance)).toEqual(tags);
+});
+
+it("no cache of the isolate confuses two stores whose instances have equal names and revisions", async () => {
+  const tenants = [81, 82].map((port) => ({ port, root: sharingGateway().root }));
+  for (const { root, port } of tenants) await root.must("PUT /services/web/a", { ...address, port });
+  for (const { root, port } of [...tenants, ...tenants]) {
+    const json = await root.must("GET /services/web?health=any");
+    expect(json["instances"]).toMatchObject([{ port }]);
+  }
+});
