@@ -64,6 +64,9 @@ const gate = [
   ...filesOf("{linearizability,model,property,time}", ["*"]),
   ...filesOf("sim", ["drills/drills", "modes", "twins"]),
   ...filesOf("interop", ["etcdctl", "ntp/ntp", "services"]),
+  // The commands that delete or recover data. A later release cannot undo their mistakes.
+  ...filesOf("unit", ["backup/histories", "backup/recovery", "backup/recovery-limits"]),
+  ...filesOf("processes/command", ["backup", "move", "namespace", "queues", "verbs"]),
   ...filesOf("processes", [
     "client",
     "clock",
