@@ -19,6 +19,10 @@ runMenu("bench", {
   fleet: entry("bench/fleet.ts", "10,000 service instances, in virtual time"),
   backup: entry("bench/backup.ts", "backup and restore of a million keys, beside etcd"),
   decisions: entry("--max-old-space-size=128 bench/decisions.ts", "a scheduled backup and a move of many decisions"),
+  namespaces: entry(
+    "--expose-gc --no-concurrent-array-buffer-sweeping bench/namespaces.ts",
+    "scheduled backups of many small or large namespaces, in virtual time",
+  ),
   limits: entry("--max-old-space-size=96 bench/limits.ts", "the processor time of requests at their limits"),
   memory: entry("bench/memory.ts", "the memory of a store with a million keys"),
   publish: entry("bench/publish.ts", "runs what the manual shows, and writes its tables and charts"),
