@@ -2,14 +2,28 @@
  * `npm run sim -- --seeds N --from S` runs one simulation per seed and prints the results. `--minutes M` limits the
  * time instead of the seeds. `--stop` ends at the first failure. `--seed S --trace` prints every event of one run.
  * `--mode NAME` selects a kind of simulation, and `--registry`, `--api` and `--crowds` add clients (`modes.ts`).
+ * `--all` runs each seed in every kind of simulation. It begins at a random seed, unless `--from` names one.
  * `--clocks NAME` overrides the seed's clock mode (`swarm.ts`). `--fault NAME` injects only that fault.
  */
+import { randomInt } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { faultNames } from "./faults/all.ts";
-import { clientFlags, modeNames, modes, replayCommand, type ClientFlag, type SimulationMode } from "./modes.ts";
+import {
+  clientFlags,
+  kinds,
+  modeNames,
+  modes,
+  replayCommand,
+  selectionOf,
+  type ClientFlag,
+  type Selection,
+  type SimulationMode,
+} from "./modes.ts";
+import type { RunResult } from "./run-options.ts";
 import { run } from "./run.ts";
 import { runServices } from "./services/run.ts";
-import { clockModes, faultFree, type ClockMode } from "./swarm.ts";
+import { clockModes, faultFree } from "./swarm.ts";
 
 interface Plan {
   readonly from: number;
@@ -18,9 +32,8 @@ interface Plan {
   readonly minutes: number;
   readonly trace: boolean;
   readonly stop: boolean;
-  readonly mode: SimulationMode | undefined;
-  readonly clients: readonly ClientFlag[];
-  readonly clocks: ClockMode | undefined;
+  /** The simulations that each seed runs, by name. */
+  readonly selections: ReadonlyMap<string, Selection>;
   readonly fault: string | undefined;
 }
 
@@ -38,6 +51,7 @@ function planOf(args: readonly string[]): Plan {
       minutes: { type: "string" },
       trace: { type: "boolean", default: false },
       stop: { type: "boolean", default: false },
+      all: { type: "boolean", default: false },
       registry: { type: "boolean", default: false },
       crowds: { type: "boolean", default: false },
       api: { type: "boolean", default: false },
@@ -46,7 +60,7 @@ function planOf(args: readonly string[]): Plan {
       fault: { type: "string" },
     },
   });
-  const { seed, from, seeds, minutes, trace, stop } = values;
+  const { seed, from, seeds, minutes, trace, stop, all } = values;
   const clients = clientFlags.filter((flag) => values[flag]);
   const named = new Set(values.mode);
   // Releases accepted a repeated flag, and ignored `--jobs` beside `--services`.
@@ -60,15 +74,21 @@ function planOf(args: readonly string[]): Plan {
     throw new Error(`--clocks is one of ${clockModes.join(", ")}`);
   if (mode === "services" && clocks !== undefined) throw new Error("--mode services has its own clocks");
   if (trace && seed === undefined) throw new Error("--trace needs --seed");
+  const selection: Selection = {
+    ...(mode === undefined ? {} : { [mode]: true }),
+    ...Object.fromEntries(clients.map((flag) => [flag, true])),
+    ...(clocks === undefined ? {} : { clocks }),
+  };
+  if (all && (Object.keys(selection).length > 0 || values.fault !== undefined))
+    throw new Error("--all selects the modes, clients, clocks and faults itself");
+  const defaultFrom = all ? randomInt(1e9) : 1;
   return {
-    from: whole(seed ?? from ?? "1", seed === undefined ? "from" : "seed"),
+    from: whole(seed ?? from ?? String(defaultFrom), seed === undefined ? "from" : "seed"),
     seeds: seed !== undefined ? 1 : minutes !== undefined ? Infinity : whole(seeds ?? "100", "seeds"),
     minutes: minutes === undefined ? Infinity : positive(minutes, "minutes"),
     trace,
     stop,
-    mode,
-    clients,
-    clocks,
+    selections: new Map(all ? kinds.map((kind) => [kind, selectionOf(kind)]) : [[mode ?? "keys", selection]]),
     fault: faultIn(values.fault, mode === "services" || clocks !== undefined),
   };
 }
@@ -106,31 +126,58 @@ const say = (text: string): void => {
   process.stdout.write(`${text}\n`);
 };
 
+/** An error that no code catches fails this run, instead of ending the process. */
+async function simulate({ fault, trace }: Plan, seed: number, selection: Selection): Promise<RunResult> {
+  const errors: unknown[] = [];
+  const note = (error: unknown): void => void errors.push(error);
+  process.on("uncaughtException", note);
+  const result = await (selection.services === true ? runServices : run)({
+    seed,
+    ...selection,
+    ...(fault === undefined ? {} : { swarm: { ...faultFree, faults: new Set([fault]) } }),
+    ...(trace ? { trace: say } : {}),
+  }).catch(note);
+  // Node reports a rejected promise in the next turn of its event loop.
+  await setImmediate();
+  process.off("uncaughtException", note);
+  if (result === undefined || errors.length > 0) throw errors[0];
+  return result;
+}
+
+interface Run {
+  readonly name: string;
+  readonly seed: number;
+  readonly selection: Selection;
+}
+
+function* runsOf({ from, seeds, selections }: Plan): Generator<Run> {
+  for (let seed = from; seed < from + seeds; seed += 1)
+    for (const [name, selection] of selections) yield { name, seed, selection };
+}
+
+function summary(from: number, runs: readonly Run[], failures: ReadonlySet<Run>): string {
+  const failed = runs.filter((one) => failures.has(one)).map(({ seed }) => seed);
+  const list = failed.length === 0 ? "" : ` (${failed.join(", ")})`;
+  return `${runs.length} seeds from ${from}, ${failed.length} failed${list}`;
+}
+
 async function main(plan: Plan): Promise<number> {
   const began = performance.now();
   const totals: Record<string, number> = {};
-  const failed: number[] = [];
-  const selection = {
-    ...(plan.mode === undefined ? {} : { [plan.mode]: true }),
-    ...Object.fromEntries(plan.clients.map((flag) => [flag, true])),
-    ...(plan.clocks === undefined ? {} : { clocks: plan.clocks }),
-  };
-  let seeds = 0;
-  for (let seed = plan.from; seeds < plan.seeds && performance.now() - began < plan.minutes * 60_000; seed += 1) {
-    seeds += 1;
+  const runs: Run[] = [];
+  const failures = new Set<Run>();
+  for (const next of runsOf(plan)) {
+    if (performance.now() - began >= plan.minutes * 60_000) break;
+    const { seed, selection } = next;
+    runs.push(next);
     try {
-      const result = await (plan.mode === "services" ? runServices : run)({
-        seed,
-        ...selection,
-        ...(plan.fault === undefined ? {} : { swarm: { ...faultFree, faults: new Set([plan.fault]) } }),
-        ...(plan.trace ? { trace: say } : {}),
-      });
+      const result = await simulate(plan, seed, selection);
       const { counts, events, simulatedMs, slots, operations, answered } = result;
       for (const [kind, n] of Object.entries({ ...counts, events, simulatedMs, slots, operations, answered }))
         totals[kind] = (totals[kind] ?? 0) + n;
       if (plan.seeds === 1) say(`seed ${seed}: trace ${result.traceHash}`);
     } catch (error) {
-      failed.push(seed);
+      failures.add(next);
       say(`seed ${seed} FAILED: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
       say(`to see it: ${replayCommand(seed, selection)}`);
       if (plan.stop) break;
@@ -139,14 +186,20 @@ async function main(plan: Plan): Promise<number> {
   const seconds = (performance.now() - began) / 1000;
   for (const [kind, n] of Object.entries(totals).toSorted(([a], [b]) => (a < b ? -1 : 1)))
     say(`${kind.padEnd(36)} ${n}`);
+  if (plan.selections.size > 1) {
+    for (const name of plan.selections.keys()) {
+      const own = runs.filter((one) => one.name === name);
+      say(`${name.padEnd(10)} ${summary(plan.from, own, failures)}`);
+    }
+  }
   const { user, system } = process.cpuUsage();
   say(
-    `${seeds} seeds from ${plan.from}, ${failed.length} failed${failed.length === 0 ? "" : ` (${failed.join(", ")})`}; ` +
+    `${summary(plan.from, runs, failures)}; ` +
       `${seconds.toFixed(1)} s, ${((user + system) / 1e6).toFixed(1)} s of processor: ` +
       `${Math.round((totals["events"] ?? 0) / seconds)} events/s, ` +
       `${Math.round((totals["simulatedMs"] ?? 0) / 1000 / seconds)} simulated s/s`,
   );
-  return failed.length === 0 ? 0 : 1;
+  return failures.size === 0 ? 0 : 1;
 }
 
 try {

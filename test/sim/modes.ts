@@ -1,4 +1,5 @@
 /** The kinds of simulation that `npm run sim -- --mode NAME` selects. Without a mode, the clients use keys, locks and leases. */
+import type { ClockMode } from "./swarm.ts";
 
 /** Flags that add clients: those of the registry, bursts of readers, and those of the public API. */
 export const clientFlags = ["registry", "crowds", "api"] as const;
@@ -33,7 +34,14 @@ export type SimulationMode = keyof typeof modes;
 
 export const modeNames = Object.keys(modes) as readonly SimulationMode[];
 
-type Selection = Readonly<Partial<Record<SimulationMode | ClientFlag, boolean>>> & { readonly clocks?: string };
+/** The default clients, each flag and each mode. */
+export const kinds = ["keys", ...clientFlags, ...modeNames] as const;
+
+export type Selection = Readonly<Partial<Record<SimulationMode | ClientFlag, boolean>>> & {
+  readonly clocks?: ClockMode;
+};
+
+export const selectionOf = (kind: (typeof kinds)[number]): Selection => (kind === "keys" ? {} : { [kind]: true });
 
 /** The command that repeats one run, and prints its events. */
 export function replayCommand(seed: number, selection: Selection): string {
