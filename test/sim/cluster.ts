@@ -31,6 +31,10 @@ export class Cluster {
   readonly gateways: ReadonlyMap<string, GatewayNode>;
   /** The calls of gateways to this namespace's objects. */
   gatewayCalls = 0;
+  /** When a store was first near its quota, and first beyond it. It may keep less history from then on (O5). */
+  readonly firstFullAt = { near: Infinity, exceeded: Infinity };
+  /** The minority that stayed broken after the fault phase. */
+  brokenRegions: readonly string[] = [];
   readonly #watchers: Watchers;
   /** The acceptors of later sets, by region and plan. */
   readonly #later = new Map<string, AcceptorNode>();
@@ -180,7 +184,6 @@ export class Cluster {
     const [configured = this.regions, ...earlier] = this.swarm.lists ?? [];
     const { clock } = found(this.gateways, region);
     const gateway = new GatewayNode(this.world, region, configured, this.#gatewayWires(), earlier, clock);
-    gateway.wakesObjects = true;
     this.world.count("new-gateway", region);
     return gateway;
   }

@@ -52,8 +52,7 @@ export async function runSeed(seed: number, options: Options = {}): Promise<RunR
   try {
     return await run({ seed, ...options });
   } catch (error) {
-    const leaders = options.placement === true ? ", with restless leaders" : "";
     const again = options.swarm === undefined ? replayCommand(seed, options) : "with the test's own faults";
-    throw new Error(`seed ${seed}${leaders} (${again}): ${String(error)}`, { cause: error });
+    throw new Error(`seed ${seed} (${again}): ${String(error)}`, { cause: error });
   }
 }

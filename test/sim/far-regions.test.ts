@@ -11,7 +11,8 @@ it("leadership stays where it is, however many read and write", async () => {
     const [, ballot] = promise.exec(line) ?? [];
     if (ballot !== undefined) ballots.add(ballot);
   };
-  await run({ seed: 2, swarm: farRegions, api: true, trace });
+  // This seed has the rule of production for moving the leadership.
+  await run({ seed: 4, swarm: farRegions, api: true, trace });
   // Some replicas compete for the first slot.
   expect(ballots.size).toBeLessThanOrEqual(8);
   expect(ballots.size).toBeGreaterThan(0);

@@ -4,8 +4,6 @@ import type { Trace } from "./world.ts";
 
 export interface RunOptions {
   readonly seed: number;
-  /** Leadership moves to the writers' region as often as possible. */
-  readonly placement?: boolean;
   /** Regions, network conditions and faults. By default the seed selects them. */
   readonly swarm?: Swarm;
   readonly trace?: Trace;

@@ -1,9 +1,9 @@
 /**
  * One simulated run from one seed. In the fault phase (the "storm"), clients read, write, decide and register while the
- * network and the machines fail. Then the faults end. All open requests must finish, and all replicas must converge.
+ * network and the machines fail. Then the faults end, except that a minority may stay broken, and requests must succeed.
+ * After its repair, all open requests must finish, and all replicas must converge.
  * The checkers verify the run while it proceeds and at its end.
  */
-import type { PlacementRule } from "../../src/replica/consensus/leader-placement.ts";
 import { utf8 } from "../../src/support/bytes.ts";
 import { userKey } from "../../src/store/shared/key-space.ts";
 import { Accounts } from "./actors/accounts.ts";
@@ -25,12 +25,13 @@ import { KeyClients } from "./actors/key-clients.ts";
 import { LeaseHolders } from "./actors/lease-holders.ts";
 import { LockHolders } from "./actors/lock-holders.ts";
 import { Pipelines } from "./actors/pipelines.ts";
+import { Probes } from "./actors/probes.ts";
 import { Registrants } from "./actors/registrants.ts";
 import { RegistryReaders } from "./actors/registry-readers.ts";
 import { RegistryDriver } from "./actors/registry-driver.ts";
 import { TransactionClients } from "./actors/transaction-clients.ts";
 import { Watchers } from "./actors/watchers.ts";
-import { Changes, withChanges } from "./changes/changes.ts";
+import { Changes, changesRegions, withChanges } from "./changes/changes.ts";
 import { simulateRecovery } from "./recovery/run.ts";
 import { simulateRestart } from "./changes/restart.ts";
 import { checkers } from "./checkers/all.ts";
@@ -40,6 +41,7 @@ import { ChosenLog } from "./checkers/chosen-log.ts";
 import { Cluster } from "./cluster.ts";
 import { enableFaults, faultNames, heal, injectFault } from "./faults/all.ts";
 import { setClocks } from "./faults/clocks.ts";
+import { breakMinority, snapshotPauseMs } from "./faults/minority.ts";
 import { platformFaults } from "./faults/platform.ts";
 import { injectSleep } from "./faults/sleep.ts";
 import { mixAcceptorVersions } from "./faults/versions.ts";
@@ -72,6 +74,15 @@ const soon: Tuning = {
   },
 };
 
+/**
+ * One seed in five moves the leadership by the rule of production. The others move it after any four commands of which
+ * three came from one other region.
+ */
+function tuningOf({ seed }: RunOptions): Tuning {
+  const restMs = [0, 1_000, 2_000, 3_000][seed % 5];
+  return restMs === undefined ? soon : { ...soon, placement: { windowMs: 200, commands: 4, share: 0.75, restMs } };
+}
+
 /** Initialization needs all acceptors, so the run starts without faults. */
 const quietMs = 500;
 const faultPhaseMs = 20_000;
@@ -84,9 +95,6 @@ const restMs = 10_000;
 /** Alarms that were set during the fault phase may ring this late. */
 const lateAlarmMs = 65_000;
 
-/** Moves leadership as often as possible: after any four commands of which three came from one other region. */
-const eagerPlacement: PlacementRule = { windowMs: 200, commands: 4, share: 0.75, restMs: 0 };
-
 /** @throws {Error} naming the broken rule. */
 export async function run(options: RunOptions): Promise<RunResult> {
   const putBack = [digestAtOnce(), drawUuids(options.seed), useSmallPages()];
@@ -95,10 +103,10 @@ export async function run(options: RunOptions): Promise<RunResult> {
   try {
     if (options.platform === true) return await simulatePlatform(options, async () => simulate(options));
     if (options.restart === true)
-      return await (options.seed % 2 === 0 ? simulateRestart : simulateRecovery)(options, soon);
+      return await (options.seed % 2 === 0 ? simulateRestart : simulateRecovery)(options, tuningOf(options));
     if (options.library === true || options.handlers === true || options.limits === true)
-      return await simulateLibrary(options, soon);
-    return await (options.jobs === true ? simulateJobs(options, soon) : simulate(options));
+      return await simulateLibrary(options, tuningOf(options));
+    return await (options.jobs === true ? simulateJobs(options, tuningOf(options)) : simulate(options));
   } finally {
     for (const one of putBack) one();
   }
@@ -108,12 +116,11 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   const world = new World(options.seed, options.trace ?? null);
   const isPlatform = options.platform === true;
   const isCold = options.cold === true;
-  const isChanging = options.changes === true || (options.decisions === true && options.seed % 3 === 0);
+  const isChanging = options.changes === true || (options.decisions === true && changesRegions(options));
   const drawn = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
   const swarm = isPlatform ? onPlatform(drawn) : isChanging ? withChanges(world, drawn) : drawn;
   const judges = new Judges();
-  const tuning = options.placement === true ? { ...soon, placement: eagerPlacement } : soon;
-  const cluster = new Cluster(world, { ...swarm, hasNewGateways: isCold }, tuning, {
+  const cluster = new Cluster(world, { ...swarm, hasNewGateways: isCold }, tuningOf(options), {
     onAcceptorStep: (turn) => judges.each((checker) => checker.onAcceptorStep?.(turn)),
     onReplicaStep: (turn) => judges.each((checker) => checker.onReplicaStep?.(turn)),
   });
@@ -191,14 +198,21 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   }
   changes?.stop();
   heal(cluster);
+  const repairMinority = breakMinority(cluster);
   if (isPlatform) runState.keys.stop();
   healthyFrom = world.now + recoveryMs;
-  await pass(recoveryMs + healthyMs * share);
+  await pass(recoveryMs);
+  // Writes would resume the tries of acceptors, as above.
+  const probes = options.decisions === true ? null : new Probes(driver);
+  await pass(healthyMs * share);
   runState.keys.stop();
   runState.crowds.stop();
   runState.decisions.stop();
   runState.pipelines.stop();
   driver.stop();
+  while (probes?.areDone === false) await pass(1_000);
+  repairMinority();
+  await pass(snapshotPauseMs(cluster));
   await pass(isPlatform ? restMs + lateAlarmMs : restMs);
   runState.instances.stop();
   runState.watchers.stop();

@@ -16,6 +16,7 @@ const happened = [
   "blocked",
   "blocked-between-objects",
   "slow-region",
+  "lagging-region",
   "region-down",
   "replica-restart",
   "acceptor-restart",
@@ -48,6 +49,7 @@ const happened = [
   "amnesiac-refused",
   "alarm",
   "asked-leader",
+  "heir-named",
   // what was judged
   "ordered-write",
   "instance-checked",
@@ -133,11 +135,6 @@ describe("simulated clusters", () => {
     });
     expect(missing).toEqual([]);
     expect(slots).toBeGreaterThan(2_000);
-  });
-
-  it("[C2] [L2] [R1] [U1] [X1] hold also where leadership follows the writers at every turn", async () => {
-    const { counts } = await exercise([2, 4, 6, 8], ["heir-named"], () => ({ placement: true }));
-    expect(counts["heir-named"]).toBeGreaterThan(50);
   });
 
   it("[S1] [S2] [S3] [S4] [S5] [S6] [H1] hold for registry clients that run next to all other clients", async () => {

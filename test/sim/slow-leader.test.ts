@@ -66,7 +66,7 @@ it("[C2] [L2] [R1] [U1] [X1] hold while slow leaders hand over among other fault
     faults,
     networkConditions: { loss: 0.005, duplication: 0.02, delayMs: 60, jitterMs: 20 },
   };
-  const { missing } = await exercise([1], ["leadership-offered"], () => ({ swarm, placement: true }));
+  const { missing } = await exercise([1], ["leadership-offered"], () => ({ swarm }));
   expect(missing).toEqual([]);
 });
 

@@ -12,6 +12,8 @@ const few = {
   pageKeys: 9,
   /** Events per watch request. Some transactions produce more. */
   watchEvents: 3,
+  /** Near a much larger quota, a store would keep its compacted batches (O5). */
+  defaultQuotaBytes: 1e9,
 };
 
 const fewer = {

@@ -41,8 +41,9 @@ export class Pipelines {
   /** Sends `window` writes from `from` on, without waiting in between. */
   #send(session: string, from: number): void {
     if (!this.#running) return;
-    const { world, regions } = this.#cluster;
-    const node = this.#cluster.replica(world.pick(regions));
+    const { world, regions, brokenRegions } = this.#cluster;
+    // These clients have no gateway that would avoid a broken replica.
+    const node = this.#cluster.replica(world.pick(regions.filter((region) => !brokenRegions.includes(region))));
     let open = window;
     let next = from;
     const ended = (): void => {

@@ -11,15 +11,17 @@ import { changeRegions, type Progress } from "../../../workers/features/regions/
 import type { Driver } from "../actors/driver.ts";
 import type { Checker } from "../checkers/checker.ts";
 import type { Cluster } from "../cluster.ts";
+import { brokenMinority } from "../faults/minority.ts";
 import type { AcceptorNode, AcceptorStepRecord } from "../nodes/acceptor-node.ts";
 import type { ReplicaStepRecord } from "../nodes/replica-node.ts";
+import type { RunOptions } from "../run-options.ts";
 import type { Swarm } from "../swarm.ts";
 import { violated } from "../violated.ts";
 import type { World } from "../world.ts";
 import { regionsIn, Sets, type CrashPoint } from "./sets.ts";
 
 /** These assume that the regions never change: they pick a fixed minority. Regions lose their storage instead. */
-const ofFixedRegions = new Set(["acceptor-amnesia", "replica-amnesia", "wild-clock", "wrong-clock"]);
+const ofFixedRegions = new Set(["acceptor-amnesia", "replica-amnesia", "wild-clock", "wrong-clock", brokenMinority]);
 
 /** Fewer faults, because a plan needs some 40 messages in a row. */
 export const amongChanges = (world: World, swarm: Swarm): Swarm => ({
@@ -36,6 +38,10 @@ export function withChanges(world: World, swarm: Swarm): Swarm {
   const lists = world.chance(0.5) ? [newest] : [newest, earlier];
   return { ...amongChanges(world, swarm), regions, lists };
 }
+
+/** Every third seed changes the regions under the clients of decisions, of jobs and of the library. */
+export const changesRegions = ({ seed, swarm, clocks }: RunOptions): boolean =>
+  seed % 3 === 0 && swarm === undefined && clocks === undefined;
 
 export class Changes implements Checker {
   readonly #cluster: Cluster;

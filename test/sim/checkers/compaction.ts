@@ -67,15 +67,16 @@ function parseOperation({ driver, watchers }: RunState): readonly RevisionReques
 }
 
 /** The highest revision at which retained history may start at time `at`, through compaction or age. */
-export function mayBeginAt({ chosen, history }: RunState, { stands }: Replay, at: number): number {
+export function mayBeginAt({ cluster, chosen, history }: RunState, { stands }: Replay, at: number): number {
   const upTo = stands.findLastIndex((_, slot) => slot > 0 && chosen.votedAt(slot) <= at);
   const newest = stands[upTo];
   if (newest === undefined) return 0;
-  const old = stands.findLast(
-    ({ revision, stamp }, slot) =>
-      slot <= upTo - history.keptSlots &&
-      revision <= newest.revision - history.historyRevisions &&
-      stamp <= newest.stamp - history.historyMs,
-  );
-  return Math.max(newest.compacted, old === undefined ? 0 : old.revision + 1);
+  // O5: beyond its quota, a store keeps history only by age. Near it, the compacted revision itself goes too.
+  const wasExceeded = at >= cluster.firstFullAt.exceeded;
+  const wasNear = wasExceeded || at >= cluster.firstFullAt.near;
+  const old = stands.findLast(({ revision, stamp }, slot) => {
+    const isSurplus = slot <= upTo - history.keptSlots && revision <= newest.revision - history.historyRevisions;
+    return (isSurplus || wasExceeded) && stamp <= newest.stamp - history.historyMs;
+  });
+  return Math.max(newest.compacted + (wasNear ? 1 : 0), old === undefined ? 0 : old.revision + 1);
 }

@@ -4,7 +4,9 @@
  * watcher has received all changes chosen before it was stopped.
  */
 import type { EventPosition, StoreEvent } from "../../../src/store/engine/history/events.ts";
+import { limits } from "../../../src/support/limits.ts";
 import type { Question } from "../actors/watchers.ts";
+import type { Cluster } from "../cluster.ts";
 import { canonical } from "../replay/canonical.ts";
 import { isWithin } from "../replay/plain-keys.ts";
 import type { PlainChange } from "../replay/plain-records.ts";
@@ -14,8 +16,12 @@ import { violated } from "../violated.ts";
 import type { ChosenLog } from "./chosen-log.ts";
 import { replayOf, agreedPrefix } from "./replay.ts";
 
-/** The maximum delay between choosing a change and answering a waiting watch, after recovery. */
-const promptMs = 2_000;
+/**
+ * The maximum delay between choosing a change and answering a waiting watch, after recovery. A broken replica may ask
+ * another broken one for the missing slots, and refuses its watchers only after that call has timed out.
+ */
+export const promptMs = ({ brokenRegions }: Cluster): number =>
+  2_000 + (brokenRegions.length > 1 ? limits.log.callMs : 0);
 
 /** For this long after recovery, a watcher may still join a shared request whose response was lost. */
 const lostMs = 1_000;
@@ -115,7 +121,7 @@ function judgeDelay({ cluster, chosen, watchers, healthyFrom }: RunState): void 
     if (first === undefined) continue;
     const chosenAt = chosenAtOf(chosen, first);
     cluster.world.count("watch-delay-checked");
-    if (returnedAt > Math.max(calledAt, chosenAt) + promptMs)
+    if (returnedAt > Math.max(calledAt, chosenAt) + promptMs(cluster))
       violated(
         "N4",
         `${watcher} asked at ${calledAt} and was answered at ${returnedAt}; ${first.revision} was chosen at ${chosenAt}`,

@@ -13,7 +13,9 @@ import {
   replicaZombie,
   restartGateway,
 } from "./machines.ts";
+import { brokenMinority } from "./minority.ts";
 import { platformFaults } from "./platform.ts";
+import { fullStore } from "./quota.ts";
 import { acceptorAmnesia, replicaAmnesia } from "./rows.ts";
 import { versionSkew } from "./versions.ts";
 
@@ -21,6 +23,7 @@ const faults: readonly Fault[] = [
   cutLink,
   isolate,
   slowRegion,
+  slowLeader,
   regionDown,
   evictReplica,
   evictAcceptor,
@@ -34,9 +37,10 @@ const faults: readonly Fault[] = [
   wrongClock,
   versionSkew,
   failingDisk,
+  fullStore,
 ];
 
-export const faultNames: readonly string[] = faults.map((fault) => fault.name);
+export const faultNames: readonly string[] = [...faults.map((fault) => fault.name), brokenMinority];
 
 /** Enables the faults that are active during the whole fault phase. */
 export function enableFaults(cluster: Cluster): void {
@@ -54,10 +58,7 @@ export function enableFaults(cluster: Cluster): void {
 /** Injects one random fault, or repairs the links. */
 export function injectFault(cluster: Cluster): void {
   const { world, swarm } = cluster;
-  const taking = [
-    healLinks,
-    ...[...faults, ...platformFaults, slowLeader].filter(({ name }) => swarm.faults.has(name)),
-  ];
+  const taking = [healLinks, ...[...faults, ...platformFaults].filter(({ name }) => swarm.faults.has(name))];
   const total = taking.reduce((sum, { weight }) => sum + weight, 0);
   let at = world.random.next() * total;
   for (const fault of taking) {
@@ -72,6 +73,7 @@ export function heal(cluster: Cluster): void {
   repairClocks(cluster);
   for (const region of cluster.regions) {
     cluster.setUp(region, true);
+    cluster.replica(region).extraBytes = 0;
     cluster.gateway(region).wireVersion.next = false;
     for (const node of [cluster.acceptor(region), cluster.replica(region)]) {
       node.crashChance = 0;

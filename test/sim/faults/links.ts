@@ -58,7 +58,7 @@ export const slowRegion: Fault = {
   },
 };
 
-/** The leader's region is slow for long enough to hand over (L23). Only a swarm that names this fault has it. */
+/** The leader's region is slow for long enough to hand over (L23). */
 export const slowLeader: Fault = {
   name: "slow-leader",
   weight: 3,

@@ -6,11 +6,13 @@ import { json } from "../actors/api/answers.ts";
 import { ApiDriver } from "../actors/api/driver.ts";
 import { Driver } from "../actors/driver.ts";
 import { violated } from "../violated.ts";
+import { Changes, changesRegions, withChanges } from "../changes/changes.ts";
 import { ChosenLog } from "../checkers/chosen-log.ts";
 import { assertNoAlarm } from "../checkers/log/digests.ts";
 import { Cluster } from "../cluster.ts";
 import { enableFaults, faultNames, heal, injectFault } from "../faults/all.ts";
 import { setClocks } from "../faults/clocks.ts";
+import { breakMinority } from "../faults/minority.ts";
 import type { Tuning } from "../nodes/replica-instance.ts";
 import type { RunOptions, RunResult } from "../run-options.ts";
 import { drawSwarm } from "../swarm.ts";
@@ -37,7 +39,9 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   const tuning =
     options.seed % 2 === 0 ? usual : { ...usual, limits: { ...usual.limits, jobCommandKeys: 15, openParts: 3 } };
   const world = new World(options.seed, options.trace ?? null);
-  const swarm = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
+  const drawn = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
+  const isChanging = changesRegions(options);
+  const swarm = isChanging ? withChanges(world, drawn) : drawn;
   const chosen = new ChosenLog(world);
   const target = new SimulatedTarget(world, options.seed);
   const cluster = new Cluster(
@@ -45,13 +49,20 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
     swarm,
     { ...tuning, pushTarget: target.deliver },
     {
-      onAcceptorStep: (turn) => chosen.watch(turn),
-      onReplicaStep: assertNoAlarm,
+      onAcceptorStep: (turn) => {
+        changes?.onAcceptorStep(turn);
+        chosen.watch(turn);
+      },
+      onReplicaStep: (turn) => {
+        changes?.onReplicaStep(turn);
+        assertNoAlarm(turn);
+      },
     },
   );
   setClocks(cluster);
   const driver = new Driver(cluster);
   const api = new ApiDriver(driver, options.seed);
+  const changes: Changes | null = isChanging ? new Changes(driver) : null;
   let events = 0;
   const pass = async (ms: number): Promise<void> => {
     world.after(0, () => world.stir());
@@ -113,10 +124,14 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   for (const client of options.seed % 7 === 0 ? ["retrier0", "retrier1", "retrier2"] : [])
     driver.begin(async () => repairRuns(api, client));
   driver.begin(async () => operate(api, "repairer"));
+  changes?.start();
   await failUntil(world.now + faultPhaseMs);
+  changes?.stop();
   heal(cluster);
+  const repairMinority = breakMinority(cluster);
   const healthyFrom = world.now + recoveryMs;
   await pass(recoveryMs + healthyMs);
+  repairMinority();
   driver.stop();
   target.isFaulty = false;
   scheduled.until = logTimeOf(cluster);
@@ -138,6 +153,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
     node.ask({ type: "read", consistency: { type: "linearizable" }, query }, () => undefined);
   await pass(restMs);
 
+  changes?.end();
   const history = new JobHistory(chosen, tuning.limits ?? {});
   for (const state of history.converted) world.count(`job-converted-while-${state}`);
   checkQueueRules(history, world);
@@ -152,7 +168,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
     if (json(body)["code"] === "internal") violated("U1", told);
     if (calledAt > healthyFrom && status !== null && (status >= 500 || status === 400)) violated("liveness", told);
   }
-  for (const { region, store } of cluster.replicas.values())
+  for (const { region, store } of cluster.memberReplicas)
     if (store.digest() !== history.digest) violated("L2", `${region} ends with other rows than the log gives`);
   if (idleSlots > 0) violated("bounds", `idle workers added ${idleSlots} slots to the log`);
   return {

@@ -3,6 +3,8 @@
  * faults of processes, links and the cluster. After the faults every workload must recover. Checks G1 to G9, G12 and G13.
  */
 import { limits } from "../../../src/support/limits.ts";
+import { Driver } from "../actors/driver.ts";
+import { Changes, changesRegions, withChanges } from "../changes/changes.ts";
 import { ChosenLog } from "../checkers/chosen-log.ts";
 import { assertNoAlarm } from "../checkers/log/digests.ts";
 import { Cluster } from "../cluster.ts";
@@ -58,16 +60,23 @@ const processFaults = ["stopped", "asleep", "died", "clock-set", "outage"] as co
 
 export async function simulateLibrary(options: RunOptions, tuning: Tuning): Promise<RunResult> {
   const world = new World(options.seed, options.trace ?? null);
-  const swarm = options.swarm ?? drawCluster(world, options);
+  const drawn = options.swarm ?? drawCluster(world, options);
+  const isChanging = changesRegions(options);
+  const swarm = isChanging ? withChanges(world, drawn) : drawn;
   const chosen = new ChosenLog(world);
   const pushTarget: PushTarget = async (...args) => stage.pushTarget(...args);
   const cluster = new Cluster(world, swarm, options.handlers === true ? { ...tuning, pushTarget } : tuning, {
     onAcceptorStep: (turn) => {
+      changes?.onAcceptorStep(turn);
       chosen.watch(turn);
       stage.truth.advance();
     },
-    onReplicaStep: assertNoAlarm,
+    onReplicaStep: (turn) => {
+      changes?.onReplicaStep(turn);
+      assertNoAlarm(turn);
+    },
   });
+  const changes: Changes | null = isChanging ? new Changes(new Driver(cluster)) : null;
   const stage: Stage = new Stage(cluster, chosen, tuning.limits ?? {}, drawLinks(world));
   // A workload lowers this limit, and the run may end meanwhile.
   const restorers = [
@@ -77,7 +86,7 @@ export async function simulateLibrary(options: RunOptions, tuning: Tuning): Prom
     lower(options.handlers === true ? { bulkJobsPerStep: 2 } : {}),
   ];
   try {
-    const events = await play(stage, options);
+    const events = await play(stage, options, changes);
     const { counts } = world;
     return {
       traceHash: world.traceHash,
@@ -110,7 +119,7 @@ function drawLinks(world: World): LinkConditions {
 }
 
 /** @returns the number of events. */
-async function play(stage: Stage, options: RunOptions): Promise<number> {
+async function play(stage: Stage, options: RunOptions, changes: Changes | null): Promise<number> {
   const { world, cluster, rng } = stage;
   let events = 0;
   const pass = async (ms: number): Promise<void> => {
@@ -121,11 +130,12 @@ async function play(stage: Stage, options: RunOptions): Promise<number> {
   const start = options.handlers === true ? handlers : options.limits === true ? rateLimits : workloadOf(options.seed);
   world.count(`workload-${start.name}`);
   const workload = start(stage);
-  const isClusterFaulty = cluster.swarm.faults.size > 0;
+  const isClusterFaulty = cluster.swarm.faults.size > 0 || changes !== null;
   if (isClusterFaulty) stage.troubleAll(Infinity);
   await pass(quietMs);
 
   enableFaults(cluster);
+  changes?.start();
   stage.conditions.chance = rng.pick([0.04, 0.15, 0.3]);
   const enabled = rng.some(processFaults, 0.5);
   for (const end = world.now + faultPhaseMs; world.now < end;) {
@@ -133,6 +143,7 @@ async function play(stage: Stage, options: RunOptions): Promise<number> {
     if (isClusterFaulty) injectFault(cluster);
     if (enabled.length > 0 && rng.chance(0.3)) inject(stage, rng.pick(enabled));
   }
+  changes?.stop();
   heal(cluster);
   stage.conditions.chance = 0;
   stage.healedAt = world.now;

@@ -12,6 +12,7 @@ import { HeldInquiries } from "../../../workers/objects/held-inquiries.ts";
 import { Clock } from "../clocks.ts";
 import { Disk } from "../disk.ts";
 import { WireVersion, understood } from "../versions.ts";
+import { violated } from "../violated.ts";
 import type { World } from "../world.ts";
 import { heardBy040, saidBy040 } from "./acceptor-040.ts";
 import { AlarmHandler } from "./alarm-handler.ts";
@@ -244,12 +245,21 @@ export class AcceptorNode {
       // The acceptor's retirement is now durable.
       if (turn.reply.type === "not-member") this.#unnoticed = false;
       if (!runs040 && "counter" in turn.reply) this.#hasRunThisVersion = true;
+      this.#checkRetirement();
       this.#watch(turn);
       if (dies === null) say(turn.reply);
     });
     held.releaseAfter(request);
     if (!runs040) alarmHandler?.worker.resumeAfter(request);
     if (dies === "after") this.restart();
+  }
+
+  /** F5: only an acceptor that has lost rows retires. The check is here, so that every kind of simulation has it. */
+  #checkRetirement(): void {
+    const identity = this.storage.storedIdentity;
+    // A change of the set also retires objects that were never initialized.
+    if (this.amnesia !== null || identity === null || identity.incarnation === "") return;
+    if (identity.retired !== null) violated("F5", `the sound acceptor ${this.name} has retired: ${identity.retired}`);
   }
 
   /** If a replaced instance writes, the platform drops its reply and stops it. */

@@ -29,6 +29,7 @@ export class AlarmHandler {
             namespace,
             address: (region) => ({ namespace, region }),
             coalesces: false,
+            wakesObjects: false,
           };
         },
       },

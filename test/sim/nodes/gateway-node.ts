@@ -80,8 +80,6 @@ export class GatewayNode {
   readonly wireVersion = new WireVersion();
   /** The gateway keeps the list of namespaces, so the run must simulate the system namespace. */
   listsNamespaces = false;
-  /** The gateway starts sleeping objects together, as it does for every client in production (L37). */
-  wakesObjects = false;
   readonly #world: World;
   readonly #regions: readonly string[];
   readonly #earlier: readonly (readonly string[])[];
@@ -271,7 +269,7 @@ export class GatewayNode {
       memory: this.#memory,
       random: world.random,
       coalesces: true,
-      wakesObjects: this.wakesObjects,
+      wakesObjects: true,
       open: true,
       callsLeft: () => Infinity,
       dataCentre: () => "sim",

@@ -3,7 +3,7 @@
  * messages wait until the rows are confirmed. Writes can fail midway, and the object can crash between any two effects.
  */
 import type { AcceptorSet } from "../../../src/paxos/membership.ts";
-import type { PlacementRule } from "../../../src/replica/consensus/leader-placement.ts";
+import { defaultPlacement, type PlacementRule } from "../../../src/replica/consensus/leader-placement.ts";
 import type { ComparisonPace, Trimming } from "../../../src/replica/start.ts";
 import type { ExpiryGuard } from "../../../src/store/shared/command.ts";
 import { Store } from "../../../src/store/store.ts";
@@ -43,7 +43,6 @@ export interface Tuning {
   readonly trimming?: Trimming;
   readonly comparisonPace?: ComparisonPace;
   readonly expiryGuard?: ExpiryGuard;
-  /** If absent, leadership does not follow the writers. */
   readonly placement?: PlacementRule;
   /** If absent, no job is pushed. */
   readonly pushTarget?: PushTarget;
@@ -64,6 +63,7 @@ export interface ReplicaEnvironment {
   /** Called once per step: whether the instance crashes in it. */
   dies(): boolean;
   died(): void;
+  extraBytes(): number;
   /** Called once per transaction. @returns the number of statements after which it fails, or null. */
   failsAfter(): number | null;
   setAlarm(at: number): void;
@@ -127,6 +127,8 @@ export class ReplicaInstance {
         random: world.random,
         storeLimits,
         restMs,
+        placement: defaultPlacement,
+        usedBytes: () => this.sql.usedBytes + this.#around.extraBytes(),
         ...rules,
       }),
       isHere: (row) => {
@@ -371,7 +373,7 @@ export class ReplicaInstance {
     timeoutMs: number,
     answer: Answer,
   ): void {
-    const { world, region, wires, wireVersion, tuning } = this.#around;
+    const { world, region, wires, wireVersion } = this.#around;
     if (port === "peer" && message.includes('"slowMs":')) world.count("leadership-offered", region);
     let open = true;
     const end = (reply: string | null): void => {
@@ -379,8 +381,7 @@ export class ReplicaInstance {
       open = false;
       cancel();
       const text = reply === null ? null : wireVersion.hear(reply);
-      if (tuning.placement !== undefined && port === "peer" && text !== null && namesSuccessor(text, region))
-        world.count("heir-named", region);
+      if (port === "peer" && text !== null && namesSuccessor(text, region)) world.count("heir-named", region);
       this.#turn(() => answer(text));
     };
     const cancel = this.#timers.after(timeoutMs, () => end(null));
@@ -389,6 +390,7 @@ export class ReplicaInstance {
 }
 
 function namesSuccessor(text: string, region: string): boolean {
+  if (!text.includes(`"leader":"${region}"`)) return false;
   const decoded = decodePeerReply(text);
   return decoded.ok && decoded.body.type === "results" && decoded.body.leader === region;
 }

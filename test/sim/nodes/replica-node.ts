@@ -39,6 +39,10 @@ export class ReplicaNode {
   overloaded = false;
   /** Chance of a crash in a step. The run sets it. */
   crashChance = 0;
+  /** The replica crashes whenever it has stored a part of a snapshot. */
+  crashesInLoads = false;
+  /** Added to the size of the database. It stands for data that no simulated client uses. */
+  extraBytes = 0;
 
   constructor(
     world: World,
@@ -70,7 +74,11 @@ export class ReplicaNode {
       failsAfter: () => this.disk.failsAfter(),
       died: () => this.restart(),
       setAlarm: (at) => this.alarm.set(at),
-      committed: (instance) => watch({ replica: this, instance }),
+      extraBytes: () => this.extraBytes,
+      committed: (instance) => {
+        watch({ replica: this, instance });
+        if (this.crashesInLoads && instance.store.loading) world.after(0, () => this.restart());
+      },
     };
     this.#instance = this.#start(new SimSql());
   }

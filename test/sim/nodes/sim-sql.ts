@@ -98,6 +98,12 @@ export class SimSql implements Sql {
     return this.#changes.rows;
   }
 
+  /** The size of the database without its free pages, as the platform reports it. */
+  get usedBytes(): number {
+    const read = (pragma: string): number => Number(this.#database.prepare(`PRAGMA ${pragma}`).get()?.[pragma]);
+    return (read("page_count") - read("freelist_count")) * read("page_size");
+  }
+
   /** Drops every table. */
   wipe(): void {
     this.#forget();

@@ -113,7 +113,8 @@ export class Deployment {
     isolate.serve(async (context) => new Promise(() => void found.push(context)), ignore);
     const [context] = found;
     if (context === undefined) throw new Error("an isolate starts its work at once");
-    return this.#withCheckers(isolate.region, context);
+    // As in production, only the requests of clients wake objects (L37).
+    return this.#withCheckers(isolate.region, { ...context, wakesObjects: false });
   }
 
   #withCheckers(from: string, context: RequestContext): RequestContext {
