@@ -2,6 +2,7 @@
  * The reasons why clients cannot write, or the operator must act, for `/monitor` and its gauge in `/metrics`.
  * A second look confirms an outage, because the first may only have woken the Durable Objects.
  */
+import { limits } from "../../../../src/support/limits.ts";
 import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 import type { Bindings } from "../../../bindings.ts";
 import type { RequestContext } from "../../../context.ts";
@@ -25,7 +26,15 @@ export async function namespaceReasons(
 
 export async function systemReasons(context: RequestContext, env: Bindings): Promise<readonly string[]> {
   const first = await systemWarnings(context, env);
-  return first.includes(systemOutage) ? systemWarnings(context, env) : first;
+  if (first.includes(systemOutage)) return systemWarnings(context, env);
+  return (await staysUnconfirmed(context)) ? [systemOutage, ...first] : first;
+}
+
+/** The check of the caller's API token needs a majority. It fails if the regions answer the gateway, but not each other. */
+async function staysUnconfirmed(context: RequestContext): Promise<boolean> {
+  if (context.principal.unconfirmed !== true) return false;
+  const current = await context.principal.current(context, limits.tokens.tokenWaitMs);
+  return current.unconfirmed === true;
 }
 
 function urgentWarnings({ set, replicas, warnings }: StatusJson): readonly string[] {

@@ -1,7 +1,11 @@
 /** Causes each incident in a deployment on virtual time, and polls `/monitor` before, during and after it. */
 import { expect, it, onTestFinished } from "vitest";
 import type { AttentionJson, StatusJson } from "../../../../../src/client/json-types.ts";
+import { systemKey } from "../../../../../src/store/shared/key-space.ts";
+import { noteFailure } from "../../../../../workers/adapters/exhausted-limits.ts";
+import { changeRecords, deleteRecord } from "../../../../../workers/replica-client/system.ts";
 import { digestAtOnce } from "../../../../support/gateway/http.ts";
+import { setUp } from "../../../backup/operator.ts";
 import { first } from "../regions/deployment.ts";
 import { dayMs, Site } from "./monitored-site.ts";
 
@@ -13,6 +17,8 @@ interface Incident {
   readonly reason?: RegExp;
   /** True if only root and a token for all namespaces may learn of it. */
   readonly isHidden?: true;
+  /** True if a scrape notices it only through the check of its API token. */
+  readonly needsApiToken?: true;
 }
 
 const heal = (site: Site): void => site.hang(() => false);
@@ -30,6 +36,19 @@ const incidents: readonly Incident[] = [
     cause: (site) => site.hang(({ namespace, region }) => namespace === "_system" && region !== "wnam"),
     repair: heal,
     reason: /^_system cannot confirm API tokens.*`synod status --namespace _system`/,
+  },
+  {
+    name: "the regions cannot reach each other",
+    cause: (site) => (site.loses = ({ by, from, to }) => by !== "gateway" && from !== to.region),
+    repair: (site) => (site.loses = () => false),
+    reason: /^_system cannot confirm API tokens/,
+    needsApiToken: true,
+  },
+  {
+    name: "no replica serves requests",
+    cause: (site) => (site.loses = ({ port, to }) => port === "client" && to.namespace === "n"),
+    repair: (site) => (site.loses = () => false),
+    reason: /no replica serves requests: run `synod status --namespace n`/,
   },
   {
     name: "the quota is full",
@@ -64,6 +83,13 @@ const incidents: readonly Incident[] = [
     cause: async (site) => site.backUp({ unwritable: "other" }),
     repair: backUp,
     reason: /failed for other.*synod status --namespace other/,
+    isHidden: true,
+  },
+  {
+    name: "a full bucket is not a full disk",
+    cause: async (site) => site.backUp({ unwritable: "n" }),
+    repair: backUp,
+    reason: /failed for n:/,
     isHidden: true,
   },
   {
@@ -125,6 +151,15 @@ const incidents: readonly Incident[] = [
       await site.idle(2 * dayMs);
     },
   },
+  {
+    name: "version 0.7.0 left no summary",
+    cause: async (site) => {
+      await site.idle(2 * dayMs);
+      await site.backUp();
+      const { context } = site.deployment.gateway("wnam");
+      await site.deployment.until(changeRecords(context, [], [deleteRecord(systemKey("backup", "_run"))]));
+    },
+  },
   { name: "a short-lived token is about to expire", cause: async (site) => site.createToken("ci", "n", dayMs) },
 ];
 
@@ -150,7 +185,7 @@ async function expectRootIsWarned(site: Site, reason: RegExp): Promise<void> {
   expect(warnings.join("\n")).toMatch(reason);
 }
 
-it.each(incidents)("$name", async ({ cause, repair, reason, isHidden }) => {
+it.each(incidents)("$name", async ({ cause, repair, reason, isHidden, needsApiToken }) => {
   onTestFinished(digestAtOnce());
   const site = new Site();
   for (const namespace of ["n", "other"]) await site.must(`PUT /ns/${namespace}/kv/a`, "1");
@@ -160,7 +195,8 @@ it.each(incidents)("$name", async ({ cause, repair, reason, isHidden }) => {
 
   await cause(site);
   await expectVerdict(site, tenant, isHidden ? undefined : reason);
-  for (const secret of [operator, null]) await expectVerdict(site, secret, reason);
+  await expectVerdict(site, operator, reason);
+  if (!needsApiToken) await expectVerdict(site, null, reason);
   const head = await site.poll("HEAD /ns/n/monitor", operator);
   expect(head).toMatchObject({ status: reason === undefined ? 200 : 503, text: "" });
   if (isHidden && reason !== undefined) await expectRootIsWarned(site, reason);
@@ -180,4 +216,33 @@ it("a new deployment stays quiet while one region hangs", async () => {
   const site = new Site();
   site.hang(({ region }) => region === "weur");
   await expectVerdict(site, null);
+});
+
+it.each([
+  ["database or disk is full: SQLITE_FULL", /in n: a write in weur failed .* is full.*`synod doctor`/],
+  ["Exceeded allowed rows written in Durable Objects free tier.", /100,000 written rows a day.*`synod doctor`/],
+])("the platform reports: %s", async (error, reason) => {
+  // Other test files share the module that remembers the failure.
+  onTestFinished(() => noteFailure("weur", error, -Infinity));
+  const site = new Site();
+  await site.must("PUT /ns/n/kv/a", "1");
+  noteFailure("weur", error, site.deployment.now);
+  const { status, text } = await site.deployment.gateway("wnam").send("GET /monitor");
+  expect(status).toBe(503);
+  expect(text).toMatch(reason);
+  await expectVerdict(site, null);
+});
+
+it("an interrupted recovery is reported until it is repeated", async () => {
+  const { gateway, http, run, must, loseMajority } = setUp();
+  const reasons = async (): Promise<string> => {
+    const response = await gateway.fetch(new Request("http://synod.test/ns/ahead/monitor"));
+    return response.text();
+  };
+  await loseMajority();
+  expect(await reasons()).toMatch(/lost its data: run `synod recover DIR --namespace ahead`/);
+  await run("recover b --yes", ({ url }) => url.includes("/ns/ahead/") && url.includes("/staged/"));
+  expect(await reasons()).toMatch(/in ahead: the namespace has new acceptors.*run the interrupted command again/);
+  await must("recover b --yes");
+  expect(await http("GET ahead/monitor")).toContain('"reasons":[]');
 });

@@ -18,13 +18,15 @@ export class Site {
   env: object = { BACKUPS: {} };
   /** How long each object takes to start. */
   startMs = 0;
+  /** Selects calls that fail at once. */
+  loses: (call: Call) => boolean = () => false;
   readonly #readyAt = new Map<string, number>();
   readonly #archives = new Map<string, MemoryArchive>();
   #hangs: (object: ObjectAddress) => boolean = () => false;
 
   constructor() {
     this.deployment.measuresSizes = true;
-    this.deployment.fate = (call) => this.#delayOf(call);
+    this.deployment.fate = (call) => (this.loses(call) ? "lost" : this.#delayOf(call));
   }
 
   #delayOf({ by, from, port, to }: Call): "lost" | number {
