@@ -39,6 +39,12 @@ function slowLargeFiles({ bucket, deployment }: Tenants, ms: number): () => numb
   return () => most;
 }
 
+/** From now on, the system namespace gets no message for longer than a request waits. */
+function stallSystem({ deployment }: Tenants): void {
+  const until = deployment.now + limits.gateway.gatewayMs + 1_000;
+  deployment.fate = ({ to }) => (to.namespace === "_system" ? Math.max(0, until - deployment.now) : 0);
+}
+
 /** The namespaces whose last attempt has failed, or will count as failed. */
 async function blamed({ deployment, gateway }: Tenants): Promise<readonly string[]> {
   const records = await deployment.until(backupRecords(gateway.context));
@@ -166,13 +172,26 @@ it("[Y20] a run skips a namespace that is deleted after the run has listed it", 
 
 it("a stall of the system namespace for longer than a request fails no backup", async () => {
   const tenants = await Tenants.create(3);
-  const { deployment, bucket } = tenants;
-  let stalledUntil = 0;
-  bucket.onTransfer = async (name) => {
-    if (name === "t01") stalledUntil = deployment.now + limits.gateway.gatewayMs + 1_000;
+  tenants.bucket.onTransfer = async (name) => {
+    if (name === "t01") stallSystem(tenants);
   };
-  deployment.fate = ({ to }) => (to.namespace === "_system" ? Math.max(0, stalledUntil - deployment.now) : 0);
   expect((await tenants.run()).written).toHaveLength(3);
+});
+
+it("a stall of the system namespace at the start of a run fails no backup", async () => {
+  const tenants = await Tenants.create(2);
+  stallSystem(tenants);
+  expect((await tenants.run()).written).toHaveLength(2);
+});
+
+it("[Y23] a stall of the system namespace after the last backup does not lose the summary", async () => {
+  const tenants = await Tenants.create(2);
+  addOldBackups(tenants, 1);
+  tenants.bucket.remove = async ({ namespace }) => {
+    if (namespace === "t01") stallSystem(tenants);
+  };
+  await tenants.run();
+  expect((await tenants.summary()).saved).toBe(2);
 });
 
 it("the waits for a hanging region do not add up", async () => {

@@ -2,6 +2,7 @@
 import type { WritableArchive } from "../../../src/backup/archive.ts";
 import type { RequestContext } from "../../context.ts";
 import { expiringTokens } from "../tokens/expiring.ts";
+import { retried } from "./retried.ts";
 import { backUpAll, scheduledNamespaces, type ScheduledRun } from "./schedule.ts";
 import { summaryOf, summaryWarnings, writeSummary } from "./summary.ts";
 
@@ -14,13 +15,14 @@ export async function cronRun(
   archive: WritableArchive,
   keptMs: number,
 ): Promise<ScheduledRun> {
-  const expiring = await expiringTokens(context);
-  const run = await backUpAll(context, archive, await scheduledNamespaces(context), keptMs);
+  const expiring = await retried(context, async () => expiringTokens(context));
+  const namespaces = await retried(context, async () => scheduledNamespaces(context));
+  const run = await backUpAll(context, archive, namespaces, keptMs);
   const summary = summaryOf(context, run, expiring.length);
   // The warnings come first, because the platform cuts off a long log.
   const head = { message: "scheduled backups", warnings: summaryWarnings(summary) };
   const { written, unchanged, postponed, failed, damaged } = run;
   console.log(JSON.stringify({ ...head, failed, damaged, postponed, unchanged: unchanged.length, written }));
-  await writeSummary(context, summary);
+  await retried(context, async () => writeSummary(context, summary));
   return run;
 }

@@ -1,4 +1,4 @@
-/** Retries one step of a scheduled backup. Otherwise a short stall of the system namespace would fail all lanes. */
+/** Retries one step of a cron run. Otherwise a short stall of the system namespace would fail all its backups. */
 import { limits } from "../../../src/support/limits.ts";
 import { isSpent, pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";

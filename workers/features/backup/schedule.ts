@@ -10,6 +10,7 @@ import { inNamespace, listRecords } from "../../replica-client/system.ts";
 import { listDefault, namespaceRecords } from "../tokens/namespaces.ts";
 import { backupRecords, pausedUntil } from "./records.ts";
 import { everyTokenEver } from "./restoring.ts";
+import { retried } from "./retried.ts";
 import { Turn, type SharedByTurns } from "./turn.ts";
 
 export interface ScheduledRun {
@@ -47,7 +48,7 @@ export async function backUpAll(
   // The lanes end one by one, so that the running backups and the summary still have their calls.
   const hasRoom = (lane: number): boolean =>
     context.now() <= until && context.callsLeft() >= limits.gateway.reservedCalls + lane * limits.backup.callsPerBackup;
-  const records = await backupRecords(context);
+  const records = await retried(context, async () => backupRecords(context));
   const turnOf = (namespace: string): number =>
     records.get(namespace)?.turnAt ?? records.get(namespace)?.last?.time ?? 0;
   const { due = [], paused = [] } = Object.groupBy(namespaces, (namespace) =>
@@ -102,7 +103,7 @@ async function withoutDeleted(context: RequestContext, run: ScheduledRun): Promi
   const { failed, postponed, damaged } = run;
   if (failed.length + postponed.length + damaged.length === 0) return run;
   // If the list cannot be read, the run must still report its results.
-  const records = await namespaceRecords(context).catch(() => null);
+  const records = await retried(context, async () => namespaceRecords(context)).catch(() => null);
   const exists = (namespace: string): boolean => records?.get(namespace)?.deleted !== true;
   return {
     ...run,

@@ -136,7 +136,7 @@ export class Turn {
     const saved = manifest.counts["decision"] ?? 0;
     if (saved > limits.log.messagePageRows) return false;
     if (isLarge) await this.#holdLock();
-    const page = await decisionPage(this.#context, null);
+    const page = await retried(this.#context, async () => decisionPage(this.#context, null));
     return page.next === null && page.decisions.length === saved;
   }
 
