@@ -1,5 +1,9 @@
 /** Scheduled backups of 200 tenants in workerd, and their restore into a new deployment. */
+import { mkdtempSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
+import { backupName } from "../../../src/backup/archive.ts";
+import { limits } from "../../../src/support/limits.ts";
 import { commandFixture } from "./fixture.ts";
 import { deployWithBucket, rootToken, type WithBucket } from "./with-bucket.ts";
 
@@ -80,4 +84,15 @@ it("[Y21] one run saves 200 tenants, and a killed run loses none of them", { tim
     expect((await send(fresh, `GET /ns/${name}/kv/owner`, null, kept)).text).toContain(`data of ${name}`);
   expect((await send(fresh, "GET /ns/tenant-000/kv/owner", null, revoked)).status).toBe(401);
   expect((await send(fresh, "GET /ns/deleted-before/kv/owner")).status).toBe(404);
+});
+
+it("[Y21] calls to the bucket count as subrequests", async () => {
+  const ownDirectory = mkdtempSync(join(directory, "few-calls-"));
+  const deployment = await deployWithBucket(ownDirectory, "few-calls", { SYNOD_SUBREQUESTS: "200" });
+  await signUp(deployment, ["first", "second"]);
+  // Deleting these backups leaves too few calls for another namespace.
+  for (let time = 0; time < limits.backup.deletedBackupsPerRun; time += 1)
+    await deployment.addEmptyFile(`first/${backupName(time, 1)}/manifest.json`);
+  expect(await deployment.cron()).toBe("ok");
+  expect(await manifests(deployment, "second/")).toEqual([]);
 });

@@ -13,6 +13,7 @@ export interface WithBucket {
   cron(): Promise<string>;
   /** The keys of the first 1,000 files in the bucket. */
   files(prefix: string): Promise<readonly string[]>;
+  addEmptyFile(key: string): Promise<void>;
   /** Miniflare ends workerd with SIGKILL. */
   kill(): Promise<void>;
 }
@@ -60,6 +61,7 @@ export async function deployWithBucket(
       return outcome === "ok" ? outcome : `${outcome} ${logLine}`;
     },
     files: async (prefix) => (await bucket.list({ prefix })).objects.map(({ key }) => key),
+    addEmptyFile: async (key) => void (await bucket.put(key, "")),
     kill,
   };
 }

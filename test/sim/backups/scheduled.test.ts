@@ -3,8 +3,10 @@ import { createHash } from "node:crypto";
 import { expect, it, onTestFinished } from "vitest";
 import { backupName } from "../../../src/backup/archive.ts";
 import { limits } from "../../../src/support/limits.ts";
+import { acceptorReport } from "../../../workers/features/backup/acceptor-report.ts";
 import { backupRecords, failuresOf } from "../../../workers/features/backup/records.ts";
 import { summaryWarnings } from "../../../workers/features/backup/summary.ts";
+import { inNamespace } from "../../../workers/replica-client/system.ts";
 import { lower } from "../../support/lower-limits.ts";
 import { day, Tenants } from "./tenants.ts";
 
@@ -73,6 +75,49 @@ it.each(["kv", "decisions"])("[Y22] namespaces with much data in %s are held one
   addOldBackups(tenants, 1);
   expect((await tenants.run()).unchanged).toHaveLength(4);
   expect(mostAtOnce(), "large backups verified at once").toBe(1);
+});
+
+it("[Y22] decisions are large if their copies together exceed a page, or if only a minority reports", async () => {
+  const tenants = await Tenants.create(1);
+  const { deployment, gateway } = tenants;
+  const isLarge = async (): Promise<boolean> =>
+    (await deployment.until(acceptorReport(inNamespace(gateway.context, "t00")))).isLarge;
+  await tenants.must("PUT /ns/t00/decisions/d", "x".repeat(pageBytes / 2));
+  expect(await isLarge(), "far below a page").toBe(false);
+  deployment.fate = ({ to }) => (to.region === "wnam" ? 0 : "lost");
+  expect(await isLarge(), "with one report").toBe(true);
+  deployment.fate = () => 0;
+  onTestFinished(lower({ backupPageBytes: pageBytes }));
+  expect(await isLarge(), "three copies of half a page").toBe(true);
+});
+
+it("[Y22] a namespace counts its large decisions only with the lock", async () => {
+  const tenants = await Tenants.create(3);
+  await enlarge(tenants, ["t01", "t02"], "decisions");
+  await tenants.run();
+  // Without one acceptor's mark, the run must count. The namespace that lists first gets no reply, and keeps the lock.
+  const listing = new Set<string>();
+  tenants.deployment.fate = ({ port, to, message }) => {
+    if (port === "acceptor-status" && to.region === "weur") return "lost";
+    if (port !== "acceptor" || to.namespace === "t00" || !message.includes('"list"')) return 0;
+    listing.add(to.namespace);
+    return "lost";
+  };
+  void tenants.start();
+  await tenants.deployment.pass(10_000);
+  expect(listing.size, "the namespaces that list at once").toBe(1);
+});
+
+it("[Y21] a large namespace is not blamed if the run's calls end during its backup", async () => {
+  const tenants = await Tenants.create(2);
+  await enlarge(tenants, ["t01"], "decisions");
+  const { deployment, bucket } = tenants;
+  deployment.fate = ({ to, message }) => {
+    if (to.namespace === "t01" && message.includes('"backup"')) bucket.calls = 900;
+    return 0;
+  };
+  expect((await tenants.run(1_000)).postponed).toEqual(["t01"]);
+  expect(await blamed(tenants)).toEqual([]);
 });
 
 it("[Y22] a run that is ended blames only the large namespace that holds the lock", async () => {
