@@ -8,6 +8,7 @@ it("the phrases keep the words that stored data and other versions of Synod have
     "HTTP ",
     "Jobs has no handler",
     "a majority of the acceptors has lost",
+    "are refused",
     "differ, and no majority",
     "does not answer",
     "expired: ",
