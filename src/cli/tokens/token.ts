@@ -174,8 +174,9 @@ async function rotate(transport: Transport, path: string, invocation: TokenInvoc
 function logExpiry({ name, expires }: TokenJson): void {
   if (expires === null) return;
   const verb = expires > Date.now() ? "expires" : "expired";
-  log(`synod: the token ${name} ${verb} at ${new Date(expires).toISOString()}. A rotation does not change that`);
-  log(`synod: for a later expiry, run: synod token change ${name} --expires DURATION`);
+  // Released scripts take a line with `synod:` for a failure of the rotation.
+  log(`The token ${name} ${verb} at ${new Date(expires).toISOString()}. A rotation does not change that.`);
+  log(`For a later expiry, run: synod token change ${name} --expires DURATION`);
 }
 
 interface Explanation {
