@@ -294,6 +294,18 @@ describe("startSynod", () => {
     expect((await synod.decide("winner", "ada")).yours).toBe(true);
   });
 
+  it("awaits a first claim that is late while a region hangs", { tags: "long" }, async () => {
+    await test.hang("wnam");
+    const { id } = await synod.enqueue("mail", {});
+    const advancing = test.advance(0);
+    await Promise.race([advancing, new Promise((resolve) => setTimeout(resolve, 1000))]);
+    const handler = vi.fn();
+    work("mail", handler);
+    await advancing;
+    expect(handler).toHaveBeenCalledOnce();
+    expect((await synod.job(id)).state).toBe("done");
+  });
+
   it("has no majority while two regions hang, and does the due work afterwards", { tags: "long" }, async () => {
     work("mail", () => undefined);
     const { id } = await synod.enqueue("mail", {}, { delay: 600 });

@@ -1,5 +1,6 @@
 /** Knows which workers and registered processes still run, so that `advance` waits only for those. */
 import type { ClientRequest } from "../../src/replica/messages.ts";
+import { isAnyHung } from "../local/hangs.ts";
 import type { ReplicaExecutor } from "../objects/replica-executor.ts";
 import { realNow } from "./clock.ts";
 
@@ -50,7 +51,10 @@ function isAwaited(name: string, ms: number): boolean {
 }
 
 /** Called while the queue has a ready job. @param name the namespace and the queue. */
-export const expectsWorker = (name: string): boolean => isAwaited(name, hadWorker(name) ? absentMs : firstClaimMs);
+export function expectsWorker(name: string): boolean {
+  // A first claim may wait at a hung replica, until its gateway tries another one.
+  return isAwaited(name, hadWorker(name) || isAnyHung() ? absentMs : firstClaimMs);
+}
 
 /** Called while a registration is not renewed. @param name changes with each renewal. */
 export const expectsRenewal = (name: string): boolean => isAwaited(name, absentMs);
