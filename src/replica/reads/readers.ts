@@ -259,7 +259,8 @@ export class Readers {
       if ("heldAt" in reader) this.#fail(step, reader.handle, "overloaded", stillExpiring);
       else this.#endAll(step, [reader], "no-quorum", "no majority of acceptors answered in time");
     }
-    if (this.#barriers.readers > 0) step.wakeBy(step.now + limits.log.readMs);
+    // While the store lacks its rows, only the replica's own tasks wait here. They have no time limit.
+    if (this.#barriers.readers > 0 && !this.#store.loading) step.wakeBy(step.now + limits.log.readMs);
   }
 
   #endAll(step: Step, readers: readonly Reader[], failure: Failure, detail: string): void {
