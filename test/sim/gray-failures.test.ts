@@ -72,14 +72,22 @@ describe.each(Object.entries(loads))("[L25] [L33] with %s", (name, load) => {
     ["a follower hangs", (one) => one.hang("weur", true), three, 750],
     ["the leader is 300 ms slower", (one) => one.cluster.network.lag("wnam", 300), others, 1_150],
     ["the leader is 900 ms slower", (one) => one.cluster.network.lag("wnam", 900), others, 1_000],
-    // This leader keeps completing writes, so it may stay (L33). A put then takes its usual 300 ms and the lag twice.
-    ["the leader slows down gradually", slowsGradually, others, 300 + 2 * 900],
     ["messages to the leader are lost", (one) => one.cluster.network.cut("enam", "wnam"), three, 750],
     ["messages from the leader are lost", (one) => one.cluster.network.cut("wnam", "enam"), three, 1_300],
   ])("no caller waits long if %s", async (_, fault, regions, mostMs) => {
-    const deployment = await after(fault === hangsInTurn || fault === slowsGradually ? 6_000 : 2_000, load, fault);
+    const deployment = await after(fault === hangsInTurn ? 6_000 : 2_000, load, fault);
     expectWithin(mostMs, deployment, "put", regions);
     if (name === "writers and readers") expectWithin(mostMs, deployment, "get", regions);
+  });
+
+  it("[L23] a leader that slows down gradually hands over, and writes become fast again", async () => {
+    const deployment = await after(12_000, load, slowsGradually);
+    // The lag delays a put on its way to the leader, and in its batch. Among many puts, it can await an earlier batch.
+    const mostMs = 300 + (name === "many writers" ? 3 : 2) * 900;
+    expectWithin(mostMs, deployment, "put", others);
+    if (name === "writers and readers") expectWithin(mostMs, deployment, "get", others);
+    expect(others).toContain(deployment.lastLeader);
+    expect(deployment.medianMs("enam")).toBeLessThanOrEqual(300);
   });
 
   it.each<[string, Action]>([
