@@ -32,6 +32,11 @@ export const useSmallPages = (): (() => void) => lower(few);
 /** For runs with clients of the public API. */
 export const useSmallerPages = (): (() => void) => lower(fewer);
 
+const { messagePageRows } = limits.log;
+
+/** Gives pages of votes and batches their size of production for the rest of the run. */
+export const useFullMessagePages = (): void => void lower({ messagePageRows });
+
 /** Makes acceptors cut their reply to a group after two votes. */
 export const useShortReplies = (): (() => void) => lower({ groupReplyBytes: 50 });
 

@@ -1,5 +1,6 @@
 /** A minority of the regions stays broken after the other faults have ended. The gateways of those regions still work. */
 import type { Cluster } from "../cluster.ts";
+import { useFullMessagePages } from "../small-pages.ts";
 import { cutOff, isolations } from "./links.ts";
 
 /** The name by which a seed enables this fault. */
@@ -44,7 +45,11 @@ export function breakMinority(cluster: Cluster): () => void {
     world.count(`stays-${kind}`, region);
     return breakRegion(cluster, region);
   });
-  return () => repairs.forEach((repair) => repair());
+  return () => {
+    // A repair gets no recovery time. With small pages, a replica would need a hundred round trips to catch up.
+    useFullMessagePages();
+    for (const repair of repairs) repair();
+  };
 }
 
 /** The time until each replica may load a snapshot again (L35). */
