@@ -7,7 +7,7 @@ import { bytesOf } from "../../src/support/bytes.ts";
 import { bytesField } from "../../src/wire/bytes-field.ts";
 import { tagOf } from "../http/conditions.ts";
 import { outcomeOf, type WriteOutcome } from "../http/responses/outcome.ts";
-import { Problem } from "../http/responses/problems.ts";
+import { Problem, withOutcome } from "../http/responses/problems.ts";
 import type { FailedReply } from "./stages/stage.ts";
 import { recoverCommand } from "../../src/support/text/phrases.ts";
 
@@ -63,8 +63,11 @@ export function refusal(outcome: Outcome, inDoubt: boolean, headers: Readonly<Re
         "the request's deadline is too far ahead of the log's time, so a clock is wrong",
         { outcome: outcomeOf(inDoubt) },
       );
-    case "refused":
-      return refusedProblem(outcome, headers);
+    case "refused": {
+      const problem = refusedProblem(outcome, headers);
+      // This refusal is not stored, so another copy may be applied after the restore.
+      return outcome.why === "awaits-restore" && inDoubt ? withOutcome(problem, "unknown") : problem;
+    }
     case "put":
     case "deleted":
     case "expired":

@@ -335,6 +335,10 @@ export class PendingCommands {
       // U1: the outcome is unknown, because an earlier copy may have been applied in time, or may still be.
       return this.#fail(step, pending, "deadline-passed", misdated);
     }
+    if (outcome.type === "refused" && outcome.why === "awaits-restore" && pending.sends > 1) {
+      // U1: this refusal is not stored, so another copy may be applied after the restore.
+      return this.#fail(step, pending, "catching-up", "the namespace is being restored");
+    }
     this.#remove(pending);
     const own = withoutOtherNonce(outcome, () => pending.encoded);
     for (const handle of pending.clients) step.reply(handle, outcomeReply(own, position.revision));
