@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { ClientReply } from "../../../src/replica/messages.ts";
 import type { RestoreCommand } from "../../../src/store/restore/command.ts";
 import { logTime, requestId } from "../../../src/support/brand.ts";
+import type { HttpAnswer } from "../../support/gateway/http.ts";
 import { put } from "../../support/store/driver.ts";
 import { backUp, commandsOf, newStore, restoring } from "../../unit/store/restore/driver.ts";
 import { Deployment } from "../gray/deployment.ts";
@@ -29,12 +30,12 @@ async function closedNamespace(): Promise<Deployment> {
 async function send(deployment: Deployment, line: string, json?: object): Promise<Record<string, unknown>> {
   const [method = "", path = ""] = line.split(" ");
   const request = new Request(`http://127.0.0.1${path}`, { method, ...(json && { body: JSON.stringify(json) }) });
-  let text = "";
-  deployment.cluster.gateway("weur").fetch(request, (heard) => {
-    if (heard.type === "answer") ({ text } = heard.answer);
-  });
-  await deployment.world.run(stepMs);
-  return JSON.parse(text) as Record<string, unknown>;
+  const { cluster, driver, world } = deployment;
+  const hearing = driver.hear<HttpAnswer>((tell) => cluster.gateway("weur").fetch(request, tell), stepMs - 1);
+  await world.run(stepMs);
+  const heard = await hearing;
+  if (heard?.type !== "answer") throw new Error(`${line} got no response`);
+  return JSON.parse(heard.answer.text) as Record<string, unknown>;
 }
 
 async function keysAfterRestore(deployment: Deployment): Promise<unknown> {
