@@ -121,10 +121,13 @@ describe("the sources of a recovery", { timeout: 300_000 }, () => {
 });
 
 describe("a recovery changes nothing", { timeout: 300_000 }, () => {
-  it("[Y13] if the input ends without an answer", async () => {
+  it.each([
+    ["the input ends without an answer", []],
+    ["the operator declines", ["not yet\n"]],
+  ])("[Y13] if %s", async (_, input) => {
     const { run, loseMajority } = setUp();
     await loseMajority();
-    const stdin = vi.spyOn(process, "stdin", "get").mockReturnValue(Readable.from([]) as typeof process.stdin);
+    const stdin = vi.spyOn(process, "stdin", "get").mockReturnValue(Readable.from(input) as typeof process.stdin);
     onTestFinished(() => stdin.mockRestore());
     expect(await run("recover b", isChange)).toMatchObject({ code: 1, isKilled: false });
   });

@@ -45,6 +45,12 @@ describe("a leader", () => {
     expect(window(3_000, { weur: 100 })).toBe("weur");
   });
 
+  it("forgets its successor when it begins to lead again", () => {
+    expect(window(4_000, { weur: 100 })).toBe("weur");
+    placement.begin(instant(began + 10_000));
+    expect(placement.successor).toBeNull();
+  });
+
   it("chooses no successor for too few commands or too small a share", () => {
     expect(window(4_000, { weur: 18 })).toBeNull();
     expect(window(6_000, { weur: 74, enam: 26 })).toBeNull();

@@ -1,5 +1,5 @@
 /** How a gateway finds the token of a secret: its cache, the delay of a revocation, and outages. */
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { drawSecret } from "../../../../../src/tokens/secrets.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { changeToken, createToken, revokeToken } from "../../../../../workers/features/tokens/changes.ts";
@@ -116,6 +116,22 @@ it("concurrent requests with a new secret share one read", async () => {
     new Set(["unauthorized"]),
     "unauthorized",
   ]);
+});
+
+it("a request that shares a read makes no call, and stays alive until the result arrives", async () => {
+  const synod = new Deployment();
+  const { id, secret } = await synod.create();
+  const gateway = { ...synod.gateway(), coalesces: true };
+  const call = vi.fn(gateway.transport.call.bind(gateway.transport));
+  let aliveUntil = 0;
+  const afterwards = (work: Promise<unknown>): void => void work.then(() => (aliveUntil = synod.store.now));
+  const began = synod.store.now;
+  synod.delayMs = 50;
+  const first = principalOf(gateway, secret);
+  const second = principalOf({ ...gateway, transport: { call }, afterwards }, secret);
+  expect(await Promise.all([first, second])).toMatchObject([{ id }, { id }]);
+  expect(call).not.toHaveBeenCalled();
+  expect(aliveUntil).toBeGreaterThanOrEqual(began + synod.delayMs);
 });
 
 it("a request reads for itself if the platform has ended the request whose read it shares", async () => {
