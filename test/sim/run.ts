@@ -75,12 +75,12 @@ const soon: Tuning = {
 };
 
 /**
- * One seed in five moves the leadership by the rule of production. The others move it after any four commands of which
- * three came from one other region.
+ * By the rule of production, the even load of a run rarely moves the leadership. One seed in ten keeps that rule. The
+ * others move the leadership after any four commands of which three came from one other region.
  */
 function tuningOf({ seed }: RunOptions): Tuning {
-  const restMs = [0, 1_000, 2_000, 3_000][seed % 5];
-  return restMs === undefined ? soon : { ...soon, placement: { windowMs: 200, commands: 4, share: 0.75, restMs } };
+  if (seed % 10 === 4) return soon;
+  return { ...soon, placement: { windowMs: 200, commands: 4, share: 0.75, restMs: (seed % 5) * 1_000 } };
 }
 
 /** Initialization needs all acceptors, so the run starts without faults. */

@@ -155,6 +155,7 @@ async function play(stage: Stage, options: RunOptions, changes: Changes | null):
   stage.endAll();
   // The last delayed requests arrive.
   await pass(longestDelayMs + 5_000);
+  changes?.end();
   workload.end?.();
   stage.writes.check();
   return events;
