@@ -1,6 +1,6 @@
 /** Queues, workflows and schedules in a simulated cluster. `npm run sim -- --mode jobs` runs more seeds. */
 import { expect, it } from "vitest";
-import { exercise } from "../exercise.ts";
+import { exercise, runSeed } from "../exercise.ts";
 
 /** What must have happened at least once. */
 const happened = [
@@ -37,4 +37,9 @@ it("[J26] jobs of version 0.2.0 go on while a replica is upgraded", async () => 
 it("[J95] [J96] hold while clients cancel and retry runs", async () => {
   const { missing } = await exercise([7], ["run-retried", "run-dead-job-replaced"], () => ({ jobs: true }));
   expect(missing).toEqual([]);
+});
+
+it("[J28] a pushed job that the job 401 replaces counts as no refusal", async () => {
+  const { counts } = await runSeed(524_300_078, { jobs: true });
+  expect(counts["job-pushed"]).toBeGreaterThan(0);
 });

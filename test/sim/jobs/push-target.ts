@@ -82,14 +82,15 @@ export class SimulatedTarget {
       // J29: since its last outage the target has refused this job in the same way, and then accepted another one.
       const isRepeated = refusedAt > recoveredToken && refusals.get(`${id} ${refusedAt}`) === message;
       const mayBeAlone = isRepeated && acceptedToken > refusedAt;
-      if (state === "dead" && message.includes("401") && !mayBeAlone) violated("J28", `${id} died of a wrong secret`);
-      if (at !== logTime || !/401|429/.test(message) || state === "running" || state === "done") continue;
+      if (state === "dead" && message.includes("HTTP 401") && !mayBeAlone)
+        violated("J28", `${id} died of a wrong secret`);
+      if (at !== logTime || !/HTTP (401|429)/.test(message) || state === "running" || state === "done") continue;
       this.#world.count("push-refused");
       if (mayBeAlone) continue;
       refusals.set(`${id} ${revision}`, message);
       // A refusal during a pause need not extend it.
       const firstMs = logTime < pausedUntil ? 0 : limits.jobs.pushPauseFirstMs;
-      pausedUntil = Math.max(pausedUntil, at + (message.includes("429") ? retryAfterSeconds * 1000 : firstMs));
+      pausedUntil = Math.max(pausedUntil, at + (message.includes("HTTP 429") ? retryAfterSeconds * 1000 : firstMs));
     }
   }
 }
