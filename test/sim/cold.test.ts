@@ -1,6 +1,7 @@
 /** New gateways and sleeping objects under faults. `npm run sim -- --mode cold` runs more seeds. */
 import { expect, it } from "vitest";
-import { exercise, runSeed } from "./exercise.ts";
+import { exercise } from "./exercise.ts";
+import { Deployment } from "./gray/deployment.ts";
 
 it("[L37] all rules hold if each request reaches a new gateway, and objects need time to start", async () => {
   const { missing } = await exercise([1, 2], ["new-gateway", "object-start"], (seed) => ({
@@ -10,7 +11,20 @@ it("[L37] all rules hold if each request reaches a new gateway, and objects need
   expect(missing).toEqual([]);
 });
 
-it("[U1] [X4] a new gateway whose clock is a day behind can miss a deadline while the leadership moves", async () => {
-  const { counts } = await runSeed(524_300_071, { cold: true });
-  expect(counts["client-deadline-passed"]).toBeGreaterThan(0);
+it.each([
+  ["fails no write", false, [null, null]],
+  ["fails only its first write if its replica hangs", true, ["deadline-passed", null]],
+])("[X4] a new gateway whose clock is a day behind %s", async (_, hangs, problems) => {
+  const deployment = await Deployment.ledBy("wnam", "distant");
+  const { cluster, driver, world } = deployment;
+  cluster.gateway("weur").clock.step(-86_400_000);
+  if (hangs) deployment.hang("weur", false);
+  driver.begin(async () => {
+    await deployment.put("weur");
+    await deployment.put("weur");
+  });
+  await world.run(10_000);
+  const writes = driver.asked.filter(({ client }) => client === "weur");
+  expect(writes.map(({ problem }) => problem)).toEqual(problems);
+  expect(writes.at(-1)?.reply).toMatchObject({ outcome: { type: "put" } });
 });

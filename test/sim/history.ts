@@ -24,7 +24,7 @@ export interface Operation {
   /** For a write without an outcome: whether the response said that it will never take effect. */
   notApplied: boolean;
   /** The deadline is so short that it may expire in transit. */
-  hasty: boolean;
+  readonly hasty: boolean;
   /** The client has crashed. */
   abandoned: boolean;
 }

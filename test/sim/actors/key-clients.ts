@@ -15,8 +15,6 @@ import type { ClientResult } from "../nodes/gateway-node.ts";
 
 /** The client timeout, in virtual ms. It exceeds the gateway's timeout. */
 const timeLimitMs = 6_000;
-/** The life of a write that may miss its deadline without any fault. */
-const hastyMs = 1_000;
 export const keyNames = ["k0", "k1", "k2", "k3"];
 const prefix = userKey(utf8("k"));
 
@@ -83,10 +81,7 @@ export class KeyClients {
       abandoned: false,
     };
     this.history.push(operation);
-    const request = this.#requestOf(client, operation);
-    // A new gateway's clock can be behind by just the life of a write. That write has as little time as a hasty one.
-    if (request.type === "write" && Math.abs((request.deadline ?? 0) - world.now) <= hastyMs) operation.hasty = true;
-    this.#send(client, operation, request, 1);
+    this.#send(client, operation, this.#requestOf(client, operation), 1);
     if (!world.chance(0.01)) return;
     // The client crashes while its request is in flight. A new client replaces it.
     world.count("client-died", client.name);
@@ -146,7 +141,7 @@ export class KeyClients {
       return { type: "read", consistency: consistency ?? { type: "linearizable" }, query };
     }
     const key = userKey(utf8(asked.key));
-    const life = client.keyed ? limits.store.idempotencyLifeMs : hasty ? hastyMs : limits.store.commandLifeMs;
+    const life = client.keyed ? limits.store.idempotencyLifeMs : hasty ? 1_000 : limits.store.commandLifeMs;
     const [id, fingerprint] = identityOf(client);
     return {
       type: "write",
