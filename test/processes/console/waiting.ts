@@ -74,13 +74,15 @@ it("finds a job beyond the page and in another state by key or id, and lists the
   await show("queues/mail?state=dead");
   const names = rows.getByRole("rowheader");
   for (const [text, found] of [
-    ["to/150 &", /to\/150 &$/],
     [` ${id} `, /late\s*waiting$/],
-    [id.replace("mail:", ""), /late\s*waiting$/],
+    ["to/150 &", /to\/150 &$/],
   ] as const) {
     await page.getByRole("searchbox").fill(text);
     await expect.poll(async () => names.allInnerTexts()).toEqual([expect.stringMatching(found)]);
   }
+  // Other rows may follow, because the filter also searches their dates: 2027-01-01 contains 7-0.
+  await page.getByRole("searchbox").fill(id.replace("mail:", ""));
+  await expect.poll(async () => names.first().innerText()).toMatch(/late\s*waiting$/);
   await page.getByRole("searchbox").fill("x".repeat(300));
   await sees("Nothing has this key or id");
   await page.getByRole("searchbox").fill("");
