@@ -1,8 +1,10 @@
 /** Follows the guide's rotation of a secret while a client holds a lock, watches, works and waits. */
+import { spawnSync } from "node:child_process";
 import { runInThisContext } from "node:vm";
 import { expect, it, onTestFinished } from "vitest";
 import { Synod } from "../../src/client/index.ts";
 import type { TokenJson } from "../../src/client/json-types.ts";
+import { isInstalled } from "../support/missing.ts";
 import { commandFixture } from "./command/fixture.ts";
 import { blocksOf, sessionOf } from "./support/manual-page.ts";
 
@@ -85,15 +87,28 @@ it("the guide's rotation interrupts nothing, and a revocation still ends everyth
   await expect(worker.finished).rejects.toMatchObject({ code: "unauthorized" });
 });
 
-it("rotate prints the expiry apart from the secret", async () => {
+const itOnTerminal = it.skipIf(!isInstalled(spawnSync("script", ["--version"]).status === 0, "bsdutils"));
+
+async function onTerminal(line: string): Promise<string> {
+  const { stdout } = await startProgram(["script", "-qec", `$SYNOD ${line}`, "/dev/null"], { input: null }).ended;
+  return stdout;
+}
+
+itOnTerminal("rotate prints the expiry on a terminal, apart from the secret", async () => {
   await synod(`token create mortal ${rules} --expires 2999-01-01T00:00:00Z`);
-  const { stdout, stderr } = await synod("token rotate mortal");
-  expect(stdout).toMatch(/^synod_\w+\n$/);
-  expect(stderr).toContain("expires at 2999-01-01T00:00:00.000Z");
-  expect(stderr).toContain("synod token change mortal --expires");
+  const shown = await onTerminal("token rotate mortal > /dev/null");
+  expect(shown).toContain("expires at 2999-01-01T00:00:00.000Z");
+  expect(shown).toContain("synod token change mortal --expires");
 });
 
-it("rotate prints only the secret of a token without an expiry", async () => {
+it("rotate prints only the secret in a script", async () => {
+  await synod(`token create scripted ${rules} --expires 2999-01-01T00:00:00Z`);
+  const { stdout, stderr } = await synod("token rotate scripted");
+  expect(stdout).toMatch(/^synod_\w+\n$/);
+  expect(stderr).toBe("");
+});
+
+itOnTerminal("rotate prints only the secret of a token without an expiry", async () => {
   await synod(`token create lasting ${rules}`);
-  expect(await synod("token rotate lasting")).toMatchObject({ code: 0, stderr: "" });
+  expect(await onTerminal("token rotate lasting")).toMatch(/^synod_\w+\s*$/);
 });

@@ -166,7 +166,8 @@ async function rotate(transport: Transport, path: string, invocation: TokenInvoc
   const body = { ...(overlap !== undefined && { overlap }), replace: switches.has("replace"), ...formatOf(invocation) };
   const advice = "the new secret may be lost: run this command again with --replace";
   const rotated = await printSecret(transport, { path: `${path}/rotate`, ...jsonBody(body) }, invocation, advice);
-  logExpiry(rotated);
+  // A script may take any further output for a failure.
+  if (process.stderr.isTTY) logExpiry(rotated);
   return 0;
 }
 
@@ -174,7 +175,6 @@ async function rotate(transport: Transport, path: string, invocation: TokenInvoc
 function logExpiry({ name, expires }: TokenJson): void {
   if (expires === null) return;
   const verb = expires > Date.now() ? "expires" : "expired";
-  // Released scripts take a line with `synod:` for a failure of the rotation.
   log(`The token ${name} ${verb} at ${new Date(expires).toISOString()}. A rotation does not change that.`);
   log(`For a later expiry, run: synod token change ${name} --expires DURATION`);
 }
