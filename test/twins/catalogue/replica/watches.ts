@@ -16,7 +16,7 @@ export const watches: readonly Twin[] = [
     find: "if (at < from.revision ||",
     replace: "if (at <= from.revision ||",
     check: "simulation",
-    expected: /\[N2\] watches/,
+    expected: /\[liveness\] a watch in \S+ got no event/,
   },
   {
     name: "repeats-the-last-event",
