@@ -33,7 +33,8 @@ function planOf(args: readonly string[]): Plan {
     options: {
       only: { type: "string", multiple: true, default: [] },
       record: { type: "boolean", default: false },
-      seeds: { type: "string", default: "120" },
+      // Some workloads of the library run in only one seed of 100.
+      seeds: { type: "string", default: "400" },
       seconds: { type: "string", default: "300" },
       list: { type: "boolean", default: false },
     },
