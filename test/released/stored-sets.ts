@@ -16,6 +16,7 @@ import { readExpiring, writeExpiring } from "./stored-expiring.ts";
 import { readAgents, readJobs, readTimers, writeAgents, writeJobs, writeTimers } from "./stored-jobs.ts";
 import { readKept, writeKept } from "./stored-kept.ts";
 import { checkedPort, readKinds, waitInQueue, writeKinds } from "./stored-kinds.ts";
+import { readLateResult, writeLateResult } from "./stored-late.ts";
 import {
   readChangedRegions,
   readSettings,
@@ -247,6 +248,16 @@ const kept: StoredSet = {
   },
 };
 
+const lateResult: StoredSet = {
+  shape: "single",
+  write: async (running) => writeLateResult(at(running, "late")),
+  async read(running, notes) {
+    const client = at(running, "late");
+    await readLateResult(client, notes);
+    return new Map(plain(client));
+  },
+};
+
 /** Its notes are the files of a backup from before the deletion. */
 const deleted = (...readers: readonly Requests[]): StoredSet => ({
   shape: "single",
@@ -323,12 +334,16 @@ const joinedSets = {
     operated,
     app,
     kept,
+    lateResult,
     jobs: withoutKill(jobs),
     kinds,
     expiring,
     workers: killedWorkers,
   }),
-  "all-backup": backupOf(joined({ deleted: deleted(readDeleted), restorable, app, kept, expiring }), "parts"),
+  "all-backup": backupOf(
+    joined({ deleted: deleted(readDeleted), restorable, app, kept, lateResult, expiring }),
+    "parts",
+  ),
 } as const;
 
 const sets = { ...separateSets, ...joinedSets } satisfies Readonly<Record<string, StoredSet>>;

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 
 /** Oldest first. */
-export const released = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"] as const;
+export const released = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"] as const;
 export type Release = (typeof released)[number];
 
 export const commits: Readonly<Record<Release, string>> = {
@@ -13,6 +13,7 @@ export const commits: Readonly<Record<Release, string>> = {
   "0.5.0": "3f81b16c92c1d6a1d7d59ee8c3399126f871ec11",
   "0.6.0": "db7c8ef90dcca065f310bf6a9a7bbe7310505ab0",
   "0.7.0": "1d1a0b442a2eb2b8698836599c209673df3df636",
+  "0.8.0": "5c9ef1cd05b07eaaa3d3dea1b403966e331e019d",
 };
 
 /** Whether `version` has what was new in `since`. */

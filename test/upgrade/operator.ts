@@ -34,6 +34,7 @@ const refusals = {
   "0.5.0": newerFormat,
   "0.6.0": newerFormat,
   "0.7.0": newerFormat,
+  "0.8.0": newerFormat,
 } as const satisfies Record<Release, RegExp>;
 
 export class Operator {

@@ -5,6 +5,7 @@
 import type { Client } from "../client.ts";
 import { namespaceDeletion } from "../stored-deleted.ts";
 import { readKept, writeKept } from "../stored-kept.ts";
+import { readLateResult, writeLateResult } from "../stored-late.ts";
 import type { Release } from "../versions.ts";
 import { additions } from "./additions.ts";
 import { consulKeys, consulSessions } from "./consul.ts";
@@ -14,7 +15,7 @@ import { decisions, defaultProposalKey, manyDecisions } from "./decisions.ts";
 import { diagnosis } from "./diagnosis.ts";
 import { dns } from "./dns.ts";
 import { etcdKeys, etcdLeases } from "./etcd.ts";
-import { status, time, timeOfRegions, withoutNamespace } from "./general.ts";
+import { monitor, status, time, timeOfRegions, withoutNamespace } from "./general.ts";
 import { checksOnHosts, consulAgents } from "./hosts.ts";
 import { ignoredInput } from "./ignored.ts";
 import { failingJobs, jobOrder, jobs, waitingJobs } from "./jobs.ts";
@@ -100,6 +101,7 @@ export const requestsSince: GroupsByRelease = {
     "time of regions": timeOfRegions,
   },
   "0.7.0": { "default key of proposals": defaultProposalKey },
+  "0.8.0": { monitor, "late results": async (client) => readLateResult(client, await writeLateResult(client)) },
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -111,4 +113,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.5.0": {},
   "0.6.0": {},
   "0.7.0": { "namespace deletion": namespaceDeletion },
+  "0.8.0": {},
 };

@@ -44,7 +44,12 @@ export async function timeOfRegions(client: Client): Promise<void> {
   await client.send("number as t1", "POST /time", { t1: 12_345 });
 }
 
-/** The default namespace, which other requests use as well: revisions are left out of what is recorded. */
+export async function monitor(client: Client): Promise<void> {
+  await client.send("write", "PUT /kv/a", "1");
+  await client.settle();
+  await client.send("nobody has to act", "GET /monitor");
+}
+
 /** Routes may be added at any place of the list, so they are kept by id. */
 async function readRoutes(client: Client, name: string, line: string): Promise<void> {
   const answer = await client.send(name, line);
@@ -53,6 +58,7 @@ async function readRoutes(client: Client, name: string, line: string): Promise<v
   client.answers.set(name, { ...answer, body: { ...answer.body, routes: Object.fromEntries(routes) } });
 }
 
+/** The default namespace, which other requests use as well: revisions are left out of what is recorded. */
 export async function withoutNamespace(client: Client): Promise<void> {
   await readRoutes(client, "routes", "GET /");
   await client.send("unknown parameter", "GET /?colour=red");
