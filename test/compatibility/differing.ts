@@ -79,6 +79,12 @@ const differingTypes: readonly Differing[] = [
 export const differing: readonly Differing[] = [
   ...differingTypes,
   {
+    versions: ["0.8.0"],
+    file: "test/unit/client/failure-causes.test.ts",
+    tests: ["a timeout > over https among 150 calls points 150 of them to the recipe for busy programs"],
+    wrong: "In a silent outage, the errors of a busy program blamed Node's connections. The test expects those words.",
+  },
+  {
     versions: ["0.6.0"],
     file: "test/unit/client/options.test.ts",
     tests: ['service.fetch refuses ["http://127.0.0.1/a"]'],

@@ -198,28 +198,25 @@ describe("a timeout", () => {
     expect(error.message).toContain("An earlier attempt found no majority");
   });
 
-  it("does not take consecutive calls for a burst", async () => {
-    const job = { id: "a:1-0", state: "done" };
-    const fetched = vi.spyOn(globalThis, "fetch").mockImplementation(async () => Response.json(job));
-    const synod = new Synod("https://127.0.0.1:1");
-    for (let calls = 0; calls < 150; calls += 1) await synod.job(job.id);
-    fetched.mockImplementation(async () => new Promise(() => undefined));
-    const error = (await within(16_000, synod.job(job.id))) as Error;
-    expect(error).toMatchObject({ code: "deadline" });
-    expect(error.message).not.toContain("Busy Node programs");
+  it("does not blame Node's connections for a silent outage, however many calls wait", async () => {
+    vi.spyOn(globalThis, "fetch").mockImplementation(async () => new Promise(() => undefined));
+    const synod = new Synod("https://127.0.0.1:1", { share: false });
+    const failing = Array.from({ length: 200 }, async () => errorOf(synod.get("a")));
+    const errors = (await within(16_000, Promise.all(failing))) as readonly Error[];
+    const messages = new Set(errors.map(({ message }) => message));
+    expect([...messages]).toEqual([expect.stringMatching(/within 15 s\. Check that Synod runs/)]);
   });
 
   it.each([
-    ["https", 150, 150],
-    ["https", 5, 0],
-    ["http", 150, 0],
-  ])("over %s among %i calls points %i of them to the recipe for busy programs", async (scheme, calls, advised) => {
-    vi.spyOn(globalThis, "fetch").mockImplementation(async () => new Promise(() => undefined));
-    const synod = new Synod(`${scheme}://127.0.0.1:1`);
-    const failing = Array.from({ length: calls }, async (_, index) => errorOf(synod.lock(`lock-${index}`)));
-    const errors = (await within(16_000, Promise.all(failing))) as readonly Error[];
-    synod.close();
-    await within(60_000, Promise.resolve());
-    expect(errors.filter(({ message }) => message.includes('"Busy Node programs"'))).toHaveLength(advised);
+    { scheme: "https", code: "UND_ERR_CONNECT_TIMEOUT", isAdvised: true },
+    { scheme: "https", code: "ECONNRESET", isAdvised: false },
+    { scheme: "http", code: "UND_ERR_CONNECT_TIMEOUT", isAdvised: false },
+  ])("after $code over $scheme names the recipe for busy programs: $isAdvised", async ({ scheme, code, isAdvised }) => {
+    vi.spyOn(globalThis, "fetch")
+      .mockRejectedValueOnce(new TypeError("fetch failed", { cause: { code } }))
+      .mockImplementation(async () => new Promise(() => undefined));
+    const error = (await within(16_000, new Synod(`${scheme}://127.0.0.1:1`).get("a"))) as Error;
+    expect(error).toMatchObject({ code: "deadline" });
+    expect(error.message.includes('"Busy Node programs"')).toBe(isAdvised);
   });
 });
