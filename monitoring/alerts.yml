@@ -13,7 +13,7 @@ groups:
           summary: "Prometheus cannot scrape {{ $labels.instance }}. Check the address and the API token."
 
       - alert: SynodNeedsOperator
-        # Remedy: Request `/monitor` with Prometheus's token. Each reason names the next command.
+        # Remedy: Request `/monitor` with Prometheus's token. Its `reasons` name each problem.
         expr: last_over_time(synod_needs_operator[3m]) == 1
         for: 2m
         labels: { severity: critical }

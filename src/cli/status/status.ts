@@ -75,7 +75,8 @@ function logList(attention: AttentionJson | undefined): void {
   const { items, filtered } = attention;
   const lines = items.map(({ severity, message, command: next }) => {
     const line = `  ${severity}: ${visible(message)}`;
-    return next === "synod status" ? line : `${line}\n    ${next}`;
+    // A status that differs from this one is named in the message.
+    return next.startsWith("synod status") ? line : `${line}\n    ${next}`;
   });
   const note = filtered ? ["This list is filtered: it has only what the API token may read."] : [];
   log(["", items.length === 0 ? "Nothing needs attention." : "Needs attention:", ...lines, ...note].join("\n"));

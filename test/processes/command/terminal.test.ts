@@ -67,6 +67,8 @@ itOnTerminal("status advises no command for a silent region", { tags: "long" }, 
   await expect
     .poll(async () => (await onTerminal(`status --url ${url}`, "")).text)
     .toMatch(/:\n {2}warning: wnam does not answer. Writes go on with enam and weur\n$/);
+  const other = await onTerminal(`status --url ${url} --namespace other`, "");
+  expect(other.text).toMatch(/:\n {2}warning: wnam does not answer.*\n$/);
 });
 
 itOnTerminal("status keeps an item in one line, whatever a lock's owner is called", async () => {

@@ -64,7 +64,7 @@ it("shows the leader and failing regions, and repeats a refused save under its k
   await overview.locator("main").getByText("No majority: 1 of 3 regions can vote").waitFor();
   expect(await overview.locator(".lead").count()).toBe(0);
   const item = overview.locator(".attention li").first();
-  await item.filter({ hasText: /No majority.*bring back wnam, weur.*synod doctor/s }).waitFor();
+  await item.filter({ hasText: /No majority.*bring back wnam, weur.*synod status/s }).waitFor();
   const views = {
     ...{ keys: "colour", "keys/colour": "Version1", leases: "1 h", "leases/7": "1 h", locks: "ci-1" },
     ...{ "locks/deploy": "ci-1", elections: "host-1", "elections/primary": "host-1", services: "web" },

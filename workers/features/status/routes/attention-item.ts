@@ -58,11 +58,9 @@ export function withName(command: string, name: string): string {
   return `${command}${name.startsWith("-") ? " --" : ""} ${quoted}`;
 }
 
-/** Adds the flag before a name that is quoted or follows `--`. `synod doctor` works in namespaces of its own. */
+/** Adds the flag before a name that is quoted or follows `--`. */
 export const withNamespace = (command: string, namespace: string): string =>
-  namespace === "default" || command === "synod doctor"
-    ? command
-    : command.replace(/(?= -- | ')|$/, ` --namespace ${namespace}`);
+  namespace === "default" ? command : command.replace(/(?= -- | ')|$/, ` --namespace ${namespace}`);
 
 /** As in "1 dead job" and "1,200 dead jobs". */
 export const counted = (count: number, noun: string): string =>

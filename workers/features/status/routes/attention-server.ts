@@ -8,8 +8,8 @@ import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 type Status = Pick<StatusJson, "set" | "acceptors" | "replicas" | "backup" | "warnings"> &
   Partial<Pick<StatusJson, "storage">>;
 
-/** Most warnings that have a repair name its command. `synod doctor` examines the others. */
-export const commandIn = (warning: string): string => /`(synod [^`]+)`/.exec(warning)?.[1] ?? "synod doctor";
+/** Most warnings that have a repair name its command. For the others, `synod status` shows the state of each region. */
+export const commandIn = (warning: string): string => /`(synod [^`]+)`/.exec(warning)?.[1] ?? "synod status";
 
 export const hasMajority = ({ set }: Pick<Status, "set">): boolean =>
   set === undefined || 2 * (set.lost.length + set.silent.length) <= set.regions.length;
@@ -74,8 +74,6 @@ export function warningItem(warning: string): Item {
     return { kind: "no-majority", severity: "critical", message, command: commandIn(warning) };
   if (warning.includes(warningPhrases.backup))
     return { kind: "old-backup", severity: "warning", message, command: "synod backup DIR" };
-  if (warning.includes(warningPhrases.behind))
-    return { kind: "server", severity: "warning", message, command: "synod status" };
   const command = warning.includes(warningPhrases.quota) ? "synod quota" : commandIn(warning);
   return { kind: "server", severity: "warning", message, command };
 }

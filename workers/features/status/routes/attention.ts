@@ -117,7 +117,7 @@ async function readData(context: RequestContext, { replicas }: StatusJson, longW
   } catch (error) {
     if (!(error instanceof Problem) || isDenial(error)) throw error;
     const message = `jobs, services and locks were not checked: ${error.message}`;
-    const item: Item = { kind: "unchecked", severity: "warning", message, command: "synod doctor" };
+    const item: Item = { kind: "unchecked", severity: "warning", message, command: "synod status" };
     return { items: [item], region: null, ageMs: null };
   }
 }

@@ -11,7 +11,9 @@ import { namespaceStatus } from "./status.ts";
 import { seesAllNamespaces, systemOutage } from "./system.ts";
 import { namespaceReasons, systemReasons } from "./verdict.ts";
 
-const json = fields({ reasons: about("Each reason names a problem and the next command", v.array(v.string())) });
+const json = fields({
+  reasons: about("Each reason names a problem, and the next step if Synod knows one", v.array(v.string())),
+});
 
 const monitorRoute = route({
   id: "getMonitor",

@@ -7,7 +7,6 @@ import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 import type { Bindings } from "../../../bindings.ts";
 import type { RequestContext } from "../../../context.ts";
 import { withNamespace } from "./attention-item.ts";
-import { warningItem } from "./attention-server.ts";
 import type { StatusJson } from "./schema.ts";
 import { namespaceStatus } from "./status.ts";
 import { mostAdvanced, repairOf } from "./summary.ts";
@@ -52,10 +51,8 @@ function stopsWrites(warning: string): boolean {
   return [accountLimit, fullDisk, refused, closed].some((phrase) => warning.includes(phrase));
 }
 
-/** Adds the namespace, and the command that `/attention` gives for the warning. */
+/** Adds the namespace to the warning and to its command. Only the warning of a full quota leaves out a command that helps. */
 function reasonOf(warning: string, namespace: string): string {
-  const { command } = warningItem(warning);
-  const quoted = `\`${command}\``;
-  const text = warning.includes(quoted) ? warning : `${warning}. Run ${quoted}`;
-  return `in ${namespace}: ${text.replace(quoted, `\`${withNamespace(command, namespace)}\``)}`;
+  const text = warning.includes(warningPhrases.quota) ? `${warning}. Run \`synod quota\`` : warning;
+  return `in ${namespace}: ${text.replace(/(?<=`)synod [^`]+/, (command) => withNamespace(command, namespace))}`;
 }

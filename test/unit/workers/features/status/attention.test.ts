@@ -287,7 +287,7 @@ it("names a lost majority first, and still reads the replica that is left", asyn
   const found = await attentionOf(site.root);
   expect(namesOf(found)).toEqual(["no-majority undefined", "dead-jobs mail", "lost-region wnam", "lost-region enam"]);
   expect(found).toMatchObject({ region: "weur", ageMs: 0 });
-  expect(found.items[0]?.command).toBe("synod doctor");
+  expect(found.items[0]?.command).toBe("synod status --namespace n");
   const limited = await attentionOf(site.token(rule("keys", "read")));
   expect(namesOf(limited)).toEqual(["no-majority undefined"]);
 });

@@ -29,7 +29,7 @@ const incidents: readonly Incident[] = [
     name: "two regions hang",
     cause: (site) => site.hang(({ region }) => region !== "weur"),
     repair: heal,
-    reason: /in n: no majority .* bring back wnam, enam.*`synod doctor`/,
+    reason: /in n: no majority .* bring back wnam, enam.* the errors of failed calls$/m,
   },
   {
     name: "_system has no majority",
@@ -169,6 +169,7 @@ async function expectVerdict(site: Site, secret: string | null, reason?: RegExp)
   expect(polled.status, polled.text).toBe(reason === undefined ? 200 : 503);
   expect((JSON.parse(polled.text) as { reasons: string[] }).reasons.join("\n")).toMatch(reason ?? /^$/);
   expect(polled.tookMs, "the timeout that the manual advises").toBeLessThan(15_000);
+  expect(polled.text, "that command is slow in an outage, and repeats the reason").not.toContain("synod doctor");
   if (secret !== null) expect(polled.text).not.toContain("billing");
 
   const scraped = await site.poll("GET /ns/n/metrics", secret);
@@ -219,8 +220,11 @@ it("a new deployment stays quiet while one region hangs", async () => {
 });
 
 it.each([
-  ["database or disk is full: SQLITE_FULL", /in n: a write in weur failed .* is full.*`synod doctor`/],
-  ["Exceeded allowed rows written in Durable Objects free tier.", /100,000 written rows a day.*`synod doctor`/],
+  ["database or disk is full: SQLITE_FULL", /in n: a write in weur failed .* is full.* for the whole account$/],
+  [
+    "Exceeded allowed rows written in Durable Objects free tier.",
+    /100,000 written rows a day.* change to the paid plan$/,
+  ],
 ])("the platform reports: %s", async (error, reason) => {
   // Other test files share the module that remembers the failure.
   onTestFinished(() => noteFailure("weur", error, -Infinity));
@@ -229,7 +233,7 @@ it.each([
   noteFailure("weur", error, site.deployment.now);
   const { status, text } = await site.deployment.gateway("wnam").send("GET /monitor");
   expect(status).toBe(503);
-  expect(text).toMatch(reason);
+  expect(JSON.parse(text)).toEqual({ reasons: [expect.stringMatching(reason)] });
   await expectVerdict(site, null);
 });
 
