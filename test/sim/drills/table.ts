@@ -77,6 +77,24 @@ export const drills = {
     options: { timeout: 120 },
     fault: slowLine(1000),
   },
+  "a burst of large puts that needs most of its timeout, a slow line": {
+    call: put(50_000),
+    load: burst(90),
+    options: { timeout: 55 },
+    fault: slowLine(1000),
+  },
+  "large puts with a long timeout, an outage of 5 s": {
+    call: put(50_000),
+    load: steady(2, 10),
+    options: { timeout: 55 },
+    fault: outage("silent", 5),
+  },
+  "a large put with a timeout of an hour, its request lost": {
+    call: put(50_000),
+    load: burst(1),
+    options: { timeout: 3600 },
+    fault: outage("silent", 1),
+  },
   "a burst of reads, one request in 20 lost": {
     call: get,
     load: burst(1000),
