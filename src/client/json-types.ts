@@ -1962,7 +1962,7 @@ export interface ReportedJson {
   readonly code?: "attempt-lost";
   /** Present if the report was invalid, for example because its result is too large. The text says what is wrong. The status is then 412, and the attempt has failed. */
   readonly error?: string;
-  /** Present if the worker must stop, because the job was cancelled or deleted, or the attempt has timed out. Stop the work first, and then report that the attempt has ended. */
+  /** Present if the worker must stop, because the job was cancelled or deleted, or the attempt has timed out. Stop the work first. Then report `done` if the work is complete, and otherwise `failed` or `released`. */
   readonly cancel?: true;
   /** The number of attempts that the job may have in total. Present only if the report has `failed`, and the request has the header `Synod-Attempt-Limit: true`. Absent if the job is not retried because it was cancelled or replaced, or if Synod could not read the number. */
   readonly attemptLimit?: number;

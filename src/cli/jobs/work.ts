@@ -11,7 +11,9 @@ import { runCommand } from "./job-command.ts";
 const workFlags = {
   concurrency: { value: "N", about: "jobs at the same time (1)" },
   effects: { about: 'the command prints {"result":…,"writes":[…],"jobs":[…]}, which are applied together' },
-  "keep-result": { about: "exit code 0 means that the job is done, also if the command was told to stop" },
+  "keep-result": {
+    about: "exit code 0 means done, also after SIGTERM. So a trap must exit with 0 only for complete work",
+  },
   ...connectionFlags,
 };
 

@@ -129,7 +129,7 @@ const reportedSchema = named(
     ),
     cancel: about(
       "Present if the worker must stop, because the job was cancelled or deleted, or the attempt has timed out. " +
-        "Stop the work first, and then report that the attempt has ended",
+        "Stop the work first. Then report `done` if the work is complete, and otherwise `failed` or `released`",
       v.optional(v.literal(true)),
     ),
     attemptLimit: about(
