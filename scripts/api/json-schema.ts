@@ -7,6 +7,7 @@ import { responseMark, type AnySchema } from "../../workers/http/bodies/schemas.
 export interface JsonSchema {
   readonly $ref?: string;
   readonly type?: string | readonly string[];
+  readonly format?: string;
   readonly description?: string;
   readonly const?: unknown;
   readonly enum?: readonly unknown[];
@@ -30,6 +31,33 @@ function defaultInWords(field: { readonly description?: string; readonly default
     return description === undefined ? rest : { ...rest, description };
   const words = `By default \`${JSON.stringify(value)}\``;
   return { ...rest, description: description === undefined ? words : `${description}. ${words}` };
+}
+
+/** The `format` that holds every value of a number. Undefined for other types. */
+function widthOf({ type, minimum = -Infinity, maximum = Infinity }: JsonSchema): string | undefined {
+  const types = [type].flat();
+  if (types.includes("number")) return "double";
+  if (!types.includes("integer")) return undefined;
+  return minimum >= -(2 ** 31) && maximum < 2 ** 31 ? "int32" : "int64";
+}
+
+/**
+ * Gives each number in the schema a `format`. Without one, generators for Go, Java and other languages choose 32 bits,
+ * which round a time by up to a minute, and cannot hold a revision after a restore.
+ */
+export function withWidths(schema: JsonSchema): JsonSchema {
+  const { items, properties, additionalProperties: values, anyOf, oneOf } = schema;
+  const format = widthOf(schema);
+  const fields = Object.entries(properties ?? {}).map(([name, field]) => [name, withWidths(field)] as const);
+  return {
+    ...schema,
+    ...(format !== undefined && { format }),
+    ...(items !== undefined && { items: withWidths(items) }),
+    ...(properties !== undefined && { properties: Object.fromEntries(fields) }),
+    ...(typeof values === "object" && { additionalProperties: withWidths(values) }),
+    ...(anyOf !== undefined && { anyOf: anyOf.map(withWidths) }),
+    ...(oneOf !== undefined && { oneOf: oneOf.map(withWidths) }),
+  };
 }
 
 function nameOf(schema: object): string {
@@ -65,10 +93,11 @@ export class SchemaConverter {
   /** @throws {Error} if JSON Schema has no form for a part of it. */
   convert(schema: AnySchema): JsonSchema {
     const { $schema: _, $defs: __, ...converted } = toJsonSchema(schema, this.#config);
-    return converted as JsonSchema;
+    return withWidths(converted as JsonSchema);
   }
 
-  #register(name: string, schema: object): string {
+  #register(name: string, converted: object): string {
+    const schema = withWidths(converted);
     const known = this.components.get(name) ?? schema;
     assert(JSON.stringify(known) === JSON.stringify(schema), `only one schema has the name ${name}`);
     this.components.set(name, schema);

@@ -6,7 +6,7 @@ import { responseHeaders } from "../../workers/http/responses/response-headers.t
 import { meaningOf } from "../../workers/http/routing/request-headers.ts";
 import { codesOf, publicPath, type DeclaredResponse, type Route } from "../../workers/http/routing/declaration.ts";
 import { segmentText } from "../../workers/http/routing/segments.ts";
-import { SchemaConverter } from "./json-schema.ts";
+import { SchemaConverter, withWidths } from "./json-schema.ts";
 
 export type Subjects = Readonly<Record<string, readonly { readonly route: Route }[]>>;
 
@@ -78,12 +78,13 @@ function parametersOf({ path, segments = {}, parameters, headers = [], responses
     .map(([name, { about, integer }]) => {
       const value = segmentText(path, name)(examplePath);
       const typed = integer
-        ? { schema: { type: "integer" }, example: Number(value) }
+        ? { schema: withWidths({ type: "integer" }), example: Number(value) }
         : { schema: text, example: value };
       return { name, in: "path", required: true, description: about, ...typed };
     });
-  const inQuery = parameters.map(({ name, about, schema, repeatable }) => {
-    const values = sent.getAll(name).map((one): unknown => (schema["type"] === "string" ? one : JSON.parse(one)));
+  const inQuery = parameters.map(({ name, about, schema: declared, repeatable }) => {
+    const schema = withWidths(declared);
+    const values = sent.getAll(name).map((one): unknown => (schema.type === "string" ? one : JSON.parse(one)));
     const typed = repeatable
       ? { schema: { type: "array", items: schema }, ...exampleOf(values.length === 0 ? null : values) }
       : { schema, ...exampleOf(values[0]) };

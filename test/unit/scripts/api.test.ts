@@ -37,7 +37,8 @@ describe("the OpenAPI document", () => {
   });
 
   // The validator does not look into schemas and examples. In strict mode Ajv refuses unknown keywords.
-  const ajv = new Ajv2020({ keywords: ["components"], formats: { binary: true }, allowUnionTypes: true });
+  const formats = { binary: true, int32: true, int64: true, double: true } as const;
+  const ajv = new Ajv2020({ keywords: ["components"], formats, allowUnionTypes: true });
   ajv.addSchema({ components: document.components }, "api");
   const faultsOf = (schema: object, value: unknown): unknown => {
     const fits = ajv.compile(JSON.parse(JSON.stringify(schema).replaceAll('"#/', '"api#/')) as object);
