@@ -69,14 +69,32 @@ export function quotesHint({ type, input }: Pick<Issue, "type" | "input">): stri
   return isMeant ? `: write ${input} without ${mistypedPhrases.quotes}` : "";
 }
 
+/**
+ * A hint for a value that a program has sent in place of none, at the path or on the way to it. Go writes a nil slice
+ * as `null`, as Python does `None`, and PHP writes an empty map as `[]`.
+ */
+function emptyHint(body: unknown, path: Path): string {
+  let value = body;
+  for (const key of path) {
+    value = isObject(value) || Array.isArray(value) ? Reflect.get(value, key) : undefined;
+    const advice = typeof key === "string" ? ": leave out a field that has no value" : "";
+    if (value === null) return `. Got null${advice}`;
+    if (Array.isArray(value) && value.length === 0) return `. Got an empty list${advice}`;
+  }
+  return "";
+}
+
 /** @param value the whole body. */
 function faultOf(issue: Issue, schema: unknown, value: unknown): FieldFault {
   const path = keysOf(issue);
   const name = String(path.at(-1));
   const parent = path.slice(0, -1);
   const isAboutNames = issue.type === "strict_object" && issue.message.startsWith("Invalid key");
-  if (!isAboutNames)
-    return { path, message: `${isOwn(issue) ? issue.message : typeMessage(issue)}${quotesHint(issue)}` };
+  if (!isAboutNames) {
+    const rule = isOwn(issue) ? issue.message : typeMessage(issue);
+    const hint = issue.type === "min_length" ? "" : emptyHint(value, path);
+    return { path, message: `${rule}${quotesHint(issue)}${hint}` };
+  }
   const known = fieldsAt(schema, parent);
   if (issue.expected === "never") return { path, message: unknownField(name, known) };
   // A field is missing. Often it is present under a misspelt name.
@@ -87,7 +105,7 @@ function faultOf(issue: Issue, schema: unknown, value: unknown): FieldFault {
   const others = isObject(object) ? Object.keys(object).filter((one) => !known.includes(one)) : [];
   const meant = others.find((one) => suggestion(one, [name]) !== "");
   if (meant !== undefined) return { path: [...parent, meant], message: unknownField(meant, [name]) };
-  return { path: parent, message: `the field ${name} is missing` };
+  return { path: parent, message: `the field ${name} is missing${emptyHint(value, parent)}` };
 }
 
 function unknownField(name: string, known: readonly string[]): string {

@@ -16,7 +16,7 @@ import type {
 } from "../../../../src/services/model.ts";
 import { awaitingState, checkFor } from "../../../../src/services/checks/probes.ts";
 import { instanceRecord } from "../../../../src/services/records.ts";
-import { isRejected, isText } from "../../../../src/services/validation.ts";
+import { isPlainRecord, isRejected, isText } from "../../../../src/services/validation.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { invalid } from "../../../http/bodies/fields.ts";
 import { about, checkedLater, named } from "../../../http/bodies/schemas.ts";
@@ -30,9 +30,27 @@ export const refOf = (service: ServiceName, instance: InstanceName): InstanceRef
   instance,
 });
 
-const textField = checkedLater({ type: "string" });
-const textsField = checkedLater({ type: "object", additionalProperties: { type: "string" } });
-const statusField = checkedLater({ type: "string", enum: ["passing", "warning", "critical"] });
+/** Refuses null and lists here, because only the message of a schema names them as the cause. */
+const checkedLaterUnlessEmpty = (jsonSchema: Record<string, unknown>, message: string) =>
+  v.pipe(
+    checkedLater(jsonSchema),
+    v.check((value) => value !== null && !Array.isArray(value), message),
+  );
+
+const textField = checkedLaterUnlessEmpty({ type: "string" }, "must be text");
+const textsField = v.pipe(
+  checkedLaterUnlessEmpty(
+    { type: "object", additionalProperties: { type: "string" } },
+    'must map names to texts, as in {"name":"text"}',
+  ),
+  v.check(
+    (pairs) => !isPlainRecord(pairs) || !Object.values(pairs).includes(null),
+    "must map names to texts. Got null: leave out a name that has no value",
+  ),
+);
+const statusValues = { type: "string", enum: ["passing", "warning", "critical"] };
+/** A text for which null selects the default. */
+const textOrNullField = checkedLater({ type: "string" });
 
 const secondsField = v.number("must be a number of seconds");
 const checkCommon = {
@@ -40,7 +58,7 @@ const checkCommon = {
     "The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on",
     v.optional(v.string()),
   ),
-  name: about("A display name for the check. The default is the check's id", v.optional(textField)),
+  name: about("A display name for the check. The default is the check's id", v.optional(textOrNullField)),
   notes: about("A description of the check. Synod only stores and returns this text", v.optional(textField, "")),
   deregisterAfter: about(
     "Synod removes the instance when this check has been critical for this many seconds",
@@ -48,9 +66,12 @@ const checkCommon = {
   ),
   status: about(
     "The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field",
-    v.optional(statusField),
+    v.optional(checkedLater(statusValues)),
   ),
-  output: about("The text that explains the check's status until its first result arrives", v.optional(textField)),
+  output: about(
+    "The text that explains the check's status until its first result arrives",
+    v.optional(textOrNullField),
+  ),
 };
 const active = {
   interval: about("The time between two runs of the check, from 1 to 3,600 seconds", secondsField),
@@ -146,7 +167,7 @@ export const instanceFields = {
   port: about("The port of the instance, up to 65535. Use 0 for an instance without a port", v.number()),
   protocol: about(
     "The protocol of the port",
-    v.optional(checkedLater({ type: "string", enum: ["tcp", "udp"] }), "tcp"),
+    v.optional(checkedLaterUnlessEmpty({ type: "string", enum: ["tcp", "udp"] }, "must be tcp or udp"), "tcp"),
   ),
   tags: about(
     "Labels by which a lookup can select instances. An instance can have up to 64 different tags, each of 1 to 1,024 characters",
@@ -254,7 +275,7 @@ function initialOf(body: CheckBody | undefined, at: string): CheckState | null {
 }
 
 export const stateSchema = v.strictObject({
-  status: statusField,
+  status: checkedLaterUnlessEmpty(statusValues, "must be passing, warning or critical"),
   output: about("A text that explains the status, such as an error message", v.optional(textField, "")),
 });
 
