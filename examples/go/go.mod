@@ -1,0 +1,3 @@
+module example.com/synod-example
+
+go 1.19
