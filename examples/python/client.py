@@ -3,7 +3,9 @@ import json, sys, time, urllib.request
 from synod import send
 
 for _ in range(10):
-    _, text = send("GET", "/services/hello")
+    status, text = send("GET", "/services/hello")
+    if status != 200:
+        raise SystemExit(text)
     for one in json.loads(text)["instances"]:
         try:
             with urllib.request.urlopen(f"http://{one['address']}:{one['port']}/", timeout=2) as answer:

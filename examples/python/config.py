@@ -1,23 +1,29 @@
 # config.py: prints the configuration, and every new one.
-import http.client, json, sys, time, urllib.request
-from synod import HEADERS, SYNOD, urlopen
+import http.client, json, math, sys, time, urllib.request
+from synod import HEADERS, SYNOD, SynodError, send, urlopen
 
 def use(value):
     print(value, flush=True)
 
-def ask(path):  # the stream says something every 10 s
-    return urlopen(urllib.request.Request(SYNOD + path, headers=HEADERS), timeout=30)
+def read():
+    """Uses the current value, and returns the place in the history of the store at which a watch continues."""
+    response = send("GET", "/kv/config", timeout=math.inf)
+    status, text = response
+    if status == 200:
+        use(text)
+    elif "Synod-Revision" not in response.headers:  # a key that does not exist yet has the header too
+        raise SynodError(text)
+    return int(response.headers["Synod-Revision"]) + 1
 
-place = None  # where to continue in the history of the store
+place = read()
 while True:
     try:
         if place is None:
-            read = ask("/kv/config")
-            use(read.read().decode())
-            place = int(read.headers["Synod-Revision"]) + 1
+            place = read()
+        request = urllib.request.Request(f"{SYNOD}/watch?key=config&events=put&place={place}", headers=HEADERS)
         event = {}
-        for line in ask(f"/watch?key=config&events=put&place={place}"):
-            name, _, value = line.decode().rstrip("\n").partition(": ")
+        for line in urlopen(request, timeout=30):  # the stream says something every 10 s
+            name, _, value = line.decode(errors="replace").rstrip("\n").partition(": ")
             event[name] = value
             if line != b"\n":
                 continue
@@ -26,7 +32,7 @@ while True:
                     use(change["value"])
             place = None if event.get("event") == "compacted" else event.get("id", place)
             event = {}
-    except (OSError, http.client.HTTPException) as error:
+    except (OSError, http.client.HTTPException, SynodError) as error:
         if getattr(error, "code", None) == 410:
             place = None  # this history is gone: read the key again
         print(error, "- connecting again", file=sys.stderr)

@@ -1,34 +1,66 @@
 # synod.py: sends a request until Synod answers it.
-import http.client, os, sys, time, urllib.error, urllib.request, uuid
+import http.client, itertools, math, os, sys, time, urllib.error, urllib.request, uuid
 
 SYNOD = os.environ.get("SYNOD_URL", "http://127.0.0.1:8787")
 # On a custom domain, Cloudflare's browser integrity check refuses urllib's own User-Agent.
 HEADERS = {"Authorization": "Bearer " + os.environ.get("SYNOD_TOKEN", "none"), "User-Agent": "synod-example"}
 
+class SynodError(Exception):
+    """The request got no final response. A write may have taken effect, or may still do so."""
+
+class Response(tuple):
+    """(status, text), with the attributes `headers` and `body`. The text stays bytes if it is not UTF-8."""
+
 class NoRedirects(urllib.request.HTTPRedirectHandler):  # urllib would repeat a POST as a GET, and report success
     def redirect_request(self, request, body, status, reason, headers, target):
-        raise SystemExit(f"{request.full_url} redirects to {target}: check SYNOD_URL")
+        raise SynodError(f"{request.full_url} redirects to {target}: check SYNOD_URL")
 
 urlopen = urllib.request.build_opener(NoRedirects).open
 
-def send(method, path, body=None, more={}):
+def send_once(request, timeout):
+    try:
+        received = urlopen(request, timeout=timeout)
+    except urllib.error.HTTPError as refusal:
+        received = refusal
+    with received:
+        body = received.read()
+    try:
+        response = Response((received.code, body.decode()))
+    except UnicodeDecodeError:
+        response = Response((received.code, body))
+    response.headers, response.body = received.headers, body
+    return response
+
+def is_final(status, body):
+    if status < 500:
+        return status != 429
+    return b'"retryable":false' in body and b'"code":"internal"' not in body
+
+def send(method, path, body=None, more={}, timeout=None):
+    """Raises SynodError after 20 attempts. With a `timeout`, it tries for that many seconds instead."""
     once = {"Idempotency-Key": str(uuid.uuid4()), "Content-Type": "application/json"}
     data = body.encode() if isinstance(body, str) else body
-    for _ in range(20):
+    deadline = math.inf if timeout is None else time.monotonic() + timeout
+    cause = "no time was left"
+    for _ in range(20) if timeout is None else itertools.count():
+        left = deadline - time.monotonic()
+        if left <= 0:
+            break
         request = urllib.request.Request(SYNOD + path, data, {**HEADERS, **once, **more}, method=method)
+        pause = 0.5
         try:
-            with urlopen(request, timeout=40) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as refused:
-            if refused.code < 500 and refused.code != 429:
-                text = refused.read().decode()
-                # A few routes, such as POST /limits, cannot recognise a retry, and so refuse the key.
-                if '"code":"invalid-header"' in text and once.pop("Idempotency-Key", None):
-                    continue
-                return refused.code, text
-            print(method, path, refused, file=sys.stderr)
-            time.sleep(int(refused.headers.get("Retry-After", 0)))
+            response = send_once(request, min(left, 75))  # a request can ask Synod to wait for 60 s
+            status, text = response
+            # A few routes, such as POST /limits, cannot recognise a retry, and so refuse the key.
+            if status == 400 and b'"code":"invalid-header"' in response.body and once.pop("Idempotency-Key", None):
+                continue
+            if is_final(status, response.body):
+                return response
+            cause = f"{status} {text.strip()[:500]}"
+            retry_after = response.headers.get("Retry-After", "")
+            pause += int(retry_after) if retry_after.isdecimal() else 0
         except (OSError, http.client.HTTPException) as error:
-            print(method, path, error, file=sys.stderr)
-        time.sleep(0.5)
-    raise SystemExit("Synod does not answer")
+            cause = error
+        print(method, path, cause, file=sys.stderr)
+        time.sleep(max(0, min(pause, deadline - time.monotonic())))
+    raise SynodError(f"Synod does not answer {method} {SYNOD}{path}: {cause}")

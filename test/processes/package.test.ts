@@ -394,7 +394,8 @@ describe("the examples", () => {
   });
 
   it.skipIf(!hasProgram("python3"))("counter.py: two processes lose no increment", async () => {
-    const printed = await Promise.all([example("counter.py", "5").ended, example("counter.py", "5").ended]);
+    cpSync(join(root, "examples/python"), join(project, "python"), { recursive: true });
+    const printed = await Promise.all([1, 2].map(async () => example("python/counter.py", "5").ended));
     const counted = printed.join("").trim().split("\n");
     expect(counted.toSorted()).toEqual(Array.from({ length: 10 }, (_, at) => String(at + 1)).toSorted());
   });

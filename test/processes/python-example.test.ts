@@ -20,9 +20,9 @@ it.skipIf(!hasProgram("python3"))("counter.py passes the browser integrity check
     }),
   );
   onTestFinished(server.stop);
-  const program = fileURLToPath(new URL("../../examples/counter.py", import.meta.url));
+  const program = fileURLToPath(new URL("../../examples/python/counter.py", import.meta.url));
   const env = { PATH: process.env["PATH"], SYNOD_URL: server.url };
-  expect((await promisify(execFile)("python3", [program], { env })).stdout).toBe("1\n");
+  expect((await promisify(execFile)("python3", ["-B", program], { env })).stdout).toBe("1\n");
 });
 
 it
@@ -32,7 +32,7 @@ it
     ["propose.py", "rides/1", "ada"],
     ["offset.py"],
     ["config.py"],
-    ["../counter.py"],
+    ["counter.py"],
   ])("python3 %s fails at a redirect, and names its target", async (...words) => {
   const paths: unknown[] = [];
   const server = await served(

@@ -7,7 +7,10 @@ export interface LossyProxy {
   readonly url: string;
   /** Breaks all connections that are open. */
   readonly cut: () => void;
+  /** Breaks all connections, and refuses new ones. */
   readonly close: () => void;
+  /** Accepts connections again after `close`, at the same address. */
+  readonly reopen: () => Promise<void>;
 }
 
 /** @param loses is asked before a request is passed on: whether Synod's answer to it gets lost. */
@@ -38,6 +41,10 @@ export async function lossyProxy(
     close() {
       server.close();
       server.closeAllConnections();
+    },
+    async reopen() {
+      server.listen(port, "127.0.0.1");
+      await once(server, "listening");
     },
   };
 }
