@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# What `run` and `full` share. Such a script defines a function `steps` that calls `step`, and then calls `run_steps "$@"`.
+# What `run`, `full` and `search` share. Such a script defines a function `steps` that calls `step`, and then calls
+# `run_steps "$@"`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -10,6 +11,14 @@ export CI=true
 gate_packages=(bind9-dnsutils chromium chrony curl etcd-client etcd-server fonts-dejavu-core jq ntpsec-ntpdate ntpsec-ntpdig
   openssl python3-consul python3-etcd3 python3-etcd3gw ffmpeg haproxy knot-dnsutils nginx prometheus)
 further_packages=(golang-etcd-server-dev golang-go wrk)
+
+# A developer's variables, such as a seed, must not change the tests.
+unset_test_variables() {
+  local variable
+  for variable in SEEDS "${!SYNOD_@}"; do
+    if [[ $variable != SYNOD_CHROMIUM ]]; then unset "$variable"; fi
+  done
+}
 
 chosen=""
 failed=""

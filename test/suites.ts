@@ -3,7 +3,7 @@
  *
  * - `quick`: `npm test`.
  * - `long`: `npm run test:long`. It consists of `gate`, which `.ci/run` runs, and `rest`, which `.ci/full` runs.
- * - `seeded`: the files that `SYNOD_SEED` changes. `.ci/full` repeats them with a fresh seed.
+ * - `seeded`: the files that `SYNOD_SEED` changes. `.ci/search` repeats them with a fresh seed.
  *
  * A slow file is listed here. A slow test in a quick file has `{ tags: "long" }`: `npm test` skips it, and the long
  * suites skip the other tests of its file.
@@ -62,7 +62,7 @@ const quickProcesses = filesOf("processes", ["{api,cli,documentation,miniflare,r
 /** The long tests of the gate. A simulation that demands rare events does not belong here, because its seeds go stale. */
 const gate = [
   ...filesOf("{linearizability,model,property,time}", ["*"]),
-  ...filesOf("sim", ["drills/drills", "modes", "twins"]),
+  ...filesOf("sim", ["backups/scheduled", "drills/drills", "modes", "recovery/late-copies", "twins"]),
   ...filesOf("interop", ["etcdctl", "ntp/ntp", "services"]),
   // The commands that delete or recover data. A later release cannot undo their mistakes.
   ...filesOf("unit", ["backup/histories", "backup/recovery", "backup/recovery-limits"]),

@@ -14,7 +14,7 @@ env:
 jobs:
   full:
     runs-on: ubuntu-24.04
-    timeout-minutes: 330
+    timeout-minutes: 180
     # The container and the checkout are those of ci.yml, which explains them.
     container:
       image: node:24-bookworm

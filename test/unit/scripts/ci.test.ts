@@ -37,7 +37,7 @@ function run(script: string, args: readonly string[] = [], variables: Readonly<R
   return { status, printed: stdout + stderr, calls: readFileSync(log, "utf8").split("\n").slice(0, -1) };
 }
 
-describe.each([".ci/run", ".ci/full"])("%s", (script) => {
+describe.each([".ci/run", ".ci/full", ".ci/search"])("%s", (script) => {
   const steps = run(script, ["--list"]).printed.trim().split("\n");
 
   it("passes if all steps pass, and prints the time of each", () => {
@@ -57,7 +57,7 @@ describe.each([".ci/run", ".ci/full"])("%s", (script) => {
     }
   });
 
-  it.each(["0", "1000"])("fails if the user %s cannot install the clients", (user) => {
+  it.runIf(steps.includes("clients")).each(["0", "1000"])("fails if the user %s cannot install the clients", (user) => {
     const { status, printed } = run(script, [], { PACKAGES: "config-files", USER_ID: user });
     expect(status).toBe(1);
     expect(printed).toContain(`${script} clients\n`);
@@ -75,8 +75,13 @@ it("the gate checks the code and runs `npm test` first, whatever the developer's
   ]);
 });
 
-it("the full checks draw a fresh seed", () => {
-  const callsOfRun = (): readonly string[] => run(".ci/full", ["seeds"], { SYNOD_SEED: "" }).calls;
+it("the full checks ignore a developer's seed", () => {
+  const { calls } = run(".ci/full", [], { SYNOD_SEED: "7" });
+  expect(calls.filter((call) => !call.endsWith("seed=)"))).toEqual([]);
+});
+
+it("the search draws a fresh seed", () => {
+  const callsOfRun = (): readonly string[] => run(".ci/search", ["seeds"], { SYNOD_SEED: "" }).calls;
   expect(callsOfRun()).not.toEqual(callsOfRun());
 });
 
