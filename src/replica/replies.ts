@@ -21,16 +21,6 @@ export function outcomeReply(outcome: Outcome, current: Revision): ClientReply {
   return { type: "outcome", outcome, revision: outcome.type === "put" ? (outcome.others ?? own) : own };
 }
 
-/**
- * K20: removes the nonce of another attempt from the outcome of a retry. A gateway of version 0.4.0 cannot decode it.
- * @param encoded returns the retry's command.
- */
-export function withoutOtherNonce(outcome: Outcome, encoded: () => string): Outcome {
-  if (outcome.type !== "joined") return outcome;
-  const { grantedTo, ...joined } = outcome;
-  return grantedTo !== undefined && encoded().includes(JSON.stringify(grantedTo)) ? outcome : joined;
-}
-
 /** The failure if the acceptors of a namespace cannot be determined. */
 export function refusal(
   result: Exclude<InitializationResult, { readonly type: "initialized" | "uninitialized" }>,

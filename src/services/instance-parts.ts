@@ -96,7 +96,7 @@ export function instanceParts(
 }
 
 /** The puts among these first states, each on the condition that its check has no state yet. */
-export const whereAbsent = (states: readonly Fallback["part"][]): readonly Part[] =>
+const whereAbsent = (states: readonly Fallback["part"][]): readonly Part[] =>
   states.flatMap((part) => (part.type === "put" ? [{ ...part, condition: asRead(null) }] : []));
 
 /** The time to live of instances without a ttl. They have a lease too, so that all of their keys are deleted together. */

@@ -223,12 +223,3 @@ it("[L32] an idle worker and an idle watch stay at a healthy replica, and write 
   });
   expect(deployment.cluster.replica("wnam").store.appliedSlot, "[L32] slots of an idle worker").toBe(applied);
 });
-
-it.each(three)("[L25] with an earlier version in %s, callers outlast a leader that hangs", async (old) => {
-  const load: Action = (one) => {
-    for (const { wireVersion } of [one.cluster.replica(old), one.cluster.gateway(old)])
-      Object.assign(wireVersion, { previous: true, previousSemantics: 8 });
-    loads["writers and readers"](one);
-  };
-  expectWithin(1_000, await after(3_000, load, (one) => one.hang("wnam", true)), "put", three);
-});

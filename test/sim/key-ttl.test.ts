@@ -1,7 +1,6 @@
 /** Keys with a ttl in small simulated clusters: at their time, after an outage, with a wrong clock, and in an upgrade. */
 import { expect, it, onTestFinished } from "vitest";
 import { readOnly } from "../../src/client/keys/txn.ts";
-import { logSemantics } from "../../src/store/shared/semantics.ts";
 import { digestAtOnce } from "../support/gateway/http.ts";
 import { ApiDriver } from "./actors/api/driver.ts";
 import { Driver } from "./actors/driver.ts";
@@ -136,15 +135,6 @@ it("[E15] each key of a response has its own time of expiry", async () => {
   }
 });
 
-it("[E15] [L10] while a region runs 0.5.0, only a transaction can keep a ttl", async () => {
-  const { cluster, send } = start();
-  Object.assign(cluster.replica("weur").wireVersion, { previous: true, previousSemantics: logSemantics.rulesOf050 });
-  await send("PUT", "/kv/code?ttl=20", {});
-  expect((await send("PUT", "/kv/code?keepTtl=true", {})).text).toContain("unknown-semantics");
-  // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
-  expect((await send("POST", "/txn", { then: [{ put: { key: "code", value: "", keepTtl: true } }] })).status).toBe(200);
-});
-
 it("[E17] the library's read does not wait for the expiry of other keys", async () => {
   const { world, send } = start();
   const { revision } = JSON.parse((await send("PUT", "/kv/code?ttl=20", {})).text) as { revision: number };
@@ -153,18 +143,4 @@ it("[E17] the library's read does not wait for the expiry of other keys", async 
   expect(JSON.parse((await send("POST", "/txn", readOnly({ key: "code" }))).text)).toMatchObject({
     revision: revision + 1,
   });
-});
-
-it("[E20] while a region runs 0.4.0, a put gets an ordinary lease, and an add with a ttl is refused", async () => {
-  const { world, cluster, send, leases } = start();
-  Object.assign(cluster.replica("weur").wireVersion, { previous: true, previousSemantics: logSemantics.jobRulesOf040 });
-  expect((await send("PUT", "/kv/code?ttl=20", {})).status).toBe(201);
-  const operations = [{ put: { key: "code", value: "", ttl: 20 } }, { add: { key: "n", by: 1, ttl: 20 } }];
-  expect(JSON.parse((await send("POST", "/batch", { operations })).text)).toMatchObject({
-    results: [{ status: 200 }, { problem: { code: "unknown-semantics", outcome: "not-applied" } }],
-  });
-  await world.run(5_000);
-  expect([leases(), cluster.replica("wnam").store.provenSemantics]).toEqual([[1, 1, 1], logSemantics.jobRulesOf040]);
-  await world.run(25_000);
-  expect((await send("GET", "/kv/code")).status).toBe(404);
 });

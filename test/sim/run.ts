@@ -44,7 +44,6 @@ import { setClocks } from "./faults/clocks.ts";
 import { breakMinority, snapshotPauseMs } from "./faults/minority.ts";
 import { platformFaults } from "./faults/platform.ts";
 import { injectSleep } from "./faults/sleep.ts";
-import { mixAcceptorVersions } from "./faults/versions.ts";
 import { digestAtOnce, drawUuids } from "../support/gateway/http.ts";
 import { simulateJobs } from "./jobs/run.ts";
 import { simulateLibrary } from "./library/run.ts";
@@ -125,7 +124,6 @@ async function simulate(options: RunOptions): Promise<RunResult> {
     onReplicaStep: (turn) => judges.each((checker) => checker.onReplicaStep?.(turn)),
   });
   setClocks(cluster);
-  if (options.swarm === undefined && world.chance(0.4)) mixAcceptorVersions(cluster);
   let healthyFrom = Infinity;
   const driver = new Driver(cluster);
   const registry = new RegistryDriver(driver, options.seed);

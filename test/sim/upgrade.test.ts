@@ -1,6 +1,6 @@
 /**
- * A rolling upgrade through three versions in simulated clusters, while regions, links and disks fail. Earlier versions are
- * the current code behind a `WireVersion` that reports lower semantics. The votes show which forms the log contains.
+ * A rolling upgrade from 0.6.0 in simulated clusters, while regions, links and disks fail. That version is
+ * the current code behind a `WireVersion` that reports lower semantics. The votes show which semantics the log contains.
  */
 import { expect, it } from "vitest";
 import { ApiDriver } from "./actors/api/driver.ts";
@@ -12,10 +12,9 @@ import { digestAtOnce } from "../support/gateway/http.ts";
 import type { AcceptorStepRecord } from "./nodes/acceptor-node.ts";
 import { faultFree } from "./swarm.ts";
 import { World } from "./world.ts";
-import { oldestSemantics, SEMANTICS } from "../../src/store/shared/semantics.ts";
+import { oldestPeerSemantics, SEMANTICS } from "../../src/store/shared/semantics.ts";
 
 const faults = ["cut-link", "isolate", "region-down", "evict-replica", "restart-gateway", "failing-disk"];
-/** One command in the new form, and two in the old one. */
 const registration = {
   address: "192.0.2.1",
   port: 80,
@@ -23,15 +22,14 @@ const registration = {
   checks: [{ kind: "plain", id: "up", status: "passing" }],
 };
 
-it.for([1, 2, 3])("[L4] [L10] new forms are written only after the last upgrade (seed %i)", async (seed, test) => {
+it.for([1, 2, 3])("[L4] [L10] new semantics are recorded only after the last upgrade (seed %i)", async (seed, test) => {
   test.onTestFinished(digestAtOnce());
   const world = new World(seed);
   const onAcceptorStep = ({ request }: AcceptorStepRecord): void => {
     if (request.type !== "protocol" || request.body.type !== "accept") return;
     const semantics = Number.parseInt(request.body.value.slice(1));
-    const unable = old.find(({ wireVersion }) => wireVersion.previousSemantics < semantics);
-    if (unable !== undefined)
-      violated("L10", `slot ${request.body.slot} has a form that ${unable.region} cannot apply`);
+    if (semantics > oldestPeerSemantics && old.length > 0)
+      violated("L10", `slot ${request.body.slot} has semantics that a replica cannot apply`);
     world.count(`semantics-${semantics}`);
   };
   const cluster = new Cluster(
@@ -71,12 +69,9 @@ it.for([1, 2, 3])("[L4] [L10] new forms are written only after the last upgrade 
       await world.run(1_000);
     }
     beforeLastUpgrade = registered.length;
-    // Until the last step to semantics 2, all three versions run side by side.
-    const oldest = old.filter(({ wireVersion }) => wireVersion.previousSemantics === oldestSemantics);
-    const next = world.pick(oldest.length > 0 ? oldest : old);
-    const isFinal = oldest.length === 0 || oldest.length === cluster.replicas.size;
-    if (isFinal) old.splice(old.indexOf(next), 1);
-    Object.assign(next.wireVersion, { previous: !isFinal, previousSemantics: 2 });
+    const next = world.pick(old);
+    old.splice(old.indexOf(next), 1);
+    next.wireVersion.previous = false;
     if (next.up) next.restart();
   }
   heal(cluster);
@@ -85,7 +80,8 @@ it.for([1, 2, 3])("[L4] [L10] new forms are written only after the last upgrade 
   await world.run(20_000);
 
   expect(beforeLastUpgrade).toBeGreaterThan(0);
-  for (const semantics of [1, 2, SEMANTICS]) expect(world.counts[`semantics-${semantics}`]).toBeGreaterThan(0);
+  for (const semantics of [oldestPeerSemantics, SEMANTICS])
+    expect(world.counts[`semantics-${semantics}`]).toBeGreaterThan(0);
   const lookups: string[] = [];
   for (const gateway of cluster.gateways.values()) {
     gateway.fetch(new Request("http://synod/services/web"), (received) =>

@@ -1,10 +1,10 @@
-/** Bundles the Worker of each release and of the working tree. */
+/** Bundles the Worker of releases and of the working tree. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { bundleWorker } from "../../src/launcher/bundle.ts";
 import { checkoutOf } from "../released/checkout.ts";
-import { released, type Release } from "../released/versions.ts";
+import type { Release } from "../released/versions.ts";
 import type { Settings } from "./instruments.ts";
 
 export type Version = Release | "current";
@@ -22,7 +22,7 @@ function withRetention(bundle: string): string {
 export type Builds = (version: Version, settings: Settings | null) => string;
 
 /** @throws {MissingHistory} */
-export async function buildAll(): Promise<Builds> {
+export async function buildAll(releases: ReadonlySet<Version>): Promise<Builds> {
   const directory = mkdtempSync(join(tmpdir(), "synod-builds-"));
   const bundle = async (entry: string): Promise<string> => {
     await bundleWorker(entry, join(directory, "bundle.js"));
@@ -30,7 +30,7 @@ export async function buildAll(): Promise<Builds> {
   };
   const built = new Map<Version, { readonly plain: string; readonly wrapped: string }>();
   try {
-    for (const version of [...released, "current"] as const) {
+    for (const version of new Set([...releases, "current"] as const)) {
       const checkout = version === "current" ? resolve(import.meta.dirname, "../..") : await checkoutOf(version);
       const gateway = join(checkout, "workers/gateway.ts");
       writeFileSync(join(directory, "entry.ts"), wrapping(gateway));

@@ -37,6 +37,9 @@ export function expectStatus(reply: Reply, what: string, ...statuses: readonly n
 export class Caller {
   readonly #deployment: Deployment;
   readonly #signal: AbortSignal;
+  /** The number of responses so far, and of the attempts that have failed. */
+  responses = 0;
+  failures = 0;
   #turn = 0;
   #lastFailure = "none";
 
@@ -57,7 +60,11 @@ export class Caller {
     })
       .then(replyOf)
       .catch((error: unknown): Reply => ({ status: 0, text: String(error), json: null, region: null, revision: 0 }));
-    if (!isFinal(reply)) this.#lastFailure = `${line} at ${region}: ${reply.status} ${reply.text.slice(0, 400)}`;
+    if (reply.status !== 0) this.responses += 1;
+    if (!isFinal(reply)) {
+      this.failures += 1;
+      this.#lastFailure = `${line} at ${region}: ${reply.status} ${reply.text.slice(0, 400)}`;
+    }
     return reply;
   }
 

@@ -24,13 +24,12 @@ export async function startJobs(caller: Caller): Promise<Workload> {
     expectStatus(await caller.write("POST /attempts", { attempts }), "ending a job", 200);
   };
 
-  /** Some first attempts fail with a stack, which the replicas of releases cannot decode. Their gateways refuse it. */
+  /** Some first attempts fail with a stack. */
   const failOrEnd = async (job: Json): Promise<void> => {
     const [id, token] = [textIn(job, "id"), numberIn(job, "token")];
     if (numberIn(job, "attempt") > 1 || token % 2 === 0) return end(job);
     const attempts = [{ id, token, failed: { message: "no", stack: "at send", after: 0 } }];
-    const { status } = expectStatus(await caller.write("POST /attempts", { attempts }), "failing a job", 200, 400);
-    if (status === 400) await end(job);
+    expectStatus(await caller.write("POST /attempts", { attempts }), "failing a job", 200);
   };
 
   const work = async (): Promise<void> => {

@@ -80,12 +80,9 @@ export class Keys implements Workload {
     return value === right ? [] : [`${by} has ${brief(value)} for ${key} at revision ${revision}, not ${brief(right)}`];
   }
 
-  /**
-   * Waits until the region's own replica answers with the newest revision.
-   * @param isSound false accepts any revision: commands have other outcomes on wrong rows, and may use fewer revisions.
-   */
-  async readAt(region: Region, path: string, isSound = true): Promise<Reply> {
-    const { revision } = isSound ? await this.#caller.send("GET /kv/none") : { revision: 0 };
+  /** Waits until the region's own replica answers with the newest revision. */
+  async readAt(region: Region, path: string): Promise<Reply> {
+    const { revision } = await this.#caller.send("GET /kv/none");
     return this.#caller.until(`the replica in ${region} answers`, async () => {
       // A replica that is behind catches up for a linearizable read.
       await this.#caller.once(region, "GET /kv/none");
@@ -95,21 +92,21 @@ export class Keys implements Workload {
   }
 
   /** Lists all keys at the region's replica. No client may be running. @returns what is wrong. */
-  async faultsIn(region: Region, isSound = true): Promise<readonly string[]> {
+  async #faultsIn(region: Region): Promise<readonly string[]> {
     const values = new Map<string, string>();
     for (let cursor = ""; cursor !== "missing";) {
-      const { json } = await this.readAt(region, `/kv?prefix=keys/&limit=500${cursor && `&cursor=${cursor}`}`, isSound);
+      const { json } = await this.readAt(region, `/kv?prefix=keys/&limit=500${cursor && `&cursor=${cursor}`}`);
       for (const entry of listIn(json, "keys")) values.set(textIn(entry, "key"), textIn(entry, "value"));
       cursor = textIn(json, "cursor");
     }
-    const revision = numberIn((await this.readAt(region, "/kv?limit=1", isSound)).json, "revision");
+    const revision = numberIn((await this.readAt(region, "/kv?limit=1")).json, "revision");
     const keys = new Set([...this.#writes.keys(), ...values.keys()]);
     return [...keys].flatMap((key) => this.#faultOf({ key, revision, value: values.get(key) ?? null, by: region }));
   }
 
   async audit(): Promise<string> {
     const faults = this.#reads.flatMap((read) => this.#faultOf(read));
-    for (const region of this.#deployment.running) faults.push(...(await this.faultsIn(region)));
+    for (const region of this.#deployment.running) faults.push(...(await this.#faultsIn(region)));
     if (faults.length > 0) throw new Violation(`${faults.length} wrong values:\n${faults.slice(0, 5).join("\n")}`);
     return `${[...this.#writes.values()].flat().length} writes, ${this.#reads.length} reads`;
   }

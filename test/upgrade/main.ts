@@ -49,7 +49,7 @@ async function main(): Promise<number> {
     return 0;
   }
   keepTemporaryFilesInMemory();
-  const builds = await buildAll();
+  const builds = await buildAll(new Set(left.map(({ from }) => from)));
   let passed = 0;
   const work = async (): Promise<void> => {
     for (let next = left.shift(); next !== undefined; next = left.shift()) {

@@ -5,6 +5,7 @@ import { listIn, memberOf, numberIn, textIn, type Json } from "../released/json.
 import type { Release } from "../released/versions.ts";
 import { retention, type Builds, type Version } from "./builds.ts";
 import { Caller, expectStatus, isFinal, Violation } from "./caller.ts";
+import { decisions } from "./decisions.ts";
 import { Deployment, regions, type Region } from "./deployment.ts";
 import { reports } from "./instruments.ts";
 import { startJobs } from "./jobs.ts";
@@ -22,20 +23,8 @@ export interface Scenario {
   readonly steps: (operator: Operator) => Promise<void>;
 }
 
+/** How a release shows that it refuses the data of the current version, in the status of its replica or in its log. */
 const newerFormat = /the store has storage format \d+, written by Synod/;
-
-/** How each release shows that it refuses the data of the current version, in the status of its replica or in its log. */
-const refusals = {
-  // It knows no formats. Its replica fails at each call, and the local runtime does not print the error.
-  "0.1.0": /"reachable":false/,
-  "0.2.0": newerFormat,
-  "0.3.0": newerFormat,
-  "0.4.0": newerFormat,
-  "0.5.0": newerFormat,
-  "0.6.0": newerFormat,
-  "0.7.0": newerFormat,
-  "0.8.0": newerFormat,
-} as const satisfies Record<Release, RegExp>;
 
 export class Operator {
   readonly #deployment: Deployment;
@@ -53,6 +42,7 @@ export class Operator {
       const operator = new Operator(deployment, controller, note);
       operator.#load.add(await startLocks(operator.#caller));
       operator.#load.add(operator.#keys);
+      operator.#load.add(decisions(operator.#caller));
       operator.#load.add(services(operator.#caller));
       await operator.#continue();
       await steps(operator);
@@ -90,33 +80,11 @@ export class Operator {
     await this.#deployment.run(region, version);
   }
 
-  /** Makes the region's process open the data of its replica and its acceptor. */
-  async wake(region: Region): Promise<void> {
-    await this.#status(region);
-  }
-
   /** Replaces the processes one after the other. Each replica must answer, and all clients must go on. */
   async deploy(version: Version, ...targets: readonly Region[]): Promise<void> {
     for (const region of targets) {
       await this.start(region, version);
       await this.expectAnswers(region);
-      if (version === "current") await this.#expectNewReads(region);
-    }
-  }
-
-  /** These need one upgraded replica, whatever the others run. */
-  async #expectNewReads(region: Region): Promise<void> {
-    for (const path of [
-      "/kv?separator=/&keysOnly=true",
-      "/locks",
-      "/services?counts=true",
-      "/queues?ages=true",
-      "/metrics",
-    ]) {
-      await this.#caller.until(
-        `${region} answers ${path}`,
-        async () => (await this.#caller.once(region, `GET ${path}`)).status === 200,
-      );
     }
   }
 
@@ -125,16 +93,11 @@ export class Operator {
     await this.#continue();
   }
 
-  /** The clients must go on, while the region's replica waits for a snapshot. */
-  async expectReloading(region: Region): Promise<void> {
-    await this.wake(region);
-    await this.#continue();
-    const replica = await this.#caller.until(`the replica in ${region} reports its version`, async () => {
-      const found = listIn(await this.#status(region), "replicas").find((one) => memberOf(one, "region") === region);
-      return found !== undefined && memberOf(found, "version") !== null && found;
-    });
-    if (memberOf(replica, "reloading") === null)
-      throw new Violation(`the replica in ${region} does not wait: ${JSON.stringify(replica)}`);
+  /** Waits for a number of responses to the clients, whether they succeed or not. */
+  async letClientsTry(): Promise<void> {
+    const { responses, failures } = this.#caller;
+    await this.#caller.until("the clients get responses", () => this.#caller.responses >= responses + 500);
+    this.#note(`${this.#caller.failures - failures} requests have failed`);
   }
 
   async kill(region: Region): Promise<void> {
@@ -145,9 +108,6 @@ export class Operator {
 
   /** Waits until each replica has applied the current semantics, which raises the format of its store. */
   async expectNewSemantics(): Promise<void> {
-    await this.#caller.until("a command of the current version is accepted", async () => {
-      return (await this.#caller.once(regions[0], "PUT /kv/missing?keepTtl=true")).status === 404;
-    });
     // Semantics 10 have no command of their own.
     await this.#caller.until("a run keeps its late results", async () => {
       const run = await this.failPayouts(regions[0]);
@@ -186,7 +146,7 @@ export class Operator {
   }
 
   /** Starts a release on newer data. Its replica must refuse the data, and must answer no request. */
-  async rollBack(release: Release, ...targets: readonly Region[]): Promise<void> {
+  async expectRefusedRollback(release: Release, ...targets: readonly Region[]): Promise<void> {
     const mark = this.#deployment.log.length;
     for (const region of targets) await this.start(region, release);
     if (targets.length === 1) await this.#continue();
@@ -202,7 +162,7 @@ export class Operator {
           }
         }
         const logged = this.#deployment.log.slice(mark).filter((line) => line.startsWith(region));
-        return [JSON.stringify(replica), ...logged].some((text) => refusals[release].test(text));
+        return [JSON.stringify(replica), ...logged].some((text) => newerFormat.test(text));
       });
     }
   }
@@ -223,7 +183,7 @@ export class Operator {
    * Lets time pass and writes until the other regions have deleted the batches that `behind` lacks. Then it runs `start`,
    * and waits until `behind` loads a snapshot.
    */
-  async forceSnapshot(behind: Region, start = async (): Promise<void> => undefined): Promise<void> {
+  async forceSnapshot(behind: Region, start: () => Promise<void>): Promise<void> {
     await this.#continue();
     this.#note(`an hour passes, and the others delete the batches that ${behind} lacks`);
     const mark = this.#deployment.log.length;
@@ -249,17 +209,6 @@ export class Operator {
     });
     await start();
     await this.#printed(behind, reports.snapshot, mark);
-  }
-
-  /** Shows that the comparison finds wrong rows. Clients wait, because they would get wrong answers. */
-  async expectWrongRows(region: Region, release: Release, repair: () => Promise<void>): Promise<void> {
-    await this.#load.paused(async () => {
-      await this.start(region, release);
-      const faults = await this.#keys.faultsIn(region, false);
-      if (faults.length === 0) throw new Violation(`the comparison finds no wrong value of ${release} in ${region}`);
-      this.#note(`as expected of ${release}: ${faults[0]}`);
-      await repair();
-    });
   }
 
   async #printed(region: Region, report: string, mark: number): Promise<void> {

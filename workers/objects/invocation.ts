@@ -38,8 +38,6 @@ export class Invocation {
   #calls = 0;
   #fetches = 0;
   #handlerCalls = 0;
-  /** By region: the hops of the last call that this replica sent to that peer. */
-  readonly #sentHops = new Map<string, number>();
   #waiting: WaitingCall[] = [];
   #willAskForAlarm = false;
 
@@ -52,13 +50,9 @@ export class Invocation {
     this.#begin(Math.min(hops, limits.log.requestHops - 1));
   }
 
-  /**
-   * Starts an invocation for another replica's call.
-   * @param hops absent before version 0.3.0. The call is then assumed to continue the chain of the last call to that
-   * replica.
-   */
-  beginByPeer(region: string, hops: number | undefined): void {
-    this.#begin(hops ?? (this.#sentHops.get(region) ?? 0) + 1);
+  /** Starts an invocation for another replica's call. */
+  beginByPeer(hops: number): void {
+    this.#begin(hops);
   }
 
   #begin(hops: number): void {
@@ -81,11 +75,10 @@ export class Invocation {
   }
 
   /** Calls `send` now or in a later invocation, with the hops that the message must state. */
-  callPeer(region: string, type: PeerRequest["type"], send: (hops: number) => void): void {
+  callPeer(type: PeerRequest["type"], send: (hops: number) => void): void {
     this.#leaveOrWait({
       mayLeave: () => this.#mayStart(maxHopsOf(type)),
       leave: () => {
-        this.#sentHops.set(region, this.#hops + 1);
         this.countCall();
         send(this.#hops + 1);
       },

@@ -32,7 +32,7 @@ export async function read<Type extends QueryResult["type"]>(
 
 /**
  * Reads details that a response can do without, from a replica that has reached a revision.
- * @returns null if the read fails, as it does at a replica of an older version.
+ * @returns null if the read fails.
  */
 export async function readIfPossible<Type extends QueryResult["type"]>(
   context: RequestContext,

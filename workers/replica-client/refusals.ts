@@ -132,11 +132,9 @@ export function refusedProblem(
     case "awaits-restore":
       return new Problem(why, `the namespace has lost its majority, and waits for ${recoverCommand}`, { headers });
     case "jobs-full":
-      return new Problem(
-        "queue-full",
-        `nothing was added: a queue may have ${limits.jobs.waitingJobs} waiting jobs. While a region runs version 0.3.0, it is also full at ${limits.jobs.deadJobs} dead jobs or ${limits.jobs.queueBytes} bytes`,
-        { headers },
-      );
+      return new Problem("queue-full", `nothing was added: a queue may have ${limits.jobs.waitingJobs} waiting jobs`, {
+        headers,
+      });
     case "queue-full":
       return new Problem(why, `a queue may have at most ${limits.store.waitListEntries} entries`, { headers });
     case "compacted":

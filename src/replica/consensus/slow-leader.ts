@@ -55,7 +55,7 @@ export class SlowLeader {
     this.#offers = 0;
   }
 
-  /** Requests a series of probes, because a batch, a timer or an older peer suggests that this leader is slow. */
+  /** Requests a series of probes, because a batch or a timer suggests that this leader is slow. */
   suspect(): void {
     this.#isSuspected = true;
   }

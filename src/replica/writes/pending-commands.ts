@@ -15,7 +15,7 @@ import {
 import { semanticsOf } from "../../store/commands/operation-table.ts";
 import type { Command, Operation, Outcome } from "../../store/shared/command.ts";
 import type { Failure } from "../messages.ts";
-import { outcomeReply, withoutOtherNonce } from "../replies.ts";
+import { outcomeReply } from "../replies.ts";
 import type { Step } from "../step.ts";
 
 /** Commands that a peer forwarded in one message. They are answered together. */
@@ -340,8 +340,7 @@ export class PendingCommands {
       return this.#fail(step, pending, "catching-up", "the namespace is being restored");
     }
     this.#remove(pending);
-    const own = withoutOtherNonce(outcome, () => pending.encoded);
-    for (const handle of pending.clients) step.reply(handle, outcomeReply(own, position.revision));
+    for (const handle of pending.clients) step.reply(handle, outcomeReply(outcome, position.revision));
     for (const group of pending.groups) {
       group.outcomes.set(key, outcome);
       this.#finish(step, group, position);

@@ -1,6 +1,6 @@
 /**
- * P10: after the faults, each working acceptor gets the chosen values that it was reported to have missed, and those
- * that an acceptor had at its first upgrade. One full list gives it all others. Each time, the acceptors fall silent.
+ * P10: after the faults, each working acceptor gets the chosen values that it was reported to have missed. One full
+ * list gives it all others. Each time, the acceptors fall silent.
  */
 import { isComplete, nothingMissing } from "../../../src/paxos/change/pages.ts";
 import type { Subject } from "../../../src/paxos/messages.ts";
@@ -49,16 +49,6 @@ export const catchingUp: CheckerOf = (runState) => {
     }
   }
 
-  function checkComparisons(working: readonly AcceptorNode[]): void {
-    for (const { name, firstUpgradeAt } of working) {
-      for (const [subject, voters] of chosen.deciders) {
-        if (firstUpgradeAt === null || chosen.decidedAt(subject) >= firstUpgradeAt || !voters.has(name)) continue;
-        for (const node of working) expectAt(node, subject, `the upgrade of ${name}`);
-        world.count("comparison-checked");
-      }
-    }
-  }
-
   return {
     onAcceptorStep({ acceptor: keeper, request: { body }, reply }) {
       if (body.type !== "missed" || reply.type !== "group") return;
@@ -66,14 +56,9 @@ export const catchingUp: CheckerOf = (runState) => {
         if (chosen.decided(subject) !== null) reports.push({ keeper, region: body.region, subject });
     },
     async epilogue() {
-      const old = cluster.regions.filter((region) => cluster.acceptor(region).runs040);
-      for (const region of old) cluster.deployAcceptors(region, "upgrade");
-      // An upgrade wakes no object.
-      if (old.length > 0) world.after(0, () => decisions.propose(["after-upgrade"]));
       await untilSilent(cluster);
       const working = cluster.members.map((region) => cluster.voter(region)).filter(isWorking);
       checkReports(working);
-      checkComparisons(working);
       const gaps = working.flatMap((node) =>
         [...chosen.deciders.keys()].filter((subject) => !has(node, subject)).map((subject) => ({ node, subject })),
       );

@@ -56,24 +56,6 @@ export const allReplies = ({ keys, driver, pipelines, registry }: RunState): rea
   ...registry.told,
 ];
 
-/**
- * A reported outcome as canonical text. For a request that was sent in parts (L10), the gateway adds the revision that
- * includes all parts. It is left out if it does include them, because the outcome of the first part does not have it.
- */
-function comparable({ carried }: Replay, name: string, outcome: Outcome): string {
-  if (outcome.type !== "put" || outcome.others === undefined) return canonical(outcome);
-  const { others, ...first } = outcome;
-  const command = carried.get(name)?.command;
-  if (command === undefined || command.operation.type === "atomic") return canonical(outcome);
-  const partAt = (index: number) => carried.get(nameOfCommand(`part/${index}/${command.id}`, command.fingerprint));
-  // A part that only renewed has changed nothing since its key's last revision.
-  const changedAt = ({ outcome: own, after }: AppliedCommand): number =>
-    own.type === "put" && own.renewedOnly ? own.revision : after;
-  let parts = 1;
-  for (let part = partAt(parts); part !== undefined && changedAt(part) <= others; part = partAt(parts)) parts += 1;
-  return canonical(parts > 1 && partAt(parts) === undefined ? first : outcome);
-}
-
 /** The first command whose reported outcome differs from the model's, or null if all agree. */
 export function firstMismatch(
   runState: RunState,
@@ -84,7 +66,7 @@ export function firstMismatch(
   for (const { id, reply } of allReplies(runState)) {
     if (id === null || reply?.type !== "outcome") continue;
     const place = carried.get(id) ?? copies.get(id);
-    const told = comparable(replayed, id, reply.outcome);
+    const told = canonical(reply.outcome);
     if (place === undefined || outcomes.get(id)?.has(told) === true) continue;
     if (first === null || place.slot < first.slot || (place.slot === first.slot && place.after < first.after))
       first = { ...place, name: id, told };

@@ -9,7 +9,7 @@ export function checkCounters({ jobs, totals }: JobHistory, world: World): void 
   for (const versions of jobs.values()) {
     for (const [at, after] of versions.entries()) {
       const [before, counts] = [versions[at - 1], expected.get(after.queue)];
-      if (!after.hasRulesOf040 || counts === undefined) continue;
+      if (counts === undefined) continue;
       if (before === undefined) counts.added += 1;
       if (before?.state !== after.state && (after.state === "done" || after.state === "dead")) counts[after.state] += 1;
       if (before !== undefined) checkEvidence(before, after, world);

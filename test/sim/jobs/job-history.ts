@@ -15,7 +15,6 @@ import {
 } from "../../../src/store/jobs/storage/record.ts";
 import { JobRows, type JobRow } from "../../../src/store/jobs/storage/rows.ts";
 import { scheduleCodec, scheduleKey } from "../../../src/store/jobs/schedules/record.ts";
-import { logSemantics } from "../../../src/store/shared/semantics.ts";
 import type { StoreLimits } from "../../../src/store/shared/store-limits.ts";
 import { Store } from "../../../src/store/store.ts";
 import { runKey } from "../../../src/store/jobs/workflows/keys.ts";
@@ -35,7 +34,6 @@ export interface Version extends JobRecord {
   readonly chosenAt: number;
   /** The queue `limited` had its `laterLimits` before the batch of this change. */
   readonly hasLaterLimits: boolean;
-  readonly hasRulesOf040: boolean;
   /** The end of the pause that the queue `pushed` had before the batch of this change, or 0. */
   readonly backoffUntil: number;
 }
@@ -82,8 +80,6 @@ export class JobHistory {
   readonly keyed = new Map<string, readonly string[]>();
   /** When the schedule `tick` was paused and resumed, in log time. */
   readonly pauses: { readonly from: number; to: number }[] = [];
-  /** The states that jobs had when the log recorded semantics 4, of those jobs that changed afterwards. */
-  readonly converted: readonly JobRecord["state"][];
   /** The counters of each queue at the end. */
   readonly totals = new Map<string, Counts>();
   readonly digest: string;
@@ -91,7 +87,6 @@ export class JobHistory {
   constructor(chosen: ChosenLog, limits: Partial<StoreLimits>) {
     const sql = new NodeSql();
     const store = new Store(sql, { limits });
-    let lastOfKeys = 0;
     const limited = new Set<string>();
     for (let at = 1; at <= chosen.slots; at += 1) {
       const encoded = chosen.at(at) ?? violated("L1", `slot ${at} was never chosen, but a later one was`);
@@ -102,7 +97,6 @@ export class JobHistory {
       const hasLaterLimits = settings !== null && readSettings(settings.value).rate !== null;
       const backoffUntil = store.queue("pushed").state.pushBackoff?.until ?? 0;
       const records = rowsWrittenBy(() => store.apply(slot(at), encoded, batch));
-      if (store.provenSemantics < logSemantics.jobRows) lastOfKeys = store.revision;
       const found = store.events({ ...everyKey, from }, unbounded);
       if (found.type !== "events") violated("N1", `the changes of slot ${at} cannot be read`);
       for (const { entry } of found.events) {
@@ -119,8 +113,7 @@ export class JobHistory {
         if (key !== recordKey(queue, rest)) continue;
         if (queue === "limited") limited.add(rest);
         const when = { revision, logTime: store.logTime, chosenAt: chosen.chosenAt(at), hasLaterLimits };
-        const hasRulesOf040 = store.provenSemantics >= logSemantics.jobRulesOf040;
-        this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when, backoffUntil, hasRulesOf040 });
+        this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when, backoffUntil });
       }
       for (const job of limited) {
         if (store.get(recordKey("limited", job)) !== null) continue;
@@ -130,8 +123,6 @@ export class JobHistory {
       }
     }
     this.jobs = Map.groupBy(this.versions, ({ id }) => id);
-    const changed = [...this.jobs.keys()].filter((id) => (this.at(id)?.revision ?? 0) > lastOfKeys);
-    this.converted = changed.flatMap((id) => this.at(id, lastOfKeys)?.state ?? []);
     for (const { queue } of this.versions)
       this.totals.set(queue, readQueue(store.get(stateKey(queue))?.value ?? "{}").throughput?.total ?? noCounts);
     this.digest = store.digest();

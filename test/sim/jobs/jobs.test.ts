@@ -28,12 +28,6 @@ it("[J1] [J2] [J3] [J4] [J5] [J6] [J7] [J8] [J9] [J13] [J16] [J17] [J28] [J29] [
   expect(missing).toEqual([]);
 });
 
-it("[J26] jobs of version 0.2.0 go on while a replica is upgraded", async () => {
-  const converted = ["job-converted-while-waiting", "job-converted-while-running"];
-  const { missing } = await exercise([8], converted, () => ({ jobs: true }));
-  expect(missing).toEqual([]);
-});
-
 it("[J95] [J96] hold while clients cancel and retry runs", async () => {
   const { missing } = await exercise([7], ["run-retried", "run-dead-job-replaced"], () => ({ jobs: true }));
   expect(missing).toEqual([]);

@@ -97,11 +97,11 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
 
   // The first planned time of the schedules is in the middle of the fault phase.
   const flowsAt = world.now + 35_000;
-  // J26: with each third seed, the queues begin beside a replica of version 0.2.0, which is upgraded while they work.
+  // With each third seed, the queues begin beside a replica of version 0.6.0, which is upgraded while they work.
   const hasUpgrade = options.seed % 3 === 2;
   if (hasUpgrade) {
     const old = world.pick([...cluster.replicas.values()]);
-    Object.assign(old.wireVersion, { previous: true, previousSemantics: 2 });
+    old.wireVersion.previous = true;
     await startQueues();
     await pass(8_000);
     await failUntil(flowsAt - 12_000);
@@ -112,7 +112,6 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   }
   await pass(Math.max(0, flowsAt - world.now));
   if (!hasUpgrade) await startQueues();
-  // All need semantics 4: the workflows for their steps, push delivery for its pauses (J28), and the limits.
   await passDuring(async () => {
     await defineFlows(api);
     await setPushUrl(api);
@@ -155,7 +154,6 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
 
   changes?.end();
   const history = new JobHistory(chosen, tuning.limits ?? {});
-  for (const state of history.converted) world.count(`job-converted-while-${state}`);
   checkQueueRules(history, world);
   target.check(history);
   checkRuns(history, api);

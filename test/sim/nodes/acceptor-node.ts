@@ -14,7 +14,6 @@ import { Disk } from "../disk.ts";
 import { WireVersion, understood } from "../versions.ts";
 import { violated } from "../violated.ts";
 import type { World } from "../world.ts";
-import { heardBy040, saidBy040 } from "./acceptor-040.ts";
 import { AlarmHandler } from "./alarm-handler.ts";
 import type { GatewayNode } from "./gateway-node.ts";
 import { Hang } from "./hang.ts";
@@ -77,11 +76,6 @@ export class AcceptorNode {
   /** The acceptor was restored from a backup and has not retired yet. */
   #unnoticed = false;
   amnesia: Amnesia | null = null;
-  /** The region's acceptors run version 0.4.0. Only the flag of its first object counts. */
-  runs040 = false;
-  /** When this version took over rows that only 0.4.0 had used. */
-  firstUpgradeAt: number | null = null;
-  #hasRunThisVersion = false;
   up = true;
   overloaded = false;
   /** Chance of a crash while handling a message. The run sets it. */
@@ -133,8 +127,6 @@ export class AcceptorNode {
   }
 
   #ring(isRetry: boolean, succeeded: () => void): void {
-    // Version 0.4.0 has no handler, so the alarm is lost.
-    if (this.#machine.runs040) return succeeded();
     if (!this.#machine.up) return;
     this.#world.count("acceptor-alarm", this.name);
     this.#instance.alarmHandler?.ring(isRetry, succeeded);
@@ -145,18 +137,6 @@ export class AcceptorNode {
     this.alarm.setUp(this.#machine.up);
     if (this.#machine.up) this.restart();
     else this.#isolate?.endIsolate();
-  }
-
-  /** Call this when the region has got another version. */
-  followDeployment(): void {
-    const { gate, sql } = this.#instance;
-    gate.lose();
-    if (!this.#machine.runs040 && !this.#hasRunThisVersion) {
-      // The executor has created these tables, which version 0.4.0 does not have.
-      for (const table of ["backlogs", "missed_decisions"]) sql.all(`DROP TABLE IF EXISTS ${table}`);
-      this.firstUpgradeAt = this.#world.now;
-    }
-    this.restart();
   }
 
   get sql(): SimSql {
@@ -201,17 +181,11 @@ export class AcceptorNode {
   #receive(sent: string, answer: (reply: string | null) => void): void {
     if (!this.#machine.up) return;
     if (this.#machine.overloaded && this.#world.chance(0.8)) return this.#world.count("overloaded");
-    const decoded = understood(decodeAcceptorRequest(this.wireVersion.hear(sent)));
-    if (decoded === null) return this.#world.count("version-refused");
-    const { runs040 } = this.#machine;
-    const request = runs040 ? heardBy040(decoded) : decoded;
-    if (request === null) {
-      this.#world.count("group-after-rollback", this.name);
-      return answer(null);
-    }
+    const request = understood(decodeAcceptorRequest(this.wireVersion.hear(sent)));
+    if (request === null) return this.#world.count("version-refused");
     if (this.#keptAway(request)) return;
     const say = (reply: AcceptorReply): void =>
-      answer(this.wireVersion.speak(encodeAcceptorReply(runs040 ? saidBy040(reply) : reply, this.clock.now())));
+      answer(this.wireVersion.speak(encodeAcceptorReply(reply, this.clock.now())));
     if (this.#zombies.length > 0 && this.#world.chance(0.5))
       this.#zombieTurn(this.#world.pick(this.#zombies), request, say);
     else this.#holdOrTurn(request, say);
@@ -233,7 +207,6 @@ export class AcceptorNode {
 
   #turn(request: AcceptorRequest, say: (reply: AcceptorReply) => void): void {
     const { gate, held, alarmHandler } = this.#instance;
-    const { runs040 } = this.#machine;
     const dies = this.#world.chance(this.#machine.crashChance) ? this.#world.pick(["before", "after"] as const) : null;
     gate.begin();
     const turn = this.#step(this.#instance, request);
@@ -244,13 +217,12 @@ export class AcceptorNode {
     gate.end(() => {
       // The acceptor's retirement is now durable.
       if (turn.reply.type === "not-member") this.#unnoticed = false;
-      if (!runs040 && "counter" in turn.reply) this.#hasRunThisVersion = true;
       this.#checkRetirement();
       this.#watch(turn);
       if (dies === null) say(turn.reply);
     });
     held.releaseAfter(request);
-    if (!runs040) alarmHandler?.worker.resumeAfter(request);
+    alarmHandler?.worker.resumeAfter(request);
     if (dies === "after") this.restart();
   }
 

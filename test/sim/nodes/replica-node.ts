@@ -164,7 +164,7 @@ export class ReplicaNode {
 
   /** The message and the answer are text, each in its sender's version. */
   fromClient(message: string, answer: (reply: string | null) => void, onAlive?: OnAlive): void {
-    this.#admit(answer)?.client(message, answer, this.wireVersion.previous ? undefined : onAlive);
+    this.#admit(answer)?.client(message, answer, onAlive);
   }
 
   fromPeer(message: string, answer: (reply: string | null) => void): void {

@@ -25,7 +25,6 @@ const required = [
   "alarm-failed",
   "alarm-given-up",
   "replica-restart",
-  "replica-upgraded",
   "object-hung",
   "clock-clamped",
   "death-while-serving",
@@ -62,7 +61,6 @@ export async function simulatePlatform(options: RunOptions, mixed: () => Promise
 async function playEpisodes(stage: Stage): Promise<void> {
   const { world } = stage;
   const lateMs = (): number => world.pick([2_000, 10_000, 60_000]);
-  await upgrade(stage);
   const episodes = [
     async () =>
       deathWhileServing(stage, drawHolder(stage), lateMs(), world.pick(["reads", "local reads", "a watch"] as const)),
@@ -81,20 +79,6 @@ async function playEpisodes(stage: Stage): Promise<void> {
   }
   await removalBehindRenewal(stage);
   await fleet(stage, world.pick(Object.keys(disturbances) as (keyof typeof disturbances)[]));
-}
-
-/** Until the last replica is upgraded, a grace has the form of the previous version (L10). */
-async function upgrade(stage: Stage): Promise<void> {
-  const { world, replicas } = stage;
-  Object.assign(world.pick(replicas).wireVersion, { previous: true, previousSemantics: world.pick([1, 2]) });
-  await anyOutage(stage, { kind: "lock", ttl: world.pick([3, 6, 21]) });
-  for (const replica of replicas.filter(({ wireVersion }) => wireVersion.previous)) {
-    replica.wireVersion.previous = false;
-    replica.restart();
-    world.count("replica-upgraded", replica.region);
-  }
-  await stage.call({ method: "PUT", path: "/kv/upgraded", body: {} });
-  await stage.pass(1_000);
 }
 
 /** Outages that end near the end of the ttl are the hardest. */

@@ -1,4 +1,5 @@
 /** A simulated deployment with Checkers and the default settings. Its regions can be suspended, and clients use only HTTP. */
+import { oldestPeerSemantics } from "../../../src/store/shared/semantics.ts";
 import { objectName, type Transport } from "../../../workers/adapters/port.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { standbysOf } from "../../../workers/features/services/checkers.ts";
@@ -98,7 +99,7 @@ export class Deployment {
 
   #wire(receive: (site: Site, message: string, answer: (reply: string | null) => void) => void): Wire {
     const sentBy = (region: string, text: string): string =>
-      this.site(region).process.isOld ? text.replace(/"knows":\d+/, '"knows":1') : text;
+      this.site(region).process.isOld ? text.replace(/"knows":\d+/, `"knows":${oldestPeerSemantics}`) : text;
     return (from, to, message, answer) => {
       const reply = (text: string | null): void =>
         this.#carry(to, from, () => answer(text === null ? null : sentBy(to, text)));

@@ -77,7 +77,7 @@ const nextVersion: Begin = ({ acceptor, replica }) => {
   return () => set(false);
 };
 
-/** The regions restart in turn. Until the last one has, gateways send the commands of version 0.1.0 (L10). */
+/** The regions restart in turn. Until then, each runs version 0.6.0. */
 const upgrade: Begin = (site, deployment, ms) => {
   const { world, sites } = deployment;
   const turnMs = ms / sites.length;

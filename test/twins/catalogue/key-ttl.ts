@@ -42,16 +42,6 @@ const twins: readonly Omit<Twin, "area">[] = [
     check: "test/sim/key-ttl.test.ts",
     expected: /\[E17\]/,
   },
-  {
-    name: "drops-a-ttl-in-an-upgrade",
-    rule: "E20",
-    wrong: "A put loses its ttl while a region runs an older version.",
-    file: "workers/replica-client/writes.ts",
-    find: "{ ...put, lease: { id, ttlMs: ttl.ms } }",
-    replace: "put",
-    check: "test/sim/key-ttl.test.ts",
-    expected: /\[E20\]/,
-  },
 ];
 
 export const keyTtl: readonly Twin[] = twins.map((twin) => ({ ...twin, area: "ttl" }));

@@ -40,6 +40,15 @@ function set(registry: Registry, of: typeof web1, check: CheckDefinition, status
 }
 
 describe("registering", () => {
+  test("[L10] version 0.1.0 cannot apply a record with checks, also if it is the command's only write", () => {
+    const registration = { ref: web1, record: recordOf({ checks: [ttl] }), initial: {}, indexed: false };
+    const registry = new Registry();
+    registry.do(register(registration));
+    const basis = { stored: (key: ByteString) => registry.driver.store.get(key), isStrict: true };
+    const operation = operations.registerAll({ node: web1.node, registrations: [registration] }, basis);
+    expect(operation).toMatchObject({ type: "atomic", required: [{ type: "put" }], optional: [] });
+  });
+
   test("the same again renews the lease only, in one row", () => {
     const registry = new Registry();
     expect(registry.register(web1)).toMatchObject([{ type: "put", revision: 2 }]);
@@ -208,26 +217,6 @@ describe("checks", () => {
     registry.pass(6_000);
     expect(registry.driver.store.count(serviceRange(web1.service).key, 10)).toBe(0);
     expect(registry.do(operations.renew(refOf("api", "web-1")))).toMatchObject([{ type: "renewed" }]);
-  });
-
-  test("[L10] version 0.1.0 is sent a registration that it shows in the same way", () => {
-    const registry = new Registry();
-    const operation = register({
-      ref: web1,
-      record: recordOf({ ...withoutTtl, checks: [ttl] }),
-      initial: {},
-      indexed: false,
-    });
-    const older = operation.type === "atomic" ? operation.older : undefined;
-    registry.do(...(older?.required ?? []), ...(older?.optional ?? []));
-    const state = () => registry.find("web").instances[0]?.states[0];
-    expect(registry.driver.store.count(serviceRange(web1.service).key, 10)).toBe(2);
-    expect(state()).toMatchObject(say("critical"));
-    set(registry, web1, ttl, "passing");
-    registry.pass(6_000);
-    // That version deletes the state, and treats a missing state as expired.
-    expect(registry.driver.store.count(serviceRange(web1.service).key, 10)).toBe(1);
-    expect(state()).toMatchObject(say("critical", "TTL expired"));
   });
 
   test("registering again keeps the check states", () => {

@@ -2,57 +2,29 @@
  * U1, X1 for whole requests: each response of the public API agrees with the log. A successful request is applied once,
  * at the reported revision. A `not-applied` request is never applied. No request is applied twice or in part.
  */
-import { logSemantics } from "../../../../src/store/shared/semantics.ts";
 import { claimIn, claimOf, json, type Claim } from "../../actors/api/answers.ts";
 import type { Marked } from "../../actors/api/driver.ts";
-import { partialRevisions, registryPuts, revisionsByMark } from "./log.ts";
+import { revisionsByMark } from "./log.ts";
 import type { CheckerOf } from "../checker.ts";
 import { violated } from "../../violated.ts";
-import type { ChosenLog } from "../chosen-log.ts";
 import { replayOf } from "../replay.ts";
 
-export const apiChanges: CheckerOf = ({ cluster, chosen, api, healthyFrom }) => ({
+export const apiChanges: CheckerOf = ({ cluster, chosen, api }) => ({
   end() {
-    const replay = replayOf(chosen);
-    const revisions = revisionsByMark(replay);
-    const partial = partialRevisions(replay);
-    // L10: a region that stays broken cannot report its version, so only the log can show it.
-    const wholeFrom = Math.max(healthyFrom(), cluster.brokenRegions.length > 0 ? versionsRecordedAt(chosen) : 0);
-    /** Correctly sent in parts, because not every replica was known to support the combined command. */
-    const isInParts = ({ call, mark }: Marked): boolean =>
-      call.calledAt < wholeFrom && revisions.get(mark)?.some((revision) => partial.has(revision)) === true;
+    const revisions = revisionsByMark(replayOf(chosen));
     for (const { client, sent, body } of api.calls) {
       if (/idempotency-key-reused|earlier request under this key/.test(JSON.stringify(body)))
         violated("X5", `${client}'s ${sent.method} ${sent.path} under ${sent.key} was taken for another request`);
     }
-    const whole = api.marked.filter((marked) => !isInParts(marked));
-    for (const marked of whole) judgeRefusal(marked, revisions.get(marked.mark) ?? []);
-    for (const marked of whole) {
+    for (const marked of api.marked) judgeRefusal(marked, revisions.get(marked.mark) ?? []);
+    for (const marked of api.marked) {
       const claim = claimOfPart(marked);
       cluster.world.count(`api-change-${claim.type}`);
       judgeClaim(marked, claim, revisions.get(marked.mark) ?? []);
     }
-    const firstParts = registryPuts(replay);
-    /** The same, but the other parts were lost. The reported outcome is unknown. */
-    const isCutShort = ({ call, mark }: Marked): boolean =>
-      call.calledAt < wholeFrom &&
-      claimOf(call).type === "unknown" &&
-      revisions.get(mark)?.some((revision) => firstParts.has(revision)) === true;
-    judgeWholes(
-      whole.filter((marked) => !isCutShort(marked)),
-      revisions,
-    );
+    judgeWholes(api.marked, revisions);
   },
 });
-
-/** When the log first showed that all replicas support combined commands (L4). */
-function versionsRecordedAt(chosen: ChosenLog): number {
-  for (let slot = 1; slot <= chosen.slots; slot += 1) {
-    const [semantics] = JSON.parse(chosen.at(slot) ?? "[0]") as readonly [number];
-    if (semantics >= logSemantics.jobsAndAtomic) return chosen.chosenAt(slot);
-  }
-  return Infinity;
-}
 
 const named = ({ call: { client, sent, status }, mark }: Marked): string =>
   `${client}'s ${sent.method} ${sent.path} (${mark}, answered ${status ?? "nothing"})`;

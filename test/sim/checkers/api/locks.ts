@@ -4,7 +4,6 @@
  */
 import { bytesOfBase64, textOf } from "../../../../src/support/bytes.ts";
 import type { Entry } from "../../../../src/store/shared/entry.ts";
-import { oldestSemantics } from "../../../../src/store/shared/semantics.ts";
 import type { ByteString } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { claimOf, json, listOf, numberOf } from "../../actors/api/answers.ts";
@@ -18,16 +17,13 @@ import { replayOf } from "../replay.ts";
 export const apiLocks: CheckerOf = ({ cluster, chosen, api }) => ({
   end() {
     const { model } = replayOf(chosen);
-    // The exceptions of X6: a clock that jumps, and a replica that is not known to support later attempts.
-    const retriedFrom = ["true", "skewed"].includes(cluster.swarm.clocks) ? upgradedAt(chosen) : Infinity;
+    // X6 makes an exception for a clock that jumps.
+    const mayClockJump = !["true", "skewed"].includes(cluster.swarm.clocks);
     /** X6: a retry after `Retry-After` fails with a full queue only if the queue is still full. */
     const judgeFullness = ({ call, queue }: Held): void => {
       if (json(call.body)["code"] !== "queue-full") return;
       cluster.world.count("api-queue-full");
-      const present = presentOf(
-        chosen,
-        call.calledAt <= retriedFrom ? call : { ...call, calledAt: call.askedAsAdvisedAt },
-      );
+      const present = presentOf(chosen, mayClockJump ? call : { ...call, calledAt: call.askedAsAdvisedAt });
       const places = present.map((at) => placesIn(queue, model.past[at] ?? new Map()).length);
       if (Math.max(...places) < limits.store.waitListEntries)
         violated(
@@ -50,14 +46,6 @@ export const apiLocks: CheckerOf = ({ cluster, chosen, api }) => ({
     }
   },
 });
-
-/** When the first batch in a newer form was chosen. It proves to every replica that all are upgraded (L10). */
-function upgradedAt(chosen: Parameters<CheckerOf>[0]["chosen"]): number {
-  for (let slot = 1; slot <= chosen.slots; slot += 1) {
-    if (chosen.at(slot)?.startsWith(`[${oldestSemantics},`) === false) return chosen.chosenAt(slot);
-  }
-  return Infinity;
-}
 
 /** Entries may remain if the gateway crashed, or if the client did not receive the successful response. */
 function judgePlace({ call, how, queue, by }: Held, keys: Keys): void {

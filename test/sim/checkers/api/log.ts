@@ -25,21 +25,6 @@ export function revisionsByMark({ model }: Replay): ReadonlyMap<string, readonly
   return found;
 }
 
-/**
- * Revisions made by one part of a request that was sent as several commands, because not every replica was known to apply
- * them as one (L10).
- */
-export const partialRevisions = ({ carried }: Replay): ReadonlySet<number> =>
-  new Set([...carried.values()].filter(({ command }) => command.id.startsWith("part/")).map(({ after }) => after));
-
-/** Revisions made by a single put to the registry. The first part of a registration is one, under the request's own id. */
-export const registryPuts = ({ carried }: Replay): ReadonlySet<number> =>
-  new Set(
-    [...carried.values()]
-      .filter(({ command: { operation } }) => operation.type === "put" && operation.key.startsWith("s"))
-      .map(({ after }) => after),
-  );
-
 /** A client's keys under a prefix, with their values as text, at a revision. */
 export function userKeysAt(
   { model }: Replay,

@@ -4,8 +4,6 @@ import type { Twin } from "../../twin.ts";
 const area = "API";
 const check = "API simulation";
 
-const forms = "workers/replica-client/stages/choose-version.ts";
-
 export const api: readonly Twin[] = [
   {
     name: "draws-another-lease-for-each-retry",
@@ -61,28 +59,6 @@ export const api: readonly Twin[] = [
     replace: "Promise.resolve(),",
     check,
     expected: /\[K2\] apiLocks/,
-  },
-  {
-    name: "registers-in-several-commands",
-    area,
-    rule: "U2",
-    wrong: "Lookups show an instance without its checks, and a rejected part leaves half a registration.",
-    file: forms,
-    find: "known === oldestSemantics ? sendInParts(",
-    replace: "known === oldestSemantics || !JSON.stringify(sent).includes('\"order\"') ? sendInParts(",
-    check,
-    expected: /\[(U1|X1)\] apiChanges/,
-  },
-  {
-    name: "lets-a-late-registration-set-its-checks",
-    area,
-    rule: "X3",
-    wrong: "A late copy of a registration is refused, and yet the check of a dead instance passes again.",
-    file: forms,
-    find: "known === oldestSemantics ? sendInParts(",
-    replace: "known === oldestSemantics || JSON.stringify(sent).includes('\"order\"') ? sendInParts(",
-    check,
-    expected: /\[(U1|X1)\] apiChanges/,
   },
   {
     name: "takes-a-request-for-a-part-of-another",

@@ -64,9 +64,9 @@ export const log: readonly Twin[] = [
     wrong: "Two upgraded replicas write a form that stops the third.",
     file: "src/replica/sync/peers.ts",
     find: "return Math.min(SEMANTICS,",
-    replace: "return Math.max(oldestSemantics,",
+    replace: "return Math.max(assumed,",
     check: "test/sim/upgrade.test.ts",
-    expected: /has a form that \w+ cannot apply/,
+    expected: /has semantics that a replica cannot apply/,
   },
   {
     name: "raises-the-floor-to-what-it-applied-itself",

@@ -44,8 +44,8 @@ export const clocks: readonly Twin[] = [
     rule: "E2",
     wrong: "Renewed leases expire after the leader's clock jumps back and forth.",
     file: "src/replica/timers/expiry.ts",
-    find: "!this.#isDue(logNow - delayMs)) return [];\n      return this.#commandsAt(now, instant(passed), hasGrace);",
-    replace: "!this.#isDue(now - delayMs)) return [];\n      return this.#commandsAt(now, now, hasGrace);",
+    find: "!this.#isDue(logNow - delayMs)) return [];\n      return this.#commandsAt(now, instant(passed));",
+    replace: "!this.#isDue(now - delayMs)) return [];\n      return this.#commandsAt(now, now);",
     also: [
       {
         file: "src/replica/timers/expiry.ts",

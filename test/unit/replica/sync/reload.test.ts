@@ -91,7 +91,6 @@ it.for(["stale", "rolled-back", "differs"] as const)(
 );
 
 it.for([
-  { version: "0.1.0", knows: 1, reason: "stale" },
   { version: "0.3.0", knows: 3, reason: "stale" },
   { version: "0.2.0", knows: 2, reason: "requested" },
 ] as const)("[L14] a replica whose reload is $reason loads the snapshot of $version", ({ knows, reason }) => {

@@ -12,7 +12,6 @@ export class Expiring {
   readonly #random = seededRandom(1);
   expiry: Expiry;
   leading = true;
-  hasGrace = true;
   barriers = 0;
   /** Regions whose acceptors do not answer. */
   silent: readonly string[] = [];
@@ -38,7 +37,7 @@ export class Expiring {
   }
 
   drive(): ReturnType<Expiry["drive"]> {
-    return this.expiry.drive(this.times, this.leading, this.driver.now, this.hasGrace);
+    return this.expiry.drive(this.times, this.leading, this.driver.now);
   }
 
   /** One event, `ms` after the start. @returns the operations that were proposed and applied. */

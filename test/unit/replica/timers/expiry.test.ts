@@ -94,11 +94,6 @@ describe("a holder that dies", () => {
     const followersMs = 6_000 + limits.store.maxSkewMs + limits.store.expiryFallbackMs;
     expect([replica.eventAt(followersMs), replica.ringAll()]).toEqual([[], ["grace 9500", "expire 16000"]]);
   });
-
-  it("[E4] [L10] gets a plain renewal at once while a replica has an older version", () => {
-    const replica = Object.assign(dead(), { hasGrace: false });
-    expect(replica.eventAt(6_500)).toEqual([{ type: "renew", lease: "L" }]);
-  });
 });
 
 it("[E4] an owner that has renewed gets a grace after the next outage too", () => {

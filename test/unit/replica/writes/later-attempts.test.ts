@@ -1,6 +1,7 @@
 /** X6 at a replica: a retry after a temporary rejection, together with late copies of the first attempt. */
 import { describe, expect, it } from "vitest";
-import { logTime, requestId, slot } from "../../../../src/support/brand.ts";
+import { logTime, requestId } from "../../../../src/support/brand.ts";
+import { SEMANTICS } from "../../../../src/store/shared/semantics.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { WriteRequest } from "../../../../src/replica/messages.ts";
 import { decodeCommand } from "../../../../src/store/commands/command-codec.ts";
@@ -26,6 +27,7 @@ function withoutDeadline(request: WriteRequest): WriteRequest {
 /** A replica that has applied the refusal of the first attempt. */
 function refused(): ReplicaHarness {
   const source = new Driver();
+  source.semantics = SEMANTICS;
   const places = Array.from({ length: limits.store.waitListEntries }, (_, n) =>
     source.command(enqueue("l", `lease-${n}`)),
   );
@@ -34,12 +36,6 @@ function refused(): ReplicaHarness {
   harness.now = startTime;
   harness.learn(source.batch(places), source.batch([source.command(operation, named)]));
   return harness;
-}
-
-function know(harness: ReplicaHarness, knows: number): void {
-  for (const region of ["enam", "weur"]) {
-    harness.step({ type: "peer", handle: 0, from: region, request: { type: "digest", applied: slot(0), knows } });
-  }
 }
 
 /** The commands that the replica sends to the leader or to the acceptors. */
@@ -56,7 +52,6 @@ function passedOn(harness: ReplicaHarness): readonly Command[] {
 describe("a replica with a stored temporary rejection", () => {
   it("[X6] proposes a later attempt to the log again", () => {
     const harness = refused();
-    know(harness, 2);
     harness.ask(1, attempt(2));
     expect(harness.answer(1)).toBeNull();
     expect(passedOn(harness)).toMatchObject([{ id: "key/k", again: true }]);
@@ -64,31 +59,17 @@ describe("a replica with a stored temporary rejection", () => {
 
   it("[U1] answers a copy of the refused attempt itself", () => {
     const harness = refused();
-    know(harness, 2);
     harness.ask(1, attempt(1));
     expect(harness.answer(1)).toMatchObject({ type: "outcome", outcome: { type: "refused", why: "queue-full" } });
   });
 
-  it("[L10] proposes a later attempt in the old form while another replica is older", () => {
-    const harness = refused();
-    know(harness, 1);
-    harness.ask(1, attempt(2));
-    // If this replica answered `not-applied` itself, the attempt could still be applied through another replica.
-    expect(harness.answer(1)).toBeNull();
-    const [command] = passedOn(harness);
-    expect(command).toMatchObject({ id: "key/k" });
-    expect(command).not.toHaveProperty("again");
-  });
-
   it.each([
-    ["marks an attempt", attempt(2), 2, true],
-    ["does not mark it while another replica is older", attempt(2), 1, undefined],
-    ["does not mark one whose copies get different deadlines", withoutDeadline(attempt(2)), 2, undefined],
-  ])("[X6] before it has applied that rejection, %s", (_, request, knows, again) => {
+    ["marks an attempt", attempt(2), true],
+    ["does not mark one whose copies get different deadlines", withoutDeadline(attempt(2)), undefined],
+  ])("[X6] before it has applied that rejection, %s", (_, request, again) => {
     const harness = new ReplicaHarness(undefined, members);
     harness.now = startTime;
     harness.learn(new Driver().batch([]));
-    know(harness, knows);
     harness.ask(1, request);
     expect(passedOn(harness).map((command) => command.again)).toEqual([again]);
   });

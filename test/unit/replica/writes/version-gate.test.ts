@@ -1,9 +1,10 @@
-/** L10: commands of a new form, and what older replicas are given. */
-import { afterEach, describe, expect, it, vi } from "vitest";
+/** L10: which commands a replica admits, by the versions of its peers. */
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { requestId, revision, slot } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { encodeCommand } from "../../../../src/store/commands/command-codec.ts";
 import { operationTable } from "../../../../src/store/commands/operation-table.ts";
+import { oldestPeerSemantics, SEMANTICS } from "../../../../src/store/shared/semantics.ts";
 import { Driver, put, together } from "../../../support/store/driver.ts";
 import { ReplicaHarness, members, write } from "../harness.ts";
 
@@ -74,115 +75,95 @@ describe("the record of the semantics", () => {
     }
     expect(harness.store.revision).toBe(before);
   });
+});
 
-  it("[L4] lets a replica that has heard from no peer accept a newer command", () => {
+describe("a command that version 0.6.0 knows", () => {
+  it("[L10] is proposed at once while the peers are silent, with the semantics of that version", () => {
     const harness = new ReplicaHarness(undefined, members);
-    harness.learn(`[3,${harness.now},[]]`);
     harness.ask(1, several);
-    harness.acceptorsHaveNothing();
-    expect([harness.answer(1), harness.sent.map(({ message }) => message.type)]).toEqual([null, ["forward"]]);
+    expect(proposed(harness)).toEqual([expect.stringMatching(new RegExp(`^\\[${oldestPeerSemantics},`))]);
+  });
+
+  it("[L10] is refused if a peer has reported older semantics", () => {
+    const harness = among(SEMANTICS, 1);
+    harness.ask(1, several);
+    expect([harness.answer(1), proposed(harness)]).toMatchObject([refusal, []]);
+  });
+
+  it("[L10] waits for all reports if only version 0.1.0 has written the data", () => {
+    const [harness, original] = [new ReplicaHarness(undefined, members), new Driver()];
+    harness.learn(original.batch([original.command(put("old", "1"))]));
+    harness.ask(1, several);
+    say(harness, "enam", SEMANTICS);
+    expect(harness.answer(1)).toBeNull();
+    say(harness, "weur", 1);
+    expect(harness.answer(1)).toMatchObject(refusal);
   });
 });
 
-describe("a replica that is given a command of a new form", () => {
-  it("[L10] asks all others first, and proposes it once they know it", () => {
+describe("a command of the newest semantics", () => {
+  // No command needs these semantics yet, so the test declares that `compact` does.
+  const newest = { ...write, operation: { type: "compact", revision: revision(1) } } as const;
+  const isProposed = [expect.stringMatching(new RegExp(`^\\[${SEMANTICS},`))];
+  beforeEach(() => void vi.spyOn(operationTable.compact, "since", "get").mockReturnValue(SEMANTICS));
+  afterEach(() => vi.restoreAllMocks());
+
+  it("[L10] waits for the reports of the peers, and is then proposed", () => {
     const harness = new ReplicaHarness(undefined, members);
-    harness.ask(1, several);
-    expect(asked(harness).map(({ to }) => to.region)).toEqual(["enam", "weur"]);
-    say(harness, "enam", 2);
+    harness.ask(1, newest);
+    say(harness, "enam", SEMANTICS);
     expect(harness.answered).toEqual([]);
-    say(harness, "weur", 2);
-    expect(proposed(harness)[0]).toMatch(/^\[2,/);
+    say(harness, "weur", SEMANTICS);
+    expect(proposed(harness)).toEqual(isProposed);
   });
 
-  it("[L10] refuses it when one of them is older", () => {
+  it("[L10] is refused if a peer stays silent, and the next one does not wait again", () => {
     const harness = new ReplicaHarness(undefined, members);
-    harness.ask(1, several);
-    say(harness, "enam", 2);
-    say(harness, "weur", 1);
-    expect(harness.answer(1)).toMatchObject(refusal);
-    harness.ask(2, several);
-    expect([harness.answer(2), proposed(harness)]).toMatchObject([refusal, []]);
-  });
-
-  it("[L10] treats a silent replica as older, and does not wait for it again", () => {
-    const harness = new ReplicaHarness(undefined, members);
-    harness.ask(1, several);
-    say(harness, "enam", 2);
+    harness.ask(1, newest);
+    say(harness, "enam", SEMANTICS);
     harness.now += limits.log.semanticsMs;
     harness.step({ type: "wake" });
     expect(harness.answer(1)).toMatchObject(refusal);
-    harness.ask(2, several);
+    harness.ask(2, newest);
     expect(harness.answer(2)).toMatchObject(refusal);
   });
 
-  it("[L10] does not ask if that form was applied before or comes from a peer", () => {
-    const source = new Driver();
+  it("[L10] is refused with the names of the older replica, and of the one that has not answered", () => {
     const harness = new ReplicaHarness(undefined, members);
-    harness.learn(source.batch([source.command(several.operation)]));
-    harness.ask(1, several);
-    harness.acceptorsHaveNothing();
-    expect(harness.sent.map(({ message }) => message.type)).toEqual(["forward"]);
-
-    const other = new ReplicaHarness(undefined, members);
-    const commands = [encodeCommand(source.command(several.operation))];
-    other.step({ type: "peer", handle: 1, from: "enam", request: { type: "forward", commands, relay: true } });
-    other.ask(2, several);
-    expect(proposed(other)[0]).toMatch(/^\[2,/);
-  });
-});
-
-describe("with three versions", () => {
-  // The test declares `compact` as a command of semantics 3.
-  const newest = { ...write, operation: { type: "compact", revision: revision(1) } } as const;
-  const requests = [write, several, newest];
-  afterEach(() => vi.restoreAllMocks());
-
-  it.each([
-    [1, 3, [true, false, false]],
-    [3, 2, [true, true, false]],
-    [3, 3, [true, true, true]],
-    [5, 5, [true, true, true]],
-  ])("[L10] admits only what peers with semantics %i and %i can apply", (enam, weur, admitted) => {
-    vi.spyOn(operationTable.compact, "since", "get").mockReturnValue(3);
-    const common = Math.min(enam, weur, 5);
-    const results = requests.map((request) => {
-      const harness = among(enam, weur);
-      harness.ask(1, request);
-      return harness.answer(1) ?? proposed(harness)[0]?.slice(0, 3);
-    });
-    expect(results).toMatchObject(admitted.map((is) => (is ? `[${common},` : refusal)));
-  });
-
-  it.each([
-    [4, false],
-    [5, true],
-  ])("[O6] with a peer of semantics %i, a write is proposed, and keeps its author: %s", (knows, isKept) => {
-    const harness = among(5, knows);
-    harness.ask(1, { ...write, author: "ann" });
-    expect(proposed(harness).map((batch) => [batch.includes('"w"'), batch.includes("ann")])).toEqual([[true, isKept]]);
-  });
-
-  it("[L10] names the replica that is older, and the one that has not answered", () => {
-    const harness = new ReplicaHarness(undefined, members);
-    harness.ask(1, several);
-    say(harness, "enam", 1);
-    expect(harness.answer(1)).toMatchObject({
+    harness.ask(1, newest);
+    say(harness, "enam", oldestPeerSemantics);
+    expect(harness.answer(1)).toEqual({
+      ...refusal,
       detail:
-        "this request needs log semantics 2 at every replica of the namespace: " +
-        "the replica in enam last reported semantics 1, which is an older version; " +
+        `this request needs log semantics ${SEMANTICS} at every replica of the namespace: ` +
+        `the replica in enam last reported semantics ${oldestPeerSemantics}, which is an older version; ` +
         "the replica in weur has not answered, so its version is unknown",
     });
   });
 
-  it("[L10] asks an older replica again, although nothing is written", () => {
-    vi.spyOn(operationTable.compact, "since", "get").mockReturnValue(3);
-    const harness = among(3, 2);
+  it("[L10] is admitted once the older replica, which its refusal has asked again, is upgraded", () => {
+    const harness = among(SEMANTICS, oldestPeerSemantics);
     harness.ask(1, newest);
     expect(harness.answer(1)).toMatchObject(refusal);
-    say(harness, "weur", 3);
+    say(harness, "weur", SEMANTICS);
     harness.ask(2, newest);
-    expect(proposed(harness)[0]).toMatch(/^\[3,/);
+    expect(proposed(harness)).toEqual(isProposed);
+  });
+
+  it("[L4] is admitted without a report of a peer, if the log has recorded these semantics", () => {
+    const harness = new ReplicaHarness(undefined, members);
+    harness.learn(`[${SEMANTICS},${harness.now},[]]`);
+    harness.ask(1, newest);
+    harness.acceptorsHaveNothing();
+    expect([harness.answer(1), harness.sent.map(({ message }) => message.type)]).toEqual([null, ["forward"]]);
+  });
+
+  it("[L10] is admitted without a report of a peer, if a peer has forwarded such a command", () => {
+    const harness = new ReplicaHarness(undefined, members);
+    const commands = [encodeCommand(new Driver().command(newest.operation))];
+    harness.step({ type: "peer", handle: 1, from: "enam", request: { type: "forward", commands, relay: true } });
+    harness.ask(2, newest);
+    expect([harness.answer(2), proposed(harness)]).toEqual([null, isProposed]);
   });
 });
 

@@ -10,12 +10,10 @@ class Replica {
   depth = 2;
   received = 0;
   alarms = 0;
-  readonly name: string;
   readonly invocation: Invocation;
   readonly #timers: (() => void)[] = [];
 
-  constructor(name: string) {
-    this.name = name;
+  constructor() {
     this.invocation = new Invocation({
       allowed: () => ({ calls: 1000, fetches: 50 }),
       after: (_, then) => this.#timers.push(then),
@@ -24,10 +22,10 @@ class Replica {
   }
 
   call(to: Replica, type: PeerRequest["type"]): void {
-    this.invocation.callPeer(to.name, type, (hops) => {
+    this.invocation.callPeer(type, (hops) => {
       to.depth = this.depth + 1;
       to.received += 1;
-      to.invocation.beginByPeer(this.name, hops);
+      to.invocation.beginByPeer(hops);
     });
   }
 
@@ -48,7 +46,7 @@ it("[W2] no order of calls makes a chain that leaves no room for an acceptor and
   let deepest = 0;
   fc.assert(
     fc.property(calls, (all) => {
-      const replicas = ["a", "b", "c"].map((name) => new Replica(name)) as [Replica, Replica, Replica];
+      const replicas = [new Replica(), new Replica(), new Replica()] as const;
       for (const [from, next, type, dice] of all) {
         const caller = replicas[from as 0];
         if (dice === 15) caller.begin();
@@ -62,7 +60,7 @@ it("[W2] no order of calls makes a chain that leaves no room for an acceptor and
 });
 
 it("[W2] a replica loads a snapshot without any alarm, although the leader keeps offering slots", () => {
-  const [leader, loading] = [new Replica("a"), new Replica("b")];
+  const [leader, loading] = [new Replica(), new Replica()];
   for (let page = 0; page < 200; page += 1) {
     leader.call(loading, "digest");
     loading.call(leader, "snapshot");
@@ -72,7 +70,7 @@ it("[W2] a replica loads a snapshot without any alarm, although the leader keeps
 });
 
 it("[W2] a call that waits leaves in the next invocation, and sets the alarm only if none has come", () => {
-  const [leader, follower] = [new Replica("a"), new Replica("b")];
+  const [leader, follower] = [new Replica(), new Replica()];
   for (const isQuiet of [false, true]) {
     leader.invocation.begin(limits.log.offerHops);
     leader.call(follower, "learn");
@@ -84,28 +82,15 @@ it("[W2] a call that waits leaves in the next invocation, and sets the alarm onl
   expect([follower.received, leader.alarms]).toEqual([2, 1]);
 });
 
-it("[W2] the chain with a peer of an older version ends too", () => {
-  const { invocation } = new Replica("a");
-  let depth = 2;
-  for (let rounds = 0; rounds < 20; rounds += 1) {
-    let wasSent = false;
-    invocation.callPeer("old", "forward", () => void (wasSent = true));
-    if (!wasSent) break;
-    depth += 2;
-    invocation.beginByPeer("old", undefined);
-  }
-  expect(depth).toBe(14);
-});
-
 it("[W2] the request of a client is forwarded at once, whatever it states about its chain", () => {
-  const [follower, leader] = [new Replica("a"), new Replica("b")];
+  const [follower, leader] = [new Replica(), new Replica()];
   follower.invocation.begin(16);
   follower.call(leader, "forward");
   expect(leader.received).toBe(1);
 });
 
 it("[W2] pushes beyond the requests of one invocation wait for the next one", async () => {
-  const replica = new Replica("a");
+  const replica = new Replica();
   let sent = 0;
   for (let jobs = 0; jobs < 120; jobs += 1) void replica.invocation.fetchTurn().then(() => (sent += 1));
   for (const expected of [49, 98, 120]) {
@@ -118,7 +103,7 @@ it("[W2] pushes beyond the requests of one invocation wait for the next one", as
 });
 
 it("[W2] a replica that nobody calls sets its alarm at half of its calls, and leaves the last quarter to acceptors", () => {
-  const [replica, peer] = [new Replica("a"), new Replica("b")];
+  const [replica, peer] = [new Replica(), new Replica()];
   for (let calls = 1; calls <= 1000; calls += 1) {
     replica.call(peer, "snapshot");
     if (calls === 499 || calls === 500) replica.wait();
@@ -128,7 +113,7 @@ it("[W2] a replica that nobody calls sets its alarm at half of its calls, and le
 });
 
 it("[W2] a call that the platform has refused sets the alarm", () => {
-  const replica = new Replica("a");
+  const replica = new Replica();
   replica.invocation.refused();
   replica.wait();
   expect(replica.alarms).toBe(1);

@@ -105,7 +105,7 @@ export const orderParameter = choiceParameter(
   ["oldest", "newest"],
 );
 
-/** The order of a list of jobs or runs. The default is left out, because replicas before 0.4.0 do not know the field. */
+/** The order of a list of jobs or runs. */
 export const orderIn = (query: Query): { readonly newest?: true } =>
   query.get(orderParameter) === "newest" ? { newest: true } : {};
 

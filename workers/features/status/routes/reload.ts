@@ -51,7 +51,7 @@ async function reload({ body, context }: Call<typeof reloadRoute>): Responds<typ
   );
   const decoded = text === null ? null : decodeClientReply(text);
   if (decoded?.ok !== true || decoded.body.type !== "status") {
-    const detail = `the replica in ${region} does not answer, or runs a version before 0.3.0`;
+    const detail = `the replica in ${region} does not answer`;
     throw new Problem("no-quorum", detail, { outcome: "unknown" });
   }
   return jsonResponse({ slot: decoded.body.status.applied }, 200);

@@ -1,7 +1,7 @@
 /** Tests that each setting of a queue has a version, so that no replica gets one that it cannot decode. */
 import { expect, test } from "vitest";
-import { semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
-import type { Backoff, QueueSettings } from "../../../../../src/store/jobs/storage/record.ts";
+import { jobResultCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
+import { defaultSettings, type Backoff, type QueueSettings } from "../../../../../src/store/jobs/storage/record.ts";
 import {
   queueSettings,
   semanticsOfSetting,
@@ -42,4 +42,15 @@ test.each([
   [{ paused: true, ordered: true }, 7],
 ])("[L10] the change %j needs semantics %i", (changes, semantics) => {
   expect(semanticsOfJobCommand({ type: "queue", command: { type: "update", queue: "q", changes } })).toBe(semantics);
+});
+
+test("[L3] the settings are in an outcome as version 0.3.0 stores them", () => {
+  const packed = (ordered: boolean): string =>
+    JSON.stringify(jobResultCodec.pack({ type: "configured", settings: { ...defaultSettings, ordered } }));
+  expect(packed(true)).toBe(
+    '["q",{"leaseMs":30000,"attempts":10,"concurrency":null,"perGroup":null,"startWithinMs":1209600000,"push":null,' +
+      '"paused":false,"rate":null,"ratePerGroup":null,"backoff":{"delayMs":5000,"factor":2,"maxMs":3600000,"jitter":0.5},' +
+      '"timeoutMs":null}]',
+  );
+  expect(jobResultCodec.read(JSON.parse(packed(false)))).toMatchObject({ settings: { ordered: false } });
 });

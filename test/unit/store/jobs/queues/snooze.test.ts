@@ -1,7 +1,6 @@
 /** Tests jobs that wait without using an attempt. */
 import { expect, test } from "vitest";
 import { jobCommandCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
-import { olderReport } from "../../../../../src/store/jobs/queues/job-commands.ts";
 import { jobText, type QueueSettings } from "../../../../../src/store/jobs/storage/record.ts";
 import { failed, Jobs } from "../../../../support/store/job-driver.ts";
 import { Flows, queue } from "../../../../support/store/workflow-driver.ts";
@@ -77,7 +76,7 @@ test.each([
   expect([flows.run(run)?.state, flows.state.waiting]).toEqual([state, 0]);
 });
 
-test("[L10] [J85] a snooze needs semantics 8, and its older form keeps the pause", () => {
+test("[L10] [J85] a snooze needs semantics 8", () => {
   const names = new Jobs().add({}, {});
   const reports = names.map((job, at) => ({
     queue,
@@ -87,9 +86,7 @@ test("[L10] [J85] a snooze needs semantics 8, and its older form keeps the pause
   }));
   const report = { type: "report", reports } as const;
   const claim = { type: "claim", queue, max: 1, worker: null, leaseGroup: null } as const;
-  const older = olderReport(report) ?? report;
-  const forms = [{ type: "exchange", report, claim } as const, report, older, olderReport(older) ?? older];
-  expect(forms.map(semanticsOfJobCommand)).toEqual([8, 8, 7, 2]);
+  const forms = [{ type: "exchange", report, claim } as const, report];
+  expect(forms.map(semanticsOfJobCommand)).toEqual([8, 8]);
   expect(forms.map((one) => jobCommandCodec.read(jobCommandCodec.pack(one)))).toEqual(forms);
-  expect(older.reports[0]?.update).toMatchObject({ type: "failed", retry: true, afterMs: 5000 });
 });

@@ -11,7 +11,6 @@ import { claimResponse } from "../../../../../workers/features/jobs/routes/claim
 import { claim, reportAndClaim, type Claim } from "../../../../../workers/features/jobs/claims.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
 import { contextWithTimers, regions } from "../../../../support/gateway/context.ts";
-import { SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
 import { answerTimesOf } from "../../../../../workers/replica-client/stages/answer-wait.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -20,7 +19,7 @@ afterEach(() => void vi.useRealTimers());
 const sleep = async (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
 
 class Replicas {
-  readonly jobs: Jobs;
+  readonly jobs = new Jobs();
   readonly context = contextWithTimers(async (_port, { region }, message) => this.#call(region, message));
   /** The kinds of the requests, and their regions. */
   readonly requests: string[] = [];
@@ -29,16 +28,11 @@ class Replicas {
   leader: string | null = null;
   /** Replaces a reply. Null loses it. */
   disturb: (kind: string, reply: ClientReply) => ClientReply | null = (_, reply) => reply;
-  readonly #semantics: number;
+  refusesHolds = false;
   readonly #withdrawn = new Set<string>();
 
-  constructor(semantics: number = SEMANTICS) {
-    this.#semantics = semantics;
-    this.jobs = semantics === SEMANTICS ? new Jobs() : new Jobs().beforeUpgrade();
-    for (const region of regions) {
-      this.context.memory.semantics.set(this.context, region, semantics);
-      answerTimesOf(this.context, region).givesSignsOfLife = false;
-    }
+  constructor() {
+    for (const region of regions) answerTimesOf(this.context, region).givesSignsOfLife = false;
   }
 
   wanted(parts: Partial<Claim> = {}): Claim {
@@ -65,7 +59,7 @@ class Replicas {
     this.regions.push(region);
     const reply = this.disturb(kind, await this.#reply(decoded.body));
     if (reply === null) return null;
-    return encodeClientReply(reply, this.leader).replace(/"semantics":\d+/, `"semantics":${this.#semantics}`);
+    return encodeClientReply(reply, this.leader);
   }
 
   async #reply(request: ClientRequest): Promise<ClientReply> {
@@ -77,6 +71,7 @@ class Replicas {
   }
 
   async #hold({ write, waitMs }: ClaimRequest): Promise<ClientReply> {
+    if (this.refusesHolds) return failed("overloaded", "not-applied", "");
     if (waitMs === 0) this.#withdrawn.add(write.id);
     for (const until = Date.now() + waitMs; Date.now() < until && !this.#withdrawn.has(write.id); await sleep(10)) {
       if (this.jobs.store.claimable("encode", this.jobs.now).inMs === 0) return this.#write(write);
@@ -147,13 +142,6 @@ describe("[J16] a report with a claim", () => {
     });
     expect(replicas.jobs.state).toMatchObject({ done: 1, waiting: 1, running: 0 });
   });
-
-  it("[L10] is a report and a claim while a replica is old", async () => {
-    const replicas = new Replicas(2);
-    replicas.jobs.add({}, { data: 2 });
-    expect(await after(0, replicas.exchange())).toMatchObject({ claimed: { jobs: [{ data: "2" }] } });
-    expect(replicas.requests).toEqual(["report", "claimable", "claim", "named-jobs"]);
-  });
 });
 
 describe("[J17] a waiting claim", () => {
@@ -167,13 +155,14 @@ describe("[J17] a waiting claim", () => {
   });
 
   it.each([
-    [SEMANTICS, 10, "at-replica"],
-    [2, 250, "at-gateway"],
-  ])("gets a new job from replicas with semantics %i within %i ms", async (semantics, ms, waited) => {
-    const replicas = new Replicas(semantics);
+    { name: "holds the claim", isRefused: false, ms: 10, mostRequests: 5, waited: "at-replica" },
+    { name: "refuses to hold it", isRefused: true, ms: 250, mostRequests: 60, waited: "at-gateway" },
+  ])("gets a new job within $ms ms if the replica $name", async ({ isRefused, ms, mostRequests, waited }) => {
+    const replicas = new Replicas();
+    replicas.refusesHolds = isRefused;
     const waiting = claim(replicas.context, replicas.wanted({ waitMs: 20_000 }));
     await after(6001, waiting);
-    expect(replicas.requests.length).toBeLessThan(30);
+    expect(replicas.requests.length).toBeLessThan(mostRequests);
     replicas.jobs.add({ data: 1 });
     expect(await after(ms, waiting)).toMatchObject({ jobs: [{ data: "1" }], waited });
   });

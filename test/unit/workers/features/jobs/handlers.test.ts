@@ -2,7 +2,6 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { settingsKey } from "../../../../../src/store/jobs/storage/keys.ts";
 import { defaultSettings, readSettings, type QueueSettings } from "../../../../../src/store/jobs/storage/record.ts";
-import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import type {
@@ -110,9 +109,6 @@ function replicasOf(jobs: Jobs, ...workers: readonly Worker[]) {
           list: (listing) => store.list(listing),
           claimable: (queue, now) => store.claimable(queue, now),
           takeChangedQueues: () => store.takeChangedQueues(follower),
-          get provenSemantics() {
-            return store.provenSemantics;
-          },
         },
         orRestart: (write) => write(),
         codeVersion: () => workers[0]?.codeVersion ?? 0,
@@ -378,19 +374,6 @@ it("[J45] a replica that has the handler runs the jobs if the leader's version h
   const [job = ""] = jobs.add({});
   await replicasOf(jobs, new Worker({}), newer).pass(10_000);
   expect([jobs.job(job).state, settingsOf(jobs).attempts]).toEqual(["done", 3]);
-});
-
-it("[J45] beside a replica of 0.3.0, the settings are written without the declaration", async () => {
-  const [jobs, worker] = [newJobs(), new Worker({ q: { attempts: 2, ordered: false } })];
-  jobs.semantics = logSemantics.largeValues;
-  jobs.add({}, {});
-  const { counts, pass } = replicasOf(jobs, worker);
-  await pass(60_000);
-  expect([worker.runs, counts.updates]).toEqual([2, 1]);
-  expect(settingsOf(jobs)).toEqual({ ...defaultSettings, attempts: 2, concurrency: 6 });
-  jobs.upgrade().add({});
-  await pass(60_000);
-  expect(settingsOf(jobs)).toMatchObject({ ordered: false, declared: worker.queues?.["q"] });
 });
 
 it("[J45] a restored queue has its declaration, an operator's change and its secrets", async () => {

@@ -338,17 +338,6 @@ test.each([
   expect(jobs.state.pushBackoff).toBeNull();
 });
 
-test("[L10] a refusal is an ordinary failure while a replica may be older", async () => {
-  const jobs = new Jobs().beforeUpgrade();
-  jobs.set({ push });
-  const [job = ""] = jobs.add({});
-  const { open, pass } = replicaOf(jobs);
-  await pass(0);
-  open[0]?.answer(refused(false, 7000));
-  await pass(0);
-  expect([jobs.job(job), jobs.store.provenSemantics]).toMatchObject([{ attempts: 1, readyAt: jobs.now + 7000 }, 2]);
-});
-
 test("[J9] [J94] an attempt whose timeout passes before its request is not sent, and does not count", async () => {
   const jobs = pushed({ attempts: 1 });
   jobs.update({ timeoutMs: 1000 });

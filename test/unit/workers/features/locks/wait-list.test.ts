@@ -7,7 +7,6 @@ import type { ClientRequest } from "../../../../../src/replica/messages.ts";
 import { leaseId, revision } from "../../../../../src/support/brand.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { decodeClientRequest } from "../../../../../src/wire/client-codec.ts";
-import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
 import { proclaim } from "../../../../../workers/features/locks/renewals.ts";
 import { acquire, withdraw, type Wanted } from "../../../../../workers/features/locks/wait-list.ts";
@@ -118,16 +117,6 @@ describe("a free lock", () => {
     const request = wanted({ waitMs: 0, headers: { "idempotency-key": "mine" } });
     await expect(acquire(store.context, request)).rejects.toMatchObject({ options: { outcome: "not-applied" } });
     expect(placesIn(store)).toBe(0);
-  });
-
-  it("[L10] takes two writes at a replica of 0.4.0", async () => {
-    const store = new OneStore();
-    store.context.memory.semantics.set(store.context, "wnam", logSemantics.jobRulesOf040);
-    expect([await outcomeOf(store, forAMinute()), stepsOf(store), ttlsIn(store)]).toEqual([
-      "first",
-      ["write", "session", "write"],
-      [aMinute],
-    ]);
   });
 });
 

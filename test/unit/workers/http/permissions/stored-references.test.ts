@@ -1,7 +1,5 @@
 /** A stored reference gives an API token nothing that its own rules do not. */
-import { describe, expect, it, vi } from "vitest";
-import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
-import { regions } from "../../../../support/gateway/context.ts";
+import { describe, expect, it } from "vitest";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
 import { allServices } from "../../../../../src/services/keys.ts";
 import { repairOf } from "../../../../../src/services/migrations/0004-states-of-registrations.ts";
@@ -47,17 +45,6 @@ describe.each([
       await client.must("POST /schedules/s/start");
       expect(await isCancelled()).toBe(true);
     }
-  });
-
-  it("[L10] is set in the form of 0.3.0 until the replicas are upgraded", async () => {
-    const { gateway, manager } = await prepared();
-    const { context, store } = gateway;
-    for (const region of regions) context.memory.semantics.set(context, region, 6);
-    // The store of this test would name the newest semantics in its reply to a read.
-    vi.spyOn(context.memory.semantics, "set").mockReturnValue();
-    await manager.must("PUT /schedules/s", settings("replace", own));
-    const last = store.asked.findLast((request) => request.type === "write");
-    expect(last && semanticsOf(last)).toBeLessThan(7);
   });
 });
 

@@ -1,5 +1,5 @@
 /** How an acceptor of version 0.4.0 differs on the wire. Its votes and their storage are those of this version. */
-import type { AcceptorReply, AcceptorRequest } from "../../../src/paxos/messages.ts";
+import type { AcceptorReply, AcceptorRequest } from "../../../../../src/paxos/messages.ts";
 
 /** Drops `holdMs` and `bounds`. @returns null for a group, which that version cannot decode. */
 export function heardBy040(request: AcceptorRequest): AcceptorRequest | null {
