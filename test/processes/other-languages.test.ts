@@ -23,9 +23,10 @@ interface Received {
 /** @param body a text is a page of a backup, and anything else is sent as JSON. */
 async function send(method: string, path: string, body?: unknown): Promise<Received> {
   const isPage = typeof body === "string";
-  const headers = { "content-type": isPage ? "application/x-ndjson" : "application/json" };
-  const content = body === undefined ? {} : { headers, body: isPage ? body : JSON.stringify(body) };
-  const response = await fetch(synod.url + path, { method, ...content });
+  // On a slow machine, the server closes an idle connection while this process compiles schemas and cannot notice.
+  const headers = { "content-type": isPage ? "application/x-ndjson" : "application/json", connection: "close" };
+  const content = body === undefined ? {} : { body: isPage ? body : JSON.stringify(body) };
+  const response = await fetch(synod.url + path, { method, headers, ...content });
   return { status: response.status, json: (await response.json()) as Received["json"] };
 }
 
