@@ -63,6 +63,20 @@ describe.skipIf(!hasProgram("go", "golang-go") || !hasProgram("python3"))("the G
     expect(await python("propose.py", "rides/a b+c", "snake")).toBe("lost to: gopher\n");
   });
 
+  it("measures a positive offset if Synod's clock is ahead", async () => {
+    const leadMs = 3_600_000;
+    const server = await served(
+      createServer((_request, response) => {
+        const now = Date.now() + leadMs;
+        response.end(JSON.stringify({ t2: now, t3: now, radius_ms: 2 }));
+      }),
+    );
+    onTestFinished(server.stop);
+    const printed = await go(server.url, ["id", "value", "api"]);
+    const [offset = NaN, , error = NaN] = printed.match(/-?[\d.]+/g)?.map(Number) ?? [];
+    expect(Math.abs(offset - leadMs)).toBeLessThanOrEqual(error);
+  });
+
   it("ends with the cause if its token is wrong", async () => {
     await expect(go(synod.url, ["id", "value", "api"], "wrong")).rejects.toThrow('"code":"unauthorized"');
   });
