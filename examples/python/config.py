@@ -1,5 +1,5 @@
 # config.py: prints the configuration, and every new one.
-import http.client, json, math, sys, time, urllib.request
+import base64, http.client, json, math, sys, time, urllib.request
 from synod import HEADERS, SYNOD, SynodError, send, urlopen
 
 def use(value):
@@ -29,7 +29,8 @@ while True:
                 continue
             if event.get("event") == "changes":
                 for change in json.loads(event["data"])["events"]:
-                    use(change["value"])
+                    is_binary = change.get("encoding") == "base64"
+                    use(base64.b64decode(change["value"]) if is_binary else change["value"])
             place = None if event.get("event") == "compacted" else event.get("id", place)
             event = {}
     except (OSError, http.client.HTTPException, SynodError) as error:

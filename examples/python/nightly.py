@@ -22,10 +22,12 @@ def make_report(part):
 def renew():
     global held_until
     asked = time.monotonic()
-    status, _ = send("PUT", f"/locks/nightly/{token}", timeout=ttl / 3)
+    status, text = send("PUT", f"/locks/nightly/{token}", timeout=ttl / 3)
     if status == 200:
         held_until = asked + ttl * 4 / 5
-    elif status in (404, 412):
+        return
+    print("the renewal failed:", text, file=sys.stderr)
+    if status in (404, 412):
         held_until = -1
 
 def keep_renewing():

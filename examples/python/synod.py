@@ -31,7 +31,10 @@ def send_once(request, timeout):
     response.headers, response.body = received.headers, body
     return response
 
-def is_final(status, body):
+def is_final(response):
+    status, body = response[0], response.body
+    if status < 300:
+        return response.headers.get_content_type() != "text/html"  # a proxy's page must not pass for a success
     if status < 500:
         return status != 429
     return b'"retryable":false' in body and b'"code":"internal"' not in body
@@ -54,7 +57,7 @@ def send(method, path, body=None, more={}, timeout=None):
             # A few routes, such as POST /limits, cannot recognise a retry, and so refuse the key.
             if status == 400 and b'"code":"invalid-header"' in response.body and once.pop("Idempotency-Key", None):
                 continue
-            if is_final(status, response.body):
+            if is_final(response):
                 return response
             cause = f"{status} {text.strip()[:500]}"
             retry_after = response.headers.get("Retry-After", "")

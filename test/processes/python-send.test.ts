@@ -1,4 +1,4 @@
-/** The function `send` of `examples/python/synod.py`, against a real Synod and against servers that fail. */
+/** `send` of `examples/python/synod.py` and the programs that use it, against a real Synod and against servers that fail. */
 import { execFile } from "node:child_process";
 import { createServer, type RequestListener } from "node:http";
 import { promisify } from "node:util";
@@ -30,6 +30,15 @@ async function python(url: string, ...lines: readonly string[]): Promise<string>
   const program = ["from synod import *", ...lines].join("\n");
   return (await promisify(execFile)("python3", ["-B", "-c", program], options)).stdout;
 }
+
+/** Lines of Python after which only waits move the clock. `hang` stands for a request that gets no response. */
+const virtualTime = [
+  "import runpy, synod, threading",
+  "waits = []",
+  "time.monotonic, time.sleep = lambda: sum(waits), waits.append",
+  "threading.Event.wait = lambda _, seconds=0: waits.append(max(0, seconds))",
+  "def hang(request, timeout): waits.append(timeout); raise TimeoutError()",
+];
 
 describe.skipIf(!hasProgram("python3")).concurrent("send", () => {
   it("returns a pair of status and text, with the headers and the bytes", async () => {
@@ -70,6 +79,26 @@ describe.skipIf(!hasProgram("python3")).concurrent("send", () => {
     expect({ attempts: keys.length, keys: new Set(keys).size }).toEqual({ attempts: 4, keys: 1 });
   });
 
+  it("does not take a proxy's page with the status 200 for a success", async () => {
+    const url = await serve((_request, response) => {
+      response.writeHead(200, { "content-type": "text/html; charset=utf-8" }).end("<h1>Maintenance</h1>");
+    });
+    await expect(python(url, ...virtualTime, "send('PUT', '/locks/a/2')")).rejects.toThrow(/SynodError.*Maintenance/);
+  });
+
+  it("waits for the seconds of Retry-After", async () => {
+    const statuses = [429, 200];
+    const url = await serve((_request, response) => {
+      response.writeHead(statuses.shift() ?? 500, { "retry-after": "30" }).end();
+    });
+    expect(await python(url, ...virtualTime, "print(send('GET', '/kv/a')[0], waits)")).toBe("200 [30.5]\n");
+  });
+
+  it("gives its last attempt only the rest of the timeout", async () => {
+    const call = ["try: send('GET', '/kv/a', timeout=100)", "except SynodError: print(sum(waits))"];
+    expect(await python(synodUrl, ...virtualTime, "synod.urlopen = hang", ...call)).toBe("100.0\n");
+  });
+
   it("ends a script after 20 attempts, with the cause", async () => {
     let attempts = 0;
     const url = await serve((_request, response) => {
@@ -84,5 +113,52 @@ describe.skipIf(!hasProgram("python3")).concurrent("send", () => {
     const url = await serve(() => undefined);
     const printed = await python(url, "try: send('GET', '/kv/a', timeout=1)", "except Exception as e: print(repr(e))");
     expect(printed).toMatch(/^SynodError.*timed out/);
+  });
+});
+
+describe.skipIf(!hasProgram("python3")).concurrent("the programs that keep running", () => {
+  it("service.py renews within its ttl of 15 s although one renewal hangs", async () => {
+    const printed = await python(
+      `${synodUrl}/ns/service`,
+      ...virtualTime,
+      "steps = [urlopen, hang, lambda *_, **__: sys.exit(print(time.monotonic()))]",
+      "synod.urlopen = lambda request, timeout: steps.pop(0)(request, timeout=timeout)",
+      "runpy.run_path('service.py')",
+    );
+    expect(parseFloat(printed)).toBeLessThan(15);
+  });
+
+  it("nightly.py stops at the first renewal that finds its lock lost, and prints the cause", async () => {
+    let renewals = 0;
+    const url = await serve(({ method }, response) => {
+      if (method === "POST") response.writeHead(201).end('{"token":2}');
+      else if (method !== "PUT") response.writeHead(404).end();
+      else if ((renewals += 1) === 1) response.end("{}");
+      else response.writeHead(412).end('{"code":"lock-lost"}');
+    });
+    const endlessJob = "exec(open('nightly.py').read().replace('range(3)', 'range(10**9)'))";
+    await expect(python(url, endlessJob)).rejects.toThrow(/lock-lost.*the lock is lost/s);
+    expect(renewals).toBe(2);
+  });
+
+  it("config.py continues after a stream that breaks off inside an event, and decodes a binary value", async () => {
+    const changes = (id: number, change: object): string =>
+      `id: ${id}\nevent: changes\ndata: ${JSON.stringify({ events: [change] })}\n\n`;
+    const places: unknown[] = [];
+    const url = await serve(({ url: path = "", socket }, response) => {
+      if (path === "/kv/config") return void response.writeHead(200, { "synod-revision": 4 }).end("blue");
+      const watches = places.push(/place=(\d+)/.exec(path)?.[1]);
+      const brokenOff = changes(6, { value: "green" }) + changes(7, { value: "red" }).slice(0, 40);
+      // The first chunk announces more bytes than follow.
+      if (watches === 1) socket.end(`HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nfff\r\n${brokenOff}`);
+      else response.end(changes(7, { value: "/w==", encoding: "base64" }));
+    });
+    const printed = await python(
+      url,
+      "pauses = [lambda: None, sys.exit]",
+      "time.sleep = lambda _: pauses.pop(0)()",
+      "import config",
+    );
+    expect({ printed, places }).toEqual({ printed: "blue\ngreen\nb'\\xff'\n", places: ["5", "6"] });
   });
 });
