@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { leaseId, requestId } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { Command } from "../../../../src/store/shared/command.ts";
+import { SEMANTICS } from "../../../../src/store/shared/semantics.ts";
 import { Driver, enqueue, expire, grant, key, put, renew, revoke } from "../../../support/store/driver.ts";
 import { ReplicaHarness, members, write } from "../harness.ts";
 
@@ -20,21 +21,14 @@ function* largeLease(source: Driver): Generator<string> {
 }
 
 describe("a lease with very many keys", () => {
-  it("[E5] is revoked in parts if all replicas support that", () => {
-    const revoked = (knows: number): string => {
-      const harness = new ReplicaHarness(undefined, members);
-      harness.learn(...largeLease(new Driver()));
-      for (const from of ["enam", "weur"]) {
-        const request = { type: "digest", applied: harness.store.appliedSlot, knows } as const;
-        harness.step({ type: "peer", handle: 0, from, request });
-      }
-      harness.ask(1, { ...write, id: requestId("r"), operation: revoke("L") });
-      harness.acceptorsHaveNothing();
-      const forwarded = harness.sent.flatMap(({ message }) => (message.type === "forward" ? message.commands : []));
-      return forwarded.join();
-    };
-    expect(revoked(2)).toContain(`["r","L",${atMost}]`);
-    expect(revoked(1)).toContain(`["r","L"]`);
+  it("[E5] is revoked in parts", () => {
+    const [harness, source] = [new ReplicaHarness(undefined, members), new Driver()];
+    source.semantics = SEMANTICS;
+    harness.learn(...largeLease(source));
+    harness.ask(1, { ...write, id: requestId("r"), operation: revoke("L") });
+    harness.acceptorsHaveNothing();
+    const forwarded = harness.sent.flatMap(({ message }) => (message.type === "forward" ? message.commands : []));
+    expect(forwarded.join()).toContain(`["r","L",${atMost}]`);
   });
 });
 
