@@ -122,7 +122,7 @@ describe("synod doctor", { concurrent: true, timeout: 400_000 }, () => {
 
   it("tells the truth about each release, and about a deployment that is half upgraded", async (test) => {
     const code: Record<string, string> = {};
-    for (const release of ["0.1.0", "0.2.0"] as const) {
+    for (const release of ["0.1.0", "0.2.0", "0.6.0"] as const) {
       const checkout = await checkoutOf(release).catch((error: unknown) => {
         if (isMissingRelease(error)) test.skip(error.message);
         throw error;
@@ -148,9 +148,9 @@ describe("synod doctor", { concurrent: true, timeout: 400_000 }, () => {
       failed: [],
       findings: { versions: finding("warning", /runs 0\.2\.0/), push: { result: "ok" }, snapshot: needsNewer },
     });
-    expect(await upgrade({ enam: "0.2.0" })).toMatchObject({
+    expect(await upgrade({ enam: "0.6.0" })).toMatchObject({
       failed: [],
-      findings: { versions: finding("warning", /the replica in enam runs a version before 0\.3\.0$/) },
+      findings: { versions: finding("warning", /the replica in enam runs 0\.6\.0$/) },
     });
   });
 });

@@ -1,5 +1,5 @@
 /**
- * A deployment over the last release. Gateways run the new code at once, and each busy object keeps the old code until
+ * A deployment over the oldest release that may run beside this one. Gateways run the new code at once, and each busy object keeps the old code until
  * the platform restarts it. Skipped in a clone without the release's commit.
  */
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { currentCode, documented } from "../../strict/switches.ts";
 import { Client, httpCheck, startTarget, type Target } from "./client.ts";
 import { pushAll } from "./workloads.ts";
 
-const released = "0.2.0";
+const released = "0.6.0";
 let strict: Strict;
 let target: Target;
 let isMissing = false;
@@ -66,17 +66,10 @@ it.each([
   expect((await strict.report()).refused.slice(before)).toEqual([]);
 });
 
-it("[L16] [L17] a large value is refused until the last region is upgraded, and then fits the platform's rows", async () => {
+it("[L17] the largest value fits the platform's rows", async () => {
   const client = new Client(strict, "large");
   const value = "\u0001".repeat(1.5 * 1024 * 1024);
-  await strict.set({ versions: { weur: released } });
-  await client.write("PUT", "/kv/a", "small");
-  const refusal = async (): Promise<unknown> => (await client.once("PUT", "/kv/a", value)).body;
-  await expect.poll(refusal).toMatchObject({ code: "unknown-semantics", outcome: "not-applied" });
-  expect(await client.in("weur").ask("GET", "/kv/a")).toBe("small");
-
   await strict.set({ versions: {} });
-  await strict.evict("weur");
   await client.write("PUT", "/kv/a", value);
   await strict.evict("*");
   expect((await client.in("weur").ask("GET", "/kv/a")) === value).toBe(true);
