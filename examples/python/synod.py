@@ -3,7 +3,9 @@ import http.client, itertools, math, os, sys, time, urllib.error, urllib.request
 
 SYNOD = os.environ.get("SYNOD_URL", "http://127.0.0.1:8787")
 # On a custom domain, Cloudflare's browser integrity check refuses urllib's own User-Agent.
-HEADERS = {"Authorization": "Bearer " + os.environ.get("SYNOD_TOKEN", "none"), "User-Agent": "synod-example"}
+HEADERS = {"User-Agent": "synod-example"}
+if "SYNOD_TOKEN" in os.environ:
+    HEADERS["Authorization"] = "Bearer " + os.environ["SYNOD_TOKEN"]
 
 class SynodError(Exception):
     """The request got no final response. A write may have taken effect, or may still do so."""
