@@ -145,6 +145,13 @@ export const pause = async (context: RequestContext, ms: number): Promise<void> 
     context.after(ms, resolve);
   });
 
+/** @returns the result of this request's own `work`, or null if it takes longer than `ms`. */
+export async function within<T>(context: RequestContext, ms: number, work: Promise<T>): Promise<T | null> {
+  const { promise, resolve } = Promise.withResolvers<null>();
+  const cancel = context.after(ms, () => resolve(null));
+  return Promise.race([work, promise]).finally(cancel);
+}
+
 /** True if the request is near its limit of subrequests or log size. A stream then ends, and its client reconnects. */
 export const isSpent = ({ callsLeft, client }: RequestContext): boolean =>
   callsLeft() < limits.gateway.reservedCalls || (client?.loggedBytes ?? 0) > limits.tokens.auditStreamBytes;

@@ -1,7 +1,8 @@
 /**
  * Proposer: phases 1a and 2a (Lamport 2001). The log uses one slot for each batch of commands, and a decision (a single
- * value) has one slot. Pure functions that return the next state. A value is never sent before a majority promised its
- * ballot, and a (slot, ballot) never gets two values. Upholds P1-P4.
+ * value) has one slot. Pure functions that return the next state. No acceptor votes before a majority promised the
+ * ballot, and a (slot, ballot) never gets two values. Upholds P1-P4. `decision.ts` may send a value one promise sooner,
+ * to acceptors whose own promise completes the majority (P13).
  */
 import { assert } from "../support/assert.ts";
 import { nextSlot, slot, type Slot } from "../support/brand.ts";

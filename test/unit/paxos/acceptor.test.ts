@@ -231,3 +231,33 @@ test("[T2] a promise reports the acceptor's clock", () => {
   acceptor.clock = 77;
   expect(acceptor.ask(members, prepare(low))).toMatchObject({ clock: 77 });
 });
+
+const decision = decisionSubject("who");
+const earlyValue = { ...prepare(middle), subject: decision, value: "early" };
+
+test("[P13] an acceptor without a vote promises and votes for an early value in one step", () => {
+  const acceptor = acceptorIn();
+  expect(acceptor.ask(members, earlyValue)).toEqual({ type: "accepted", ballot: middle, slot: 1 });
+  expect(acceptor.storage.subjectStates[decision]?.promised).toEqual(middle);
+  expect(acceptor.storage.votes[decision]).toEqual([vote(1, middle, "early")]);
+});
+
+test("[A4, P13] an acceptor with a vote answers an early value with a promise, and keeps its vote", () => {
+  const acceptor = acceptorIn();
+  const votes = [vote(1, low, "earlier")];
+  acceptor.ask(members, accept(low, 1, "earlier", { subject: decision }));
+  expect(acceptor.ask(members, earlyValue)).toMatchObject({ type: "promise", ballot: middle, votes });
+  expect(acceptor.storage.votes[decision]).toEqual(votes);
+});
+
+test("[A1, P13] an early value below the promised ballot is rejected and changes nothing", () => {
+  const acceptor = acceptorIn();
+  acceptor.ask(members, { ...prepare(high), subject: decision });
+  const before = remembered(acceptor);
+  expect(acceptor.ask(members, earlyValue)).toMatchObject({ type: "outranked", promised: high });
+  expect(remembered(acceptor)).toEqual(before);
+});
+
+test("[P13] the log takes no early value", () => {
+  expect(acceptorIn().ask(members, { ...earlyValue, subject: LOG })).toMatchObject({ type: "promise", votes: [] });
+});

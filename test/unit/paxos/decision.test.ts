@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { startAttempt, stepAttempt, type Attempt, type AttemptStep } from "../../../src/paxos/decision.ts";
 import { decisionSubject, type ProtocolReply } from "../../../src/paxos/messages.ts";
 import { slot } from "../../../src/support/brand.ts";
+import { testMembers } from "../../support/memory-acceptor.ts";
 import { high, low, members, middle, promise, vote } from "./builders.ts";
 
 const subject = decisionSubject("who");
@@ -174,4 +175,44 @@ test("[U1] an attempt that was refused sends nothing more", () => {
   ]);
   expect(refused.result).toEqual({ type: "refused", above: null, proposed: false });
   expect(stepAttempt(refused.state, "b", promise(middle)).send).toEqual([]);
+});
+
+/** Like `after`, for an attempt that may send its value early. */
+function afterEarly(answers: readonly Answer[], set = members, own: string | null = "mine"): AttemptStep {
+  const first = startAttempt(subject, set, middle, own, true);
+  return answers.reduce((step, [acceptor, reply]) => stepAttempt(step.state, acceptor, reply), first);
+}
+
+const earlyPrepare = { type: "prepare", subject, ballot: middle, from: 1, value: "mine" };
+const promisedByA: Answer = ["a", promise(middle)];
+
+test("[P13, U1] the value leaves one promise before a majority, to the other acceptors, and counts as sent", () => {
+  const { send, state } = afterEarly([promisedByA]);
+  expect(send).toEqual(["b", "c"].map((to) => ({ to, body: earlyPrepare })));
+  expect(state.proposed).toBe(true);
+});
+
+test("[P13] among five acceptors, the value leaves after two promises", () => {
+  const five = testMembers("a", "b", "c", "d", "e");
+  expect(afterEarly([promisedByA, promisedByA], five).send).toEqual([]);
+  expect(afterEarly(leading, five).send).toEqual(["c", "d", "e"].map((to) => ({ to, body: earlyPrepare })));
+});
+
+test("[P13] no value leaves early after a vote or a refusal, or without an own value", () => {
+  expect(afterEarly([["a", promise(middle, [vote(1, low, "theirs")])]]).send).toEqual([]);
+  expect(afterEarly([["c", outranked], promisedByA]).send).toEqual([]);
+  expect(afterEarly([promisedByA], members, null).send).toEqual([]);
+});
+
+test("[P4, P13] after an early value, a promise with a vote for another value does not count", () => {
+  const rival = promise(middle, [vote(1, low, "theirs")]);
+  const waiting = afterEarly([promisedByA, ["b", rival]]);
+  expect(waiting).toMatchObject({ send: [], result: null });
+  expect(stepAttempt(waiting.state, "c", promise(middle)).send[0]?.body).toMatchObject({ value: "mine" });
+  expect(stepAttempt(waiting.state, "c", rival).result).toEqual({ type: "refused", above: null, proposed: true });
+});
+
+test("[P13] a promise counts if the early value has overtaken its prepare", () => {
+  const { send } = afterEarly([promisedByA, ["b", promise(middle, [vote(1, middle, "mine")])]]);
+  expect(send[0]?.body).toMatchObject({ type: "accept", value: "mine" });
 });

@@ -10,7 +10,7 @@ import { systemKey } from "../../../src/store/shared/key-space.ts";
 import type { Revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
-import type { RequestContext } from "../../context.ts";
+import { within, type RequestContext } from "../../context.ts";
 import { EndedToken } from "../../http/permissions/auth.ts";
 import { SharedWork } from "../../http/permissions/shared-work.ts";
 import { checkAddress } from "../../http/permissions/token-limits.ts";
@@ -122,13 +122,6 @@ async function shared(context: RequestContext, secret: string, read: () => Promi
   const result = read().finally(() => reads.delete(secret));
   reads.set(secret, { sentAt: context.now(), work: new SharedWork(context, result) });
   return result;
-}
-
-/** @returns the result of this request's own `work`, or null if it takes longer than `ms`. */
-export async function within<T>(context: RequestContext, ms: number, work: Promise<T>): Promise<T | null> {
-  const { promise, resolve } = Promise.withResolvers<null>();
-  const cancel = context.after(ms, () => resolve(null));
-  return Promise.race([work, promise]).finally(cancel);
 }
 
 function cannotCheck(error: unknown): never {

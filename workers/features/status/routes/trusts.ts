@@ -1,9 +1,8 @@
 /** Warns in `/status` of trusts (rules for exchanging JWTs) that accept strangers. Needs no majority. */
 import { anyOwnerAdvice, missingOwnerOf } from "../../../../src/tokens/trusts.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import type { RequestContext } from "../../../context.ts";
+import { within, type RequestContext } from "../../../context.ts";
 import { Problem } from "../../../http/responses/problems.ts";
-import { within } from "../../tokens/lookup.ts";
 import { eachTrust } from "../../tokens/trusts.ts";
 
 /** Only the root token gets these warnings. Other tokens must not learn which trusts accept strangers. */

@@ -1,0 +1,47 @@
+/** Early values travel in the envelope, so the strict decoders of older versions see only prepares. */
+import { expect, it } from "vitest";
+import { ballot } from "../../../src/paxos/ballot.ts";
+import { decisionSubject, type AcceptorRequest, type Prepare } from "../../../src/paxos/messages.ts";
+import { slot } from "../../../src/support/brand.ts";
+import { decodeAcceptorRequest, encodeAcceptorRequest } from "../../../src/wire/acceptor-codec.ts";
+import { withMore } from "../../../src/wire/extension.ts";
+
+const address = { namespace: "n", region: "enam", set: "s", incarnation: "i", seen: 0 };
+const prepare = (id: string, value?: string): Prepare => ({
+  type: "prepare",
+  subject: decisionSubject(id),
+  ballot: ballot(1, "p", "p"),
+  from: slot(1),
+  ...(value !== undefined && { value }),
+});
+const single = (body: Prepare): AcceptorRequest => ({ type: "protocol", address, body });
+const group = (...steps: readonly Prepare[]): AcceptorRequest => ({
+  type: "group",
+  address,
+  body: { type: "steps", steps },
+});
+const bodyOf = (text: string): unknown => (JSON.parse(text) as { body: unknown }).body;
+
+function decoded(text: string): AcceptorRequest {
+  const result = decodeAcceptorRequest(text);
+  return result.ok ? result.body : expect.fail(JSON.stringify(result.why));
+}
+
+it.for([
+  { name: "a single prepare", early: single(prepare("a", '"}')), plain: single(prepare("a")) },
+  {
+    name: "a group",
+    early: group(prepare("a", "one"), prepare("b"), prepare("c", "")),
+    plain: group(prepare("a"), prepare("b"), prepare("c")),
+  },
+])("[P13, W1] $name keeps its body, and each early value arrives at its own prepare", ({ early, plain }) => {
+  const text = encodeAcceptorRequest(early);
+  expect(decoded(text)).toStrictEqual(early);
+  expect(bodyOf(text)).toEqual(bodyOf(encodeAcceptorRequest(plain)));
+  expect(encodeAcceptorRequest(plain)).not.toContain("more");
+});
+
+it.for([[[7]], ["value"], [[]]])("[P13, W1] the invalid early values %j leave a plain prepare", ([earlyValues]) => {
+  const plain = single(prepare("a"));
+  expect(decoded(withMore(encodeAcceptorRequest(plain), { earlyValues }))).toStrictEqual(plain);
+});
