@@ -4,7 +4,7 @@
  */
 import { limits } from "../../src/support/limits.ts";
 import { exhaustedLimits, noteFailure } from "./exhausted-limits.ts";
-import { isTombstoneError, objectName, type ObjectAddress, type Port } from "./port.ts";
+import { isStartPort, isTombstoneError, objectName, type ObjectAddress, type Port } from "./port.ts";
 
 const texts = {
   "call depth": /subrequest depth limit|recursed through Workers/i,
@@ -62,7 +62,8 @@ export async function noted<Answer>(port: Port, address: ObjectAddress, call: ()
     return await call();
   } catch (error) {
     noteFailure(address.region, error, Date.now());
-    logFailure(error, { port, to: objectName(address) }, Date.now());
+    // L37: an object before 0.9.0 lacks the method `start`. Any other cause also fails the calls that follow.
+    if (!isStartPort(port)) logFailure(error, { port, to: objectName(address) }, Date.now());
     throw error;
   }
 }

@@ -6,10 +6,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { seededRandom } from "../../../src/support/random.ts";
+import { drawSecret } from "../../../src/tokens/secrets.ts";
 import { Client, inTurn, keysFrom } from "../../support/cost/client.ts";
 import { startCounted, type Counted } from "../../support/cost/counted.ts";
 import { called, requestsIn, rowsByTable, rowsReadIn, rowsWrittenIn, slotsIn } from "../../support/cost/counts.ts";
-import type { Counts } from "../../support/cost/counts.ts";
+import { variablesHeader, type Counts } from "../../support/cost/counts.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "synod-cost-"));
 let synod: Counted;
@@ -50,6 +52,17 @@ describe("with three acceptors and three replicas", () => {
     // The other two replicas learn the batches, sometimes several in one call.
     expect(told).toBeGreaterThanOrEqual(2);
     expect(told).toBeLessThanOrEqual(20);
+  });
+
+  it("[L37] a wrong API token starts the six objects of a quiet `default`, and writes none of their rows", async () => {
+    const variables = JSON.stringify({ SYNOD_OPEN: "false", SYNOD_TOKEN: "the-root-token-of-the-counted-synod" });
+    const unknownSecret = drawSecret(seededRandom(1), "0123456789ab", "synod");
+    const headers = { [variablesHeader]: variables, authorization: `Bearer ${unknownSecret}` };
+    const counts = await synod.count(async () => {
+      expect((await fetch(`${synod.url}/kv/a`, { headers })).status).toBe(401);
+    });
+    expect(counts).toMatchObject({ [called("acceptor", "start")]: 3, [called("replica", "start")]: 3 });
+    expect(rowsWrittenIn(counts)).toBe(0);
   });
 
   it("puts in batches of 100 write under 3.2 rows each, and make under 0.1 requests", async () => {

@@ -115,6 +115,10 @@ export class Acceptor extends A {
     add(called("acceptor", "receive"));
     return this.#awake.call(() => super.receive(address, message));
   }
+  override start(): string {
+    add(called("acceptor", "start"));
+    return this.#awake.call(() => super.start());
+  }
   override async alarm(): Promise<void> {
     add(called("acceptor", "alarm"));
     return this.#awake.call(async () => super.alarm());
@@ -143,6 +147,10 @@ export class Replica extends R {
     const [, type = "peer"] = /"request":\{"type":"([\w-]+)"/.exec(message.slice(0, 400)) ?? [];
     add(called("replica", type));
     return this.#awake.call(async () => super.fromPeer(address, message));
+  }
+  override start(): string {
+    add(called("replica", "start"));
+    return this.#awake.call(() => super.start());
   }
   override async place(): Promise<string> {
     add(called("replica", "place"));
