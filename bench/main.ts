@@ -8,7 +8,7 @@ runMenu("bench", {
   http: entry("bench/http.ts", "requests per second over HTTP and through the gRPC bridge, beside etcd"),
   lookups: entry("bench/lookups.ts", "lookups, undecided ids and the time over HTTP, beside etcd and Consul"),
   jobs: entry("bench/jobs.ts", "jobs per second, beside BullMQ"),
-  latency: entry("bench/latency.ts", "writes and reads in five distant regions, beside etcd"),
+  latency: entry("bench/latency.ts", "proposals in three regions, and all calls in five, beside etcd"),
   outage: entry("bench/outage.ts", "how long callers wait when a region or a replica hangs, beside etcd"),
   cold: entry("bench/cold.ts", "requests with an API token at new gateways and sleeping objects, in virtual time"),
   bursts: entry("bench/bursts.ts", "many writes at once: beside etcd, and over a slow line"),

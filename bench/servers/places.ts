@@ -17,3 +17,7 @@ export const places = {
 
 /** The round trips in the format of the cluster launcher. */
 export const placeTrips: Readonly<Record<string, number>> = matrix;
+
+/** The default regions of a deployment, and their round trips in ms, which `npm run bench -- cold` simulates too. */
+export const defaultRegions: readonly string[] = ["wnam", "enam", "weur"];
+export const defaultTrips: Readonly<Record<string, number>> = { "wnam-enam": 66, "enam-weur": 84, "wnam-weur": 140 };

@@ -18,7 +18,7 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
   ),
 );
 const names =
-  "cold outage other-outages latency library http lookups resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
+  "cold outage other-outages proposals latency library http lookups resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
 const rowsOf = (...rows: readonly string[]): readonly (readonly string[])[] =>
   ["Name", ...rows].map((row) => row.split(";"));
 const tables = {
