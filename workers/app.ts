@@ -24,7 +24,7 @@ type Enter = (
 type Handler = (request: Request, env: Bindings, execution: ExecutionContext) => Promise<Response> | Response;
 
 /** @param page serves the web console at `/`, before `enter`. It returns null to leave the request to the API. */
-export function answering(enter: Enter, page?: (request: Request) => Response | null): Handler {
+export function createHandler(enter: Enter, page?: (request: Request) => Response | null): Handler {
   const app = newApp();
 
   app.use((c, next) => {

@@ -1,13 +1,13 @@
 /** The main module of the Worker: the gateway, which handles all requests, and the classes of the Durable Objects. */
 import { requestTimer } from "./adapters/timers.ts";
-import { answering } from "./app.ts";
-import { inTurn } from "./arrival.ts";
+import { createHandler } from "./app.ts";
+import { scheduleFairly } from "./arrival.ts";
 import { authenticate, secretOf } from "./authentication.ts";
 import { isEtcdStream } from "./compat/etcd/routes.ts";
 import { consoleResponse } from "./console/serve.ts";
-import { answerPage } from "./http/permissions/cors.ts";
-import { withRoom, type BodyContext } from "./http/bodies/large-bodies.ts";
-import { afterBody } from "./http/bodies/unread-body.ts";
+import { withCors } from "./http/permissions/cors.ts";
+import { withBodyBudget, type BodyContext } from "./http/bodies/large-bodies.ts";
+import { drainUnreadBody } from "./http/bodies/unread-body.ts";
 import { partsOf } from "./http/routing/paths.ts";
 import { isolateMemory } from "./replica-client/memory.ts";
 import { scheduled } from "./scheduled.ts";
@@ -21,14 +21,14 @@ export { Checker } from "./objects/checker.ts";
 export { Clock } from "./objects/clock.ts";
 export { Replica } from "./objects/replica.ts";
 
-const answer = answering(authenticate, consoleResponse);
+const answer = createHandler(authenticate, consoleResponse);
 
 export default {
   scheduled,
   fetch(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> | Response {
-    // Skips the fair scheduler (`inTurn`) if the runtime does not let one request resolve the promise of another.
+    // Skips the fair scheduler (`scheduleFairly`) if the runtime does not let one request resolve the promise of another.
     if (env.SYNOD_GATHER === "false") return respond(request, env, execution);
-    return inTurn(request, execution, secretOf, () => respond(request, env, execution));
+    return scheduleFairly(request, execution, secretOf, () => respond(request, env, execution));
   },
 };
 
@@ -42,10 +42,10 @@ function respond(request: Request, env: Bindings, execution: ExecutionContext): 
     after: requestTimer,
     afterwards: (work) => execution.waitUntil(work),
   });
-  const answered = withRoom(request, bodyContext, () =>
+  const answered = withBodyBudget(request, bodyContext, () =>
     request.headers.has("origin")
-      ? answerPage(request, env, () => answer(request, env, execution))
+      ? withCors(request, env, () => answer(request, env, execution))
       : answer(request, env, execution),
   );
-  return afterBody(request, answered, isEtcdStream);
+  return drainUnreadBody(request, answered, isEtcdStream);
 }

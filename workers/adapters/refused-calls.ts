@@ -57,7 +57,11 @@ export function logFailure(error: unknown, call: object, now: number): void {
  * Runs a call, and records its failure for `/status` and the log.
  * @param call may throw at once, because the platform counts subrequests before it sends them.
  */
-export async function noted<Answer>(port: Port, address: ObjectAddress, call: () => Promise<Answer>): Promise<Answer> {
+export async function callAndNoteFailure<Answer>(
+  port: Port,
+  address: ObjectAddress,
+  call: () => Promise<Answer>,
+): Promise<Answer> {
   try {
     return await call();
   } catch (error) {

@@ -2,7 +2,7 @@
 import type { Bindings } from "../bindings.ts";
 import { isLocationHint } from "../config.ts";
 import type { ObjectAddress } from "./port.ts";
-import { noted } from "./refused-calls.ts";
+import { callAndNoteFailure } from "./refused-calls.ts";
 
 /** The header with which a replica refuses a WebSocket if the namespace has moved. It lists the new regions (M22). */
 export const regionsHeader = "synod-regions";
@@ -21,5 +21,7 @@ export async function upgradeHere(
   const id = env.REPLICA.idFromName(`${namespace}/${region}`);
   const stub = env.REPLICA.get(id, { locationHint: region, retry: { maxRetries: 0 } });
   const url = `http://replica/watch/${namespace}/${region}?${encodeURIComponent(message)}`;
-  return noted("client", { namespace, region }, () => stub.fetch(url, { headers: { upgrade: "websocket" } }));
+  return callAndNoteFailure("client", { namespace, region }, () =>
+    stub.fetch(url, { headers: { upgrade: "websocket" } }),
+  );
 }

@@ -1,6 +1,6 @@
 /** The routes below `/_local/regions`, which no deployed Worker has. */
 import type { Bindings } from "../bindings.ts";
-import { answerPage } from "../http/permissions/cors.ts";
+import { withCors } from "../http/permissions/cors.ts";
 import { answerProblem, Problem } from "../http/responses/problems.ts";
 import { jsonResponse } from "../http/responses/responses.ts";
 import { isHung } from "./hangs.ts";
@@ -16,7 +16,7 @@ export const withLocalRoutes =
     const match = route.exec(request.url);
     if (match === null) return gateway(request, env, ctx);
     const [, region = "", action] = match;
-    return answerPage(request, env, async () => {
+    return withCors(request, env, async () => {
       await request.body?.pipeTo(new WritableStream());
       const refusal = await refusalOf(request, async (asking) => gateway(asking, env, ctx));
       if (refusal !== null) return refusal;
@@ -34,7 +34,7 @@ async function refusalOf(request: Request, ask: (request: Request) => Promise<Re
     const { root } = await self.json<{ root: boolean }>();
     return root ? null : answerProblem(new Problem("forbidden", "this route needs the root token"), request.method);
   }
-  // `answerPage` adds these headers again.
+  // `withCors` adds these headers again.
   const refusal = new Response(self.body, self);
   for (const name of ["access-control-allow-origin", "access-control-expose-headers"]) refusal.headers.delete(name);
   return refusal;

@@ -11,7 +11,7 @@ import { limits } from "../../src/support/limits.ts";
 import type { Backlog } from "../adapters/backlog-storage.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
 import type { RequestContext } from "../context.ts";
-import { doubtSet, followSet, knownSet } from "../features/decisions/acceptors.ts";
+import { doubtSet, followSet, findSet } from "../features/decisions/acceptors.ts";
 import { catchUp, comparePage } from "../features/decisions/catching-up.ts";
 import { Problem } from "../http/responses/problems.ts";
 import type { AcceptorExecutor } from "./acceptor-executor.ts";
@@ -98,7 +98,7 @@ export class BacklogWorker {
     };
     if (own === null || own.members === null || own.retired !== null || sealedBy(own) !== null) return dropped();
     const context = this.#platform.contextOf({ namespace: own.namespace, region: own.region });
-    const set = own.set === undefined ? await knownSet(context, "lookup", Infinity) : followSet(context, own.set);
+    const set = own.set === undefined ? await findSet(context, "lookup", Infinity) : followSet(context, own.set);
     if (set !== null && (set.lost.has(region) || set.current.epoch > (own.set?.epoch ?? 0))) return dropped();
     if (set === null || setDigest(set.members) !== setDigest(own.members)) {
       doubtSet(context);

@@ -4,7 +4,7 @@
  * among faults and clients, and may kill it at any step. `judge.ts` checks the result. `total-loss.ts` follows.
  */
 import { limits } from "../../../src/support/limits.ts";
-import { principalOf } from "../../../workers/features/tokens/lookup.ts";
+import { findPrincipal } from "../../../workers/features/tokens/lookup.ts";
 import { json } from "../actors/api/answers.ts";
 import { ApiDriver, type ApiCall } from "../actors/api/driver.ts";
 import { Driver } from "../actors/driver.ts";
@@ -181,7 +181,7 @@ async function finalState({ deployment, api, clients }: Stage): Promise<Pick<Evi
   const tokens = clients.tokens.map(async (token) => {
     const secret = String(json(token.creation.body)["secret"]);
     const heard = await api.driver.hear(
-      (tell) => gateway.serve(async (context) => principalOf(context, secret), tell),
+      (tell) => gateway.serve(async (context) => findPrincipal(context, secret), tell),
       10_000,
     );
     return { ...token, works: heard?.type === "answer" };

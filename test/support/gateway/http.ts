@@ -12,7 +12,7 @@ export interface HttpAnswer {
 }
 
 interface App {
-  answering(enter: (request: Request) => RequestContext | Promise<RequestContext>): Answering;
+  createHandler(enter: (request: Request) => RequestContext | Promise<RequestContext>): Answering;
 }
 type Answering = (request: Request, env: object, execution: object) => Promise<Response> | Response;
 
@@ -21,7 +21,7 @@ const app: string = "../../../workers/app.ts";
 const routes = (await import(app)) as App;
 
 interface Authentication {
-  asToken(
+  admitToken(
     this: void,
     context: RequestContext,
     request: Request,
@@ -32,7 +32,7 @@ interface Authentication {
 const authenticationPath: string = "../../../workers/token-admission.ts";
 const authentication = (await import(authenticationPath)) as Authentication;
 
-export const { asToken } = authentication;
+export const { admitToken } = authentication;
 
 const trafficPath: string = "../../../workers/traffic.ts";
 export const { trafficOf } = (await import(trafficPath)) as {
@@ -49,13 +49,13 @@ export function withToken(request: Request, secret: string): Request {
 
 const surroundings = new WeakMap<Request, RequestContext>();
 
-const answer = routes.answering((request) => {
+const answer = routes.createHandler((request) => {
   const context = surroundings.get(request);
   if (context === undefined) throw new Error(`no client sent ${request.url}`);
   const { namespace } = partsOf(request.url);
   const own = namespace === null || namespace === context.namespace ? context : inNamespace(context, namespace);
   const secret = secrets.get(request);
-  return secret === undefined ? own : asToken(own, request, secret, false);
+  return secret === undefined ? own : admitToken(own, request, secret, false);
 });
 
 /** @returns the whole answer, once its body has ended. */

@@ -11,10 +11,12 @@ type Handler = (request: Request, env: object, execution: object) => Promise<Res
 
 /** Loaded by name, because its types are those of the Workers runtime. */
 const app: string = "../../../workers/app.ts";
-const { answering } = (await import(app)) as { answering: (enter: (request: Request) => RequestContext) => Handler };
+const { createHandler } = (await import(app)) as {
+  createHandler: (enter: (request: Request) => RequestContext) => Handler;
+};
 
 const contexts = new WeakMap<Request, RequestContext>();
-const answer = answering((request) => contexts.get(request) ?? expect.fail("a request without a context"));
+const answer = createHandler((request) => contexts.get(request) ?? expect.fail("a request without a context"));
 
 /** A rule in the namespace of the tests. A name that ends in a slash is a prefix. */
 export const rule = (on: Rule["on"], may: string, name?: string): Rule => ({

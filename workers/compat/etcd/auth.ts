@@ -6,7 +6,7 @@ import { formOf } from "../../../src/tokens/secrets.ts";
 import { auditRefusal } from "../../http/permissions/audit.ts";
 import { unauthorized } from "../../http/permissions/auth.ts";
 import { problemOf } from "../../http/responses/problems.ts";
-import { principalOf } from "../../features/tokens/lookup.ts";
+import { findPrincipal } from "../../features/tokens/lookup.ts";
 import { header, message, regionIn } from "./responses.ts";
 import type { EtcdCall } from "./calls.ts";
 import { EtcdError, failing } from "./errors.ts";
@@ -26,7 +26,7 @@ async function authenticate({ context, isRoot }: EtcdCall, from: Message): Promi
   if (!isRoot(token)) {
     try {
       if (form !== "synod" && form !== "uuid") throw unauthorized("the token is wrong");
-      await principalOf(context, token, limits.tokens.tokenWaitMs);
+      await findPrincipal(context, token, limits.tokens.tokenWaitMs);
     } catch (error) {
       const problem = auditRefusal(context, problemOf(error));
       if (problem.code !== "unauthorized") throw problem;

@@ -4,7 +4,7 @@ import { limits } from "../../../src/support/limits.ts";
 import type { LocationHint } from "../../config.ts";
 import type { RequestContext } from "../../context.ts";
 import { acceptorStatus } from "../../replica-client/objects.ts";
-import { knownSet } from "../decisions/acceptors.ts";
+import { findSet } from "../decisions/acceptors.ts";
 import { decisionDeadline } from "../decisions/decide.ts";
 import { setToJson } from "../regions/survey.ts";
 
@@ -20,9 +20,9 @@ export interface AcceptorReport {
   readonly hasLostAcceptor: boolean;
 }
 
-/** @throws {Problem} like `knownSet`. */
+/** @throws {Problem} like `findSet`. */
 export async function acceptorReport(context: RequestContext): Promise<AcceptorReport> {
-  const set = await knownSet(context, "lookup", decisionDeadline(context));
+  const set = await findSet(context, "lookup", decisionDeadline(context));
   if (set === null) return { mark: null, isLarge: false, hasLostAcceptor: false };
   const regions = set.members.map(({ region }) => region as LocationHint);
   const acceptors = await Promise.all(regions.map(async (region) => acceptorStatus(context, region, set.current.plan)));

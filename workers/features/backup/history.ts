@@ -3,7 +3,7 @@ import { Hash } from "../../../src/support/hash.ts";
 import type { RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { regionsOf } from "../../replica-client/current-regions.ts";
-import { setKnownIn } from "../decisions/acceptors.ts";
+import { askRegionForSet } from "../decisions/acceptors.ts";
 
 /**
  * The digest of the first set. An acceptor is asked, because a gateway may remember a set that all regions have lost.
@@ -12,7 +12,7 @@ import { setKnownIn } from "../decisions/acceptors.ts";
  */
 export async function storedOrigin(context: RequestContext, first?: string): Promise<string | null> {
   for (const region of new Set([...(first === undefined ? [] : [first]), ...regionsOf(context)])) {
-    const set = await setKnownIn(context, region).catch((error: unknown) => {
+    const set = await askRegionForSet(context, region).catch((error: unknown) => {
       if (error instanceof Problem) return null;
       throw error;
     });

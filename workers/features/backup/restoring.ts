@@ -18,7 +18,7 @@ import { replicaStatuses } from "../../replica-client/objects.ts";
 import { read } from "../../replica-client/reads.ts";
 import { changeRecords, putRecord } from "../../replica-client/system.ts";
 import { writeAs } from "../../replica-client/writes.ts";
-import { doubtSet, knownSet, rememberedSet } from "../decisions/acceptors.ts";
+import { doubtSet, findSet, rememberedSet } from "../decisions/acceptors.ts";
 import { forceSuccessor } from "../decisions/change.ts";
 import { noteRestart, outlastCaches } from "../decisions/confirming.ts";
 import { confirmInherited, loadDecisions } from "../decisions/transfer.ts";
@@ -135,7 +135,7 @@ export async function beginRestore(context: RequestContext, id: string, source: 
     vacant,
   });
   // That write may have begun a new history. If this gateway doubts its set, `/status` must not go on showing it.
-  await knownSet(context, "lookup", context.now() + limits.log.statusMs).catch(() => null);
+  await findSet(context, "lookup", context.now() + limits.log.statusMs).catch(() => null);
   return begun;
 }
 

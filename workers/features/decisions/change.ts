@@ -9,7 +9,7 @@ import { describeRefusal } from "../../../src/paxos/change/task.ts";
 import { isLater, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { followSet, knownSet, requireUnused } from "./acceptors.ts";
+import { followSet, findSet, requireUnused } from "./acceptors.ts";
 import { drive, placeOf } from "./driving.ts";
 
 /**
@@ -26,7 +26,7 @@ export async function forceSuccessor(
 ): Promise<AcceptorSet | null> {
   const until = context.now() + limits.log.restartMs;
   const place = placeOf(context);
-  const first = await knownSet(context, "lookup", until);
+  const first = await findSet(context, "lookup", until);
   if (first === null) return requireUnused(context).then(() => null);
   const seen = { open: null as AcceptorSet | null };
   const watch = ({ chosen, opened }: DriverStep): void => {

@@ -11,7 +11,7 @@ import { system } from "../../http/permissions/principal.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { read } from "../../replica-client/reads.ts";
-import { askIdentity, doubtSet, followSet, knownSet } from "./acceptors.ts";
+import { askIdentity, doubtSet, followSet, findSet } from "./acceptors.ts";
 import { decisionDeadline } from "./decide.ts";
 
 function isConfirmed(context: RequestContext, { members, confirmedAt }: KnownSet): boolean {
@@ -24,12 +24,12 @@ function isConfirmed(context: RequestContext, { members, confirmedAt }: KnownSet
  * False if the set's decisions may have been replaced. True also if no object that answers knows of a replacement.
  * A gateway that is cut off waits twice `statusMs` here, so it returns a cached decision after at most 3 s.
  */
-export async function mayUseCache(context: RequestContext, set: KnownSet): Promise<boolean> {
+export async function confirmCache(context: RequestContext, set: KnownSet): Promise<boolean> {
   if (isConfirmed(context, set) || (await confirm(context, set))) return true;
   // A later set is known, so the caller reads the decision from there.
   if (set.sealed) return false;
   doubtSet(context);
-  const latest = await knownSet(context, "lookup", context.now() + limits.log.statusMs).catch((error: unknown) => {
+  const latest = await findSet(context, "lookup", context.now() + limits.log.statusMs).catch((error: unknown) => {
     if (error instanceof Problem) return null;
     throw error;
   });
@@ -65,7 +65,7 @@ export async function outlastCaches(context: RequestContext): Promise<void> {
   if (!result.isClosed) return;
   // The restart that this gateway remembers may be an earlier one.
   doubtSet(context);
-  const set = await knownSet(context, "lookup", decisionDeadline(context));
+  const set = await findSet(context, "lookup", decisionDeadline(context));
   const since = (set && restartedAt.get(set)) ?? context.now();
   await pause(context, Math.max(0, since + limits.decisions.confirmedMs - context.now()));
 }

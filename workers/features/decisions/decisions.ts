@@ -9,8 +9,8 @@ import { encodeProposal, type Decided, type Proposal } from "../../../src/wire/d
 import type { RequestContext, Wait } from "../../context.ts";
 import { audit } from "../../http/permissions/audit.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { knownSet } from "./acceptors.ts";
-import { mayUseCache } from "./confirming.ts";
+import { findSet } from "./acceptors.ts";
+import { confirmCache } from "./confirming.ts";
 import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
 import { decisionDeadline, inquire, inquireAll, type Learned } from "./decide.ts";
 import { rememberDecision, rememberedDecision } from "./decision-cache.ts";
@@ -45,13 +45,13 @@ export async function decideAll(
   const results = new Map<Proposed, Decided | Error>();
   if (all.length === 0) return results;
   const until = decisionDeadline(context) - waitedMsOf(context);
-  const set = await knownSet(context, "initialize", until);
+  const set = await findSet(context, "initialize", until);
   assert(set !== null, "an initialization ends with a set");
   for (const one of all) {
     const kept = rememberedDecision(context, set, one.id);
     if (kept !== null) results.set(one, kept);
   }
-  if (results.size > 0 && !(await mayUseCache(context, set))) results.clear();
+  if (results.size > 0 && !(await confirmCache(context, set))) results.clear();
   const unanswered = (): readonly Proposed[] => all.filter((one) => !results.has(one));
   if (noRoomIn(context, set) !== null) {
     // O9, O10: an earlier decision is still returned. Reading it also refreshes what `noRoomIn` knows.
@@ -92,9 +92,9 @@ export async function lookUp(
   wait?: Wait,
 ): Promise<{ readonly decided: Decided; readonly wasKept: boolean } | null> {
   const until = decisionDeadline(context);
-  const set = await knownSet(context, "lookup", until);
+  const set = await findSet(context, "lookup", until);
   const kept = set === null ? null : rememberedDecision(context, set, id);
-  if (set !== null && kept !== null && (await mayUseCache(context, set))) return { decided: kept, wasKept: true };
+  if (set !== null && kept !== null && (await confirmCache(context, set))) return { decided: kept, wasKept: true };
   let learned: Learned | null = null;
   if (wait !== undefined) {
     learned = await awaitDecision(context, id, wait);

@@ -4,7 +4,7 @@ import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
 import { decisionDeadline } from "./decide.ts";
-import { openSet, requireRestored } from "./restoring.ts";
+import { findOpenSet, requireRestored } from "./restoring.ts";
 import { chosenPage, type ChosenPage } from "./transfer.ts";
 
 /** @param after any text, such as the `next` of the previous page. The list has only greater ids. @throws {Problem} without a majority. */
@@ -14,7 +14,7 @@ export async function listDecisions(
   after: string | null,
   rows: number,
 ): Promise<Omit<ChosenPage, "set">> {
-  const isUnused = (await openSet(context, "lookup", decisionDeadline(context))) === null;
+  const isUnused = (await findOpenSet(context, "lookup", decisionDeadline(context))) === null;
   // No id has a zero byte, and `justBefore` cannot go below it.
   if (isUnused || prefix.includes("\0")) return { found: [], next: null };
   // The acceptors must not begin outside of the prefix, because the client's permission covers only the prefix.

@@ -12,7 +12,7 @@ import { pauseAfter } from "../../../src/support/timing/back-off.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
-import { doubtSet, knownSet, noteRefusal, requireUnused } from "./acceptors.ts";
+import { doubtSet, findSet, noteRefusal, requireUnused } from "./acceptors.ts";
 import { decisionDeadline } from "./decide.ts";
 import { callAcceptor } from "./driving.ts";
 import { reportMissed } from "./missed.ts";
@@ -53,7 +53,7 @@ export async function askMajority(
   const until = decisionDeadline(context);
   let obstacle: Obstacle = "silent";
   for (let failures = 0; context.now() < until; failures += 1) {
-    const set = await knownSet(context, mode, until);
+    const set = await findSet(context, mode, until);
     if (set === null) return requireUnused(context).then(() => null);
     const answer = await askOnce(context, set, questionFor(setDigest(set.members)), until);
     if (typeof answer !== "string") return { set, majorities: answer };

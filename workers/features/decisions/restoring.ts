@@ -8,19 +8,19 @@ import { system } from "../../http/permissions/principal.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { read } from "../../replica-client/reads.ts";
-import { knownSet } from "./acceptors.ts";
+import { findSet } from "./acceptors.ts";
 import { recoverCommand } from "../../../src/support/text/phrases.ts";
 
 /** The sets of acceptors that are known not to wait for a restore. Only a new log waits, so one check is enough. */
 const restored = new WeakSet<KnownSet>();
 
-/** Like `knownSet`. @throws {Problem} also like `requireRestored`. */
-export async function openSet(
+/** Like `findSet`. @throws {Problem} also like `requireRestored`. */
+export async function findOpenSet(
   context: RequestContext,
   mode: "lookup" | "initialize",
   until: number,
 ): Promise<KnownSet | null> {
-  const set = await knownSet(context, mode, until);
+  const set = await findSet(context, mode, until);
   if (set !== null) await requireRestored(context, set);
   return set;
 }

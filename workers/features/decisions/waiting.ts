@@ -12,7 +12,7 @@ import { whilePermitted } from "../../http/permissions/supervision.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { refuseDeleted } from "../namespaces/deleted.ts";
 import { decidedBy, decisionDeadline, inquire, type Learned } from "./decide.ts";
-import { openSet } from "./restoring.ts";
+import { findOpenSet } from "./restoring.ts";
 import { Rounds, type Finding } from "./rounds.ts";
 
 /** `not-held`: the acceptors have no vote, and have answered without waiting for one, because they hold too many calls. */
@@ -77,11 +77,11 @@ async function watchVotes(context: RequestContext, id: string, holdMs: number): 
 }
 
 async function heldRead(context: RequestContext, id: string, holdMs: number): Promise<Watched> {
-  const set = await openSet(context, "lookup", decisionDeadline(context));
+  const set = await findOpenSet(context, "lookup", decisionDeadline(context));
   if (set === null) return null;
   const findings: Finding[] = [];
   const [rounds, sentAt] = [new Rounds(context, set, Infinity), context.now()];
-  await rounds.read([decisionSubject(id)], { found: (_, finding) => void findings.push(finding) }, holdMs);
+  await rounds.read([decisionSubject(id)], { onFound: (_, finding) => void findings.push(finding) }, holdMs);
   refuseDeleted(context);
   const [finding] = findings;
   if (finding?.type === "chosen") return { ...decidedBy(finding), set };

@@ -13,7 +13,7 @@ import type { AcceptorSet } from "../../../src/paxos/membership.ts";
 import { isSpent, pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { acceptorStatus } from "../../replica-client/objects.ts";
-import { followSet, knownSet } from "../decisions/acceptors.ts";
+import { followSet, findSet } from "../decisions/acceptors.ts";
 import { drive, placeOf } from "../decisions/driving.ts";
 import { floorOf, highestRevision, loadReplicas, replicasBelow, tellReplicas } from "./replicas.ts";
 import { survey } from "./survey.ts";
@@ -88,7 +88,7 @@ export async function changeRegions(context: RequestContext, request: ChangeRequ
 
 /** Asks acceptors and replicas for the current set. Even an earlier attempt may have replaced the cached set. */
 async function currentSet(context: RequestContext, until: number): Promise<AcceptorSet> {
-  const known = await knownSet(context, "lookup", until);
+  const known = await findSet(context, "lookup", until);
   if (known === null) throw refusal("nothing was ever written in this namespace, so it has no regions yet");
   const [{ set }] = await survey(context, false, async () => Promise.resolve());
   return set ?? known.current;

@@ -32,7 +32,7 @@ export const digestOf = async (secret: string): Promise<string> => hexDigest(utf
  * @param waitMs how long to wait for a majority before the last known record is used.
  * @throws {Problem} if the secret is not valid for this client, or if that cannot be determined.
  */
-export function principalOf(
+export function findPrincipal(
   context: RequestContext,
   secret: string,
   waitMs: number = limits.gateway.gatewayMs,
@@ -40,16 +40,16 @@ export function principalOf(
   const known = tokenMemoryOf(context).get(secret);
   const now = context.now();
   if (known === null || now >= known.goodUntil) {
-    return lookUp(context, secret, known, waitMs).then((found) => admitted(context, found));
+    return lookUp(context, secret, known, waitMs).then((found) => requireValid(context, found));
   }
   if (now >= known.renewAt) {
     known.renewAt = Infinity;
     context.afterwards(lookUp(context, secret, known, limits.tokens.tokenWaitMs).catch(() => undefined));
   }
-  return admitted(context, known);
+  return requireValid(context, known);
 }
 
-function admitted(context: RequestContext, { principal }: KnownSecret): TokenPrincipal {
+function requireValid(context: RequestContext, { principal }: KnownSecret): TokenPrincipal {
   if (principal === null) throw new EndedToken("the token is wrong, or was revoked");
   if (context.clock() >= principal.ends) {
     throw new EndedToken(`the token ${principal.name} expired at ${new Date(principal.ends).toISOString()}`);
@@ -105,14 +105,18 @@ async function lookUp(
   const digest = before?.digest ?? (await digestOf(secret));
   const readAt = async (consistency?: Consistency): Promise<Found> =>
     readCredential({ ...context, firstCopyMs }, digest, before?.token.id ?? formOf(secret).id, consistency);
-  const confirming = shared(context, secret, async () => confirm(context, secret, readAt));
+  const confirming = shareRead(context, secret, async () => confirm(context, secret, readAt));
   const confirmed = await within(context, waitMs, confirming).catch(() => null);
   if (confirmed !== null) return confirmed;
   const local = await readAt({ type: "local", maxAgeMs: null }).catch(() => null);
-  return lastKnown(context, secret, local) ?? (await confirming.catch(cannotCheck));
+  return fallBackToLastKnown(context, secret, local) ?? (await confirming.catch(throwCannotCheck));
 }
 
-async function shared(context: RequestContext, secret: string, read: () => Promise<KnownSecret>): Promise<KnownSecret> {
+async function shareRead(
+  context: RequestContext,
+  secret: string,
+  read: () => Promise<KnownSecret>,
+): Promise<KnownSecret> {
   const { reads } = tokenMemoryOf(context);
   const running = context.coalesces ? reads.get(secret) : null;
   if (running !== null && context.now() < running.sentAt + limits.tokens.tokenReadSharedMs) {
@@ -124,7 +128,7 @@ async function shared(context: RequestContext, secret: string, read: () => Promi
   return result;
 }
 
-function cannotCheck(error: unknown): never {
+function throwCannotCheck(error: unknown): never {
   const detail = `the API token cannot be checked: ${problemOf(error).message}`;
   throw new Problem("no-quorum", detail, { outcome: "not-applied" });
 }
@@ -148,7 +152,7 @@ async function confirm(context: RequestContext, secret: string, readAt: () => Pr
 }
 
 /** The newer of what this gateway and the nearest replica know. @returns null if neither knows the secret. */
-function lastKnown(context: RequestContext, secret: string, local: Found | null): KnownSecret | null {
+function fallBackToLastKnown(context: RequestContext, secret: string, local: Found | null): KnownSecret | null {
   const tokens = tokenMemoryOf(context);
   const [known, now] = [tokens.get(secret), context.now()];
   if (known !== null && now < known.confirmedAt + limits.tokens.tokenGoodMs) return known;
@@ -179,7 +183,7 @@ const currentOf =
       isFresh && waitMs === undefined
         ? known
         : await lookUp(context, secret, known, waitMs ?? limits.tokens.tokenWaitMs);
-    const principal = admitted(context, found);
+    const principal = requireValid(context, found);
     const now = context.now();
     // If no majority has answered but the cached record is still valid, check again a little later.
     return principal.recheckAt > now ? principal : { ...principal, recheckAt: now + limits.tokens.unconfirmedRenewMs };

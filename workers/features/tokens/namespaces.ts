@@ -20,7 +20,7 @@ import {
   readRecord,
   unchanged,
 } from "../../replica-client/system.ts";
-import { knownSet } from "../decisions/acceptors.ts";
+import { findSet } from "../decisions/acceptors.ts";
 import { deletedProblem } from "../../replica-client/tombstones.ts";
 
 /** An entry of the list. A deleted namespace keeps its entry, so that a recovery does not bring it back. */
@@ -51,7 +51,7 @@ export function namespaceExists(context: RequestContext): boolean | Promise<bool
   return reading.then(async (found) => {
     const isListed = found !== null && found.value.deleted !== true;
     if (isListed) memory.namespaces.listed.set(namespace, context.now());
-    return isListed || (await knownSet(context, "lookup", context.now() + limits.gateway.gatewayMs)) !== null;
+    return isListed || (await findSet(context, "lookup", context.now() + limits.gateway.gatewayMs)) !== null;
   });
 }
 

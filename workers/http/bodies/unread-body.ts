@@ -26,7 +26,7 @@ function ignoresBody(request: Request): boolean {
  * @param mayStayOpen whether a client of this path may leave its body open until it has read the response.
  * @returns the response. If that is an error or ignores the body, the rest of the body is read and discarded first.
  */
-export async function afterBody(
+export async function drainUnreadBody(
   request: Request,
   answer: Promise<Response> | Response,
   mayStayOpen: (path: string) => boolean,

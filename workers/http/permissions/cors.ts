@@ -108,7 +108,7 @@ function logUnlisted(origin: string): void {
 }
 
 /** Answers preflight requests, and adds the headers that allow a page to read the response. */
-export async function answerPage(
+export async function withCors(
   request: Request,
   env: Variables,
   answer: () => Promise<Response> | Response,

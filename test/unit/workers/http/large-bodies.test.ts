@@ -6,7 +6,7 @@ import { utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { firstValue } from "../../../../workers/compat/etcd/json.ts";
 import { bodyOf, lengthOf } from "../../../../workers/http/bodies/bodies.ts";
-import { roomOf, withRoom } from "../../../../workers/http/bodies/large-bodies.ts";
+import { roomOf, withBodyBudget } from "../../../../workers/http/bodies/large-bodies.ts";
 import { askReplicas } from "../../../../workers/replica-client/stages.ts";
 import { contextWithTimers } from "../../../support/gateway/context.ts";
 import { trafficOf } from "../../../support/gateway/http.ts";
@@ -72,7 +72,7 @@ class Gateway {
       upload.state = "answered";
     };
     Promise.resolve(
-      withRoom(request, () => ({ ...this.context, namespace, traffic: trafficOf(request) }), handle),
+      withBodyBudget(request, () => ({ ...this.context, namespace, traffic: trafficOf(request) }), handle),
     ).catch(
       ({ code, options }: { code: string; options?: { outcome: string } }) =>
         (upload.state = `${code} ${options?.outcome}`),

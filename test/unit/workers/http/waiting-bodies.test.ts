@@ -1,6 +1,6 @@
 /** The room of a body in the real routes, in virtual time. */
 import { expect, it, onTestFinished } from "vitest";
-import { Room, roomOf, withRoom } from "../../../../workers/http/bodies/large-bodies.ts";
+import { Room, roomOf, withBodyBudget } from "../../../../workers/http/bodies/large-bodies.ts";
 import { trafficOf } from "../../../support/gateway/http.ts";
 import { lower } from "../../../support/lower-limits.ts";
 import { Gateway, initialized, type Deployment } from "../features/regions/deployment.ts";
@@ -12,7 +12,7 @@ async function post(deployment: Deployment, { context }: Gateway, path: string, 
   const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
   const request = new Request(`http://synod.test/ns/n${path}`, init);
   const gateway = new Gateway(deployment, { ...context, client: { request, isAudited: false, address: () => null } });
-  return withRoom(
+  return withBodyBudget(
     request,
     () => ({ ...context, traffic: trafficOf(request) }),
     async () => gateway.fetch(request),
@@ -59,7 +59,7 @@ it("[G41] a body keeps its room after a read, because it is not yet written", as
     void other.turn(value.length);
     await own.fetch(new Request("http://synod.test/ns/n/kv/k", { method: "PUT", body: "v" }));
   };
-  await withRoom(request, () => context, handle);
+  await withBodyBudget(request, () => context, handle);
   expect(other.waitedMs).toBeGreaterThan(0);
 });
 

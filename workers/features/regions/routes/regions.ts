@@ -11,7 +11,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { knownSet } from "../../decisions/acceptors.ts";
+import { findSet } from "../../decisions/acceptors.ts";
 import { changeRegions } from "../change.ts";
 import { highestRevision } from "../replicas.ts";
 import { setToJson, survey } from "../survey.ts";
@@ -117,8 +117,8 @@ const changeRoute = route({
 export const regionRoutes: readonly Served[] = [served(showRoute, show), served(changeRoute, change)];
 
 async function show({ context }: Call<typeof showRoute>): Responds<typeof showRoute> {
-  // `knownSet` throws if too few acceptors answer, so that an outage does not make the namespace look unused.
-  const known = await knownSet(context, "lookup", context.now() + limits.log.callMs);
+  // `findSet` throws if too few acceptors answer, so that an outage does not make the namespace look unused.
+  const known = await findSet(context, "lookup", context.now() + limits.log.callMs);
   const [found] = await survey(context, false, async () => Promise.resolve());
   const set = setToJson({ ...found, set: found.set ?? known?.current ?? null });
   const revision = highestRevision(found.replicas);

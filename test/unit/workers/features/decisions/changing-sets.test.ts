@@ -7,7 +7,7 @@ import { decisionSubject, LOG } from "../../../../../src/paxos/messages.ts";
 import { encodeProposal } from "../../../../../src/wire/decision-value.ts";
 import type { Transport } from "../../../../../workers/adapters/port.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
-import { knownSet } from "../../../../../workers/features/decisions/acceptors.ts";
+import { findSet } from "../../../../../workers/features/decisions/acceptors.ts";
 import { forceSuccessor } from "../../../../../workers/features/decisions/change.ts";
 import { decide, lookUp } from "../../../../../workers/features/decisions/decisions.ts";
 import { decisionPage, loadDecisions } from "../../../../../workers/features/decisions/transfer.ts";
@@ -51,7 +51,7 @@ test("[M3] a gateway that slept through changes follows without a pause, and kee
   const began = context.now();
   expect(await winner(context, "new", "c")).toBe("c");
   expect(context.now()).toBe(began);
-  expect((await knownSet(context, "lookup", Infinity))?.current).toEqual(third);
+  expect((await findSet(context, "lookup", Infinity))?.current).toEqual(third);
   expect((await lookUp(context, "cached"))?.wasKept).toBe(true);
   expect([await winner(context, "other", "x"), await known(context, "none")]).toEqual(["b", undefined]);
 });

@@ -8,7 +8,7 @@ import { instant, slot } from "../../../../../src/support/brand.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { decodeClientReply, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
-import { knownSet } from "../../../../../workers/features/decisions/acceptors.ts";
+import { findSet } from "../../../../../workers/features/decisions/acceptors.ts";
 import { loadReplicas } from "../../../../../workers/features/regions/replicas.ts";
 import { recordRegions, regionsOf } from "../../../../../workers/replica-client/current-regions.ts";
 import { Deployment, first, initialized, isOfType } from "./deployment.ts";
@@ -23,7 +23,7 @@ async function readinessWith(edit: (status: ReplicaStatus) => ReplicaStatus) {
     if (decoded?.ok !== true || decoded.body.type !== "status") return text;
     return encodeClientReply({ type: "status", status: edit(decoded.body.status) }, null);
   };
-  const known = (await deployment.until(knownSet(context, "lookup", Infinity))) ?? expect.fail("no set");
+  const known = (await deployment.until(findSet(context, "lookup", Infinity))) ?? expect.fail("no set");
   const edited = { ...context, transport: { ...context.transport, call } };
   return deployment.until(loadReplicas(edited, known.current, first));
 }

@@ -10,7 +10,7 @@ import { pause, type RequestContext } from "../../../../../workers/context.ts";
 import { actingAs } from "../../../../../workers/http/permissions/permit.ts";
 import { problemOf, type Problem } from "../../../../../workers/http/responses/problems.ts";
 import { createToken } from "../../../../../workers/features/tokens/changes.ts";
-import { principalOf } from "../../../../../workers/features/tokens/lookup.ts";
+import { findPrincipal } from "../../../../../workers/features/tokens/lookup.ts";
 import { Memory } from "../../../../../workers/replica-client/memory.ts";
 import { OneStore } from "../../../../support/gateway/one-store.ts";
 
@@ -73,7 +73,7 @@ export class Deployment {
 
   /** A request with this secret. */
   async as(secret: string, gateway: RequestContext = this.gateway()): Promise<RequestContext> {
-    const context = actingAs(gateway, await principalOf(gateway, secret));
+    const context = actingAs(gateway, await findPrincipal(gateway, secret));
     await this.store.quiet();
     return context;
   }

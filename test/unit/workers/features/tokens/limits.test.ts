@@ -8,7 +8,7 @@ import { clientOf } from "../../../../../workers/http/permissions/fair-scheduler
 import { charge, chargeMore } from "../../../../../workers/http/permissions/token-limits.ts";
 import { problemOf } from "../../../../../workers/http/responses/problems.ts";
 import { rotateToken } from "../../../../../workers/features/tokens/changes.ts";
-import { asToken } from "../../../../support/gateway/http.ts";
+import { admitToken } from "../../../../support/gateway/http.ts";
 import { always, Deployment } from "./deployment.ts";
 
 it("a secret has its id, 32 random characters and a CRC-32, which reveals every changed character", () => {
@@ -130,7 +130,7 @@ describe("[Z15] a token", () => {
     for (const line of [burst, burst, burst, renewal, renewal, renewal]) {
       const [method = "", path] = line.split(" ");
       try {
-        await asToken(gateway, new Request(`http://synod.test${path}`, { method }), secret, false);
+        await admitToken(gateway, new Request(`http://synod.test${path}`, { method }), secret, false);
         answers.push("accepted");
       } catch (error) {
         answers.push(problemOf(error).code);

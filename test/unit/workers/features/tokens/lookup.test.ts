@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 import { drawSecret } from "../../../../../src/tokens/secrets.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { changeToken, createToken, revokeToken } from "../../../../../workers/features/tokens/changes.ts";
-import { principalOf } from "../../../../../workers/features/tokens/lookup.ts";
+import { findPrincipal } from "../../../../../workers/features/tokens/lookup.ts";
 import { digestAtOnce } from "../../../../support/gateway/http.ts";
 import { always, codeFrom, Deployment, problemFrom, readsKeys, settingsWith } from "./deployment.ts";
 
@@ -16,7 +16,7 @@ async function withKnownToken(given = {}) {
   const token = await synod.create(given);
   const gateway = synod.gateway();
   await synod.as(token.secret, gateway);
-  return { synod, token, gateway, use: () => principalOf(gateway, token.secret) };
+  return { synod, token, gateway, use: () => findPrincipal(gateway, token.secret) };
 }
 
 describe("a known secret", () => {
@@ -51,7 +51,7 @@ describe("a known secret", () => {
     synod.delayMs = 0;
     await revokeToken(synod.root, id, always);
     synod.store.skip(sentAt + 10_000 - synod.store.now);
-    expect(await codeFrom(() => principalOf(gateway, secret))).toBe("unauthorized");
+    expect(await codeFrom(() => findPrincipal(gateway, secret))).toBe("unauthorized");
   });
 
   it("[Z11] gets new rules within the same time", async () => {
@@ -111,8 +111,10 @@ it("concurrent requests with a new secret share one read", async () => {
   const gateway = { ...synod.gateway(), coalesces: true };
   const secret = unknownSecret(1);
   synod.delayMs = 500;
-  const codes = await Promise.all(Array.from({ length: 40 }, async () => codeFrom(() => principalOf(gateway, secret))));
-  expect([new Set(codes), await codeFrom(() => principalOf(gateway, unknownSecret(2)))]).toEqual([
+  const codes = await Promise.all(
+    Array.from({ length: 40 }, async () => codeFrom(() => findPrincipal(gateway, secret))),
+  );
+  expect([new Set(codes), await codeFrom(() => findPrincipal(gateway, unknownSecret(2)))]).toEqual([
     new Set(["unauthorized"]),
     "unauthorized",
   ]);
@@ -127,8 +129,8 @@ it("a request that shares a read makes no call, and stays alive until the result
   const afterwards = (work: Promise<unknown>): void => void work.then(() => (aliveUntil = synod.store.now));
   const began = synod.store.now;
   synod.delayMs = 50;
-  const first = principalOf(gateway, secret);
-  const second = principalOf({ ...gateway, transport: { call }, afterwards }, secret);
+  const first = findPrincipal(gateway, secret);
+  const second = findPrincipal({ ...gateway, transport: { call }, afterwards }, secret);
   expect(await Promise.all([first, second])).toMatchObject([{ id }, { id }]);
   expect(call).not.toHaveBeenCalled();
   expect(aliveUntil).toBeGreaterThanOrEqual(began + synod.delayMs);
@@ -140,9 +142,9 @@ it("a request reads for itself if the platform has ended the request whose read 
   synod.nearest = null;
   const gateway = { ...synod.gateway(), coalesces: true };
   const transport = { call: async () => new Promise<never>(() => undefined) };
-  void principalOf({ ...gateway, transport, after: () => () => undefined, afterwards: () => undefined }, secret);
+  void findPrincipal({ ...gateway, transport, after: () => () => undefined, afterwards: () => undefined }, secret);
   const began = synod.store.now;
-  expect(await principalOf(gateway, secret)).toMatchObject({ id });
+  expect(await findPrincipal(gateway, secret)).toMatchObject({ id });
   expect(synod.store.now - began).toBeLessThan(2000);
 });
 
@@ -164,7 +166,7 @@ describe.each(["fails", "silent"] as const)("[Z12] when the majority %s", (major
     Object.assign(synod, { majority, nearest: null });
     synod.store.skip(10_000);
     const began = synod.store.now;
-    expect(await principalOf(gateway, token.secret, 2000)).toMatchObject({ id: token.id, unconfirmed: true });
+    expect(await findPrincipal(gateway, token.secret, 2000)).toMatchObject({ id: token.id, unconfirmed: true });
     expect(synod.store.now - began).toBeLessThanOrEqual(2000);
     expect(use()).toMatchObject({ unconfirmed: true });
   });
@@ -173,11 +175,11 @@ describe.each(["fails", "silent"] as const)("[Z12] when the majority %s", (major
     const { synod, token } = await withKnownToken();
     const gateway = synod.gateway();
     synod.majority = majority;
-    expect(await principalOf(gateway, token.secret)).toMatchObject({ rules: [readsKeys], unconfirmed: true });
+    expect(await findPrincipal(gateway, token.secret)).toMatchObject({ rules: [readsKeys], unconfirmed: true });
     synod.majority = "answers";
     synod.store.skip(1000);
     await synod.as(token.secret, gateway);
-    expect(await principalOf(gateway, token.secret)).not.toHaveProperty("unconfirmed");
+    expect(await findPrincipal(gateway, token.secret)).not.toHaveProperty("unconfirmed");
   });
 
   it.each(["has no such token", "does not answer"])("it fails closed if the nearest replica %s", async (state) => {
@@ -225,14 +227,14 @@ it("[Z12] a slow majority is awaited for a token that no replica nearby has", as
   synod.cutOffNearest();
   const { secret } = await synod.create();
   synod.delayMs = 2400;
-  expect(await principalOf(synod.gateway(), secret, 2000)).not.toHaveProperty("unconfirmed");
+  expect(await findPrincipal(synod.gateway(), secret, 2000)).not.toHaveProperty("unconfirmed");
 });
 
 it("[Z12] a change that has waited 2 s for a slow majority can wait on for it", async () => {
   const { synod, token, gateway } = await withKnownToken();
   synod.delayMs = 2400;
   synod.store.skip(10_000);
-  const principal = await principalOf(gateway, token.secret, 2000);
+  const principal = await findPrincipal(gateway, token.secret, 2000);
   expect(principal).toMatchObject({ unconfirmed: true });
   expect(await principal.current(gateway, 2800)).not.toHaveProperty("unconfirmed");
 });
@@ -243,36 +245,36 @@ describe("[Z13] unknown secrets", () => {
     const [gateway, { id, secret }] = [synod.gateway(), await synod.create()];
     for (let round = 0; round < 6; round += 1) {
       synod.store.skip(10_000);
-      for (let n = 0; n < 40; n += 1) await codeFrom(() => principalOf(gateway, unknownSecret(n)));
+      for (let n = 0; n < 40; n += 1) await codeFrom(() => findPrincipal(gateway, unknownSecret(n)));
     }
-    expect((await principalOf(gateway, secret)).id).toBe(id);
+    expect((await findPrincipal(gateway, secret)).id).toBe(id);
   });
 
   it("are refused without a read after 30 from one network, while known secrets and other networks go on", async () => {
     const { synod, token, gateway } = await withKnownToken();
     const from = (address: string) => ({ ...synod.gateway(address), memory: gateway.memory });
     for (let n = 1; n <= 30; n += 1) {
-      expect(await codeFrom(() => principalOf(from(`2001:db8::${n}`), unknownSecret(n)))).toBe("unauthorized");
+      expect(await codeFrom(() => findPrincipal(from(`2001:db8::${n}`), unknownSecret(n)))).toBe("unauthorized");
     }
     const { calls } = synod;
-    expect(await problemFrom(() => principalOf(from("2001:db8::ffff"), unknownSecret(31)))).toMatchObject({
+    expect(await problemFrom(() => findPrincipal(from("2001:db8::ffff"), unknownSecret(31)))).toMatchObject({
       code: "rate-limited",
       options: { headers: { "retry-after": "1" } },
     });
-    expect(await codeFrom(() => principalOf(from("2001:db8::1"), unknownSecret(1)))).toBe("unauthorized");
+    expect(await codeFrom(() => findPrincipal(from("2001:db8::1"), unknownSecret(1)))).toBe("unauthorized");
     expect(synod.calls).toBe(calls);
-    expect(await codeFrom(() => principalOf(from("2001:db8:0:1::1"), unknownSecret(31)))).toBe("unauthorized");
+    expect(await codeFrom(() => findPrincipal(from("2001:db8:0:1::1"), unknownSecret(31)))).toBe("unauthorized");
     synod.store.skip(1000);
-    expect(await codeFrom(() => principalOf(from("2001:db8::1"), unknownSecret(32)))).toBe("unauthorized");
+    expect(await codeFrom(() => findPrincipal(from("2001:db8::1"), unknownSecret(32)))).toBe("unauthorized");
     synod.store.skip(9000);
     await Promise.all(
       Array.from({ length: 99 }, async (_, n) =>
-        codeFrom(() => principalOf(from("2001:db8::1"), unknownSecret(40 + n))),
+        codeFrom(() => findPrincipal(from("2001:db8::1"), unknownSecret(40 + n))),
       ),
     );
-    const { options } = await problemFrom(() => principalOf(from("2001:db8::1"), unknownSecret(33)));
+    const { options } = await problemFrom(() => findPrincipal(from("2001:db8::1"), unknownSecret(33)));
     expect(options.headers).toEqual({ "retry-after": "31" });
-    expect((await principalOf(from("2001:db8::1"), token.secret)).id).toBe(token.id);
+    expect((await findPrincipal(from("2001:db8::1"), token.secret)).id).toBe(token.id);
   });
 });
 
@@ -288,7 +290,7 @@ it.each([
   const { secret } = await synod.create({ addresses });
   const from = (one: string | null) => ({ ...synod.gateway(one), memory: gateway.memory });
   await synod.as(secret, from("203.0.113.1"));
-  if (works) expect(await principalOf(from(address), secret)).toMatchObject({ root: false });
-  else expect(await codeFrom(() => principalOf(from(address), secret))).toBe("forbidden");
-  expect((await principalOf(from(address), token.secret)).id).toBe(token.id);
+  if (works) expect(await findPrincipal(from(address), secret)).toMatchObject({ root: false });
+  else expect(await codeFrom(() => findPrincipal(from(address), secret))).toBe("forbidden");
+  expect((await findPrincipal(from(address), token.secret)).id).toBe(token.id);
 });
