@@ -40,8 +40,8 @@ function set(registry: Registry, of: typeof web1, check: CheckDefinition, status
 }
 
 describe("registering", () => {
-  test("[L10] version 0.1.0 cannot apply a record with checks, also if it is the command's only write", () => {
-    const registration = { ref: web1, record: recordOf({ checks: [ttl] }), initial: {}, indexed: false };
+  test.each([{ checks: [ttl] }, { spelling: "Web" }])("[L10] version 0.1.0 cannot apply a lone put of %j", (fields) => {
+    const registration = { ref: web1, record: recordOf(fields), initial: {}, indexed: false };
     const registry = new Registry();
     registry.do(register(registration));
     const basis = { stored: (key: ByteString) => registry.driver.store.get(key), isStrict: true };

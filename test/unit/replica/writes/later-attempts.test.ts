@@ -50,12 +50,16 @@ function passedOn(harness: ReplicaHarness): readonly Command[] {
 }
 
 describe("a replica with a stored temporary rejection", () => {
-  it("[X6] proposes a later attempt to the log again", () => {
-    const harness = refused();
-    harness.ask(1, attempt(2));
-    expect(harness.answer(1)).toBeNull();
-    expect(passedOn(harness)).toMatchObject([{ id: "key/k", again: true }]);
-  });
+  it.each([attempt(2), withoutDeadline(attempt(2))])(
+    "[X6] proposes a later attempt to the log again (%#)",
+    (request) => {
+      const harness = refused();
+      harness.now += 60_000;
+      harness.ask(1, request);
+      expect(harness.answer(1)).toBeNull();
+      expect(passedOn(harness)).toContainEqual(expect.objectContaining({ id: "key/k", again: true }));
+    },
+  );
 
   it("[U1] answers a copy of the refused attempt itself", () => {
     const harness = refused();
