@@ -43,7 +43,7 @@ import { readsTooMuch } from "./engine/transactions/transaction-cost.ts";
 type TransactionRead = { readonly succeeded: boolean; readonly responses: readonly TxnResponse[] } | Refusal;
 
 /** The revision of an empty store. As in etcd it is 1, so that 0 can mean "none". */
-export const firstRevision = revision(1);
+const firstRevision = revision(1);
 
 export abstract class StoreReader {
   protected abstract tables: StoreTables;

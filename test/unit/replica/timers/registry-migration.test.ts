@@ -11,7 +11,7 @@ import { expect, it, onTestFinished } from "vitest";
 import * as keys from "../../../../src/services/keys.ts";
 import { findInstance } from "../../../../src/services/lookup.ts";
 import type { CheckDefinition } from "../../../../src/services/model.ts";
-import { decodeState } from "../../../../src/services/records.ts";
+import { agentRecord, decodeState } from "../../../../src/services/records.ts";
 import { registerAll, renew } from "../../../../src/services/register.ts";
 import { RegistryMigration } from "../../../../src/replica/timers/registry-migration.ts";
 import type { Command, Operation } from "../../../../src/store/shared/command.ts";
@@ -25,7 +25,7 @@ import { readArchive, unpack } from "../../../released/archive.ts";
 import { NodeSql } from "../../../support/node-sql.ts";
 import { checkOf, checks, refOf, recordOf, register } from "../../../support/store/service-examples.ts";
 import { Driver } from "../../../support/store/driver.ts";
-import { ReplicaHarness, members } from "../harness.ts";
+import { ReplicaHarness, members, read } from "../harness.ts";
 import { Expiring } from "./expiring.ts";
 
 const archive = readArchive("0.1.0", "stale-registry");
@@ -202,4 +202,17 @@ it("[S12] is proposed by a replica without a client", () => {
   harness.learn(driver.batch([driver.command(orphan("gone"))]));
   harness.acceptorsHaveNothing();
   expect(JSON.stringify(harness.sent)).toContain("repair/");
+});
+
+it.each([
+  [1, false],
+  [2, true],
+])("[S12] with silent peers and a log of semantics %i, a replica records the format: %s", (semantics, isRecorded) => {
+  const [harness, driver] = [new ReplicaHarness(random, members), new Driver()];
+  driver.semantics = semantics;
+  harness.now = driver.now;
+  harness.learn(driver.batch([driver.command(registerAll({ node: keys.agentNode, record: agentRecord }))]));
+  harness.ask(1, read);
+  harness.acceptorsHaveNothing();
+  expect(harness.store.registryFormat.isCurrent).toBe(isRecorded);
 });

@@ -90,14 +90,13 @@ describe("a command that version 0.6.0 knows", () => {
     expect([harness.answer(1), proposed(harness)]).toMatchObject([refusal, []]);
   });
 
-  it("[L10] waits for all reports if only version 0.1.0 has written the data", () => {
+  it("[L10] is also admitted while the peers are silent if the log has data, and only the oldest semantics", () => {
     const [harness, original] = [new ReplicaHarness(undefined, members), new Driver()];
     harness.learn(original.batch([original.command(put("old", "1"))]));
     harness.ask(1, several);
-    say(harness, "enam", SEMANTICS);
-    expect(harness.answer(1)).toBeNull();
-    say(harness, "weur", 1);
-    expect(harness.answer(1)).toMatchObject(refusal);
+    harness.acceptorsHaveNothing();
+    expect([harness.store.provenSemantics, harness.answer(1)]).toEqual([1, null]);
+    expect(harness.sent.map(({ message }) => message.type)).toContain("forward");
   });
 });
 
