@@ -83,17 +83,23 @@ export const drills = {
     options: { timeout: 55 },
     fault: slowLine(1000),
   },
+  "a burst of large puts whose first window needs over half of the timeout, a slow line": {
+    call: put(50_000),
+    load: burst(48),
+    options: { timeout: 30 },
+    fault: slowLine(750),
+  },
   "large puts with a long timeout, an outage of 5 s": {
     call: put(50_000),
     load: steady(2, 10),
     options: { timeout: 55 },
     fault: outage("silent", 5),
   },
-  "a large put with a timeout of an hour, its request lost": {
+  "a large put with a timeout of an hour, its request and its retry lost": {
     call: put(50_000),
     load: burst(1),
     options: { timeout: 3600 },
-    fault: outage("silent", 1),
+    fault: outage("silent", 10),
   },
   "a burst of reads, one request in 20 lost": {
     call: get,

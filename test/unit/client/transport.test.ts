@@ -101,6 +101,16 @@ describe("another server", () => {
   });
 });
 
+it.each([
+  [100, [0, 6, 12, 18, 24]],
+  [50_000, [0, 6, 18]],
+])("[G40] with a timeout of 30 s, lost puts of %i bytes are sent at %j s", async (size, seconds) => {
+  vi.spyOn(Math, "random").mockReturnValue(0);
+  const server = new ScriptedServer(silent, { timeout: 30 });
+  await within(30_000, server.client.put("a", "x".repeat(size)));
+  expect(server.requests.map(({ at }) => Math.floor(at / 1000))).toEqual(seconds);
+});
+
 it("a retry waits as long as Retry-After says", async () => {
   const limited = () => Response.json(problemOf(503, "overloaded"), { status: 503, headers: { "retry-after": "4" } });
   const server = scripted(limited, batchOf(written));
