@@ -20,6 +20,8 @@ const privateCopy =
   "No type differs. These lines pass an object of the package to a private module of the release, which has its own " +
   "copy of that class.";
 
+const foreignImport = "No type differs. These blocks import a package or a file of the reader's project.";
+
 const furtherMembers =
   "A test double of this method must supply the members that later releases have added, because their programs use them.";
 
@@ -403,7 +405,7 @@ export const differing: readonly Differing[] = [
     wrong: privateCopy,
   },
   {
-    versions: ["0.7.0"],
+    versions: ["0.7.0", "0.8.0"],
     file: "types",
     tests: [
       "src/cli/verbs/client.ts:82 TS2741",
@@ -417,11 +419,18 @@ export const differing: readonly Differing[] = [
     wrong: privateCopy,
   },
   {
-    versions: ["0.5.0", "0.6.0", "0.7.0"],
+    versions: ["0.8.0"],
+    file: "types",
+    tests: ["test/unit/client/job-namespace.test.ts:18 TS2740", "test/unit/client/job-namespace.test.ts:23 TS2322"],
+    wrong: privateCopy,
+  },
+  { versions: ["0.8.0"], file: "types", tests: ["docs/guides/client.md.5.ts:1 TS2307"], wrong: foreignImport },
+  {
+    versions: ["0.5.0", "0.6.0", "0.7.0", "0.8.0"],
     file: "types",
     tests: ["better-auth.md.1.ts:1", "express-rate-limit.md.1.ts:1", "frameworks.md.2.ts:3"].map(
       (line) => `docs/guides/${line} TS2307`,
     ),
-    wrong: "No type differs. These blocks import a package or a file of the reader's project.",
+    wrong: foreignImport,
   },
 ];
