@@ -1,6 +1,7 @@
 /** The acceptor: what it promises, accepts, reports and refuses. */
 import { expect, test } from "vitest";
 import { stepAcceptor } from "../../../src/paxos/acceptor.ts";
+import { lowestBallot } from "../../../src/paxos/ballot.ts";
 import { decisionSubject, LOG } from "../../../src/paxos/messages.ts";
 import { slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -260,4 +261,17 @@ test("[A1, P13] an early value below the promised ballot is rejected and changes
 
 test("[P13] the log takes no early value", () => {
   expect(acceptorIn().ask(members, { ...earlyValue, subject: LOG })).toMatchObject({ type: "promise", votes: [] });
+});
+
+test.for([
+  { kind: "an inherited", held: { ...vote(1, low, "earlier"), inherited: true } },
+  { kind: "a restored", held: vote(1, lowestBallot, "earlier") },
+] as const)("[P13] an early value does not replace $kind vote", ({ held }) => {
+  const acceptor = new MemoryAcceptor("a", {
+    ...enrolledStorage(members, "a"),
+    subjectStates: { [decision]: { promised: held.ballot, floor: slot(0), highest: slot(1) } },
+    votes: { [decision]: [held] },
+  });
+  expect(acceptor.ask(members, earlyValue)).toMatchObject({ type: "promise", votes: [held] });
+  expect(acceptor.storage.votes[decision]).toEqual([held]);
 });

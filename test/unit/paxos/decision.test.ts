@@ -216,3 +216,16 @@ test("[P13] a promise counts if the early value has overtaken its prepare", () =
   const { send } = afterEarly([promisedByA, ["b", promise(middle, [vote(1, middle, "mine")])]]);
   expect(send[0]?.body).toMatchObject({ type: "accept", value: "mine" });
 });
+
+test("[P13] among five acceptors, a vote in either of the two promises keeps the value from leaving early", () => {
+  const five = testMembers("a", "b", "c", "d", "e");
+  const withVote: Answer = ["b", promise(middle, [vote(1, low, "theirs")])];
+  expect(afterEarly([promisedByA, withVote], five).send).toEqual([]);
+  expect(afterEarly([withVote, promisedByA], five).send).toEqual([]);
+});
+
+test("[P4, P13] an inherited vote stops an early value, and contradicts one, like any other vote", () => {
+  const inherited: Answer = ["b", promise(middle, [{ ...vote(1, low, "theirs"), inherited: true }])];
+  expect(afterEarly([inherited]).send).toEqual([]);
+  expect(afterEarly([promisedByA, inherited])).toMatchObject({ send: [], result: null });
+});
