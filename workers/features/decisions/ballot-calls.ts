@@ -16,16 +16,20 @@ type RepliesBySubject = ReadonlyMap<Subject, ProtocolReply | null>;
 export class BallotCalls {
   readonly #context: RequestContext;
   readonly #ask: Ask;
+  readonly #startedAt: number;
   /** The replies to the early values, by region. */
   readonly #early = new Map<string, Promise<RepliesBySubject>>();
 
   constructor(context: RequestContext, ask: Ask) {
     this.#context = context;
     this.#ask = ask;
+    this.#startedAt = context.now();
   }
 
   /** Sends prepares with early values. Their replies count only in phase 2. */
   sendEarly(prepares: readonly Addressed[]): void {
+    // To the attempts, prepares that are not sent look like lost messages.
+    if (this.#context.now() - this.#startedAt > limits.decisions.earlyValueMs) return;
     for (const [region, addressed] of Map.groupBy(prepares, ({ to }) => to)) {
       const requests = addressed.map(({ body }) => body);
       const replies = this.#askBySubject(region, requests);
