@@ -2,6 +2,7 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { addNamespace } from "../../../workers/features/tokens/namespaces.ts";
 import { first, five } from "../workers/features/regions/deployment.ts";
 import { isChange, setUp, type Kill } from "./operator.ts";
 
@@ -22,6 +23,15 @@ describe("a recovery", { timeout: 300_000 }, () => {
     await http("PUT ahead/kv/k", "later");
     await must(line);
     expect(await http("GET ahead/kv/k")).toBe("later");
+  });
+
+  it("[Y13] also recovers a namespace that has no backup", async () => {
+    const { deployment, gateway, http, must, loseMajority } = setUp();
+    await http("PUT unsaved/kv/k", "kept");
+    await Promise.all([addNamespace(gateway.context, "unsaved"), deployment.pass(10_000)]);
+    await loseMajority();
+    await must("recover b --yes");
+    expect(await http("GET unsaved/kv/k")).toBe("kept");
   });
 
   it("[Y13] completes after a kill before each request that changes something", async () => {

@@ -1,7 +1,17 @@
-/** `add` against servers that do not know it. */
+/** `add` after a lost response, and against servers that do not know it. */
 import { expect, it } from "vitest";
 import { op } from "../../../src/client/index.ts";
-import { problemOf, refuse, scripted, useVirtualTime, within, written, type Script } from "./scripted-server.ts";
+import {
+  batchOf,
+  broken,
+  problemOf,
+  refuse,
+  scripted,
+  useVirtualTime,
+  within,
+  written,
+  type Script,
+} from "./scripted-server.ts";
 
 useVirtualTime();
 
@@ -13,6 +23,12 @@ const version030: Script = (request, count) => {
   const detail = `operations.${at}.add: this field is not known here; known are put, get, delete`;
   return refuse(400, "invalid-body", { detail })(request, count);
 };
+
+it("[G6] repeats an add with the same idempotency key", async () => {
+  const { client, requests } = scripted(broken, batchOf({ ...written, value: 1 }));
+  await within(5_000, client.add("n", 1));
+  expect(requests.map(({ key }) => key)).toEqual([expect.any(String), requests[0]?.key]);
+});
 
 it("[G12] asks for an upgrade of an older server, and does not fail the other calls of its request", async () => {
   const { client } = scripted(version030);

@@ -64,6 +64,12 @@ describe.each<[string, (client: Synod, ttl: number) => Promise<Lock | Lease>, st
     expect(held.signal.reason).toMatchObject({ code: lost });
   });
 
+  it("[G1] is lost as soon as the machine wakes from a long sleep, before any timer has fired", async () => {
+    const held = await take(scripted(granted, silent).client, 30);
+    vi.setSystemTime(Date.now() + 60_000);
+    expect(held.signal.aborted).toBe(true);
+  });
+
   it.each([
     [1, 500],
     [2, 1600],

@@ -50,6 +50,14 @@ describe("a watch", () => {
     expect(places).toEqual(["2", "5", "6", "7"]);
   });
 
+  it("[G5] goes on at the revision after its listing", async () => {
+    const server = scripted(page(4), events(ready(9, 5)));
+    const watch = server.client.watch(all, { initial: true });
+    await watch.next();
+    await within(0, watch.next());
+    expect(server.lines.at(-1)).toBe("GET /watch?prefix=&place=5");
+  });
+
   it("passes its options on, and waits for onProgress", async () => {
     const server = scripted(events(ready(1, 2), changed(2)));
     const onProgress = async (): Promise<void> => Promise.reject(new Error("disk full"));

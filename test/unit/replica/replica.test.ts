@@ -1,12 +1,14 @@
 /** The replica's whole core on a real store, one event at a time: the messages that it must and must not send. */
 import { describe, expect, it } from "vitest";
-import { logTime, requestId, slot } from "../../../src/support/brand.ts";
+import { logTime, requestId, revision, slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { seededRandom, type Random } from "../../../src/support/random.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
+import { firstSet } from "../../../src/paxos/membership.ts";
+import { storedFloor } from "../../../src/replica/consensus/stored-floor.ts";
 import type { ClientRequest, PeerReply } from "../../../src/replica/messages.ts";
 import { Store } from "../../../src/store/store.ts";
-import { Driver, put } from "../../support/store/driver.ts";
+import { Driver, key, put } from "../../support/store/driver.ts";
 import { batchText } from "../../support/batch-text.ts";
 import { ReplicaHarness, members, read, regions, write } from "./harness.ts";
 
@@ -254,6 +256,13 @@ describe("the age of a local read", () => {
     expect(harness.answer(2)).toMatchObject({ ageMs: 300 });
   });
 
+  it("[R4] does not count from a batch that a peer has sent", () => {
+    const harness = new ReplicaHarness(seededRandom(1), members);
+    harness.learn(batchText({ stamp: logTime(harness.now), commands: [] }));
+    harness.ask(1, local);
+    expect(harness.answer(1)).toMatchObject({ type: "result", ageMs: null });
+  });
+
   it("[R4] counts from the start of the lookup that found no namespace", () => {
     const harness = new ReplicaHarness();
     harness.ask(1, read);
@@ -290,6 +299,29 @@ describe("a leader that has applied a batch", () => {
     });
   });
 
+  it("[R1] [T3] still asks the acceptors before a linearizable read", () => {
+    const harness = start();
+    harness.acceptorsVote();
+    expect(harness.ask(2, read).reply).toEqual([]);
+  });
+
+  it("[K1] refuses a write whose token does not hold the lock", () => {
+    const harness = start();
+    harness.acceptorsVote();
+    harness.ask(2, { ...write, id: requestId("guarded"), guard: { key: key("lock"), token: revision(2) } });
+    harness.acceptorsVote();
+    expect(harness.answer(2)).toMatchObject({ outcome: { type: "refused", why: "lock-lost" } });
+  });
+
+  it("[L5] stores the slot that a majority has applied as its floor", () => {
+    const harness = start();
+    harness.acceptorsVote();
+    harness.step({ type: "peer", handle: 2, from: "enam", request: { type: "digest", applied: slot(1), knows: 1 } });
+    harness.ask(3, { ...write, id: requestId("again") });
+    harness.acceptorsVote();
+    expect([harness.store.appliedSlot, storedFloor(harness.store.notes, firstSet(members))]).toEqual([2, 1]);
+  });
+
   it("[L5] writes its rows before it lets votes go", () => {
     const harness = start();
     harness.acceptorsVote();
@@ -302,4 +334,11 @@ describe("a leader that has applied a batch", () => {
     harness.ask(3, { ...write, id: requestId("again") });
     expect(harness.acceptorsVote()).toMatchObject({ reply: [{ handle: 3 }], restsOnRows: true });
   });
+});
+
+it("[F5] a replica tells each acceptor the counter of its last reply", () => {
+  const harness = new ReplicaHarness(seededRandom(1), members);
+  harness.ask(1, read);
+  harness.acceptorsHaveNothing();
+  expect(harness.ask(2, read).send[0]?.message).toMatchObject({ address: { seen: 1 } });
 });

@@ -1,6 +1,6 @@
 /** S8: results of checks belong to one registration of an instance, and to one kind of check. */
 import { describe, expect, test } from "vitest";
-import { statesRange } from "../../../src/services/keys.ts";
+import { checkLease, statesRange } from "../../../src/services/keys.ts";
 import { findCheck, findInstance, findServices } from "../../../src/services/lookup.ts";
 import type { CheckDefinition, CheckStatus } from "../../../src/services/model.ts";
 import { setMaintenance, setState } from "../../../src/services/checks/states.ts";
@@ -27,6 +27,15 @@ function storedResults({ driver: { store } }: Registry): readonly string[] {
 }
 
 describe("results of checks", () => {
+  test("[S8] the same registration again does not revive a ttl check that has expired", () => {
+    const registry = new Registry();
+    const initial = { [ttl.check]: { status: "passing", output: "" } } as const;
+    registry.register(web1, { ttlMs: null, checks: [ttl] }, { initial });
+    registry.do({ type: "revoke", lease: checkLease(web1, ttl.check) });
+    registry.register(web1, { ttlMs: null, checks: [ttl] }, { initial });
+    expect(registry.statuses("web")).toEqual({ "web-1": "critical" });
+  });
+
   test.each([
     ["plain", { ...plain, check: same }],
     ["http", { ...http, check: same }],

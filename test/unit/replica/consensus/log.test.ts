@@ -65,6 +65,12 @@ describe("taking over", () => {
     expect(step.sends.map((s) => s.message)).toMatchObject(regions.map(() => ({ body: { ballot: { round: 10 } } })));
   });
 
+  it("[P3] asks for the votes from the first slot that it has not applied", () => {
+    const step = new Step(instant(now));
+    log.prepare(step, slot(4));
+    expect(step.sends.map((s) => s.message)).toMatchObject(regions.map(() => ({ body: { from: 5 } })));
+  });
+
   it("ends when all acceptors have answered without forming a majority", () => {
     log.prepare(new Step(instant(now)), none);
     answer(now, "wnam", promise());
@@ -84,6 +90,30 @@ describe("taking over", () => {
     expect(step.sends).toHaveLength(3 * limits.log.slotsInFlight);
     expect(log.slotsInFlight).toBe(30);
   });
+});
+
+describe("a leader", () => {
+  it("[P4] gives each value a slot of its own", () => {
+    takeOver();
+    const step = new Step(instant(now));
+    const slots = [1, 2, 3, 4, 5, 6];
+    slots.forEach(() => log.propose(step, [], logTime(0), 1));
+    const proposed = step.sends.filter((s) => s.to.region === "wnam").map((s) => s.message);
+    expect(proposed).toMatchObject(slots.map((at) => ({ body: { slot: at } })));
+  });
+
+  it("[P2] gives up its ballot when an acceptor has promised a higher one", () => {
+    takeOver();
+    log.propose(new Step(instant(now)), [], logTime(0), 1);
+    const refusal = { type: "outranked", promised: other, floor: none, highest: none } as const;
+    expect(voteFor(now, "enam", 1, refusal)).toMatchObject({ type: "lost" });
+    expect(log.phase).toBe("idle");
+  });
+});
+
+it("[L1] a chosen slot waits for the slots before it", () => {
+  log.learn({ slot: slot(2), value: "second" }, none);
+  expect([log.nextChosen(none), log.nextChosen(slot(1))]).toEqual([null, { slot: 2, value: "second" }]);
 });
 
 describe("stamps", () => {

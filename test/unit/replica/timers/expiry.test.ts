@@ -1,6 +1,6 @@
 /** The commands proposed for due leases, how many at once, and when. */
 import { describe, expect, it } from "vitest";
-import { leaseId } from "../../../../src/support/brand.ts";
+import { instant, leaseId } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { grant, put, renew } from "../../../support/store/driver.ts";
 import { Expiring } from "./expiring.ts";
@@ -67,6 +67,13 @@ describe("a holder that dies", () => {
     replica.driver.one(grant("L", 6_000));
     return replica;
   }
+
+  it("[E2] keeps its lease for its ttl, although the leader's clock is ahead", () => {
+    const { expiry, driver, times } = dead();
+    const ahead = { ...times, now: instant(times.now + 60_000) };
+    expiry.confirmed();
+    expect(expiry.drive(ahead, true, driver.now)).toEqual([]);
+  });
 
   it("[E4] loses its lease in time if alarms are punctual", () => {
     const [leader, follower] = [dead(), Object.assign(dead(), { leading: false })];

@@ -91,6 +91,13 @@ describe("an acceptor's storage", () => {
     expect(node.storage.counter).toBe(8);
   });
 
+  it("[D2] the counter of a decision's promise survives a restart", () => {
+    const node = new Node().found();
+    node.ask({ type: "prepare", subject: decisionSubject("d"), ballot: low, from: slot(1) });
+    node.restart();
+    expect(node.storage.counter).toBe(1);
+  });
+
   it("a vote on a batch writes one row", () => {
     const node = new Node().found();
     node.ask(prepare(low));

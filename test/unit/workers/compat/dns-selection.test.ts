@@ -24,3 +24,16 @@ it("[S4] [S11] DNS keeps the suspect instances of a region, and returns them las
   await register("far", { address: "127.0.0.3", region: "weur" });
   expect(await addresses()).toEqual(["127.0.0.3", "127.0.0.1"]);
 });
+
+it("[S4] DNS leaves out critical instances", async () => {
+  const gateway = new ConsulGateway();
+  for (const [ID, Address, Status] of [
+    ["well", "127.0.0.1", "passing"],
+    ["ill", "127.0.0.2", "critical"],
+  ]) {
+    await gateway.put("/v1/agent/service/register", { Name: "web", ID, Address, Check: { TTL: "60s", Status } });
+  }
+  expect(await gateway.get("/dns-query?name=web.service.synod&type=A")).toMatchObject({
+    Answer: [{ data: "127.0.0.1" }],
+  });
+});

@@ -1,6 +1,6 @@
 /** A replica's executor with real acceptors and a disk that fails when the test says so. */
 import { expect, it } from "vitest";
-import { requestId, revision } from "../../../../src/support/brand.ts";
+import { leaseId, requestId, revision } from "../../../../src/support/brand.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
 import type { SqlRow, SqlValue } from "../../../../src/support/storage/sql.ts";
@@ -19,6 +19,7 @@ class DiskFailure extends Error {}
 
 /** One replica and three acceptors, in virtual time. Messages take 1 ms. */
 class Deployment {
+  readonly alarms: number[] = [];
   #now = 1_800_000_000_000;
   #timers: { readonly at: number; readonly run: () => void }[] = [];
   readonly #random = seededRandom(1);
@@ -39,6 +40,11 @@ class Deployment {
     this.#replica.request(address, (handle) => ({ type: "client", handle, request }), answer);
     this.#runUntil(() => replies.length > 0);
     return replies[0];
+  }
+
+  ringAlarm(): void {
+    this.#now = this.alarms.at(-1) ?? this.#now;
+    this.#replica.alarm(address);
   }
 
   /** The keys of all changes that a watch from the first revision gets. */
@@ -111,7 +117,7 @@ class Deployment {
       after: (ms, then) => this.#after(ms, then),
       call: (_port, { region }, message, _timeoutMs, answer) =>
         void this.#after(1, () => answer(this.#askAcceptor(region, message))),
-      setAlarm: () => undefined,
+      setAlarm: (at) => void this.alarms.push(at),
       stop: () => this.restart(),
       othersReadRows: () => false,
       onStarted: () => undefined,
@@ -139,4 +145,22 @@ it("[L2] a write stays in the history if its buffered rows cannot be written", (
   }
   deployment.restart();
   expect(deployment.changedKeys()).toEqual(["before", "failed", "after"].map((name) => userKey(utf8(name))));
+});
+
+it("[L5] buffered rows are written before a reply that depends on them", () => {
+  const deployment = new Deployment();
+  for (const name of ["first", "second"]) deployment.ask(put(name));
+  expect(deployment.hasBufferedRows).toBe(true);
+  deployment.ask({ type: "read", consistency: { type: "local", maxAgeMs: null }, query: { type: "position" } });
+  expect(deployment.hasBufferedRows).toBe(false);
+});
+
+it("[E6] a replica with a lease sets its next alarm after one has rung", () => {
+  const deployment = new Deployment();
+  const operation = { type: "grant", lease: leaseId("L"), ttlMs: 60_000 } as const;
+  deployment.ask({ type: "write", id: requestId("grant"), operation });
+  const before = deployment.alarms.length;
+  deployment.ringAlarm();
+  deployment.ask(put("a"));
+  expect(deployment.alarms.length).toBeGreaterThan(before);
 });

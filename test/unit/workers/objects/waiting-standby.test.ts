@@ -75,7 +75,7 @@ class Standby {
   async takeoverMs(): Promise<number> {
     const from = this.store.now;
     this.register("new", 1_000);
-    while (!this.#hasRun) await this.ring();
+    while (!this.#hasRun && this.store.now < from + 600_000) await this.ring();
     return this.store.now - from;
   }
 }

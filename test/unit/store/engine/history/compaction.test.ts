@@ -66,6 +66,7 @@ describe("[V3] compaction on demand", () => {
     }
     expect(driver.store.compactedRevision).toBeGreaterThan(10);
     expect(driver.one(compact(3))).toMatchObject({ type: "compacted" });
+    expect(driver.one(compact(3))).toMatchObject({ type: "refused", compactedRevision: 3 });
     expect(driver.store.compactedRevision).toBeGreaterThan(10);
   });
 });

@@ -32,6 +32,13 @@ const pairAt = async (store: OneStore, key: string): Promise<Shown> =>
 
 const kv = (Verb: string, Key: string, Session?: string) => ({ KV: { Verb, Key, Session, Value: btoa("v") } });
 
+it("[U1] only a linearizable read shows that a write changes nothing", async () => {
+  const store = new OneStore();
+  await ask(store, "PUT", "kv/a", "v");
+  expect(await ask(store, "PUT", "kv/a", "v")).toBe(true);
+  expect(store.asked.at(-1)).toMatchObject({ type: "read", consistency: { type: "linearizable" } });
+});
+
 describe("a transaction that deletes a tree", () => {
   it.each([
     ["its own lock", "one"],

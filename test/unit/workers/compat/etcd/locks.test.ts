@@ -4,7 +4,7 @@ import type { ClientRequest } from "../../../../../src/replica/messages.ts";
 import { base64Of, utf8 } from "../../../../../src/support/bytes.ts";
 import { prefixRange } from "../../../../../src/store/shared/transaction.ts";
 import type { EtcdCall } from "../../../../../workers/compat/etcd/calls.ts";
-import { campaign } from "../../../../../workers/compat/etcd/locks/election.ts";
+import { campaign, leader } from "../../../../../workers/compat/etcd/locks/election.ts";
 import { etcdErrorOf } from "../../../../../workers/compat/etcd/errors.ts";
 import { lock } from "../../../../../workers/compat/etcd/locks/lock.ts";
 import { Message } from "../../../../../workers/compat/etcd/message.ts";
@@ -194,4 +194,11 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     await store.quiet();
     expect(placesIn(store)).toEqual(["l/11"]);
   });
+});
+
+it("[K1] the leader is the candidate that came first, whatever its lease", async () => {
+  const store = new OneStore();
+  for (const name of ["l/2", "l/1"]) store.do(put(name, "v"));
+  const answer = await leader(callIn(store), wanting(null));
+  expect(answer).toMatchObject({ kv: { key: base64Of(utf8("l/2")) } });
 });

@@ -6,7 +6,7 @@ import { lookUp } from "../../../../../workers/features/decisions/decisions.ts";
 import { inNamespace } from "../../../../../workers/replica-client/system.ts";
 import { lower } from "../../../../support/lower-limits.ts";
 import { Deployment, first, Gateway, isOfType, tripMs } from "../regions/deployment.ts";
-import { decideEach, hanging, idsOf, warmed, warmGateway, type Item } from "./observing.ts";
+import { decideEach, hanging, idsOf, votesIn, warmed, warmGateway, type Item } from "./observing.ts";
 
 async function pagesOf(
   gateway: Gateway,
@@ -84,6 +84,15 @@ describe("[P12] a list", () => {
     const cursor = String((await gateway.must("GET /decisions?limit=1")).json["cursor"]);
     expect((await gateway.send(`GET /decisions?prefix=b&cursor=${cursor}`)).json["code"]).toBe("invalid-cursor");
   });
+});
+
+it.each(["/decisions", "/decisions/d"])("[C1] [P12] GET %s completes a lone vote before it shows it", async (path) => {
+  const { deployment, gateway } = await warmed();
+  deployment.fate = (call) => (call.to.region !== "wnam" && isOfType(call, "accept") ? "lost" : 0);
+  await gateway.send("PUT /decisions/d", "lone");
+  deployment.fate = hanging("weur");
+  expect(JSON.stringify((await gateway.must(`GET ${path}`)).json)).toContain("lone");
+  expect(await votesIn(deployment, "enam")).toHaveLength(1);
 });
 
 describe("[P9] waiting reads", () => {

@@ -24,6 +24,7 @@ class Replicas {
   /** The kinds of the requests, and their regions. */
   readonly requests: string[] = [];
   readonly regions: string[] = [];
+  readonly consistencies: string[] = [];
   readonly client = new AbortController();
   leader: string | null = null;
   /** Replaces a reply. Null loses it. */
@@ -57,6 +58,7 @@ class Replicas {
     const kind = kindOf(decoded.body);
     if (kind !== "get") this.requests.push(kind);
     this.regions.push(region);
+    if (decoded.body.type === "read") this.consistencies.push(decoded.body.consistency.type);
     const reply = this.disturb(kind, await this.#reply(decoded.body));
     if (reply === null) return null;
     return encodeClientReply(reply, this.leader);
@@ -99,6 +101,12 @@ async function after<Result>(ms: number, work: Promise<Result>): Promise<Result 
   await vi.advanceTimersByTimeAsync(ms);
   return Promise.race([work, Promise.resolve("pending" as const)]);
 }
+
+it("[J4] only a linearizable read shows a claim that no job is ready", async () => {
+  const replicas = new Replicas();
+  await after(0, claim(replicas.context, replicas.wanted()));
+  expect([replicas.requests, replicas.consistencies]).toEqual([["claimable"], ["linearizable"]]);
+});
 
 describe("[J16] a report with a claim", () => {
   it("is one request to a replica", async () => {

@@ -4,7 +4,7 @@ import { userKey } from "../../../../../src/store/shared/key-space.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { changesIn, readUntil, type EventWait } from "../../../../../workers/replica-client/watching/read-until.ts";
-import { compact, put } from "../../../../support/store/driver.ts";
+import { compact, put, remove } from "../../../../support/store/driver.ts";
 import { OneStore } from "../../../../support/gateway/one-store.ts";
 
 const filter = changesIn(["a", "b"].map((name) => ({ key: userKey(utf8(name)), end: null })));
@@ -31,6 +31,12 @@ test("the first change in one of the ranges ends the wait, also after several re
   write("a");
   expect(await result).toEqual({ isChanged: true, revision: first });
   expect(elapsedMs()).toBeLessThan(3 * readMs);
+});
+
+test("[S6] a deletion ends the wait", async () => {
+  const { store, since, result } = waiting();
+  store.do(remove("a"));
+  expect(await result).toEqual({ isChanged: true, revision: since + 1 });
 });
 
 test("without a change the wait lasts its whole time, and returns the revision that it has reached", async () => {
