@@ -4,11 +4,15 @@
  * `--mode NAME` selects a kind of simulation, and `--registry`, `--api` and `--crowds` add clients (`modes.ts`).
  * `--all` runs each seed in every kind of simulation. It begins at a random seed, unless `--from` names one.
  * `--clocks NAME` overrides the seed's clock mode (`swarm.ts`). `--fault NAME` injects only that fault.
+ * `--only NAME` runs only one checker of `checkers/all.ts`. In the modes `library`, `services` and `restart`, it selects
+ * the workload, the episode or the procedure that the seed would select otherwise.
  */
 import { randomInt } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { checkers } from "./checkers/all.ts";
 import { faultNames } from "./faults/all.ts";
+import { allWorkloads } from "./library/run.ts";
 import {
   clientFlags,
   kinds,
@@ -22,6 +26,7 @@ import {
 } from "./modes.ts";
 import type { RunResult } from "./run-options.ts";
 import { run } from "./run.ts";
+import { episodes } from "./services/episodes/all.ts";
 import { runServices } from "./services/run.ts";
 import { clockModes, faultFree } from "./swarm.ts";
 
@@ -58,9 +63,10 @@ function planOf(args: readonly string[]): Plan {
       mode: { type: "string", multiple: true },
       clocks: { type: "string" },
       fault: { type: "string" },
+      only: { type: "string" },
     },
   });
-  const { seed, from, seeds, minutes, trace, stop, all } = values;
+  const { seed, from, seeds, minutes, trace, stop, all, only } = values;
   const clients = clientFlags.filter((flag) => values[flag]);
   const named = new Set(values.mode);
   // Releases accepted a repeated flag, and ignored `--jobs` beside `--services`.
@@ -74,10 +80,13 @@ function planOf(args: readonly string[]): Plan {
     throw new Error(`--clocks is one of ${clockModes.join(", ")}`);
   if (mode === "services" && clocks !== undefined) throw new Error("--mode services has its own clocks");
   if (trace && seed === undefined) throw new Error("--trace needs --seed");
+  if (only !== undefined && !partsOf(mode).includes(only))
+    throw new Error(`in this mode, --only takes ${partsOf(mode).join(", ") || "nothing"}`);
   const selection: Selection = {
     ...(mode === undefined ? {} : { [mode]: true }),
     ...Object.fromEntries(clients.map((flag) => [flag, true])),
     ...(clocks === undefined ? {} : { clocks }),
+    ...(only === undefined ? {} : { only }),
   };
   if (all && (Object.keys(selection).length > 0 || values.fault !== undefined))
     throw new Error("--all selects the modes, clients, clocks and faults itself");
@@ -101,6 +110,14 @@ function modeIn(names: readonly string[], clients: readonly ClientFlag[]): Simul
   const refused = clients.find((flag) => !accepted.includes(flag));
   if (refused !== undefined) throw new Error(`--mode ${mode} has its own clients, so it takes no --${refused}`);
   return mode;
+}
+
+/** The names that `--only` accepts. */
+function partsOf(mode: SimulationMode | undefined): readonly string[] {
+  if (mode === "library") return allWorkloads.map(({ name }) => name);
+  if (mode === "services") return ["scripts", ...episodes.map(({ name }) => name)];
+  if (mode === "restart") return ["restart", "recovery"];
+  return mode === "jobs" || mode === "handlers" || mode === "limits" ? [] : Object.keys(checkers);
 }
 
 function faultIn(name: string | undefined, hasOwnFaults: boolean): string | undefined {

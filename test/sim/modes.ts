@@ -39,6 +39,7 @@ export const kinds = ["keys", ...clientFlags, ...modeNames] as const;
 
 export type Selection = Readonly<Partial<Record<SimulationMode | ClientFlag, boolean>>> & {
   readonly clocks?: ClockMode;
+  readonly only?: string;
 };
 
 export const selectionOf = (kind: (typeof kinds)[number]): Selection => (kind === "keys" ? {} : { [kind]: true });
@@ -50,6 +51,7 @@ export function replayCommand(seed: number, selection: Selection): string {
     ...modeNames.filter((mode) => selection[mode]).map((mode) => `--mode ${mode}`),
     ...clientFlags.filter((flag) => selection[flag]).map((flag) => `--${flag}`),
     ...(selection.clocks === undefined ? [] : [`--clocks ${selection.clocks}`]),
+    ...(selection.only === undefined ? [] : [`--only ${selection.only}`]),
     `--seed ${seed} --trace`,
   ].join(" ");
 }

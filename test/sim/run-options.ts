@@ -33,6 +33,8 @@ export interface RunOptions {
   readonly cold?: boolean;
   /** By default the seed selects the clock mode. */
   readonly clocks?: ClockMode;
+  /** The only checker that runs, or the workload, episode or procedure of a mode that has several. */
+  readonly only?: string;
 }
 
 export interface RunResult {

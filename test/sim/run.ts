@@ -101,8 +101,10 @@ export async function run(options: RunOptions): Promise<RunResult> {
   if (options.decisions === true || options.changes === true) putBack.unshift(useShortReplies());
   try {
     if (options.platform === true) return await simulatePlatform(options, async () => simulate(options));
-    if (options.restart === true)
-      return await (options.seed % 2 === 0 ? simulateRestart : simulateRecovery)(options, tuningOf(options));
+    if (options.restart === true) {
+      const part = options.only ?? (options.seed % 2 === 0 ? "restart" : "recovery");
+      return await (part === "restart" ? simulateRestart : simulateRecovery)(options, tuningOf(options));
+    }
     if (options.library === true || options.handlers === true || options.limits === true)
       return await simulateLibrary(options, tuningOf(options));
     return await (options.jobs === true ? simulateJobs(options, tuningOf(options)) : simulate(options));
@@ -173,7 +175,7 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   }
   if (options.crowds === true) runState.crowds.start();
   const changes = isChanging ? new Changes(driver) : null;
-  judges.take(runState, changes);
+  judges.take(runState, changes, options.only);
   // With the platform's faults, the episodes take the other half of the time.
   const share = isPlatform ? 0.5 : 1;
   let events = 0;
@@ -246,9 +248,12 @@ const onPlatform = (swarm: Swarm): Swarm => ({
 class Judges {
   readonly #checkers: (readonly [string, Checker])[] = [];
 
-  take(runState: RunState, changes: Checker | null): void {
+  take(runState: RunState, changes: Checker | null, only: string | undefined): void {
     if (changes !== null) this.#checkers.push(["changes", changes]);
-    for (const [name, checkerOf] of Object.entries(checkers)) this.#checkers.push([name, checkerOf(runState)]);
+    for (const [name, checkerOf] of Object.entries(checkers)) {
+      // `agreement` records the chosen log, which the others read.
+      if (only === undefined || name === only || name === "agreement") this.#checkers.push([name, checkerOf(runState)]);
+    }
   }
 
   async epilogues(): Promise<void> {

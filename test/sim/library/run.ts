@@ -47,6 +47,8 @@ const workloads: readonly ((stage: Stage) => Workload)[] = [
 /** The workloads of the seeds that leave these remainders when divided by 100. */
 const rareWorkloads: Readonly<Record<number, (stage: Stage) => Workload>> = { 28: counters, 68: once, 88: decisions };
 
+export const allWorkloads = [...workloads, ...Object.values(rareWorkloads), sharing];
+
 /** Every tenth seed runs the concurrent calls instead. */
 const workloadOf = (seed: number): ((stage: Stage) => Workload) =>
   seed % 10 === 9 ? sharing : (rareWorkloads[seed % 100] ?? workloads[seed % workloads.length] ?? keys);
@@ -127,7 +129,8 @@ async function play(stage: Stage, options: RunOptions, changes: Changes | null):
     events += await world.run(ms);
   };
   setClocks(cluster);
-  const start = options.handlers === true ? handlers : options.limits === true ? rateLimits : workloadOf(options.seed);
+  const selected = allWorkloads.find(({ name }) => name === options.only) ?? workloadOf(options.seed);
+  const start = options.handlers === true ? handlers : options.limits === true ? rateLimits : selected;
   world.count(`workload-${start.name}`);
   const workload = start(stage);
   const isClusterFaulty = cluster.swarm.faults.size > 0 || changes !== null;

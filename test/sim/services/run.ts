@@ -8,7 +8,7 @@ import type { RunOptions, RunResult } from "../run-options.ts";
 import { World } from "../world.ts";
 import type { Targets } from "./checker-node.ts";
 import { Deployment } from "./deployment.ts";
-import { episodeOf } from "./episodes/all.ts";
+import { episodeOf, episodes } from "./episodes/all.ts";
 import { Stage, type Episode } from "./episodes/stage.ts";
 import { Observers } from "./observers.ts";
 import { planProblems } from "./problems.ts";
@@ -20,11 +20,15 @@ const regions = ["wnam", "enam", "weur", "eeur", "oc"] as const;
 const longestMs = 600_000;
 
 /** @throws {Error} naming the broken rule. */
-export async function runServices({ seed, trace }: Pick<RunOptions, "seed" | "trace">): Promise<RunResult> {
+export async function runServices({
+  seed,
+  trace,
+  only,
+}: Pick<RunOptions, "seed" | "trace" | "only">): Promise<RunResult> {
   const putBack = [digestAtOnce(), drawUuids(seed)];
   try {
     const world = new World(seed, trace ?? null);
-    const episode = episodeOf(seed);
+    const episode = only === undefined ? episodeOf(seed) : (episodes.find(({ name }) => name === only) ?? null);
     return await (episode === null ? simulate(world, seed) : play(world, episode));
   } finally {
     for (const one of putBack) one();
