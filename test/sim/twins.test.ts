@@ -14,7 +14,7 @@ describe("broken twins", () => {
     "leaves-its-vote-unwritten",
     "answers-repeats-without-counting",
     "learns-from-one-vote",
-    "applies-by-its-own-clock",
+    "forgets-a-decision-vote",
     "applies-half-a-transaction",
   ])("%s is caught at its first seeds", async (name) => {
     const twin = catalogue.find((one) => one.name === name);

@@ -1,9 +1,8 @@
 /** Runs a twin against its check, and reports whether the check failed in the expected way. */
 import { runSimulation } from "./run-simulation.ts";
 import { runTests } from "./run-tests.ts";
-import { recordedSeed } from "./seeds.ts";
 import { sourceOf } from "./sources.ts";
-import { simulations, type TestFile, type Twin } from "./twin.ts";
+import { simulations, type Simulation, type TestFile, type Twin } from "./twin.ts";
 import type { Verdict } from "./verdict.ts";
 
 export interface Judgement {
@@ -19,8 +18,6 @@ export interface Budget {
   readonly seeds: number;
   readonly timeoutMs: number;
 }
-
-const mostOtherFailures = 20;
 
 export async function judge(twin: Twin, budget: Budget): Promise<Judgement> {
   const began = performance.now();
@@ -46,29 +43,26 @@ async function test(twin: Twin, file: TestFile, { timeoutMs }: Budget): Promise<
   return first.type === "failed" && !expected.test(first.message) ? runTests(twin, file, timeoutMs, []) : first;
 }
 
-/**
- * Tries the recorded seed, and then searches from seed 1. A run ends at its first violation, which may be that of
- * another rule. Then later seeds must show the expected one.
- */
-async function simulate(
-  { name, expected }: Twin,
-  kind: keyof typeof simulations,
-  { seeds, timeoutMs }: Budget,
-): Promise<Verdict> {
-  const seed = recordedSeed(name);
-  const recorded = seed === undefined ? null : await runSimulation(kind, name, seed, timeoutMs, seed);
-  if (recorded?.type === "failed" && expected.test(recorded.message)) return recorded;
-  const first = await runSimulation(kind, name, seeds, timeoutMs);
+/** A run ends at its first violation, which may be that of another rule. Then later seeds must show the expected one. */
+async function simulate(twin: Twin, kind: Simulation, { seeds, timeoutMs }: Budget): Promise<Verdict> {
+  const first = await runSimulation(twin, kind, { from: 1, to: seeds }, timeoutMs);
   let last = first;
-  for (let others = 0; others < mostOtherFailures && !expected.test(last.message); others += 1) {
-    if (last.seed === undefined || last.seed >= seeds) break;
-    last = await runSimulation(kind, name, seeds, timeoutMs, last.seed + 1);
-  }
-  return expected.test(last.message) ? last : first;
+  while (!twin.expected.test(last.message) && last.seed !== undefined && last.seed < seeds)
+    last = await runSimulation(twin, kind, { from: last.seed + 1, to: seeds }, timeoutMs);
+  return twin.expected.test(last.message) ? last : first;
 }
 
-export const isSimulation = (check: Twin["check"]): check is keyof typeof simulations =>
-  Object.hasOwn(simulations, check);
+/** @returns how many of the seeds fail in the expected way. */
+export async function countCatches(twin: Twin, kind: Simulation, { seeds, timeoutMs }: Budget): Promise<number> {
+  let catches = 0;
+  for (let seed = 1; seed <= seeds; seed += 1) {
+    const { type, message } = await runSimulation(twin, kind, { from: seed, to: seed }, timeoutMs);
+    if (type === "failed" && twin.expected.test(message)) catches += 1;
+  }
+  return catches;
+}
+
+export const isSimulation = (check: Twin["check"]): check is Simulation => Object.hasOwn(simulations, check);
 
 /** Runs the twins, `atOnce` at a time. @param tell receives the results in the order of `twins`. */
 export async function judgeAll(

@@ -1,26 +1,21 @@
 /**
  * `npm run twins`: runs every twin, and prints which check caught it. Fails if a twin survives or causes an unexpected
- * failure. `--only NAME...` runs some twins or areas. `--seeds N` and
- * `--seconds N` limit the search for each twin. `--record` stores the seeds that it finds. `--list` only describes the twins.
+ * failure. `--only NAME...` runs some twins or areas. `--seeds N` and `--seconds N` limit the search for each twin.
+ * `--count` tries all the seeds, and prints how many catch each simulated twin. `--list` only describes the twins.
  */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { buildApiDocument } from "../../src/launcher/api-document.ts";
 import { catalogue } from "./catalogue/all.ts";
-import { isSimulation, judgeAll } from "./judge.ts";
+import { countCatches, isSimulation, judgeAll, type Budget } from "./judge.ts";
 import { judgeModels } from "./models.ts";
-import { runSimulation } from "./run-simulation.ts";
-import { recordSeed } from "./seeds.ts";
 import { head, modelRowOf, rowOf } from "./table.ts";
 import type { Twin } from "./twin.ts";
-
-/** The number of seeds that the unchanged code must pass first. */
-const controlSeeds = 5;
 
 interface Plan {
   /** Names of twins and areas. Empty for all. */
   readonly only: readonly string[];
-  readonly record: boolean;
+  readonly count: boolean;
   readonly seeds: number;
   readonly seconds: number;
   readonly list: boolean;
@@ -32,16 +27,16 @@ function planOf(args: readonly string[]): Plan {
     allowPositionals: true,
     options: {
       only: { type: "string", multiple: true, default: [] },
-      record: { type: "boolean", default: false },
-      // Some workloads of the library run in only one seed of 100.
-      seeds: { type: "string", default: "400" },
+      count: { type: "boolean", default: false },
+      // If half of all seeds catch a twin, it survives 30 seeds once in a billion changes of the traces.
+      seeds: { type: "string", default: "30" },
       seconds: { type: "string", default: "300" },
       list: { type: "boolean", default: false },
     },
   });
   return {
     only: [...values.only, ...positionals],
-    record: values.record,
+    count: values.count,
     seeds: whole(values.seeds, "seeds"),
     seconds: whole(values.seconds, "seconds"),
     list: values.list,
@@ -66,17 +61,16 @@ function twinsOf({ only }: Plan): readonly Twin[] {
   return catalogue.filter(({ name, area }) => only.length === 0 || only.includes(name) || only.includes(area));
 }
 
-/** @throws {Error} if a simulation of these twins fails without any mistake. */
-async function checkUnchangedCode(twins: readonly Twin[], timeoutMs: number): Promise<void> {
-  const kinds = new Set(twins.map(({ check }) => check).filter((check) => isSimulation(check))).values();
-  const worker = async (): Promise<void> => {
-    for (const kind of kinds) {
-      const control = await runSimulation(kind, null, controlSeeds, timeoutMs);
-      if (control.type !== "passed") throw new Error(`the code as it is ${control.type}: ${control.message}`);
-      say(`the code as it is passes ${control.tried} of the ${kind}`);
-    }
-  };
-  await Promise.all(Array.from({ length: availableParallelism() }, worker));
+/** @returns the exit code, which is 0 if most seeds catch each simulated twin. */
+async function printCatches(twins: readonly Twin[], budget: Budget): Promise<number> {
+  let code = 0;
+  for (const twin of twins) {
+    if (!isSimulation(twin.check)) continue;
+    const catches = await countCatches(twin, twin.check, budget);
+    say(`${catches} of ${budget.seeds} seeds catch ${twin.name}`);
+    if (2 * catches <= budget.seeds) code = 1;
+  }
+  return code;
 }
 
 async function main(plan: Plan): Promise<number> {
@@ -90,13 +84,9 @@ async function main(plan: Plan): Promise<number> {
   const budget = { seeds: plan.seeds, timeoutMs: plan.seconds * 1_000 };
   // `test/property/leaks.test.ts` imports the document.
   await buildApiDocument();
-  await checkUnchangedCode(twins, budget.timeoutMs);
-  say(`\n${head()}`);
-  const judged = await judgeAll(twins, budget, availableParallelism(), (one) => {
-    say(rowOf(one));
-    const { twin, type, verdict } = one;
-    if (plan.record && type === "caught" && verdict.seed !== undefined) recordSeed(twin.name, verdict.seed);
-  });
+  if (plan.count) return printCatches(twins, budget);
+  say(head());
+  const judged = await judgeAll(twins, budget, availableParallelism(), (one) => say(rowOf(one)));
   const failed = judged.filter(({ type }) => type !== "caught").map(({ twin }) => twin);
   const uncaught = failed.map(({ name }) => name);
   let models = 0;

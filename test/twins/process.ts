@@ -17,12 +17,11 @@ export interface Ended {
   readonly errors: string;
 }
 
-/** @param twin null for the unchanged code. */
-export async function runNode(args: readonly string[], twin: string | null, timeoutMs: number): Promise<Ended> {
+export async function runNode(args: readonly string[], twin: string, timeoutMs: number): Promise<Ended> {
   const { promise, resolve, reject } = Promise.withResolvers<Ended>();
   const child = spawn(process.execPath, [...nodeFlags, ...args], {
     cwd: root,
-    env: { NODE_COMPILE_CACHE: compileCache, ...process.env, ...(twin === null ? {} : { [environmentName]: twin }) },
+    env: { NODE_COMPILE_CACHE: compileCache, ...process.env, [environmentName]: twin },
     stdio: ["ignore", "pipe", "pipe"],
   });
   let output = "";

@@ -1,28 +1,19 @@
 /** Runs the simulator with a twin's mistake in the code, seed after seed, until a seed fails. */
 import { runNode } from "./process.ts";
-import { simulations } from "./twin.ts";
+import { simulations, type Simulation, type Twin } from "./twin.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** @param twin null for the unchanged code. @param seeds the last seed. */
 export async function runSimulation(
-  kind: keyof typeof simulations,
-  twin: string | null,
-  seeds: number,
+  { name, only }: Twin,
+  kind: Simulation,
+  { from, to }: { readonly from: number; readonly to: number },
   timeoutMs: number,
-  from = 1,
 ): Promise<Verdict> {
-  const hook = twin === null ? [] : ["--import", "./test/twins/hook.ts"];
-  const args = [
-    ...hook,
-    "test/sim/main.ts",
-    "--from",
-    String(from),
-    "--seeds",
-    String(seeds - from + 1),
-    "--stop",
-    ...simulations[kind],
-  ];
-  const { code, output, errors } = await runNode(args, twin, timeoutMs);
+  const seeds = to - from + 1;
+  const program = ["--import", "./test/twins/hook.ts", "test/sim/main.ts"];
+  const selection = [...simulations[kind], ...(only === undefined ? [] : [`--only=${only}`])];
+  const args = [...program, `--from=${from}`, `--seeds=${seeds}`, "--stop", ...selection];
+  const { code, output, errors } = await runNode(args, name, timeoutMs);
   const failed = /^seed (\d+) FAILED: ([^]*?)^to see it: /m.exec(output);
   if (failed !== null) {
     const [, seed = "", stack = ""] = failed;

@@ -18,7 +18,6 @@ export const simulations = {
   simulation: [],
   "registry simulation": ["--registry"],
   "service simulation": ["--mode", "services"],
-  "crowd simulation": ["--crowds"],
   "change simulation": ["--mode", "changes"],
   "decision simulation": ["--mode", "decisions"],
   "restart simulation": ["--mode", "restart"],
@@ -28,8 +27,11 @@ export const simulations = {
   "handler simulation": ["--mode", "handlers"],
   "limit simulation": ["--mode", "limits"],
   "platform simulation": ["--mode", "platform"],
-  "clock simulation": ["--clocks", "wrong"],
+  "true-clock simulation": ["--clocks", "true"],
+  "amnesia simulation": ["--fault", "acceptor-amnesia"],
 } as const;
+
+export type Simulation = keyof typeof simulations;
 
 /** A file that runs a model, a property or a simulation. An ordinary test needs no twin. */
 export type TestFile = `test/${"model" | "property" | "sim"}/${string}.test.ts`;
@@ -43,8 +45,10 @@ export interface Twin extends Edit {
   readonly wrong: string;
   /** Further edits, if other code would still uphold the rule. */
   readonly also?: readonly Edit[];
-  /** A kind of simulation, which runs with many seeds, or a test file, which runs once. */
-  readonly check: keyof typeof simulations | TestFile;
+  /** A kind of simulation, of which most seeds must fail, or a test file, which runs once. */
+  readonly check: Simulation | TestFile;
+  /** The simulator's `--only`. It keeps other checkers from failing first, or selects a part of a mode. */
+  readonly only?: string;
   /** The failure message must match, so that an unrelated failure does not count. */
   readonly expected: RegExp;
 }

@@ -1,8 +1,10 @@
 /** Checks that each twin's edits still apply, and give code that can run. `npm run twins` runs the twins, and `test/sim` runs a few. */
 import { describe, expect, it } from "vitest";
+import { checkers } from "../sim/checkers/all.ts";
+import { allWorkloads } from "../sim/library/run.ts";
 import { catalogue, harmless } from "./catalogue/all.ts";
 import { fileOf, sourceOf } from "./sources.ts";
-import { appliedAll, editsOf } from "./twin.ts";
+import { appliedAll, editsOf, simulations } from "./twin.ts";
 import { unknownNames } from "./unknown-names.ts";
 
 describe("broken twins", () => {
@@ -24,6 +26,12 @@ describe("broken twins", () => {
     expect(check("const later = Math.max(now, 1); return later;")).toEqual([]);
     expect(check("return other + now.memberOfNothing;")).toEqual(["other", "memberOfNothing"]);
     expect(() => check("return (now;")).toThrow("Expected");
+  });
+
+  it("exist for each kind of simulation, each checker, and each workload of the library", () => {
+    const named = new Set(catalogue.flatMap(({ check, only }) => [check, only]));
+    const needed = [...Object.keys(simulations), ...Object.keys(checkers), ...allWorkloads.map(({ name }) => name)];
+    expect(needed.filter((name) => !named.has(name))).toEqual([]);
   });
 
   it("have names of their own", () => {

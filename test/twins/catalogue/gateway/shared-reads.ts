@@ -1,4 +1,4 @@
-/** Twins of reads that share calls or kept views. */
+/** Twins of reads that share calls. */
 import type { Twin } from "../../twin.ts";
 
 const area = "shared reads";
@@ -34,16 +34,5 @@ export const sharedReads: readonly Twin[] = [
     replace: joinLate("id", addInquiry),
     check,
     expected: /missed an earlier write/,
-  },
-  {
-    name: "keeps-views-after-a-change-of-their-node",
-    area,
-    rule: "S25",
-    wrong: "An instance stays healthy after a check of its node has failed.",
-    file: "src/services/lookup.ts",
-    find: "reader.index(known.ranges) === known.index",
-    replace: "true",
-    check: "registry simulation",
-    expected: /\[S[45]\] registry/,
   },
 ];

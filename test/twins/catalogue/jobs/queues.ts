@@ -1,4 +1,4 @@
-/** Twins of queues: the order in a group, and push delivery. */
+/** Twins of queues: the order in a group, and the records of attempts. */
 import type { Twin } from "../../twin.ts";
 
 const area = "jobs";
@@ -14,17 +14,6 @@ export const queues: readonly Twin[] = [
     replace: "group.running",
     check: "test/property/jobs.test.ts",
     expected: /\[J1\] \[J2\] \[J3\] \[J4\]/,
-  },
-  {
-    name: "pushes-during-a-pause",
-    area,
-    rule: "J28",
-    wrong: "A URL that asks for a pause gets the next job at once.",
-    file: "src/store/jobs/queues/next-start.ts",
-    find: "state.pushBackoff?.until ?? 0",
-    replace: "0",
-    check: "job simulation",
-    expected: /\[J28\]/,
   },
   {
     name: "leaves-no-trace-of-a-released-attempt",

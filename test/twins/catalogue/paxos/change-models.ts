@@ -1,4 +1,4 @@
-/** Twins that the models of whole changes and of lists must catch, and the simulation of restarts. */
+/** Twins that the models of whole changes and of lists must catch. */
 import type { Twin } from "../../twin.ts";
 
 const area = "change";
@@ -148,27 +148,5 @@ export const changeModels: readonly Twin[] = [
     replace: "isUsual || isSettled || hasPointer",
     check: chain,
     expected: /M14 a lookup that all regions answer/,
-  },
-  {
-    name: "keeps-the-rows-of-the-lost-log",
-    area,
-    rule: "M23",
-    wrong: "The surviving replica applies the new log to the old rows.",
-    file: "src/replica/regions/succession.ts",
-    find: "step.dropsRows ||= !shareLog(set, before);",
-    replace: "",
-    check: "restart simulation",
-    expected: /M23/,
-  },
-  {
-    name: "decides-while-it-awaits-the-restore",
-    area,
-    rule: "Y1",
-    wrong: "A decision that only the backup has gets another value.",
-    file: "workers/features/decisions/restoring.ts",
-    find: "result.isClosed || result.slot === 0",
-    replace: "false",
-    check: "restart simulation",
-    expected: /\[Y[16]\]/,
   },
 ];

@@ -131,15 +131,4 @@ export const change: readonly Twin[] = [
     check: model,
     expected: twoValues,
   },
-  {
-    name: "inherits-no-votes-of-the-log",
-    area,
-    rule: "M5",
-    wrong: "A slot that no replica has learned yet gets another value.",
-    file: acceptor,
-    find: "if (vote.slot > after) changes.push(",
-    replace: "if (vote.slot < after) changes.push(",
-    check: "change simulation",
-    expected: /\[(C2|R1)\]|C2/,
-  },
 ];

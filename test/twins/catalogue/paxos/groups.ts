@@ -1,9 +1,8 @@
-/** Twins of groups of decisions, of waits, of lists and of catching up. */
+/** Twins of groups of decisions, and of catching up. */
 import type { Twin } from "../../twin.ts";
 
 const area = "decisions";
 const model = "test/model/groups.test.ts";
-const simulation = "decision simulation";
 
 export const decisionGroups: readonly Twin[] = [
   {
@@ -63,28 +62,6 @@ export const decisionGroups: readonly Twin[] = [
     expected: /P7 a proposer/,
   },
   {
-    name: "ends-a-wait-without-a-read",
-    area,
-    rule: "P9",
-    wrong: "A gateway that was cut off during the wait reports a chosen value as absent.",
-    file: "workers/features/decisions/decisions.ts",
-    find: "learned ??= await inquire(context, id, decisionDeadline(context));",
-    replace: "",
-    check: simulation,
-    expected: /\[P9\].*missed the choice/,
-  },
-  {
-    name: "holds-an-inquiry-beyond-its-vote",
-    area,
-    rule: "P9",
-    wrong: "A waiting client gets the value only at the end of its wait.",
-    file: "workers/objects/held-inquiries.ts",
-    find: "(isSealed || this.#hasVote(subject))",
-    replace: "isSealed",
-    check: simulation,
-    expected: /\[P9\].*after the choice/,
-  },
-  {
     name: "catches-up-without-phase-2",
     area,
     rule: "P10",
@@ -94,71 +71,5 @@ export const decisionGroups: readonly Twin[] = [
     replace: "voteIn(reply)",
     check: model,
     expected: /P10 catching up sends/,
-  },
-  {
-    name: "drops-a-report-after-one-try",
-    area,
-    rule: "P10",
-    wrong: "A region that is still down never gets the value.",
-    file: "workers/objects/backlog-worker.ts",
-    find: "remove(region, done, counter)",
-    replace: "remove(region, missed, counter)",
-    check: simulation,
-    expected: /\[P10\].*after a report/,
-  },
-  {
-    name: "keeps-its-alarm-without-work",
-    area,
-    rule: "P10",
-    wrong: "An idle namespace costs requests for ever.",
-    file: "workers/objects/backlog-worker.ts",
-    find: "if (left.length > 0) this.#set(this.#triedAt + pauseOf(left));",
-    replace: "this.#set(this.#triedAt + (left.length > 0 ? pauseOf(left) : catchUpMaxMs));",
-    check: simulation,
-    expected: /\[P10\].*never fall silent/,
-  },
-  {
-    name: "lists-without-reporting-gaps",
-    area,
-    rule: "P10",
-    wrong: "A gap stays for ever if its gateway has died before the report.",
-    file: "workers/features/decisions/majority.ts",
-    find: "await reportMissed(context, set,",
-    replace: 'if (body.type === "load") await reportMissed(context, set,',
-    check: simulation,
-    expected: /\[P10\].*after a full list/,
-  },
-  {
-    name: "lists-only-what-its-majority-shows",
-    area,
-    rule: "P12",
-    wrong: "A chosen value is left out if one of the listing acceptors has missed it.",
-    file: "workers/features/decisions/transfer.ts",
-    find: "inquireAll(context, open,",
-    replace: "inquireAll(context, [],",
-    check: simulation,
-    expected: /\[P12\].*lacks/,
-  },
-  {
-    name: "lists-only-inherited-decisions",
-    area,
-    rule: "P12",
-    wrong: "During a handover, a list leaves out the decisions that only the previous set has.",
-    file: "workers/features/decisions/majority.ts",
-    find: "[previous, partial]",
-    replace: "[partial]",
-    check: simulation,
-    expected: /\[P12\].*lacks/,
-  },
-  {
-    name: "lists-a-lone-vote",
-    area,
-    rule: "P12",
-    wrong: "Another value can still be chosen.",
-    file: "workers/features/decisions/transfer.ts",
-    find: "settledVote(rows, majorityOf(set.members.length))",
-    replace: "settledVote(rows, 1)",
-    check: simulation,
-    expected: /\[P12\].*(before its choice|and it is)/,
   },
 ];

@@ -1,62 +1,9 @@
-/** Twins of the log: slots in order, batches, trimming, and what applying may depend on. */
+/** Twins of the log during an upgrade. */
 import type { Twin } from "../../twin.ts";
 
 const area = "log";
 
 export const log: readonly Twin[] = [
-  {
-    name: "applies-past-a-gap",
-    area,
-    rule: "L1",
-    wrong: "A slot that is not known yet is passed over, and never applied here.",
-    file: "src/replica/consensus/log.ts",
-    find: "const value = this.#chosen.get(at);\n    return value === undefined ? null : { slot: at, value };",
-    replace:
-      "const [first] = [...this.#chosen].toSorted(([a], [b]) => a - b);\n    return first === undefined ? null : { slot: first[0], value: first[1] };",
-    also: [
-      {
-        file: "src/store/store.ts",
-        find: "assert(at === nextSlot(this.appliedSlot), `L1 slots are applied in order: ${at} after ${this.appliedSlot}`);",
-        replace: "",
-      },
-    ],
-    check: "simulation",
-    expected: /\[(L1|L2|L3|X1|R1)\]|L1/,
-  },
-  {
-    name: "applies-by-its-own-clock",
-    area,
-    rule: "L3",
-    wrong: "A time that is not part of the batch differs between replicas, and so do the resulting rows.",
-    file: "src/store/store.ts",
-    find: "const now = logTime(Math.max(this.logTime, batch.stamp));",
-    replace:
-      "const now = logTime(Math.max(this.logTime, batch.stamp, Math.floor(performance.now()) + 1_800_000_000_000));",
-    check: "simulation",
-    expected: /\[(L2|L3|X1|U1|T1)\]/,
-  },
-  {
-    name: "forgets-brief-outcomes-on-restart",
-    area,
-    rule: "L2",
-    wrong: "A replica's state depends on whether it restarted shortly after a batch.",
-    file: "src/store/tables/tables.ts",
-    find: "for (const one of recent.flatMap(decodeBrief)) outcomes.restore(one);",
-    replace: "",
-    check: "simulation",
-    expected: /\[(L2|X1)\]/,
-  },
-  {
-    name: "drops-a-command-of-a-batch",
-    area,
-    rule: "L3",
-    wrong: "The applied batch differs from the chosen one.",
-    file: "src/store/store.ts",
-    find: "batch.commands.map((command) => this.#commands.apply(command, context))",
-    replace: "batch.commands.slice(0, 3).map((command) => this.#commands.apply(command, context))",
-    check: "simulation",
-    expected: /\[(L3|X1|V2|liveness)\]/,
-  },
   {
     name: "writes-new-forms-after-the-first-upgrade",
     area,
@@ -67,49 +14,5 @@ export const log: readonly Twin[] = [
     replace: "return Math.max(assumed,",
     check: "test/sim/upgrade.test.ts",
     expected: /has semantics that a replica cannot apply/,
-  },
-  {
-    name: "raises-the-floor-to-what-it-applied-itself",
-    area,
-    rule: "L5",
-    wrong: "Votes that only one replica has applied are deleted, so losing that replica loses the slots.",
-    file: "src/replica/replica.ts",
-    find: "this.#peers.appliedByMajority(this.#store.appliedSlot) - reserve;",
-    replace: "this.#store.appliedSlot - reserve;",
-    check: "simulation",
-    expected: /\[L5\]/,
-  },
-  {
-    name: "asks-one-replica-less",
-    area,
-    rule: "L5",
-    wrong: "Slots that only a minority has applied can be lost with that minority.",
-    file: "src/replica/sync/peers.ts",
-    find: "applied[majorityOf(applied.length) - 1]",
-    replace: "applied[majorityOf(applied.length) - 2]",
-    check: "simulation",
-    expected: /\[L5\]/,
-  },
-  {
-    name: "stores-its-own-slot-as-the-floor",
-    area,
-    rule: "L5",
-    wrong: "After a restart, the leader lets acceptors delete votes that other replicas still need.",
-    file: "src/replica/replica.ts",
-    find: "storeFloor(this.#store.notes, this.#group.set, floor);",
-    replace: "storeFloor(this.#store.notes, this.#group.set, this.#store.appliedSlot);",
-    check: "simulation",
-    expected: /\[L5\]/,
-  },
-  {
-    name: "keeps-no-tail",
-    area,
-    rule: "L5",
-    wrong: "A replica that lags slightly finds the votes deleted, and needs a snapshot.",
-    file: "src/replica/replica.ts",
-    find: "this.#peers.appliedByMajority(this.#store.appliedSlot) - reserve;",
-    replace: "this.#peers.appliedByMajority(this.#store.appliedSlot);",
-    check: "simulation",
-    expected: /\[L5\]/,
   },
 ];

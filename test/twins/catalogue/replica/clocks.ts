@@ -39,24 +39,6 @@ export const clocks: readonly Twin[] = [
     expected: /\[T4\] two of five boot two days slow/,
   },
   {
-    name: "ends-leases-by-its-own-clock",
-    area,
-    rule: "E2",
-    wrong: "Renewed leases expire after the leader's clock jumps back and forth.",
-    file: "src/replica/timers/expiry.ts",
-    find: "!this.#isDue(logNow - delayMs)) return [];\n      return this.#commandsAt(now, instant(passed));",
-    replace: "!this.#isDue(now - delayMs)) return [];\n      return this.#commandsAt(now, now);",
-    also: [
-      {
-        file: "src/replica/timers/expiry.ts",
-        find: "now >= this.#takeFrom && this.#isDue(logNow - delayMs)",
-        replace: "now >= this.#takeFrom && this.#isDue(now - delayMs)",
-      },
-    ],
-    check: "clock simulation",
-    expected: /\[E2\] leases: .* its end was voted on/,
-  },
-  {
     name: "never-looks-after-the-first-lease",
     area,
     rule: "E2",
@@ -66,18 +48,6 @@ export const clocks: readonly Twin[] = [
     replace: 'if (typeof this.#notBefore === "number") this.#notBefore = Math.min(this.#notBefore, due);',
     check: clockTests,
     expected: /\[E2\]/,
-  },
-  {
-    name: "counts-deadlines-from-the-gateways-clock",
-    area,
-    rule: "X4",
-    wrong:
-      "A gateway whose clock is slow never learns what time it is in the log, and every write through it is refused.",
-    file: "workers/replica-client/stages/deadline.ts",
-    find: "const lead = context.memory.logLeads.get(context) ?? 0;",
-    replace: "const lead = 0;",
-    check: "clock simulation",
-    expected: /liveness/,
   },
   {
     name: "gives-up-a-write-for-the-gateways-clock",

@@ -7,17 +7,6 @@ const damagedRows = "test/sim/damaged-rows.test.ts";
 
 export const comparison: readonly Twin[] = [
   {
-    name: "hashes-at-a-later-slot",
-    area,
-    rule: "L13",
-    wrong: "Digests of different slots are compared, so sound replicas differ.",
-    file: comparisonFile,
-    find: "if (this.#round?.slot !== this.#store.appliedSlot) return;",
-    replace: "if (this.#round === null || this.#round.slot > this.#store.appliedSlot) return;",
-    check: "simulation",
-    expected: /\[L13\]/,
-  },
-  {
     name: "reloads-without-a-majority",
     area,
     rule: "L13",

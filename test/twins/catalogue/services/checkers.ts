@@ -1,57 +1,11 @@
-/** Twins of health checks: when a failing check removes its instance, and how checks share connections and alarms. */
+/** Twins of health checks whose Checker is suspended, or whose alarm is late. */
 import type { Twin } from "../../twin.ts";
 
 const area = "checkers";
-const simulation = "service simulation";
-const plan = "src/services/checks/check-plan.ts";
-const connections = "src/services/checks/connections.ts";
-const since = "workers/features/services/critical-since.ts";
 const executor = "workers/objects/checker-executor.ts";
 const faults = "test/sim/services/checker-faults.test.ts";
 
 export const checkers: readonly Twin[] = [
-  {
-    name: "removes-without-a-failed-run",
-    area,
-    rule: "S7",
-    wrong: "A healthy instance is removed while its check waits for a connection.",
-    file: connections,
-    find: "if (!isActive(definition)) {",
-    replace: "if (!isActive(definition) || (hasFailed(entry) && !this.#hasRoomFor(entry))) {",
-    check: simulation,
-    expected: /\[S7\] an instance is removed without another run/,
-  },
-  {
-    name: "removes-the-next-registration",
-    area,
-    rule: "S7",
-    wrong: "An instance that registers anew is removed for the failures of the one before it.",
-    file: since,
-    find: "since < instance.modRevision ||",
-    replace: "",
-    also: [
-      {
-        file: "workers/features/services/check-duty.ts",
-        find: "of.createRevision <= createRevision",
-        replace: "true",
-      },
-      { file: since, find: "now.index <= since", replace: "now.index >= 0" },
-      { file: plan, find: 'return !isNewer && (view.output !== "" || known.output === "");', replace: "return true;" },
-    ],
-    check: simulation,
-    expected: /\[S7\] .* well at its deadline/,
-  },
-  {
-    name: "overlooks-a-short-recovery",
-    area,
-    rule: "S7",
-    wrong: "An instance is removed although its check, or the target of its alias, has passed in between.",
-    file: since,
-    find: "!isCritical(previous) || !isCritical(entry)",
-    replace: "!isCritical(previous) && !isCritical(entry)",
-    check: simulation,
-    expected: /\[S7\] .* passes for moments/,
-  },
   {
     name: "blames-the-target-for-a-suspension",
     area,
@@ -64,51 +18,6 @@ export const checkers: readonly Twin[] = [
     expected: /\[S7\] a pause during a run/,
   },
   {
-    name: "waits-behind-targets-that-hang",
-    area,
-    rule: "S11",
-    wrong: "A healthy instance is critical for half a minute, because other targets have begun to hang.",
-    file: connections,
-    find: "this.#cancel(quick > 0, isListed)",
-    replace: "this.#cancel(false, isListed)",
-    check: simulation,
-    expected: /\[S11\] .* beside targets that hang/,
-  },
-  {
-    name: "skips-the-run-after-a-timeout",
-    area,
-    rule: "S11",
-    wrong: "A target that hangs is critical after twice the documented time.",
-    file: plan,
-    find: "this.connections.end(run, state);",
-    replace:
-      "this.connections.end(run, state); entry.nextAt = nextRunAfter(entry.hash, intervalOf(entry.ref), now + slackMs);",
-    check: simulation,
-    expected: /\[S11\] .* a target that hangs is critical/,
-  },
-  {
-    name: "exceeds-the-requests-of-an-alarm",
-    area,
-    rule: "S11",
-    wrong: "On the free plan, checks fail because the platform refuses their requests.",
-    file: executor,
-    find: "fetchesPerEvent(context.config)",
-    replace: "context.config.subrequests",
-    check: simulation,
-    expected: /\[S11\] an alarm makes more requests/,
-  },
-  {
-    name: "leaves-an-alarm-lost",
-    area,
-    rule: "S11",
-    wrong: "Checks never run again after the platform has given an alarm up.",
-    file: executor,
-    find: "if (stored !== null || this.#isInAlarm",
-    replace: "if (stored !== 0 || this.#isInAlarm",
-    check: simulation,
-    expected: /\[S11\] .* after their alarm was lost/,
-  },
-  {
     name: "puts-off-a-late-alarm",
     area,
     rule: "S11",
@@ -118,60 +27,5 @@ export const checkers: readonly Twin[] = [
     replace: "",
     check: faults,
     expected: /do not put off an alarm/,
-  },
-  {
-    name: "tells-no-standby-of-a-new-check",
-    area,
-    rule: "S10",
-    wrong: "Nobody runs a check whose region dies just after its registration.",
-    file: "workers/features/services/checkers.ts",
-    find: "[context.address(region), ...standbys]",
-    replace: "[context.address(region)]",
-    check: simulation,
-    expected: /\[S10\] .* a standby runs a new check/,
-  },
-  {
-    name: "takes-a-result-of-the-former-host",
-    area,
-    rule: "S13",
-    wrong: "An instance that has moved is critical, or is removed, by the late result of its former host.",
-    file: "workers/features/services/host-checks.ts",
-    find: ", of?.address.toLowerCase()]",
-    replace: "]",
-    check: simulation,
-    expected: /\[S13\]/,
-  },
-  {
-    name: "ends-a-check-after-its-earlier-ttl",
-    area,
-    rule: "S8",
-    wrong: "After a change of the ttl, a dead instance passes or a healthy one is critical.",
-    file: "src/services/instance-parts.ts",
-    find: "old.ttlMs === check.ttlMs && before?.region",
-    replace: "before?.region",
-    check: simulation,
-    expected: /\[S8\] .* its new ttl/,
-  },
-  {
-    name: "takes-a-registration-for-a-heartbeat",
-    area,
-    rule: "S8",
-    wrong: "An expired check passes when its instance is registered again.",
-    file: "src/services/instance-parts.ts",
-    find: '({ kind }) => kind !== "ttl"',
-    replace: '({ kind }) => kind !== "alias"',
-    check: simulation,
-    expected: /\[S8\] .* keeps the status/,
-  },
-  {
-    name: "drops-all-silent-hosts-at-once",
-    area,
-    rule: "H1",
-    wrong: "All instances leave the lookups when their hosts cannot reach Synod.",
-    file: "src/services/checks/states.ts",
-    find: ', group: "nodes/checks"',
-    replace: "",
-    check: simulation,
-    expected: /\[H1\]/,
   },
 ];

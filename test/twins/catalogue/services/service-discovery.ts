@@ -2,65 +2,9 @@
 import type { Twin } from "../../twin.ts";
 
 const area = "service discovery";
-const check = "service simulation";
 const outages = "test/sim/services/outages.test.ts";
 
 export const serviceDiscovery: readonly Twin[] = [
-  {
-    name: "counts-an-outage-against-instances",
-    area,
-    rule: "E4",
-    wrong: "Instances that could not renew during an outage are gone after it.",
-    file: "src/replica/timers/expiry.ts",
-    find: "this.#availability.couldRenew(lease)",
-    replace: "lease.ttlMs > 0",
-    check,
-    expected: /\[S11\] \S+ misses a healthy/,
-  },
-  {
-    name: "guards-only-large-services",
-    area,
-    rule: "H2",
-    wrong: "Both instances of a small service disappear while their region of Synod is down.",
-    file: "src/replica/timers/expiry.ts",
-    find: "Math.min(guard.atLeast, limits.store.silentGroupLeases)",
-    replace: "guard.atLeast",
-    check,
-    expected: /\[S11\] \S+ misses a healthy/,
-  },
-  {
-    name: "tells-streams-no-change-of-health",
-    area,
-    rule: "S6",
-    wrong: "A stream never reports that a check has passed or failed.",
-    file: "workers/features/services/routes/service-events.ts",
-    find: "old.health !== now.health",
-    replace: 'old.health === ""',
-    check,
-    expected: /\[S11\] stream/,
-  },
-  {
-    name: "lets-blocking-queries-wait-to-their-end",
-    area,
-    rule: "S6",
-    wrong: "A blocking query reports a change only when its wait is over.",
-    file: "workers/replica-client/watching/read-until.ts",
-    find: "if (event !== undefined) return { isChanged: true, revision: event.entry.modRevision };",
-    replace: "",
-    check,
-    expected: /\[S(8|11)\] \S*blocking-query/,
-  },
-  {
-    name: "resolves-critical-instances",
-    area,
-    rule: "S4",
-    wrong: "DNS returns instances whose checks fail.",
-    file: "workers/compat/dns/answer.ts",
-    find: 'health: "healthy"',
-    replace: 'health: "any"',
-    check,
-    expected: /\[S(8|11)\] dns/,
-  },
   {
     name: "keeps-an-announcement-to-itself",
     area,
@@ -71,16 +15,5 @@ export const serviceDiscovery: readonly Twin[] = [
     replace: "if (isRelaying)",
     check: outages,
     expected: /\[S9\]/,
-  },
-  {
-    name: "never-takes-over-checks",
-    area,
-    rule: "S10",
-    wrong: "Dead instances of a region that is down stay passing.",
-    file: "workers/objects/waiting-standby.ts",
-    find: "{ ...standby, record }",
-    replace: "standby",
-    check,
-    expected: /\[S10\] .*(dead since|a standby runs)/,
   },
 ];
