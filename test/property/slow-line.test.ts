@@ -14,7 +14,8 @@ import {
 useVirtualTime();
 
 const tickMs = 100;
-const value = "x".repeat(16 * 1024);
+/** One value stays below the size from which a retry gets more time. So only the window lets such retries finish. */
+const value = "x".repeat(15 * 1024);
 const count = 200;
 
 class Line {
