@@ -49,6 +49,8 @@ const isWhole = (acceptor: AcceptorNode): boolean =>
  * Restores the backup once the acceptor is up and has voted again. Before that, the backup equals the current state.
  */
 function restoreSoon(cluster: Cluster, acceptor: AcceptorNode, tries: number): void {
+  // The regions that stay broken were chosen without this loss, which would leave no majority.
+  if (cluster.brokenRegions.length > 0) return;
   if (!mayForget(cluster) || acceptor.amnesia !== null) return;
   if (isWhole(acceptor) && acceptor.hasOldBackup) acceptor.restore();
   else if (tries > 0) cluster.world.after(500, () => restoreSoon(cluster, acceptor, tries - 1));
