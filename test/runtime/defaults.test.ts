@@ -98,7 +98,7 @@ it("[S16] local gives its client waitUntil, for a Worker without Node.js compati
   hideBuiltinModules();
   const ctx = createExecutionContext();
   const waitUntil = vi.spyOn(ctx, "waitUntil");
-  const instances = new Synod(local(env as unknown as Given, ctx)).service("web").instances();
+  const instances = new Synod(local(env as unknown as Given, ctx)).service("never-registered").instances();
   // The gateway has no request yet, so this call is the client's.
   expect(waitUntil).toHaveBeenCalledTimes(1);
   expect(waitUntil.mock.contexts[0]).toBe(ctx);
