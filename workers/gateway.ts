@@ -1,7 +1,7 @@
 /** The main module of the Worker: the gateway, which handles all requests, and the classes of the Durable Objects. */
 import { requestTimer } from "./adapters/timers.ts";
 import { createHandler } from "./app.ts";
-import { scheduleFairly } from "./arrival.ts";
+import { contextOf, scheduleFairly } from "./arrival.ts";
 import { authenticate, secretOf } from "./authentication.ts";
 import { isEtcdStream } from "./compat/etcd/routes.ts";
 import { consoleResponse } from "./console/serve.ts";
@@ -21,7 +21,10 @@ export { Checker } from "./objects/checker.ts";
 export { Clock } from "./objects/clock.ts";
 export { Replica } from "./objects/replica.ts";
 
-const answer = createHandler(authenticate, consoleResponse);
+const answer = createHandler(
+  (request, env, execution) => authenticate(request, env, execution, contextOf),
+  consoleResponse,
+);
 
 export default {
   scheduled,

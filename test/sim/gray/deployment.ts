@@ -12,6 +12,7 @@ import { changesIn } from "../../../workers/replica-client/watching/read-until.t
 import type { HttpAnswer } from "../../support/gateway/http.ts";
 import { Driver } from "../actors/driver.ts";
 import { Cluster, type Watchers } from "../cluster.ts";
+import type { Tuning } from "../nodes/replica-instance.ts";
 import type { PushTarget } from "../nodes/sim-pusher.ts";
 import { faultFree } from "../swarm.ts";
 import { World } from "../world.ts";
@@ -56,7 +57,7 @@ export class Deployment {
   pushTarget: PushTarget = async () => new Promise(() => undefined);
 
   /** @param confirmMs the mean time until a write is durable. */
-  constructor(layout: string, seed = 1, confirmMs = 0) {
+  constructor(layout: string, seed = 1, confirmMs = 0, tuning: Tuning = {}) {
     this.world = new World(seed, null);
     const [regions = three, roundTrips = {}] = layouts[layout] ?? [];
     const watchers: Watchers = {
@@ -74,7 +75,7 @@ export class Deployment {
     this.cluster = new Cluster(
       this.world,
       { ...faultFree, regions, confirmMs },
-      { placement: defaultPlacement, pushTarget },
+      { placement: defaultPlacement, pushTarget, ...tuning },
       watchers,
     );
     this.driver = new Driver(this.cluster);

@@ -10,7 +10,7 @@ import { Store } from "../../../src/store/store.ts";
 import type { StoreLimits } from "../../../src/store/shared/store-limits.ts";
 import { decodePeerReply } from "../../../src/wire/peer-codec.ts";
 import type { Pusher } from "../../../workers/objects/pusher.ts";
-import { ReplicaExecutor, type ReplicaPlatform, type Running } from "../../../workers/objects/replica-executor.ts";
+import type { ReplicaExecutor, ReplicaPlatform, Running } from "../../../workers/objects/replica-executor.ts";
 import type { Clock } from "../clocks.ts";
 import { assertUnknownVersion, type WireVersion } from "../versions.ts";
 import type { World } from "../world.ts";
@@ -44,6 +44,8 @@ export interface Tuning {
   readonly comparisonPace?: ComparisonPace;
   readonly expiryGuard?: ExpiryGuard;
   readonly placement?: PlacementRule;
+  /** Replaces the short time after which a simulated store counts as idle. */
+  readonly restMs?: number;
   /** If absent, no job is pushed. */
   readonly pushTarget?: PushTarget;
 }
@@ -60,6 +62,7 @@ export interface ReplicaEnvironment {
   readonly confirmMs: number;
   readonly hang: Hang;
   readonly clampsClock: boolean;
+  newExecutor(platform: ReplicaPlatform): ReplicaExecutor;
   /** Called once per step: whether the instance crashes in it. */
   dies(): boolean;
   died(): void;
@@ -112,7 +115,7 @@ export class ReplicaInstance {
     this.#around = around;
     this.#gate = new OutputGate(around.world, sql, around.confirmMs);
     this.#timers = new ClampingTimers(around.world, around.hang, around.clampsClock);
-    this.#executor = new ReplicaExecutor(this.#platform());
+    this.#executor = around.newExecutor(this.#platform());
   }
 
   #platform(): ReplicaPlatform {

@@ -9,6 +9,7 @@ import { Disk } from "../disk.ts";
 import { WireVersion, understood } from "../versions.ts";
 import type { Swarm } from "../swarm.ts";
 import type { OnAlive } from "../../../workers/adapters/port.ts";
+import { ReplicaExecutor } from "../../../workers/objects/replica-executor.ts";
 import type { World } from "../world.ts";
 import { Hang } from "./hang.ts";
 import { ReplicaInstance, type ReplicaEnvironment, type Tuning, type Wires } from "./replica-instance.ts";
@@ -43,6 +44,8 @@ export class ReplicaNode {
   crashesInLoads = false;
   /** Added to the size of the database. It stands for data that no simulated client uses. */
   extraBytes = 0;
+  /** The code that runs from the next start on. A test may set that of a release. */
+  executorClass = ReplicaExecutor;
 
   constructor(
     world: World,
@@ -70,6 +73,7 @@ export class ReplicaNode {
       confirmMs,
       hang: this.hang,
       clampsClock: clampsClocks,
+      newExecutor: (platform) => new this.executorClass(platform),
       dies: () => world.chance(this.crashChance),
       failsAfter: () => this.disk.failsAfter(),
       died: () => this.restart(),

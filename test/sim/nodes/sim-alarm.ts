@@ -26,6 +26,8 @@ export class SimAlarm {
   lateMs: readonly [least: number, most: number] | null = null;
   /** Attempts fail before the handler runs. */
   fails = false;
+  /** Called before each run of the handler. */
+  onRing = (): void => undefined;
 
   constructor(world: World, clock: Clock, handler: Handler) {
     this.#world = world;
@@ -69,6 +71,7 @@ export class SimAlarm {
     world.count(this.fails ? "alarm-failed" : "alarm");
     if (failures < retries) this.#attemptAfter(firstRetryMs * 2 ** failures, failures + 1, () => hasSucceeded);
     if (this.fails) return failures === retries ? world.count("alarm-given-up") : undefined;
+    this.onRing();
     this.#handler(failures > 0, () => {
       hasSucceeded = true;
     });

@@ -24,6 +24,8 @@ export interface CheckerEnvironment {
   readonly isolate: GatewayNode;
   readonly targets: Targets;
   contextOf(isolate: GatewayNode): RequestContext;
+  /** For the bill: the Checker has set or deleted its alarm, or the alarm rings. */
+  onAlarm?(event: "changed" | "rings"): void;
 }
 
 /** The platform's limits on the free plan. */
@@ -51,7 +53,7 @@ export class CheckerNode {
   failingRows: Error | null = null;
   /** Whether the clock is that of Cloudflare, from the next start on. One region has that of the local runtime. */
   isClamped: boolean;
-  readonly #sql = new SimSql();
+  readonly sql = new SimSql();
   #executor: CheckerExecutor | null = null;
   /** An alarm stays stored until its handler has ended, so it fires again after a crash. */
   #alarm: Alarm | null = null;
@@ -100,15 +102,19 @@ export class CheckerNode {
     const context = this.around.contextOf(this.around.isolate);
     const timers = this.isClamped ? clamped(context) : context;
     return new CheckerExecutor({
-      sql: this.#sql,
+      sql: this.sql,
       now: () => timers.clock(),
       transaction: (work) => {
         if (this.failingRows !== null) throw this.failingRows;
         return work();
       },
       getAlarm: async () => (this.#alarm?.isRunning === false ? this.#alarm.at : null),
-      setAlarm: async (at) => this.#setAlarm(at),
+      setAlarm: async (at) => {
+        this.around.onAlarm?.("changed");
+        this.#setAlarm(at);
+      },
       deleteAlarm: async () => {
+        this.around.onAlarm?.("changed");
         this.#alarm = null;
       },
       afterwards: (work) => context.afterwards(work),
@@ -139,6 +145,7 @@ export class CheckerNode {
       return;
     }
     alarm.isRunning = true;
+    this.around.onAlarm?.("rings");
     this.#requests = 0;
     this.#handle(async (executor) => {
       await executor.alarm(alarm.at);
@@ -162,14 +169,16 @@ export class CheckerNode {
     if (this.#open > connections) violated("S11", "a Checker opens more connections than the platform allows");
     const passing = check.kind === "tcp" ? tcpResult(check) : httpResult(check, 200, "OK", "");
     const answerMs = world.between(5, host.startsWith("11.") ? 800 : 40);
+    let cancelTimeout = (): void => undefined;
     const state = await new Promise<CheckState | null>((resolve) => {
       signal.addEventListener("abort", () => resolve(null));
-      timers.after(check.timeoutMs, () => resolve(timeoutResult(check)));
+      cancelTimeout = timers.after(check.timeoutMs, () => resolve(timeoutResult(check)));
       context.after(answerMs, () => {
         const target = targets(host);
         if (target !== "hangs") resolve(target === "answers" ? passing : thrownResult(check, "connection refused"));
       });
     });
+    cancelTimeout();
     this.#open -= 1;
     return state;
   }

@@ -12,7 +12,9 @@ export interface HttpAnswer {
 }
 
 interface App {
-  createHandler(enter: (request: Request) => RequestContext | Promise<RequestContext>): Answering;
+  createHandler(
+    enter: (request: Request, env: object, execution: object) => RequestContext | Promise<RequestContext>,
+  ): Answering;
 }
 type Answering = (request: Request, env: object, execution: object) => Promise<Response> | Response;
 
@@ -89,6 +91,39 @@ export async function responseTo(context: RequestContext, request: Request): Pro
     waitUntil: (work: Promise<unknown>) => context.afterwards(work),
   };
   return answer(request, {}, execution);
+}
+
+type CreateContext = (request: Request, env: object, execution: object, unchecked?: string) => RequestContext;
+const fullAuthenticationPath: string = "../../../workers/authentication.ts";
+const { authenticate } = (await import(fullAuthenticationPath)) as {
+  readonly authenticate: (
+    request: Request,
+    env: object,
+    execution: object,
+    create: CreateContext,
+  ) => RequestContext | Promise<RequestContext>;
+};
+
+const creators = new WeakMap<Request, CreateContext>();
+
+const answerAfterAuthentication = routes.createHandler((request, env, execution) => {
+  const create = creators.get(request);
+  if (create === undefined) throw new Error(`no client sent ${request.url}`);
+  return authenticate(request, env, execution, create);
+});
+
+/**
+ * Like `responseTo`, but the request's headers and the variables in `env` decide what it may do, as in a deployment.
+ * @param createContext gets the namespace, if the gateway validates it later.
+ */
+export async function responseAfterAuthentication(
+  request: Request,
+  env: object,
+  { afterwards }: Pick<RequestContext, "afterwards">,
+  createContext: (unchecked?: string) => RequestContext,
+): Promise<Response> {
+  creators.set(request, (_request, _env, _execution, unchecked) => createContext(unchecked));
+  return answerAfterAuthentication(request, env, { waitUntil: afterwards });
 }
 
 /** Makes `crypto.randomUUID` depend on the seed. @returns a function that restores it. */

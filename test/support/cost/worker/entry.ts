@@ -9,9 +9,9 @@ import type { Bindings } from "../../../../workers/bindings.ts";
 import { configOf } from "../../../../workers/config.ts";
 import { Leaders } from "../../../../workers/replica-client/memory/leaders.ts";
 import { isolateMemory } from "../../../../workers/replica-client/memory.ts";
-import { tableNames } from "../../../../src/store/engine/schema.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { awakeMs, awakeOf, running, type Awake } from "./awake.ts";
+import { expiringRows } from "../expiring-rows.ts";
 import { called, read, variablesHeader, wrote, type Counts, type Reading, type ObjectState } from "../counts.ts";
 
 const counts: Record<string, number> = {};
@@ -83,19 +83,6 @@ function countStorage(kind: string, { storage }: DurableObjectState): void {
     add(`alarm ${kind} deleted`);
     return deleteAlarm(...asked);
   };
-}
-
-/** Counts a replica's rows by table, without adding to the counters. The row of a batch that changed a key is reused instead. */
-function expiringRows(sql: SqlStorage): Counts {
-  const all = (statement: string) => (Object.getPrototypeOf(sql) as SqlStorage).exec.call(sql, statement).toArray();
-  const existing = all("SELECT name FROM sqlite_master").map(({ name }) => name);
-  const rowsOf = (table: string): number =>
-    Number(
-      all(`SELECT count(*) AS n FROM ${table} WHERE ${table === "batches" ? "before = revision" : "true"}`)[0]?.["n"],
-    );
-  return Object.fromEntries(
-    tableNames.filter((table) => existing.includes(table)).map((table) => [table, rowsOf(table)]),
-  );
 }
 
 async function weigh(kind: ObjectState["kind"], region: string, { storage }: DurableObjectState): Promise<ObjectState> {
@@ -172,7 +159,9 @@ export class Replica extends R {
     return weigh("replica", region, this.ctx);
   }
   expiring(): Counts {
-    return expiringRows(this.ctx.storage.sql);
+    const { sql } = this.ctx.storage;
+    // The prototype's method does not add to the counters.
+    return expiringRows((statement) => (Object.getPrototypeOf(sql) as SqlStorage).exec.call(sql, statement).toArray());
   }
 }
 
