@@ -62,7 +62,14 @@ const quickProcesses = filesOf("processes", ["{api,cli,documentation,miniflare,r
 /** The long tests of the gate. A simulation that demands rare events does not belong here, because its seeds go stale. */
 const gate = [
   ...filesOf("{linearizability,model,property,time}", ["*"]),
-  ...filesOf("sim", ["backups/scheduled", "drills/drills", "modes", "recovery/late-copies", "twins"]),
+  ...filesOf("sim", [
+    "backups/scheduled",
+    "cost/{awake,strangers}",
+    "drills/drills",
+    "modes",
+    "recovery/late-copies",
+    "twins",
+  ]),
   ...filesOf("interop", ["etcdctl", "ntp/ntp", "services"]),
   // The commands that delete or recover data. A later release cannot undo their mistakes.
   ...filesOf("unit", ["backup/histories", "backup/recovery", "backup/recovery-limits"]),

@@ -6,13 +6,14 @@ import { limits } from "../../../src/support/limits.ts";
 import { userKey } from "../../../src/store/shared/key-space.ts";
 import { replicaLocation, replicaStatuses } from "../../replica-client/objects.ts";
 import { read, readRevision } from "../../replica-client/reads.ts";
-import { pause } from "../../context.ts";
+import { RecentResults } from "../../replica-client/memory/recent-results.ts";
+import { memoryPart, pause, type RequestContext } from "../../context.ts";
 import { clusterId, header, memberId, message, raftTerm, regionIn } from "./responses.ts";
 import type { EtcdCall } from "./calls.ts";
 import { failing } from "./errors.ts";
 import type { Enumeration, Message } from "./message.ts";
 import { actingAs, isDenial } from "../../http/permissions/permit.ts";
-import { system } from "../../http/permissions/principal.ts";
+import { anonymous, system } from "../../http/permissions/principal.ts";
 import { regionsOf, replicasOf } from "../../replica-client/current-regions.ts";
 
 /** The etcd version that this API implements. Clients choose their paths by it. */
@@ -104,14 +105,22 @@ export async function members({ context, url }: EtcdCall): Promise<object> {
   };
 }
 
-/** The namespace is healthy if a read succeeds. */
+const recentProbesOf = memoryPart(() => new RecentResults<boolean>(limits.gateway.healthReusedMs));
+
+/** The namespace is healthy if a read succeeds. Z32: callers without a token share a recent result. */
 export async function isHealthy(
   { context }: Pick<EtcdCall, "context">,
   consistency: Consistency = { type: "linearizable" },
 ): Promise<boolean> {
+  if (context.principal !== anonymous) return canRead(context, consistency);
+  return recentProbesOf(context).get(context, consistency.type, async () =>
+    canRead(actingAs(context, system), consistency),
+  );
+}
+
+async function canRead(context: RequestContext, consistency: Consistency): Promise<boolean> {
   try {
-    // A health probe without an API token has the principal number 0. It reads with Synod's own permissions.
-    await readRevision(context.principal.number === 0 ? actingAs(context, system) : context, consistency);
+    await readRevision(context, consistency);
     return true;
   } catch (error) {
     if (isDenial(error)) throw error;
