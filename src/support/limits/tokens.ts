@@ -25,6 +25,8 @@ export const tokenLimits = {
   expiringMs: 14 * 86_400_000,
   /** A token is long-lived if it is valid for more than this time from its creation, in ms. */
   longLivedMs: 30 * 86_400_000,
+  /** How long a gateway reuses its search for expiring tokens, in ms. The search reads every token. */
+  expiringReusedMs: 3_600_000,
 
   // --- lookups ---
   /** A gateway uses a token's record for this long after it sent the read, in ms. This is the delay of a revocation. */

@@ -110,6 +110,20 @@ it("a scrape initializes no namespace, writes no row, and makes three calls for 
   expect([withoutGossip(counts), rowsWrittenIn(counts)]).toEqual([27, 0]);
 });
 
+it("[Z33] a warm scrape by root with 500 API tokens reads at most 100 rows", { timeout: 900_000 }, async () => {
+  const own = await startCounted(mkdtempSync(join(directory, "tokens-")), 600);
+  onTestFinished(async () => own.single.stop());
+  const client = new Client(own.url, "default");
+  await client.put("key");
+  const rules = [{ ns: "default", on: "keys", may: ["read"] }];
+  await inTurn(500, async (at) => client.ask("POST", "/tokens", { name: `t-${at}`, rules }));
+  const scrape = async (): Promise<number> => rowsReadIn(await own.count(async () => client.ask("GET", "/metrics")));
+  const rowsRead = { first: await scrape(), warm: await scrape() };
+  console.log(rowsRead);
+  expect(rowsRead.first).toBeGreaterThan(500);
+  expect(rowsRead.warm).toBeLessThanOrEqual(100);
+});
+
 it.each([
   { ns: "default", calls: 27, rowsRead: 1_400 },
   { ns: "*", calls: 35, rowsRead: 2_000 },

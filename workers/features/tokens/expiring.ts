@@ -3,10 +3,12 @@ import type { Consistency } from "../../../src/replica/messages.ts";
 import { systemKey } from "../../../src/store/shared/key-space.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { TokenRecord } from "../../../src/tokens/token-record.ts";
-import type { RequestContext } from "../../context.ts";
-import { eachRecord } from "../../replica-client/system.ts";
+import { memoryPart, type RequestContext } from "../../context.ts";
+import { RecentResults } from "../../replica-client/memory/recent-results.ts";
+import { eachRecord, readRecords, systemContext } from "../../replica-client/system.ts";
 
 export interface ExpiringToken {
+  readonly id: string;
   readonly name: string;
   /** In ms since 1970. */
   readonly expires: number;
@@ -20,9 +22,38 @@ export async function expiringTokens(
   const now = context.clock();
   const found: ExpiringToken[] = [];
   for await (const { value } of eachRecord<TokenRecord>(context, systemKey("token", ""), consistency)) {
-    const { name, created, expires } = value;
+    const { id, name, created, expires } = value;
     if (expires === null || expires - created <= limits.tokens.longLivedMs) continue;
-    if (expires > now && expires <= now + limits.tokens.expiringMs) found.push({ name, expires });
+    if (expires > now && expires <= now + limits.tokens.expiringMs) found.push({ id, name, expires });
   }
   return found.toSorted((a, b) => a.expires - b.expires);
+}
+
+const recentSearchesOf = memoryPart(() => new RecentResults<readonly ExpiringToken[]>(limits.tokens.expiringReusedMs));
+
+/**
+ * Z33: `expiringTokens` for polls. The list may be an hour old, but its first token is read again. So a warning that
+ * names this token ends as soon as the token is renewed or revoked.
+ */
+export async function recentExpiringTokens(
+  context: RequestContext,
+  consistency: Consistency,
+): Promise<readonly ExpiringToken[]> {
+  const system = systemContext(context);
+  const searches = recentSearchesOf(context);
+  const search = async () => searches.get(system, "", async () => expiringTokens(context, consistency));
+  const found = await search();
+  if (found[0] === undefined || (await isStillExpiring(context, found[0], consistency))) return found;
+  searches.forget(system, "", found);
+  return search();
+}
+
+async function isStillExpiring(
+  context: RequestContext,
+  { id, name, expires }: ExpiringToken,
+  consistency: Consistency,
+): Promise<boolean> {
+  const { records } = await readRecords<[TokenRecord]>(context, [systemKey("token", id)], consistency);
+  const token = records[0]?.value;
+  return token?.name === name && token.expires === expires && expires > context.clock();
 }

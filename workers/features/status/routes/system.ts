@@ -15,7 +15,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { inNamespace, systemContext } from "../../../replica-client/system.ts";
 import { readSummary, summaryWarnings } from "../../backup/summary.ts";
 import { setToJson, survey, type Survey } from "../../regions/survey.ts";
-import { expiringTokens } from "../../tokens/expiring.ts";
+import { recentExpiringTokens } from "../../tokens/expiring.ts";
 import { counted, durationText } from "./attention-item.ts";
 import { hasMajority } from "./attention-server.ts";
 import { lastBackup } from "./backup.ts";
@@ -82,7 +82,7 @@ async function awaitsFirstSummary(context: RequestContext, { acceptors }: Survey
 }
 
 async function tokenWarnings(context: RequestContext, consistency: Consistency): Promise<readonly string[]> {
-  const [first, ...rest] = await expiringTokens(context, consistency);
+  const [first, ...rest] = await recentExpiringTokens(context, consistency);
   if (first === undefined) return [];
   // `store:read` does not allow a list of tokens.
   const subject = context.principal.root ? `the API token ${first.name}` : "an API token";
