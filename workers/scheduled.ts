@@ -10,10 +10,13 @@ import { systemContext } from "./replica-client/system.ts";
 
 /** @throws {Error} if a backup has failed, so that the platform shows the run as failed. */
 export async function scheduled(
-  _: unknown,
+  controller: Partial<Pick<ScheduledController, "noRetry">> | null | undefined,
   env: Bindings,
   execution: Pick<ExecutionContext, "waitUntil">,
 ): Promise<void> {
+  // Each repeated run would count as another failure, and a namespace pauses after several. The next trigger is the retry.
+  // An app that calls this function outside a cron trigger may have no real controller.
+  controller?.noRetry?.();
   if (env.BACKUPS === undefined) throw new Error("scheduled backups need an R2 bucket with the binding BACKUPS");
   const days = Number(env.SYNOD_BACKUP_DAYS ?? limits.backup.backupDays);
   if (!(days > 0)) throw new Error("SYNOD_BACKUP_DAYS must be a number of days above 0");

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { bundleWorker, compatibilityDate, gatewayEntry } from "../../../src/launcher/bundle.ts";
 
 export const rootToken = "r".repeat(32);
@@ -57,7 +57,8 @@ export async function deployWithBucket(
     url: (await miniflare.ready).origin,
     async cron() {
       logLine = "";
-      const { outcome } = await (await miniflare.getWorker()).scheduled({});
+      const { outcome, noRetry } = await (await miniflare.getWorker()).scheduled({});
+      expect(noRetry, "the platform must not repeat a failed run").toBe(true);
       return outcome === "ok" ? outcome : `${outcome} ${logLine}`;
     },
     files: async (prefix) => (await bucket.list({ prefix })).objects.map(({ key }) => key),
