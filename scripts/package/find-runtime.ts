@@ -21,6 +21,8 @@ interface SearchContext {
   readonly log: (line: string) => void;
 }
 
+const alternatives = "install the package workerd in your project, or set SYNOD_WORKERD to a workerd binary";
+
 /** @returns the path of the binary. @throws {LauncherError} */
 export function findRuntime(pinned: Pinned, { project, environment, log }: SearchContext): string {
   const { SYNOD_WORKERD: named = "", XDG_CACHE_HOME: caches = "" } = environment;
@@ -30,14 +32,33 @@ export function findRuntime(pinned: Pinned, { project, environment, log }: Searc
   }
   const own = binaryIn(project, pinned);
   if (own !== null) return own;
-  const cache = resolve(caches === "" ? join(homedir(), ".cache") : caches, "synod", `workerd-${pinned.version}`);
+  const cache = resolve(caches === "" ? defaultCaches() : caches, "synod", `workerd-${pinned.version}`);
   if (!existsSync(cache)) {
+    const draft = makeDraft(cache);
     log(`synod: downloading the runtime once: workerd ${pinned.version}, about 160 MB, into ${cache}`);
-    download(pinned, cache, environment);
+    download(pinned, draft, cache, environment);
   }
   const cached = binaryIn(cache, pinned);
   if (cached === null) throw new LauncherError(`${cache} has no runtime for this machine: delete it, and start again`);
   return cached;
+}
+
+function defaultCaches(): string {
+  try {
+    return join(homedir(), ".cache");
+  } catch {
+    throw new LauncherError(`there is no home directory to download the runtime into: ${alternatives}`);
+  }
+}
+
+/** Creates a directory beside the cache. That fails in a container with a read-only root. */
+function makeDraft(cache: string): string {
+  try {
+    makeDirectory(dirname(cache));
+    return makeTemporaryDirectory(`${cache}-draft-`);
+  } catch (error) {
+    throw new LauncherError(`${(error as Error).message}. To start without a download, ${alternatives}`);
+  }
 }
 
 /** @returns null if the folder has no runtime, or one that is too old. */
@@ -51,10 +72,8 @@ function binaryIn(folder: string, pinned: Pinned): string | null {
   }
 }
 
-/** Installs into a draft and renames it, so that the cache never holds half of a runtime. */
-function download(pinned: Pinned, cache: string, env: NodeJS.ProcessEnv): void {
-  makeDirectory(dirname(cache));
-  const draft = makeTemporaryDirectory(`${cache}-draft-`);
+/** Installs into the draft and renames it, so that the cache never holds half of a runtime. */
+function download(pinned: Pinned, draft: string, cache: string, env: NodeJS.ProcessEnv): void {
   try {
     writeFile(join(draft, "package.json"), JSON.stringify({ dependencies: { workerd: pinned.version } }));
     // Through a shell, because npm is a script on Windows. The text is constant.

@@ -16,6 +16,8 @@ const formatVersion = 2;
 
 const descriptionFile = "synod.json";
 const lockFile = "lock";
+/** What ext4 puts into a new volume, and the Finder of macOS into a folder that it shows. */
+const systemEntries = ["lost+found", ".DS_Store"];
 
 /** `single`: one process for all regions. `cluster`: one for each region. They store their data in different places. */
 type Layout = "single" | "cluster";
@@ -110,7 +112,7 @@ function read(path: string): Description | undefined {
 
 /** A directory without a description must be empty. Otherwise it belongs to another program. */
 function requireEmpty(path: string): void {
-  const ours = new Set([lockFile, `${lockFile}-journal`, `${descriptionFile}.new`]);
+  const allowed = new Set([lockFile, `${lockFile}-journal`, `${descriptionFile}.new`, ...systemEntries]);
   let names: readonly string[];
   try {
     names = readdirSync(path);
@@ -118,7 +120,7 @@ function requireEmpty(path: string): void {
     if ((error as { readonly code?: string }).code === "ENOENT") return;
     throw new LauncherError(`${path} cannot be read: ${(error as Error).message}`);
   }
-  if (names.some((name) => !ours.has(name))) {
+  if (names.some((name) => !allowed.has(name))) {
     throw new LauncherError(`${path} is not empty and holds no Synod data (no ${descriptionFile})`);
   }
 }

@@ -11,8 +11,11 @@ import { setTimeout as pause } from "node:timers/promises";
 /** How long to wait for the lock. Just after a local Synod has ended, its `keeper.ts` may still hold it. */
 const timeoutMs = 1_500;
 const sqliteBusy = 5;
-/** The full length of a socket name. Names are padded to it: Node 20 pads shorter ones, and later versions do not. */
-const socketNameBytes = 108;
+/**
+ * The full length of a socket name. Names are padded to it: Node 20 pads shorter ones, and later versions do not.
+ * Bun allows one byte less. So Bun and Node share only SQLite's lock, and Bun and Node 20 share none.
+ */
+const socketNameBytes = "bun" in process.versions ? 107 : 108;
 
 /** @returns the lock, or why it is not available: `held`, or an error message. */
 export async function lockFile(file: string): Promise<{ readonly close: () => void } | string> {

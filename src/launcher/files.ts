@@ -22,8 +22,8 @@ function attempt<Result>(what: string, work: () => Result): Result {
 const isDirectory = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
 /**
- * Creates a directory with its parents. Node's own `recursive` never returns on file systems that report a new name as
- * missing, such as `/proc`.
+ * Creates a directory with its parents, for this user alone. Existing directories keep their modes. Node's own
+ * `recursive` never returns on file systems that report a new name as missing, such as `/proc`.
  * @throws {LauncherError}
  */
 export function makeDirectory(path: string): void {
@@ -31,7 +31,7 @@ export function makeDirectory(path: string): void {
     if (isDirectory(path)) return;
     const parent = dirname(path);
     if (parent !== path) makeDirectory(parent);
-    mkdirSync(path);
+    mkdirSync(path, { mode: 0o700 });
   });
 }
 

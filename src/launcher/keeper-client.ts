@@ -57,7 +57,7 @@ export class Keeper {
     this.#process.stdin?.write(`${JSON.stringify(directory)}\n`);
   }
 
-  /** Kills the remaining processes, removes the registered directories, and releases the lock. */
+  /** Kills the remaining processes, releases the lock, and removes the registered directories. */
   async release(): Promise<void> {
     this.#process.stdin?.end();
     await this.#ended;

@@ -1,7 +1,7 @@
 /**
  * The keeper: a helper process of each launcher, the program that runs a local Synod. It holds the lock on the data
- * directory. When the launcher ends, for any reason, the keeper kills the remaining runtimes, removes temporary
- * directories, and then releases the lock. The keeper notices that end because its standard input closes.
+ * directory. When the launcher ends, for any reason, the keeper kills the remaining runtimes, releases the lock, and
+ * removes temporary directories. The keeper notices that end because its standard input closes.
  */
 import { rmSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -35,6 +35,7 @@ if (typeof lock === "string") {
   }
   for (const pid of pids) signalProcess(pid, "SIGKILL");
   await waitUntilGone(pids);
-  for (const directory of directories) rmSync(directory, { recursive: true, force: true });
+  // The lock file may be in one of the directories, and Windows cannot delete an open file.
   lock.close();
+  for (const directory of directories) rmSync(directory, { recursive: true, force: true });
 }

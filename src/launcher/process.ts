@@ -74,7 +74,11 @@ export class RuntimeProcess {
     // The `error` event is ignored. A failed start shows as a missing pid, and a failed signal as a live process.
     this.#child.on("error", () => undefined);
     const pid = this.#child.pid;
-    if (pid === undefined) throw new LauncherError(`the runtime ${this.#child.spawnfile} cannot be started`);
+    if (pid === undefined) {
+      const advice =
+        "on Linux, use a system with glibc, not Alpine. An installed synod can take another binary from SYNOD_WORKERD";
+      throw new LauncherError(`the runtime ${this.#child.spawnfile} cannot be started: ${advice}`);
+    }
     this.pid = pid;
     keeper.keep(pid);
     this.ended = new Promise((resolve) => {

@@ -46,7 +46,7 @@ export async function startSynod(...args: readonly unknown[]): Promise<Required<
     restarts: false,
   });
   // A test that forgets `stop` must still end. The keeper then ends the runtime.
-  for (const handle of handlesOf(server)) handle?.unref();
+  for (const handle of handlesOf(server)) handle?.unref?.();
   setTestAdvice(server.url, ifMocked);
   setTestSkippedMs(server.url, 0);
   const synod = new Synod(server.url);
@@ -72,7 +72,7 @@ export async function startSynod(...args: readonly unknown[]): Promise<Required<
   }
 
   async function end(): Promise<void> {
-    for (const handle of handlesOf(server)) handle?.ref();
+    for (const handle of handlesOf(server)) handle?.ref?.();
     synod.close();
     setTestAdvice(server.url, ifStopped);
     // The data is deleted anyway, so the runtime need not wait for its open requests.
@@ -102,5 +102,6 @@ export async function startSynod(...args: readonly unknown[]): Promise<Required<
   };
 }
 
-const handlesOf = ({ children }: Single): readonly ({ ref(): void; unref(): void } | null)[] =>
+/** Under Bun, a child's standard input has neither method, and does not keep the process alive. */
+const handlesOf = ({ children }: Single): readonly ({ ref?(): void; unref?(): void } | null)[] =>
   children.flatMap((child) => [child, ...(child.stdio as readonly unknown[] as readonly (Socket | null)[])]);

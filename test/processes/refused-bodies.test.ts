@@ -2,7 +2,7 @@
  * Large bodies that are refused early, from clients that send everything before they read, as Python and Go do. They must
  * get the answer, not a broken connection.
  */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { servedSynod, type Served } from "../support/served.ts";
@@ -91,7 +91,8 @@ it("a client that leaves its body open gets the refusal, too", async () => {
   expect(await statusAfter("POST", "/v3/watch", ["Transfer-Encoding: chunked"], [Buffer.from("1\r\nx\r\n")])).toBe(500);
 });
 
-it("holds nothing of them in memory", async () => {
+it("holds nothing of them in memory", async ({ skip }) => {
+  skip(!existsSync("/proc/self"));
   const residentMiB = (): number =>
     Number(/^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${synod.pid}/status`, "utf8"))?.[1]) / 1024;
   const before = residentMiB();

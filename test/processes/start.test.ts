@@ -168,7 +168,8 @@ describe("npm start", () => {
     expect(readdirSync(directory)).toEqual(["letter.txt"]);
   });
 
-  it("says in one line why a directory cannot be made", async () => {
+  it("says in one line why a directory cannot be made", async ({ skip }) => {
+    skip(!existsSync("/proc/self"));
     // Node's recursive mkdir never returns for this path.
     const synod = launch("start", "--port", "0", "--data", "/proc/synod/data");
     expect(await synod.exit).toBe(1);

@@ -64,7 +64,10 @@ function start(file: string): Socket | undefined {
   child.on("error", warn).on("exit", warn).unref();
   process.once("exit", () => marks.size === 0 && child.kill("SIGKILL"));
   // There is no pipe if this process has too many open files.
-  return (child.stdin as Socket | undefined)?.on("error", () => undefined).unref();
+  const pipe = child.stdin as Socket | undefined;
+  // Under Bun, the pipe has no `unref`, and does not keep the process alive.
+  pipe?.on("error", () => undefined).unref?.();
+  return pipe;
 }
 
 /** The main function of the watchdog's process. */

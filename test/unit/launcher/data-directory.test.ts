@@ -1,5 +1,5 @@
-/** The regions with which a data directory starts. */
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+/** Which directories a local Synod accepts, their modes, and the regions with which it starts. */
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -26,4 +26,15 @@ it("[M13] a data directory keeps its lists and its spare regions, and accepts on
   expect(allRegions(chooseRegions(path, "cluster", { spare: ["oc", "apac"] })).join()).toBe(
     "oc,me,afr,wnam,enam,weur,sam,apac",
   );
+});
+
+it("accepts a new volume and leaves its mode, but creates directories for their owner alone", async () => {
+  const volume = mkdtempSync(join(tmpdir(), "synod-data-"));
+  onTestFinished(() => rmSync(volume, { recursive: true }));
+  chmodSync(volume, 0o755);
+  mkdirSync(join(volume, "lost+found"));
+  const [parent, created] = [join(volume, "parent"), join(volume, "parent/created")];
+  for (const path of [volume, created]) await (await openDataDirectory(path, "single")).keeper.release();
+  const modes = [volume, parent, created].map((path) => (statSync(path).mode & 0o777).toString(8));
+  expect(modes).toEqual(["755", "700", "700"]);
 });
