@@ -7,6 +7,12 @@ runMenu("suite", {
   installed: { summary: "the installed package on Node 20", command: node("test/installed/main.ts") },
   proxy: { summary: "the installed package behind nginx, over HTTPS", command: node("test/proxy/main.ts") },
   starter: { summary: "the projects of `synod init`", command: node("scripts/check-init.ts") },
+  "first-steps": {
+    summary: "npm ci, a start, the three main jobs and the test kit, in this clone",
+    command: node("test/machines/first-steps.ts"),
+  },
+  container: { summary: "the manual's recipe for a container", command: node("test/machines/container.ts") },
+  bun: { summary: "the test kit and `synod lock` under Bun", command: node("test/machines/bun.ts") },
   platforms: {
     summary: "the package with Deno, Bun, frameworks and other versions of npm; installs more than 1 GB",
     command: "npm ci --prefix test/platforms && tsc -p test/platforms && vitest run --root test/platforms",

@@ -57,7 +57,9 @@ const slowRuntime = filesOf("runtime", [
 ]);
 
 /** Tests with processes are slow unless they are listed here. */
-const quickProcesses = filesOf("processes", ["{api,cli,documentation,miniflare,refused-bodies,released-api,start}"]);
+const quickProcesses = filesOf("processes", [
+  "{api,cli,documentation,miniflare,readme,refused-bodies,released-api,start}",
+]);
 
 /** The long tests of the gate. A simulation that demands rare events does not belong here, because its seeds go stale. */
 const gate = [

@@ -33,6 +33,22 @@ jobs:
       - run: chown -R root:root .
       - run: .ci/run
 
+  first-steps:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [macos-15, windows-2025]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: node test/machines/first-steps.ts
+
   coverage:
     runs-on: ubuntu-24.04
     timeout-minutes: 30

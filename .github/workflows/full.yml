@@ -18,7 +18,8 @@ jobs:
     # The container and the checkout are those of ci.yml, which explains them.
     container:
       image: node:24-bookworm
-      options: --init --shm-size=2g
+      # The test of the recipe for a container creates namespaces, which Docker refuses by default.
+      options: --privileged --init --shm-size=2g
     steps:
       - uses: actions/checkout@v6
         with:

@@ -7,8 +7,10 @@ services:
     build:
       dockerfile_inline: |
         FROM node:24-slim
-        COPY synod-*.tgz /tmp/
-        RUN npm install --global /tmp/synod-*.tgz
+        WORKDIR /app
+        COPY synod-*.tgz ./
+        RUN npm install ./synod-*.tgz
+        ENV PATH=/app/node_modules/.bin:$$PATH
         USER node
     command: synod check --node web-1
     network_mode: service:web

@@ -42,11 +42,14 @@ export const completion = (table: () => readonly Command[]): Command =>
     flags: {
       word: { value: "TEXT", about: "for the script: print the completions of TEXT after the other arguments" },
     },
-    notes: `Add one line to the configuration of your shell:
+    notes: `Add one line to the configuration of your shell.
 
-  eval "$(synod complete bash)"   # ~/.bashrc
-  eval "$(synod complete zsh)"    # ~/.zshrc, after compinit
-  synod complete fish | source    # ~/.config/fish/config.fish`,
+In ~/.bashrc:
+  eval "$(synod complete bash)"
+In ~/.zshrc, after compinit:
+  eval "$(synod complete zsh)"
+In ~/.config/fish/config.fish:
+  synod complete fish | source`,
     async run({ values: { word }, words: [shell = "", ...before] }) {
       if (word === undefined) print(scripts[shell] ?? "");
       else for (const one of completionsOf(table(), before, word)) print(`${one}\n`);

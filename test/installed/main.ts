@@ -3,13 +3,13 @@
  * library's examples and a recovery on Node 20. It fails if no scenario uses a verb or an example. Needs the npm registry.
  * `--only TEXT` runs the scenarios whose name contains the text. `--tarball FILE` tests that package instead.
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { pack } from "../../scripts/package/pack.ts";
 import type { Command } from "../../src/cli/command.ts";
 import { commands } from "../../src/cli/commands.ts";
+import { makeScratch } from "../machines/scratch.ts";
+import { checkSignals } from "../machines/signals.ts";
 import { bridges } from "./bridges.ts";
 import { copyExamples, examples } from "./examples.ts";
 import { install, withServer, type Shell } from "./installation.ts";
@@ -25,17 +25,18 @@ function formsOf({ name, usage, verbs: declared }: Command): readonly string[] {
   return [`synod ${name}`, ...all.map((verb) => `synod ${name} ${verb}`)];
 }
 
+/** The project's folder is not on the `PATH` here, until the manual's line puts it there. */
+const signals = async ({ directory, env }: Shell): Promise<void> =>
+  checkSignals(directory, scratch, { SYNOD_WORKERD: env["SYNOD_WORKERD"] });
+
 const { values } = parseArgs({ options: { only: { type: "string", default: "" }, tarball: { type: "string" } } });
-const left = Object.entries({ recovery, ...verbs, ...bridges, ...examples }).filter(([name]) =>
+const left = Object.entries({ recovery, signals, ...verbs, ...bridges, ...examples }).filter(([name]) =>
   name.includes(values.only),
 );
 if (left.length === 0) throw new RangeError(`no scenario has "${values.only}" in its name`);
 
-const scratch = mkdtempSync(join(tmpdir(), "synod-installed-"));
+const scratch = makeScratch("installed");
 process.setMaxListeners(Infinity);
-process.once("exit", () => rmSync(scratch, { recursive: true, force: true, maxRetries: 5 }));
-// Without a listener, a signal ends the process without the event "exit".
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(130));
 
 function fail(message: string): void {
   console.log(`FAILED  ${message}`);

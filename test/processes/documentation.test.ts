@@ -1,6 +1,6 @@
 /**
- * Runs the commands of the README, and compares the documented answers. Runs the programs of `examples/javascript` and
- * `examples/python` with lost answers, killed processes and broken connections.
+ * Runs the programs of `examples/javascript` and `examples/python` with lost answers, killed processes and broken
+ * connections.
  */
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -10,7 +10,6 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { launch, type Launched } from "../released/launch.ts";
 import { lossyProxy, type LossyProxy } from "./support/lossy-proxy.ts";
-import { commandsOf } from "./support/manual-page.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const directory = mkdtempSync(join(tmpdir(), "synod-documentation-"));
@@ -39,24 +38,6 @@ afterAll(async () => {
   for (const proxy of proxies) proxy.close();
   await synod?.stop();
   rmSync(directory, { recursive: true, force: true });
-});
-
-describe.each(["README.md"])("the commands of %s", (page) => {
-  it("give the documented answers", () => {
-    const url = synod?.url ?? "";
-    const commands = commandsOf(page).flat();
-    const lines = commands.map(({ line }) => `${line.replace(/http:\/\/127\.0\.0\.1:8787/, url)}\nprintf '\\036'`);
-    const script = ['curl() { command curl -sS -i "$@"; }', ...lines].join("\n");
-    const shell = { cwd: directory, env: environment(url), encoding: "utf8", stdio: "pipe" } as const;
-    const answers = execFileSync("bash", ["-c", script], shell).split("\x1e");
-    expect(commands.filter(({ stated }) => stated.length > 0).length).toBeGreaterThan(3);
-    for (const [index, { line, stated }] of commands.entries()) {
-      for (const one of stated) {
-        const shown = /^\d{3}$/.test(one) ? `HTTP/1.1 ${one} ` : one;
-        expect(answers[index]?.toLowerCase(), line).toContain(shown.toLowerCase());
-      }
-    }
-  });
 });
 
 it("the example's worker does a job", async () => {

@@ -30,7 +30,7 @@ afterAll(async () => {
 
 /** @returns standard output and standard error. */
 async function shell(line: string): Promise<string> {
-  const own = line.replace("npx --no synod", `"${process.execPath}" "${command}"`);
+  const own = line.replace(/^synod/, `"${process.execPath}" "${command}"`);
   const env = {
     ...process.env,
     SYNOD_URL: urlOf(cluster, "wnam"),
@@ -60,7 +60,7 @@ it("the runbook for lost storage repairs every namespace, and the namespaces mov
   const [, replaced, afterwards] = await type([...finding, ...replacing, ...checking]);
   expect(replaced).toMatch(/(?=[^]*^_system: now)(?=[^]*^shop: now)[^]*Changed 3 namespaces\./m);
   expect(afterwards).not.toMatch(/lost|answer|waits/);
-  expect(await shell("npx --no synod regions replace weur")).toContain("Changed 0 namespaces.");
+  expect(await shell("synod regions replace weur")).toContain("Changed 0 namespaces.");
 
   // The new acceptor in weur is needed for a majority.
   await cluster.kill("enam");
@@ -75,14 +75,14 @@ it("the runbook for lost storage repairs every namespace, and the namespaces mov
 });
 
 it("a region without a process is refused, and the cluster restarts with a changed set and a newer list", async () => {
-  await expect(shell("npx --no synod regions replace weur --with sam --namespace shop")).rejects.toMatchObject({
+  await expect(shell("synod regions replace weur --with sam --namespace shop")).rejects.toMatchObject({
     code: 1,
     stderr: expect.stringMatching(
       /^synod: shop: every region of the new set must answer.*: sam \(regions-refused\)/,
     ) as unknown,
   });
   const row: unknown = JSON.parse(
-    (await shell("npx --no synod regions replace weur --with oc --namespace shop --json")).split("\n")[0] ?? "",
+    (await shell("synod regions replace weur --with oc --namespace shop --json")).split("\n")[0] ?? "",
   );
   expect(row).toMatchObject({ namespace: "shop", changed: true, regions: ["wnam", "enam", "oc"] });
   await cluster.stop();

@@ -28,9 +28,9 @@ const blockWith = (text: string): string =>
   ["docs/guides/ci-tokens.md", "docs/reference/tokens.md"].flatMap(blocksOf).find((block) => block.text.includes(text))
     ?.text ?? expect.fail(text);
 
-/** `synod` and `npx --no synod` are the built command. The options of bash are those of a GitHub runner. */
+/** `synod` is the built command. The options of bash are those of a GitHub runner. */
 async function shell(script: string, env: NodeJS.ProcessEnv = { SYNOD_TOKEN: root }, url = server.url) {
-  const prelude = 'synod() { $SYNOD "$@"; }; npx() { [ "$1 $2" = "--no synod" ] && synod "${@:3}"; }';
+  const prelude = 'synod() { $SYNOD "$@"; }';
   const text = `${prelude}\n${script.replaceAll("https://synod.example", url)}`;
   return startProgram(["bash", "-eo", "pipefail", "-c", text], { url, env: { NO_PROXY: "*", ...env } }).ended;
 }

@@ -34,10 +34,11 @@ The Worker is named after DIR. The project gets a copy of this package, in its f
       ...(directory === process.cwd() ? [] : [`cd ${quoted(given)}`]),
       "npm install",
       "npm test",
-      `npm run dev    # the console is at http://localhost:8787${template === "app" ? "/synod" : ""}`,
+      "npm run dev",
     ];
     print(`Wrote the Worker ${name} to ${directory}. Its README.md says how to deploy it. Next:\n\n`);
     print(steps.map((step) => `  ${step}\n`).join(""));
+    print(`\nThe console is then at http://localhost:8787${template === "app" ? "/synod" : ""}\n`);
     return 0;
   },
 });

@@ -129,13 +129,13 @@ it(
     expect(replaced.text).not.toContain("again");
 
     const [, procedure = []] = commandsOf("docs/operating/recovery.md");
-    expect(procedure[0]?.line).toMatch(/^synod recover/);
-    const declined = await run(url, procedure[0]?.line ?? "", "n\n");
+    expect(procedure[0]).toMatch(/^synod recover/);
+    const declined = await run(url, procedure[0] ?? "", "n\n");
     expect(declined.code).toBe(1);
     expect(declined.text).toMatch(/behind: .*\n {2}source: the backup .*\n {2}may be lost: writes after revision 3,/);
     expect(declined.text).toContain("not recovered: _system, behind, default, late");
     expect((await statusOf(url)).set?.epoch).toBe(0);
-    for (const { line } of procedure) {
+    for (const line of procedure) {
       const startedAt = performance.now();
       const { code, text } = await run(url, line, "y\n");
       if ("SYNOD_DRILL_MB" in process.env)

@@ -1,4 +1,4 @@
-/** Reads a page of the manual: its programs, and its commands with the answers that their comments state. */
+/** Reads a page of the manual: its programs, and its commands with the output that it shows. */
 import { globSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 
@@ -8,12 +8,6 @@ interface Block {
   /** What follows the opening fence: the language, and `start` on commands that install, start or deploy something. */
   readonly kind: string;
   readonly text: string;
-}
-
-export interface Command {
-  readonly line: string;
-  /** Each of them must be in the answer. */
-  readonly stated: readonly string[];
 }
 
 /** The pages that users read. */
@@ -28,21 +22,10 @@ export function blocksOf(page: string): readonly Block[] {
 }
 
 /** The commands that a reader types and that end by themselves, block by block. */
-export function commandsOf(page: string): readonly (readonly Command[])[] {
+export function commandsOf(page: string): readonly (readonly string[])[] {
   return blocksOf(page)
     .filter(({ kind }) => kind === "sh")
-    .map(({ text }) => text.trim().split("\n").map(commandOf));
-}
-
-/** `curl … # 200, hello; 404 once it is gone`: what is stated ends at the semicolon or at `...`. */
-function commandOf(text: string): Command {
-  const [line = "", comment = ""] = text.split(/ +# /);
-  const stated = comment.split(/;|\.\.\./)[0] ?? "";
-  // Of a JSON answer its first members are stated; the answer may have others before them.
-  return {
-    line,
-    stated: stated.startsWith("{") ? [stated.slice(1).replace(/,$/, "")] : stated.split(", ").filter(Boolean),
-  };
+    .map(({ text }) => text.trim().split("\n"));
 }
 
 /** The file name in the first line of a complete program for Node, such as `// lock.ts: takes a lock.` */
