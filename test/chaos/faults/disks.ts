@@ -1,16 +1,18 @@
 /**
- * Gives each region a tmpfs that can become full. The fault shrinks it to its contents, so every write that needs a new
- * page fails with ENOSPC. Needs the right to mount. Without it, `Disks.mount` returns the reason.
+ * Gives each region a tmpfs that can become full. The fault shrinks it and fills the rest with a file, so every write
+ * that needs a new page fails with ENOSPC. Needs the right to mount. Without it, `Disks.mount` returns the reason.
  */
 import { spawnSync } from "node:child_process";
-import { statfsSync } from "node:fs";
+import { appendFileSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 
 /** Never reached: a tmpfs takes memory only for what it holds. */
 const ampleSize = "2g";
 
-/** The kernel refuses to shrink a tmpfs if a file has grown since the measurement, so shrinking is retried. */
-const attempts = 20;
+/** The kernel refuses a size below the contents, and the region keeps writing after they are measured. */
+const marginBytes = 32 * 1024 * 1024;
+
+const fillerName = "filler";
 
 export class Disks {
   readonly #mounted = new Map<string, string>();
@@ -32,16 +34,21 @@ export class Disks {
 
   fill(region: string): void {
     const at = this.#at(region);
-    for (let attempt = 1; ; attempt += 1) {
-      const { blocks, bfree, bsize } = statfsSync(at);
-      const { status, stderr } = run("mount", "-o", `remount,size=${(blocks - bfree) * bsize}`, at);
-      if (status === 0) return;
-      if (attempt === attempts) throw new Error(`the disk of ${region} cannot be filled: ${stderr}`);
+    const { blocks, bfree, bsize } = statfsSync(at);
+    const size = (blocks - bfree) * bsize + marginBytes;
+    const { status, stderr } = run("mount", "-o", `remount,size=${size}`, at);
+    if (status !== 0) throw new Error(`the disk of ${region} cannot be filled: ${stderr}`);
+    try {
+      for (;;) appendFileSync(join(at, fillerName), Buffer.alloc(marginBytes));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
     }
   }
 
   free(region: string): void {
-    const { status, stderr } = run("mount", "-o", `remount,size=${ampleSize}`, this.#at(region));
+    const at = this.#at(region);
+    rmSync(join(at, fillerName), { force: true });
+    const { status, stderr } = run("mount", "-o", `remount,size=${ampleSize}`, at);
     if (status !== 0) throw new Error(`the disk of ${region} cannot be freed: ${stderr}`);
   }
 
