@@ -23,7 +23,9 @@ it("each alert has a case in which it fires and one in which it does not, and a 
     expect(cases).toMatch(new RegExp(`alertname: ${name}, eval_time: \\w+, exp_alerts: \\[\\]`));
     expect(cases).toMatch(new RegExp(`alertname: ${name}\\s+eval_time: \\w+\\s+exp_alerts:\\s+- exp_labels`));
   }
-  expect([...new Set(manual.match(/(?<=`)Synod[A-Z]\w+/g))]).toEqual(alerts);
+  const rows = manual.match(/(?<=^\| \**`)Synod[A-Z]\w+/gm);
+  expect(rows).toEqual(alerts);
+  expect(alerts).toEqual(expect.arrayContaining(manual.match(/(?<=`)Synod[A-Z]\w+/g) ?? []));
 });
 
 it.skipIf(lacksPrometheus)("the cases of the alerts pass", async () => {

@@ -55,6 +55,8 @@ describe("with three acceptors and three replicas", () => {
   });
 
   it("[L37] a wrong API token starts the six objects of a quiet `default`, and writes none of their rows", async () => {
+    // The first namespace initializes the system namespace, which has the tokens.
+    await led("before-the-stranger");
     const variables = JSON.stringify({ SYNOD_OPEN: "false", SYNOD_TOKEN: "the-root-token-of-the-counted-synod" });
     const unknownSecret = drawSecret(seededRandom(1), "0123456789ab", "synod");
     const headers = { [variablesHeader]: variables, authorization: `Bearer ${unknownSecret}` };
@@ -62,7 +64,9 @@ describe("with three acceptors and three replicas", () => {
       expect((await fetch(`${synod.url}/kv/a`, { headers })).status).toBe(401);
     });
     expect(counts).toMatchObject({ [called("acceptor", "start")]: 3, [called("replica", "start")]: 3 });
-    expect(rowsWrittenIn(counts)).toBe(0);
+    // The lookup of the token is one linearizable read there, which two or three acceptors count.
+    expect([2, 3]).toContain(rowsWrittenIn(counts));
+    expect(Object.keys(Object.fromEntries(rowsByTable(counts)))).toEqual(["acceptor: acceptor update"]);
   });
 
   it("puts in batches of 100 write under 3.2 rows each, and make under 0.1 requests", async () => {

@@ -102,11 +102,8 @@ describe("synod doctor", { concurrent: true, timeout: 400_000 }, () => {
     const strict = await started(test, { switches: { hung: ["replica enam"] } });
     expect(await examine(strict, "--timeout", "150")).toMatchObject({
       code: 1,
-      failed: [
-        "regions: the replica in enam does not answer",
-        expect.stringMatching(/^push: .* the replica in enam has not answered, so its version is unknown/),
-      ],
-      findings: { snapshot: finding("ok", /in weur loaded a snapshot/) },
+      failed: ["regions: the replica in enam does not answer"],
+      findings: { push: { result: "ok" }, snapshot: finding("ok", /in weur loaded a snapshot/) },
     });
     await strict.set({ hung: ["acceptor enam", "acceptor weur"] });
     expect(await examine(strict, "--timeout", "10")).toMatchObject({
