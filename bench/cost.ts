@@ -1,10 +1,11 @@
 /**
- * `npm run cost`: counts object requests, written and read rows, and stored bytes for each kind of operation, and
- * prices them. The production code runs in workerd, and the objects do the counting.
+ * `npm run cost`: counts object requests, written and read rows, awake time and stored bytes for each kind of
+ * operation, and prices them. The production code runs in workerd, and the objects do the counting.
  * `npm run cost -- app [minute|seconds|load] [OPERATION...]` counts only an app with the library and handlers.
  * `npm run cost -- app minute ttl snooze` counts a key that expires, and a job that snoozes.
  * `npm run cost -- app seconds waiting` counts a job whose handler waits for 0.3 s.
  * `npm run cost -- fleet [CASE]` counts only the bill of 50 instances, for each kind of client.
+ * `npm run cost -- standing [USE...]` prices only what stays on, in the simulator. Without a use, it writes the manual's table.
  * `npm run cost -- limits` counts only the calls of rate limits, and `npm run cost -- decisions` only decisions.
  */
 import { mkdtempSync, rmSync } from "node:fs";
@@ -15,6 +16,7 @@ import { Client, inTurn, keysFrom } from "../test/support/cost/client.ts";
 import { countSteady, steadyBatches } from "./cost/clearing.ts";
 import { startCounted, type Counted } from "../test/support/cost/counted.ts";
 import {
+  awakeMsIn,
   requestsByKind,
   requestsIn,
   rowsByTable,
@@ -36,6 +38,7 @@ import { printFleet } from "./cost/fleet.ts";
 import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
 import { reads, renewals, writes, type Operation } from "./cost/operations.ts";
 import { rateLimits } from "./cost/rate-limits.ts";
+import { printStanding } from "./cost/standing.ts";
 import { pause } from "../test/support/processes/gateway.ts";
 import { print, printHead, printTable } from "../test/support/measuring/report.ts";
 
@@ -70,13 +73,14 @@ type Counting = Pick<Operation, "title" | "times">;
 
 function printCounted(counted: readonly (readonly [Counting, Counts])[]): void {
   printTable([
-    ["for each", "slots", "requests to objects", "rows written", "rows read", "$ for a million"],
+    ["for each", "slots", "requests to objects", "rows written", "rows read", "awake ms", "$ for a million"],
     ...counted.map(([{ title, times }, counts]) => [
       title,
       shown(slotsIn(counts, replicas) / times),
       shown(requestsIn(counts) / times),
       shown(rowsWrittenIn(counts) / times),
       shown(rowsReadIn(counts) / times),
+      shown(awakeMsIn(counts) / times),
       dollarsPerMillion(counts, times).toFixed(2),
     ]),
   ]);
@@ -122,13 +126,18 @@ async function stored(synod: Counted, namespace: string, work: (client: Client) 
   return after.map((n, at) => n - (before[at] ?? 0));
 }
 
+const [part, only = ""] = process.argv.slice(2);
+if (part === "standing") {
+  await printStanding(process.argv.slice(3));
+  process.exit(0);
+}
 printHead(
   "npm run cost",
   `Three acceptors and three replicas, the gateway in the leader's region; the deployed code in one process of the runtime, with every call, statement and alarm of an object added up.
 Keys of 5 to 9 bytes, values of 1. Each operation in a namespace of its own, after its first write, until all objects have come to rest; divided by how often it was carried out.
+The awake time is that of all objects together, with at least 50 ms for each call. It depends on the machine, and the dollars leave it out.
 Prices as listed in ${prices.listed}, of what exceeds the plan: $${prices.perMillion.objectRequests} for a million requests to objects, $${prices.perMillion.workerRequests} to the Worker, $${prices.perMillion.rowsWritten} for rows written, $${prices.perMillion.rowsRead} for rows read.`,
 );
-const [part, only = ""] = process.argv.slice(2);
 if (part === undefined || part === "app") await printApp(process.argv.slice(3));
 if (part === "app") process.exit(0);
 const isOnePart = part === "limits" || part === "decisions";
@@ -221,7 +230,7 @@ async function printOthers(): Promise<void> {
   printParts(lives);
   print(`A million messages of Cloudflare Queues cost $${dollarsPerMillionMessages.toFixed(2)}.\n`);
   print(
-    `Not in these figures: the time that objects are awake ($${prices.awakeGbSeconds} for each million GB-s that is begun; one that never sleeps uses ${Math.round(awakeMonthGbSeconds)} a month), and $${prices.storedGbMonth} a month for a GB stored.`,
+    `Not in these prices: the time that objects are awake ($${prices.awakeGbSeconds} for each million GB-s that is begun; one that never sleeps uses ${Math.round(awakeMonthGbSeconds)} a month), and $${prices.storedGbMonth} a month for a GB stored.`,
   );
 }
 

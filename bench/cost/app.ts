@@ -24,12 +24,12 @@ const traffics: Readonly<Record<string, Traffic>> = {
   load: { callers: 64, calls: 16, everyMs: 0 },
 };
 
-function totalsOf({ counts, times, awakeObjects }: AppCost): readonly string[] {
+function totalsOf({ counts, times, awakeMs, awakeObjects }: AppCost): readonly string[] {
   const [calls, rows, read] = [requestsIn(counts) / times, rowsWrittenIn(counts) / times, rowsReadIn(counts) / times];
-  const within = (plan: Readonly<Record<keyof typeof prices.freeEachDay, number>>): string =>
+  const within = (plan: Readonly<Record<"objectRequests" | "rowsWritten" | "rowsRead", number>>): string =>
     Math.min(plan.objectRequests / calls, plan.rowsWritten / rows, plan.rowsRead / read).toFixed(0);
   return [
-    ...[calls, rows, read].map((n) => n.toFixed(1)),
+    ...[calls, rows, read, awakeMs / times].map((n) => n.toFixed(1)),
     ...[dollarsPerMillion(counts, times), awakeObjects].map((n) => n.toFixed(2)),
     ...[prices.freeEachDay, prices.included].map(within),
   ];
@@ -68,6 +68,7 @@ export async function printApp(chosen: readonly string[]): Promise<void> {
           "calls",
           "rows written",
           "rows read",
+          "awake ms",
           "$ for a million",
           "objects awake",
           "free each day",

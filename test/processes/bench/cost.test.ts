@@ -11,7 +11,7 @@ import { drawSecret } from "../../../src/tokens/secrets.ts";
 import { Client, inTurn, keysFrom } from "../../support/cost/client.ts";
 import { startCounted, type Counted } from "../../support/cost/counted.ts";
 import { called, requestsIn, rowsByTable, rowsReadIn, rowsWrittenIn, slotsIn } from "../../support/cost/counts.ts";
-import { variablesHeader, type Counts } from "../../support/cost/counts.ts";
+import { awakeMsIn, variablesHeader, type Counts } from "../../support/cost/counts.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "synod-cost-"));
 let synod: Counted;
@@ -81,6 +81,7 @@ describe("with three acceptors and three replicas", () => {
     await client.batch(keysFrom(0, 11));
     const linearizable = await synod.count(async () => inTurn(10, async () => client.get("key-0")));
     const rows = rowsWrittenIn(linearizable);
+    expect(awakeMsIn(linearizable)).toBeGreaterThan(0);
     // A barrier sometimes asks all three acceptors, to measure their latency.
     expect([20, 21]).toContain(rows);
     expect(withoutGossip(linearizable)).toBe(rows + 10);

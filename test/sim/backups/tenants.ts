@@ -1,8 +1,6 @@
 /** A deployment with many namespaces on virtual time, its bucket, and its cron runs. */
 import { createHash } from "node:crypto";
-import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, vi } from "vitest";
-import type { BackupPlace, WritableArchive } from "../../../src/backup/archive.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { cronRun } from "../../../workers/features/backup/cron-run.ts";
 import type { ScheduledRun } from "../../../workers/features/backup/schedule.ts";
@@ -10,68 +8,9 @@ import { readSummary, type RunSummary } from "../../../workers/features/backup/s
 import { addNamespace } from "../../../workers/features/tokens/namespaces.ts";
 import { systemContext } from "../../../workers/replica-client/system.ts";
 import { Deployment } from "../../unit/workers/features/regions/deployment.ts";
+import { Bucket, SynchronousGzip } from "./bucket.ts";
 
 export const day = 86_400_000;
-
-/** Counts its calls as `BucketArchive` does. Each takes 100 ms. */
-class Bucket implements WritableArchive {
-  calls = 0;
-  /** Is awaited while a file is read or written. */
-  onTransfer: (namespace: string, bytes: number) => Promise<void> = async () => undefined;
-  readonly files = new Map<string, Uint8Array<ArrayBuffer>>();
-  readonly #deployment: Deployment;
-
-  constructor(deployment: Deployment) {
-    this.#deployment = deployment;
-  }
-
-  async namespaces(): Promise<readonly string[]> {
-    return this.#folders("");
-  }
-
-  async names(namespace: string): Promise<readonly string[]> {
-    return this.#folders(`${namespace}/`);
-  }
-
-  async read({ namespace, name }: BackupPlace, file: string): Promise<Uint8Array<ArrayBuffer> | null> {
-    await this.#call();
-    const bytes = this.files.get(`${namespace}/${name}/${file}`) ?? null;
-    await this.onTransfer(namespace, bytes?.length ?? 0);
-    return bytes;
-  }
-
-  async write({ namespace, name }: BackupPlace, file: string, bytes: Uint8Array<ArrayBuffer>): Promise<void> {
-    await this.#call();
-    await this.onTransfer(namespace, bytes.length);
-    this.files.set(`${namespace}/${name}/${file}`, bytes);
-  }
-
-  async remove({ namespace, name }: BackupPlace): Promise<void> {
-    for (let call = 0; call < 3; call += 1) await this.#call();
-    for (const key of this.files.keys()) if (key.startsWith(`${namespace}/${name}/`)) this.files.delete(key);
-  }
-
-  async #folders(prefix: string): Promise<readonly string[]> {
-    await this.#call();
-    const keys = [...this.files.keys()].filter((key) => key.startsWith(prefix));
-    return [...new Set(keys.map((key) => key.slice(prefix.length, key.indexOf("/", prefix.length))))];
-  }
-
-  async #call(): Promise<void> {
-    this.calls += 1;
-    await this.#deployment.sleep(100);
-  }
-}
-
-class SynchronousGzip extends TransformStream<Uint8Array, Uint8Array> {
-  constructor() {
-    const chunks: Uint8Array[] = [];
-    super({
-      transform: (chunk) => void chunks.push(chunk),
-      flush: (output) => output.enqueue(gzipSync(Buffer.concat(chunks))),
-    });
-  }
-}
 
 /** Virtual time would run on while Node's thread pool hashes or compresses. */
 function avoidThreadPool(): void {
@@ -85,7 +24,7 @@ function avoidThreadPool(): void {
 export class Tenants {
   readonly deployment = new Deployment();
   readonly gateway = this.deployment.gateway("wnam");
-  readonly bucket = new Bucket(this.deployment);
+  readonly bucket = new Bucket(async (ms) => this.deployment.sleep(ms));
   readonly names: readonly string[];
   /** How far the clock of later runs is ahead of virtual time. */
   clockAheadMs = 0;

@@ -54,6 +54,8 @@ export class Checkers {
         else meter.alarmWrites += 1;
       },
     });
+    // A clamped timer that was cancelled would still count as awake time.
+    checker.isClamped = false;
     this.#nodes.set(objectName(address), checker);
     return checker;
   }

@@ -166,7 +166,7 @@ export class MeteredDeployment {
       else if (port.startsWith("replica-")) this.meter.object(cluster.replica(address.region)).call();
       return context.transport.call(port, address, payload, ...rest);
     };
-    return { ...context, config: { ...context.config, subrequests: 1000 }, transport: { call } };
+    return { ...context, config: { ...context.config, subrequests: 1000, checkPrivate: true }, transport: { call } };
   }
 
   /** Starts a program that uses the library with the API token. Its error ends the run. */

@@ -37,7 +37,7 @@ export class MeteredObject {
   readonly #meter: Meter;
   #open = 0;
   #awakeUntil = -Infinity;
-  #isInMemory = false;
+  #isAwake = false;
   #changes = 0;
 
   constructor(meter: Meter, node: SimulatedObject) {
@@ -51,8 +51,8 @@ export class MeteredObject {
     this.#meter.calls += 1;
     this.#meter.workedAt = world.now;
     this.#awakeUntil = world.now + leastCallMs;
-    if (this.#isInMemory) return;
-    this.#isInMemory = true;
+    if (this.#isAwake) return;
+    this.#isAwake = true;
     world.after(tickMs, () => this.#tick());
   }
 
@@ -85,10 +85,17 @@ export class MeteredObject {
     const hasTimer = this.#open === 0 && this.node.isIdle === false;
     if (hasTimer) meter.longestLingerMs = Math.max(meter.longestLingerMs, now - meter.workedAt);
     if (hasTimer || this.#open > 0) this.#awakeUntil = Math.max(this.#awakeUntil, now);
-    if (now <= this.#awakeUntil) this.awakeMs += tickMs;
-    if (now < this.#awakeUntil + evictionMs) return meter.world.after(tickMs, () => this.#tick());
-    this.#isInMemory = false;
-    this.node.restart();
+    if (now > this.#awakeUntil) return this.#fallAsleep();
+    this.awakeMs += tickMs;
+    meter.world.after(tickMs, () => this.#tick());
+  }
+
+  #fallAsleep(): void {
+    const asleepSince = this.#awakeUntil;
+    this.#isAwake = false;
+    this.#meter.world.after(evictionMs, () => {
+      if (this.#awakeUntil === asleepSince) this.node.restart();
+    });
   }
 }
 

@@ -32,6 +32,8 @@ export interface AppCost {
   /** They include the later deletion of each row that was added. */
   readonly counts: Counts;
   readonly times: number;
+  /** Of all objects together. */
+  readonly awakeMs: number;
   /** The number of objects that were awake, on average. */
   readonly awakeObjects: number;
 }
@@ -85,7 +87,12 @@ async function count(synod: Counted, operation: AppOperation, traffic: Traffic):
   const written = Object.entries((await synod.reading()).counts).filter(([name]) => name.startsWith("wrote replica"));
   const counts = { ...difference({ ...called, ...Object.fromEntries(written) }, before.counts), ...deletions };
   const awake = Object.values(difference(awakeMs, before.awakeMs)).reduce((sum, one) => sum + one, 0);
-  return { counts, times: counts["handled"] ?? traffic.callers * traffic.calls, awakeObjects: awake / ms };
+  return {
+    counts,
+    times: counts["handled"] ?? traffic.callers * traffic.calls,
+    awakeMs: awake,
+    awakeObjects: awake / ms,
+  };
 }
 
 /** Makes the calls, and waits for their handlers. @returns the time that has passed for the app, in ms. */

@@ -28,7 +28,7 @@ export class Counted {
     return this.#json("/counted");
   }
 
-  /** Waits until nothing has been called and nothing written for a while. */
+  /** Waits until nothing has been called and nothing written for a while. @returns the counts, with the awake time. */
   async quiet(): Promise<Counts> {
     const end = performance.now() + timeLimitMs;
     let last = await this.reading();
@@ -40,7 +40,7 @@ export class Counted {
       if (requestsIn(moved) + rowsWrittenIn(moved) > 0) since = performance.now();
       last = next;
     }
-    return last.counts;
+    return { ...last.counts, awake: Object.values(last.awakeMs).reduce((sum, ms) => sum + ms, 0) };
   }
 
   /**

@@ -44,6 +44,8 @@ export const requestsIn = (counts: Counts): number =>
 /** Rows written, each alarm that is set or deleted included. */
 export const rowsWrittenIn = (counts: Counts): number => sum(counts, ([what]) => what === "wrote" || what === "alarm");
 export const rowsReadIn = (counts: Counts): number => sum(counts, ([what]) => what === "read");
+/** The ms for which objects were awake, all objects together. */
+export const awakeMsIn = (counts: Counts): number => counts["awake"] ?? 0;
 export const workerRequestsIn = (counts: Counts): number => counts["worker"] ?? 0;
 /** Slots of the log: the rows of batches that one replica of `replicas` has inserted or overwritten. */
 export const slotsIn = (counts: Counts, replicas: number): number =>

@@ -26,7 +26,13 @@ export const prices = {
   /** A million GB-s of awake objects, each billed as 128 MB. Only the platform can measure this time. */
   awakeGbSeconds: 12.5,
   /** The daily limits of the free plan. */
-  freeEachDay: { objectRequests: 100_000, rowsWritten: 100_000, rowsRead: 5e6 },
+  freeEachDay: {
+    workerRequests: 100_000,
+    objectRequests: 100_000,
+    rowsWritten: 100_000,
+    rowsRead: 5e6,
+    awakeGbSeconds: 13_000,
+  },
   /** The monthly amounts that the plan includes. */
   included: {
     workerRequests: 10e6,

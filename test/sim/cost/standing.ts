@@ -1,0 +1,212 @@
+/** The things that users leave running, and what each uses in a month. Used by `npm run cost -- standing` and its test. */
+import type { ServiceOptions } from "../../../src/client/index.ts";
+import { assert } from "../../../src/support/assert.ts";
+import { cronRun } from "../../../workers/features/backup/cron-run.ts";
+import { systemContext } from "../../../workers/replica-client/system.ts";
+import { awakeMonthGbSeconds, monthlyBill, prices } from "../../support/cost/prices.ts";
+import { digestAtOnce } from "../../support/gateway/http.ts";
+import { Bucket, SynchronousGzip } from "../backups/bucket.ts";
+import { three } from "../gray/deployment.ts";
+import { replace, useVirtualGlobals } from "../library/globals.ts";
+import { home, MeteredDeployment, type Program } from "./deployment.ts";
+
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
+const monthMs = 30 * 86_400_000;
+
+export interface StandingUse {
+  /** Its row in the manual. */
+  readonly title: string;
+  /** A whole number of the use's periods. */
+  readonly countedMs: number;
+  /** The counts are multiplied by this. */
+  readonly scale?: number;
+  start(deployment: MeteredDeployment): Promise<unknown> | void;
+}
+
+const address = { address: "127.0.0.1", port: 8080 };
+
+const alone = (title: string, ...programs: readonly Program[]): StandingUse => ({
+  title,
+  countedMs: 10 * minuteMs,
+  start: (deployment) => programs.forEach((program, at) => deployment.start(program, undefined, at * 1_000)),
+});
+
+const register =
+  (ttl: number): Program =>
+  async (synod, process) =>
+    synod.register("web", { instance: `i-${process.rng.whole(0, 2 ** 32)}`, ...address, ttl });
+
+const instance = (ttl: number): StandingUse => alone(`One service instance with a \`ttl\` of ${ttl} s`, register(ttl));
+
+/** The processes start evenly within 10 s, in all three regions. */
+function startMany(deployment: MeteredDeployment, count: number, program: Program): void {
+  for (let at = 0; at < count; at += 1) deployment.start(program, three[at % three.length], (at * 10_000) / count);
+}
+
+/** Picks an instance five times a second. @param follows whether it also loops over `changes()`, as in the guide. */
+const caller =
+  (options: ServiceOptions, follows = false): Program =>
+  async (synod, process) => {
+    await process.sleep(12_000);
+    const service = synod.service("web", options);
+    const follow = async (): Promise<void> => {
+      for await (const _ of service.changes());
+    };
+    const call = async (): Promise<void> => {
+      for (;;) {
+        await service.pick();
+        await process.sleep(200);
+      }
+    };
+    await Promise.all(follows ? [follow(), call()] : [call()]);
+  };
+
+const fleet = (title: string, callers?: Program): StandingUse => ({
+  title,
+  countedMs: 1.5 * minuteMs,
+  start(deployment) {
+    startMany(deployment, 50, register(30));
+    if (callers !== undefined) startMany(deployment, 50, callers);
+  },
+});
+
+function pollMonitor(deployment: MeteredDeployment): void {
+  const { world, apiToken } = deployment;
+  world.after(minuteMs, () => {
+    pollMonitor(deployment);
+    deployment.replaceGateways();
+    deployment
+      .send("GET /monitor", undefined, apiToken)
+      .then(({ status, text }) => assert(status === 200, `the monitor has got ${text}`))
+      .catch((error: unknown) => world.fail(error));
+  });
+}
+
+/** Creates idle namespaces, and starts the cron trigger. Its first run writes their backups. */
+async function startBackups(deployment: MeteredDeployment, namespaces: number): Promise<void> {
+  const { world } = deployment;
+  for (let at = 0; at < namespaces; at += 1) await deployment.must(`PUT /ns/tenant-${at}/kv/a`, "v");
+  const sleep = async (ms: number): Promise<void> =>
+    new Promise((resolve) =>
+      world.after(ms, () => {
+        world.stir();
+        resolve();
+      }),
+    );
+  const bucket = new Bucket(sleep);
+  const runEachHour = async (): Promise<void> => {
+    for (await sleep(minuteMs); ; await sleep(hourMs)) {
+      deployment.replaceGateways();
+      const { written, unchanged } = await deployment.serve(home, async (context) =>
+        cronRun(systemContext({ ...context, wakesObjects: false }), bucket, 7 * 24 * hourMs),
+      );
+      assert(written.length + unchanged.length > namespaces, "each namespace has a backup");
+    }
+  };
+  runEachHour().catch((error: unknown) => world.fail(error));
+}
+
+export const standingUses = {
+  watch: alone("One watch", async (synod) => {
+    for await (const _ of synod.watch({ prefix: "settings/" }));
+  }),
+  worker: alone("One idle worker", async (synod) => synod.work("mail", {}, () => undefined).finished),
+  "short-ttl": instance(15),
+  "long-ttl": instance(60),
+  waiter: alone(
+    "One lock with a `ttl` of 15 s, and one waiter",
+    async (synod) => synod.lock("leader", { ttl: 15 }),
+    async (synod) => synod.lock("leader", { ttl: 15, wait: 3_600 }),
+  ),
+  check: {
+    title: "One health check that Synod runs every 10 s",
+    countedMs: 10 * minuteMs,
+    async start(deployment) {
+      const checks = [{ id: "up", kind: "http", url: "https://127.0.0.1/health", interval: 10 }];
+      await deployment.must("PUT /services/web/a", { ...address, checks });
+    },
+  },
+  monitor: {
+    title: "One poll of `/monitor` a minute",
+    countedMs: 10 * minuteMs,
+    start: pollMonitor,
+  },
+  fleet: fleet("50 instances with a `ttl` of 30 s"),
+  callers: fleet("The same, and 50 busy callers of `synod.service`", caller({})),
+  "local-callers": fleet(
+    'The same, if they use `consistency: "local", maxAge: 10`',
+    caller({ consistency: "local", maxAge: 10 }),
+  ),
+  followers: fleet(
+    "The same, if they [follow the service](../guides/services.md#how-long-the-list-is-cached)",
+    caller({ maxAge: 90 }, true),
+  ),
+  "large-fleet": {
+    title: "1,000 instances with a `ttl` of 30 s",
+    countedMs: minuteMs / 2,
+    start: (deployment) => startMany(deployment, 1_000, register(30)),
+  },
+  backups: {
+    title: "Hourly backups of 2,000 idle namespaces, without R2's charges",
+    countedMs: hourMs,
+    scale: 40,
+    start: async (deployment) => startBackups(deployment, 50),
+  },
+} as const satisfies Readonly<Record<string, StandingUse>>;
+
+export interface StandingCost {
+  /** In a month. */
+  readonly workerRequests: number;
+  readonly objectRequests: number;
+  readonly rowsWritten: number;
+  /** The number of objects that are awake, on average. */
+  readonly awakeObjects: number;
+  /** For a month, with the plan. */
+  readonly dollars: number;
+  /** The daily limit of the free plan that the use comes closest to, and its share of that limit. */
+  readonly freePlan: { readonly limit: string; readonly share: number };
+}
+
+/** Runs `work` with a new deployment, in which programs can run. */
+export async function withDeployment<Result>(
+  work: (deployment: MeteredDeployment) => Promise<Result>,
+): Promise<Result> {
+  const restorers = [
+    digestAtOnce(),
+    replace(globalThis, "CompressionStream", SynchronousGzip),
+    // Each cron run writes a line to the log.
+    replace(console, "log", () => undefined),
+  ];
+  try {
+    const deployment = await MeteredDeployment.create();
+    restorers.push(useVirtualGlobals((error) => deployment.world.fail(error)));
+    return await work(deployment);
+  } finally {
+    for (const restore of restorers) restore();
+  }
+}
+
+export async function priceStandingUse(use: StandingUse): Promise<StandingCost> {
+  const used = await withDeployment(async (deployment) => {
+    await use.start(deployment);
+    await deployment.world.run(Math.max(45_000, use.countedMs / 5));
+    return deployment.meter.count(async () => deployment.world.run(use.countedMs));
+  });
+  const periods = ((use.scale ?? 1) * monthMs) / use.countedMs;
+  const month = {
+    workerRequests: used.workerRequests * periods,
+    objectRequests: used.calls * periods,
+    rowsWritten: used.rowsWritten * periods,
+    awakeObjects: (used.awakeMs * periods) / monthMs,
+  };
+  const { freeEachDay } = prices;
+  const shares = [
+    { limit: "requests", share: month.workerRequests / 30 / freeEachDay.workerRequests },
+    { limit: "calls", share: month.objectRequests / 30 / freeEachDay.objectRequests },
+    { limit: "rows", share: month.rowsWritten / 30 / freeEachDay.rowsWritten },
+    { limit: "awake time", share: (month.awakeObjects * awakeMonthGbSeconds) / 30 / freeEachDay.awakeGbSeconds },
+  ];
+  const freePlan = shares.reduce((most, one) => (one.share > most.share ? one : most));
+  return { ...month, dollars: monthlyBill(month), freePlan };
+}
