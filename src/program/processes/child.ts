@@ -15,7 +15,7 @@ import { onEndingSignals } from "../signals.ts";
 import { isDetached } from "./detached.ts";
 import { describeProcess, isInForeground, ownSession, startOf, unlessFailed } from "./table.ts";
 import { ProcessTree, type TreeRoot } from "./tree.ts";
-import { monotonicMs, stopSupervising, supervise } from "./watchdog.ts";
+import { sharedClockMs, stopSupervising, supervise } from "./watchdog.ts";
 
 export interface ChildOptions {
   readonly env: NodeJS.ProcessEnv;
@@ -155,13 +155,13 @@ async function follow(
   let reporting: NodeJS.Timeout | undefined;
   const extend = (): void => {
     // The watchdog kills the tree at the last reported deadline, even after a later renewal. This process does too.
-    if (monotonicMs() >= killAt) {
+    if (sharedClockMs() >= killAt) {
       interrupt();
       killing = tree.end(0);
       return;
     }
     killAt = report(tree.root, options);
-    reporting = setTimeout(extend, Math.min(Math.max(killAt - monotonicMs(), 0) / 4, reportMs));
+    reporting = setTimeout(extend, Math.min(Math.max(killAt - sharedClockMs(), 0) / 4, reportMs));
   };
   extend();
 
@@ -182,7 +182,7 @@ async function follow(
   clearTimeout(reporting);
   await Promise.all([aborting, killing]);
   stopPassing?.();
-  return { code: own ?? exitCodeOf(endedBy ?? "SIGKILL"), endedBy, isOverdue: monotonicMs() >= killAt };
+  return { code: own ?? exitCodeOf(endedBy ?? "SIGKILL"), endedBy, isOverdue: sharedClockMs() >= killAt };
 }
 
 function leftoverNotice(program: string, { pids, spares }: ProcessTree): string {
@@ -194,7 +194,7 @@ function leftoverNotice(program: string, { pids, spares }: ProcessTree): string 
 
 /** Tells the watchdog about the program. @returns when the watchdog kills it without another report. */
 function report(root: TreeRoot, { deadline, abortGraceMs: graceMs = defaultGraceMs }: ChildOptions): number {
-  const killAt = deadline && monotonicMs() + deadline() - Date.now();
+  const killAt = deadline && sharedClockMs() + deadline() - Date.now();
   supervise({ root, graceMs, killAt });
   return killAt ?? Infinity;
 }

@@ -18,14 +18,18 @@ export interface Supervised {
   readonly root: TreeRoot;
   /** The time from SIGTERM to SIGKILL if `synod` dies. */
   readonly graceMs: number;
-  /** When the tree gets SIGKILL unless another message arrives, by `monotonicMs`. */
+  /** When the tree gets SIGKILL unless another message arrives, by `sharedClockMs`. */
   readonly killAt: number | undefined;
 }
 
 type Message = Supervised | { readonly ended: string };
 
-/** A monotonic clock that, unlike `performance.now()`, has the same origin in all processes. */
-export const monotonicMs = (): number => Number(process.hrtime.bigint() / 1_000_000n);
+/**
+ * A clock that, unlike `performance.now()`, has the same origin in all processes. Under Node, it is monotonic. Bun's
+ * `hrtime` begins at the start of each process, so only the wall clock is left there.
+ */
+export const sharedClockMs = (): number =>
+  "bun" in process.versions ? Date.now() : Number(process.hrtime.bigint() / 1_000_000n);
 
 /** How often the watchdog compares the deadlines with the time, in ms. */
 const checkMs = 50;
@@ -82,7 +86,7 @@ export async function runWatchdog(): Promise<void> {
   });
   const killOverdue = (): void => {
     for (const { root, killAt = Infinity } of trees.values()) {
-      if (monotonicMs() < killAt) continue;
+      if (sharedClockMs() < killAt) continue;
       trees.delete(root.mark);
       void new ProcessTree(root).end(0);
     }
