@@ -4,7 +4,7 @@
  * 22.13 or newer), which also holds between containers, and an abstract socket (Linux), which Node 20 can take too.
  */
 import { once } from "node:events";
-import { fstatSync, openSync } from "node:fs";
+import { fstatSync, openSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -13,9 +13,9 @@ const timeoutMs = 1_500;
 const sqliteBusy = 5;
 /**
  * The full length of a socket name. Names are padded to it: Node 20 pads shorter ones, and later versions do not.
- * Bun allows one byte less. So Bun and Node share only SQLite's lock, and Bun and Node 20 share none.
+ * Bun allows one byte less, so Bun and Node each take a name of their own, and then look for the other's.
  */
-const socketNameBytes = "bun" in process.versions ? 107 : 108;
+const [ownNameBytes, otherNameBytes] = "bun" in process.versions ? [107, 108] : [108, 107];
 
 /** @returns the lock, or why it is not available: `held`, or an error message. */
 export async function lockFile(file: string): Promise<{ readonly close: () => void } | string> {
@@ -35,17 +35,27 @@ export async function lockFile(file: string): Promise<{ readonly close: () => vo
 async function takeSocket(file: string): Promise<boolean> {
   // The descriptor stays open, so that no other file gets this inode.
   const { dev, ino } = fstatSync(openSync(file, "a"), { bigint: true });
-  const name = `\0synod-${dev}-${ino}`.padEnd(socketNameBytes, "-");
+  const nameOf = (bytes: number): string => `\0synod-${dev}-${ino}`.padEnd(bytes, "-");
   const deadline = performance.now() + timeoutMs;
   do {
     const server = createServer((socket) => socket.destroy()).unref();
     try {
-      await once(server.listen(name), "listening");
-      return true;
+      await once(server.listen(nameOf(ownNameBytes)), "listening");
+      if (!isListed(nameOf(otherNameBytes))) return true;
+      server.close();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
     }
     await pause(25);
   } while (performance.now() < deadline);
   return false;
+}
+
+/** Whether the kernel lists an abstract socket of this name. Without `/proc`, the other locks must do. */
+function isListed(name: string): boolean {
+  try {
+    return readFileSync("/proc/net/unix", "utf8").includes(` ${name.replace("\0", "@")}\n`);
+  } catch {
+    return false;
+  }
 }
