@@ -46,7 +46,8 @@ function commandsInPage(text: string): readonly string[] {
 function commandsInSource(text: string): readonly string[] {
   const code = text.replaceAll(/\/\*\*[^]*?\*\//g, "").replaceAll(/\$\{[^}]*\}/g, "_");
   const found = code.matchAll(/(?:^ +|Example: |`)((?:synod [a-z]+|curl|npm|npx|eval) [^`\n]*)/gm);
-  return [...found].map(([, command = ""]) => command);
+  const quoted = code.match(/(?<=^ +")(?:synod|curl|npm) [^"\n]*(?=",$)/gm) ?? [];
+  return [...[...found].map(([, command = ""]) => command), ...quoted];
 }
 
 it.each([
@@ -70,7 +71,7 @@ it("the pages show only commands that can be pasted", () => {
 
 it("Synod prints only commands that can be pasted", () => {
   const commands = tracked("src/*.ts", "workers/*.ts").flatMap((file) => commandsInSource(read(file)));
-  expect(commands).toContain("curl _/time");
+  expect(commands).toEqual(expect.arrayContaining(["curl _/time", "npm run dev"]));
   expect(commands.filter(isUnsafe)).toEqual([]);
 });
 

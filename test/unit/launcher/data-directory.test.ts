@@ -1,5 +1,5 @@
 /** Which directories a local Synod accepts, their modes, and the regions with which it starts. */
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -33,6 +33,7 @@ it("accepts a new volume and leaves its mode, but creates directories for their 
   onTestFinished(() => rmSync(volume, { recursive: true }));
   chmodSync(volume, 0o755);
   mkdirSync(join(volume, "lost+found"));
+  writeFileSync(join(volume, ".DS_Store"), "");
   const [parent, created] = [join(volume, "parent"), join(volume, "parent/created")];
   for (const path of [volume, created]) await (await openDataDirectory(path, "single")).keeper.release();
   const modes = [volume, parent, created].map((path) => (statSync(path).mode & 0o777).toString(8));
