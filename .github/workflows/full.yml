@@ -26,6 +26,8 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: chown -R root:root .
+      # That test runs as an ordinary user, whom the runner's Ubuntu allows no user namespaces by default.
+      - run: echo 0 > /proc/sys/kernel/apparmor_restrict_unprivileged_userns
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
