@@ -69,3 +69,15 @@ it.for([
     expect(lingering).toEqual({});
   },
 );
+
+it("[L44] a replica that has just cancelled its timer sets a new one for a request that waits", async () => {
+  const deployment = await MeteredDeployment.create();
+  const { world } = deployment;
+  await deployment.must("PUT /queues/mail", {});
+  await world.run(20_000);
+  await deployment.must("GET /kv/first");
+  const began = world.now;
+  expect(await deployment.must("POST /queues/mail/claims", { wait: 4 })).toMatchObject({ jobs: [] });
+  expect(world.now - began).toBeGreaterThanOrEqual(4_000);
+  expect(world.now - began).toBeLessThan(4_500);
+});

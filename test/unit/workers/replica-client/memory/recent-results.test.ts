@@ -30,6 +30,18 @@ it("[Z32] counts the age of a result from the start of its read", async () => {
   expect(await results.get(context, "", async () => "second")).toBe("second");
 });
 
+it("[Z32] keeps the first request alive until the others have its result, in case its client disconnects", async () => {
+  const results = new RecentResults<string>(5_000);
+  const kept: Promise<unknown>[] = [];
+  void results.get({ ...context, afterwards: (work) => void kept.push(work) }, "", after(100, "first"));
+  const onEnd = vi.fn<() => void>();
+  void Promise.all(kept).then(onEnd);
+  await vi.advanceTimersByTimeAsync(99);
+  expect(onEnd).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(1);
+  expect(onEnd).toHaveBeenCalled();
+});
+
 it("gives an error to the requests that have waited, and to no later one", async () => {
   const results = new RecentResults<string>(5_000);
   const failing = async (): Promise<string> => Promise.reject(new Error(await after(100, "failed")()));
