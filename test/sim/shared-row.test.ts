@@ -13,7 +13,8 @@ const instances = Array.from({ length: 1_000 }, (_, at) => ({
   instance: `instance-with-a-long-name-${at}`,
 }));
 
-it.for(three)(
+// The first region gets the requests. The other two have the same role, so one of them is enough.
+it.for(["wnam", "weur"])(
   "[E11] [L3] digests stay equal if %s runs 0.8.0, and after a rollback with a large row",
   async (old, test) => {
     test.onTestFinished(digestAtOnce());
