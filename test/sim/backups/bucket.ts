@@ -7,6 +7,8 @@ export class Bucket implements WritableArchive {
   calls = 0;
   /** Is awaited while a file is read or written. */
   onTransfer: (namespace: string, bytes: number) => Promise<void> = async () => undefined;
+  /** Is called for each list and each upload, which R2 bills as its expensive "Class A" operations. */
+  onClassA: () => void = () => undefined;
   readonly files = new Map<string, Uint8Array<ArrayBuffer>>();
   readonly #sleep: (ms: number) => Promise<unknown>;
 
@@ -30,17 +32,20 @@ export class Bucket implements WritableArchive {
   }
 
   async write({ namespace, name }: BackupPlace, file: string, bytes: Uint8Array<ArrayBuffer>): Promise<void> {
+    this.onClassA();
     await this.#call();
     await this.onTransfer(namespace, bytes.length);
     this.files.set(`${namespace}/${name}/${file}`, bytes);
   }
 
   async remove({ namespace, name }: BackupPlace): Promise<void> {
+    this.onClassA();
     for (let call = 0; call < 3; call += 1) await this.#call();
     for (const key of this.files.keys()) if (key.startsWith(`${namespace}/${name}/`)) this.files.delete(key);
   }
 
   async #folders(prefix: string): Promise<readonly string[]> {
+    this.onClassA();
     await this.#call();
     const keys = [...this.files.keys()].filter((key) => key.startsWith(prefix));
     return [...new Set(keys.map((key) => key.slice(prefix.length, key.indexOf("/", prefix.length))))];

@@ -169,13 +169,13 @@ export class MeteredDeployment {
     return { ...context, config: { ...context.config, subrequests: 1000, checkPrivate: true }, transport: { call } };
   }
 
-  /** Starts a program that uses the library with the API token. Its error ends the run. */
-  start(main: Program, region = home, afterMs = 0): void {
+  /** Starts a program that uses the library with an API token. Its error ends the run. */
+  start(main: Program, region = home, afterMs = 0, token = this.apiToken): void {
     this.#programs += 1;
     const process = new ClientProcess(this.world, region, new RandomStream(this.#programs));
     const fetch = async (url: string, init: RequestInit): Promise<Response> => this.#fetch(process, url, init);
     process.receive(afterMs, () => {
-      const synod = new Synod("http://127.0.0.1", { fetch, token: this.apiToken });
+      const synod = new Synod("http://127.0.0.1", { fetch, token });
       main(synod, process).catch((error: unknown) => this.world.fail(error));
     });
   }

@@ -22,6 +22,8 @@ export interface Usage {
   readonly rowsWritten: number;
   /** The sum of all objects. */
   readonly awakeMs: number;
+  /** Lists and uploads in R2. */
+  readonly bucketOperations: number;
 }
 
 export interface SimulatedObject {
@@ -104,6 +106,7 @@ export class Meter {
   workerRequests = 0;
   calls = 0;
   alarmWrites = 0;
+  bucketOperations = 0;
   /** When any object last got a call, answered one, or wrote a row. */
   workedAt = 0;
   /** The longest time for which only a timer has kept an object awake after `workedAt`, in ms. */
@@ -160,6 +163,7 @@ export class Meter {
       calls: after.calls - before.calls,
       rowsWritten: after.rowsWritten - before.rowsWritten,
       awakeMs: after.awakeMs - before.awakeMs,
+      bucketOperations: after.bucketOperations - before.bucketOperations,
     };
   }
 
@@ -172,6 +176,7 @@ export class Meter {
       calls: this.calls,
       rowsWritten: changes + this.alarmWrites + laterDeletions,
       awakeMs: sum(objects.map(({ awakeMs }) => awakeMs)),
+      bucketOperations: this.bucketOperations,
     };
   }
 }

@@ -40,8 +40,17 @@ const register =
 const instance = (ttl: number): StandingUse => alone(`One service instance with a \`ttl\` of ${ttl} s`, register(ttl));
 
 /** The processes start evenly within 10 s, in all three regions. */
-function startMany(deployment: MeteredDeployment, count: number, program: Program): void {
-  for (let at = 0; at < count; at += 1) deployment.start(program, three[at % three.length], (at * 10_000) / count);
+function startMany(deployment: MeteredDeployment, count: number, program: Program, tokens: string[] = []): void {
+  for (let at = 0; at < count; at += 1)
+    deployment.start(program, three[at % three.length], (at * 10_000) / count, tokens[at]);
+}
+
+async function startWithOwnTokens(deployment: MeteredDeployment, count: number, program: Program): Promise<void> {
+  const rules = [{ ns: "default", on: "services", may: ["read", "write"] }];
+  const tokens: string[] = [];
+  for (let at = 0; at < count; at += 1)
+    tokens.push((await deployment.must<{ secret: string }>("POST /tokens", { name: `t-${at}`, rules })).secret);
+  startMany(deployment, count, program, tokens);
 }
 
 /** Picks an instance five times a second. @param follows whether it also loops over `changes()`, as in the guide. */
@@ -95,6 +104,7 @@ async function startBackups(deployment: MeteredDeployment, namespaces: number): 
       }),
     );
   const bucket = new Bucket(sleep);
+  bucket.onClassA = () => void (deployment.meter.bucketOperations += 1);
   const runEachHour = async (): Promise<void> => {
     for (await sleep(minuteMs); ; await sleep(hourMs)) {
       deployment.replaceGateways();
@@ -142,13 +152,18 @@ export const standingUses = {
     "The same, if they [follow the service](../guides/services.md#how-long-the-list-is-cached)",
     caller({ maxAge: 90 }, true),
   ),
+  "own-tokens": {
+    title: "50 instances with a `ttl` of 30 s, each with an API token of its own",
+    countedMs: 1.5 * minuteMs,
+    start: async (deployment) => startWithOwnTokens(deployment, 50, register(30)),
+  },
   "large-fleet": {
     title: "1,000 instances with a `ttl` of 30 s",
     countedMs: minuteMs / 2,
     start: (deployment) => startMany(deployment, 1_000, register(30)),
   },
   backups: {
-    title: "Hourly backups of 2,000 idle namespaces, without R2's charges",
+    title: "Hourly backups of 2,000 idle namespaces, with R2's operations",
     countedMs: hourMs,
     scale: 40,
     start: async (deployment) => startBackups(deployment, 50),
@@ -199,6 +214,7 @@ export async function priceStandingUse(use: StandingUse): Promise<StandingCost> 
     objectRequests: used.calls * periods,
     rowsWritten: used.rowsWritten * periods,
     awakeObjects: (used.awakeMs * periods) / monthMs,
+    bucketOperations: used.bucketOperations * periods,
   };
   const { freeEachDay } = prices;
   const shares = [

@@ -3,6 +3,7 @@
  * Paid plan, US dollars, December 2026:
  * https://developers.cloudflare.com/durable-objects/platform/pricing/ (objects)
  * https://developers.cloudflare.com/workers/platform/pricing/ (requests to the Worker)
+ * https://developers.cloudflare.com/r2/pricing/ (the bucket of backups)
  * https://developers.cloudflare.com/queues/platform/pricing/ (Queues, as quoted in github.com/api-evangelist/cloudflare-queues)
  */
 import { requestsIn, rowsReadIn, rowsWrittenIn, workerRequestsIn, type Counts } from "./counts.ts";
@@ -20,6 +21,8 @@ export const prices = {
     processorMs: 0.02,
     /** Cloudflare Queues: each write, read or deletion of up to 64 KB. */
     queueOperations: 0.4,
+    /** R2: each list or upload ("Class A"). The downloads of scheduled backups stay within the included amount. */
+    bucketOperations: 4.5,
   },
   /** A GB kept for a month. */
   storedGbMonth: 0.2,
@@ -40,6 +43,7 @@ export const prices = {
     rowsWritten: 50e6,
     rowsRead: 25e9,
     storedGb: 5,
+    bucketOperations: 1e6,
     awakeGbSeconds: 400_000,
   },
 } as const;
@@ -67,11 +71,12 @@ export interface MonthlyUse {
   readonly rowsWritten: number;
   /** The number of objects that are awake, on average. */
   readonly awakeObjects: number;
+  readonly bucketOperations?: number;
 }
 
 /**
- * Dollars for a month with the plan. For Durable Objects, Cloudflare rounds the use beyond each included amount up to whole
- * millions. It bills requests to the Worker in proportion.
+ * Dollars for a month with the plan. For Durable Objects and R2, Cloudflare rounds the use beyond each included amount up
+ * to whole millions. It bills requests to the Worker in proportion.
  */
 export function monthlyBill(use: MonthlyUse): number {
   const { planMonth, included, perMillion, awakeGbSeconds } = prices;
@@ -81,6 +86,7 @@ export function monthlyBill(use: MonthlyUse): number {
     millionsBeyond(use.workerRequests, included.workerRequests) * perMillion.workerRequests +
     Math.ceil(millionsBeyond(use.objectRequests, included.objectRequests)) * perMillion.objectRequests +
     Math.ceil(millionsBeyond(use.rowsWritten, included.rowsWritten)) * perMillion.rowsWritten +
+    Math.ceil(millionsBeyond(use.bucketOperations ?? 0, included.bucketOperations)) * perMillion.bucketOperations +
     Math.ceil(millionsBeyond(use.awakeObjects * awakeMonthGbSeconds, included.awakeGbSeconds)) * awakeGbSeconds
   );
 }
