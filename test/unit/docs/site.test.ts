@@ -12,6 +12,13 @@ it("the sidebar has every page of the manual", () => {
   expect([...pages.keys()].filter((path) => /^docs\/(\w+\/)?[^/]+$/.test(path) && !listed.includes(path))).toEqual([]);
 });
 
+it("the sidebar begins with five pages, and each ends with a link to the next", () => {
+  const paths = sidebarOf(pages)[0]?.items.map(({ link }) => `${link.slice(1)}.md`) ?? [];
+  const lastLinks = paths.map((path) => /\]\(\/([^)#]+)[^\n]*\n$/.exec(pages.get(path) ?? "")?.[1]);
+  expect(paths).toHaveLength(5);
+  expect(lastLinks).toEqual([...paths.slice(1), "index.md"]);
+});
+
 it("a page that the README omits joins the pages of its folder", () => {
   const sidebar = sidebarOf(new Map([...pages, ["docs/operating/new.md", "# A `new` page"]]));
   const group = sidebar.find(({ items }) => items.some(({ text }) => text === "A new page"));
