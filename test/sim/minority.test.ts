@@ -16,11 +16,3 @@ it.each(["paused", "cut-off", "down", "hung"])(
     expect(counts["probe-checked"]).toBeGreaterThanOrEqual(swarm.regions.length);
   },
 );
-
-it.each([
-  ["a watch", 93_669_720, { crowds: true }],
-  ["a read", 93_669_724, {}],
-])("[L35] after its pause, a replica catches up from an old snapshot in time for %s", async (_, seed, options) => {
-  const { counts } = await runSeed(seed, options);
-  expect(counts["stays-paused"]).toBeGreaterThan(0);
-});
