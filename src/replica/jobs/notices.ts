@@ -50,7 +50,6 @@ export class Notices {
     if (this.#expected.length === 0) return false;
     const missing = this.#expected.filter(({ atLeast }) => atLeast > applied);
     this.#expected = missing.filter(({ by }) => by > step.now);
-    // A timer cannot be withdrawn, and a long one would keep the object awake after the slot has come.
     if (this.#expected.length > 0) step.wakeBy(step.now + limits.log.silenceMinMs);
     return this.#expected.length < missing.length;
   }
