@@ -6,6 +6,7 @@ import { startDistantEtcd, base64, installedEtcd } from "./servers/etcd.ts";
 import { median } from "../test/support/measuring/report.ts";
 import { leaderAt, pause, urlOf } from "../test/support/processes/gateway.ts";
 import { createIfAbsent } from "./http/loads.ts";
+import { etcdRegistry, synodRegistry, type HttpRequest, type Registry } from "./lookups/registries.ts";
 import { Probe, type Question } from "./probe.ts";
 import { keysOf, progress, runBenchmark, whole, type Report, type Run, type Table } from "./run.ts";
 import { defaultRegions, defaultTrips, places, placeTrips } from "./servers/places.ts";
@@ -37,14 +38,15 @@ async function startBoth({ resources }: Run, regions: readonly string[], rtt: Re
   return { cluster, etcd, majorityMs };
 }
 
+type Both = Awaited<ReturnType<typeof startBoth>>;
+
 /** Proposals, beside etcd's transaction that creates a key if it is absent. */
-async function measureThreeRegions(run: Run, count: number): Promise<Table> {
-  const { cluster, etcd, majorityMs } = await startBoth(run, defaultRegions, defaultTrips);
+async function measureProposals({ cluster, etcd, majorityMs }: Both, count: number): Promise<Table> {
   const rows = [
     ["Caller in", "Round trip to a majority", "Proposal", "In round trips", "etcd", "Share of etcd's time"],
   ];
   for (const from of defaultRegions) {
-    progress(from);
+    progress(`proposals from ${from}`);
     const ownMs = await medianMs(count, (index) => put(`${urlOf(cluster, from)}/decisions/${from}-${index}`));
     const etcdMs = await medianMs(count, (index) => ({
       method: "POST",
@@ -54,8 +56,44 @@ async function measureThreeRegions(run: Run, count: number): Promise<Table> {
     const trips = (ownMs / majorityMs(from)).toFixed(2);
     rows.push([from, whole(majorityMs(from)), whole(ownMs), trips, whole(etcdMs), (ownMs / etcdMs).toFixed(2)]);
   }
-  if ((await etcd.leader()) !== central) throw new Error("etcd's leader has moved");
   return rows;
+}
+
+const questionOf = (base: string, { method, path, body }: HttpRequest): Question => ({
+  method,
+  url: base + path,
+  ...(body !== undefined && { body, headers: { "content-type": "application/json" } }),
+});
+
+async function registerThreeInstances(registry: Registry, base: string): Promise<void> {
+  const probe = new Probe();
+  const registration = (index: number): Question => {
+    const instance = { instance: `web-${index}`, address: "127.0.0.1", port: 8080 + index, tags: [], meta: {} };
+    return questionOf(base, registry.register("web", instance));
+  };
+  await probe.times(3, registration).finally(() => probe.close());
+}
+
+/** Linearizable lookups of a service, beside etcd's read of a prefix. */
+async function measureLookups({ cluster, etcd }: Both, count: number): Promise<Table> {
+  await registerThreeInstances(synodRegistry, urlOf(cluster, central));
+  await registerThreeInstances(etcdRegistry, etcd.url(central));
+  const rows = [["Caller in", "Lookup", "etcd", "Share of etcd's time"]];
+  for (const from of defaultRegions) {
+    progress(`lookups from ${from}`);
+    const ownMs = await medianMs(count, () => questionOf(urlOf(cluster, from), synodRegistry.lookup("web")));
+    const etcdMs = await medianMs(count, () => questionOf(etcd.url(from), etcdRegistry.lookup("web")));
+    rows.push([from, whole(ownMs), whole(etcdMs), (ownMs / etcdMs).toFixed(2)]);
+  }
+  return rows;
+}
+
+async function measureThreeRegions(run: Run, count: number): Promise<Report["tables"]> {
+  const both = await startBoth(run, defaultRegions, defaultTrips);
+  const proposals = await measureProposals(both, count);
+  const lookups = await measureLookups(both, count);
+  if ((await both.etcd.leader()) !== central) throw new Error("etcd's leader has moved");
+  return { proposals, "distant-lookups": lookups };
 }
 
 async function measureFiveRegions(run: Run, count: number): Promise<Table> {
@@ -94,9 +132,9 @@ async function measureFiveRegions(run: Run, count: number): Promise<Table> {
 async function measure(run: Run): Promise<Report> {
   const programs = [installedEtcd()];
   const count = run.isQuick ? 1 : 15;
-  const proposals = await measureThreeRegions(run, count);
+  const threeRegions = await measureThreeRegions(run, count);
   const latency = await measureFiveRegions(run, count);
-  return { tables: { proposals, latency }, programs };
+  return { tables: { ...threeRegions, latency }, programs };
 }
 
 await runBenchmark({

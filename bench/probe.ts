@@ -4,7 +4,7 @@ import { Agent, request } from "node:http";
 import { text } from "node:stream/consumers";
 
 export interface Question {
-  readonly method: "GET" | "PUT" | "POST";
+  readonly method: string;
   readonly url: string;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;

@@ -110,3 +110,46 @@ export function outageChart(pauses: readonly Pause[], warning: string): string {
   ];
   return card("The longest call while the leader's region hangs", notes, parts, y + 2);
 }
+
+/** The median times of one kind of call from one region, in ms. */
+export interface Latency {
+  readonly call: string;
+  readonly region: string;
+  readonly synodMs: number;
+  readonly etcdMs: number;
+}
+
+/** Draws the kinds of calls side by side, with one scale. */
+export function latencyChart(latencies: readonly Latency[], warning: string): string {
+  const [firstLeft, panelWidth, longestBar] = [130, 290, 220];
+  const mostMs = Math.max(...latencies.flatMap(({ synodMs, etcdMs }) => [synodMs, etcdMs]));
+  const regions = [...new Set(latencies.map(({ region }) => region))];
+  const calls = [...new Set(latencies.map(({ call }) => call))];
+  const leftOf = (call: string): number => firstLeft + panelWidth * calls.indexOf(call);
+  const topOf = (region: string): number => 42 + (2 * lineHeight + 8) * regions.indexOf(region);
+  const labelledBar = (left: number, y: number, ms: number, colour: string): string => {
+    const right = Math.round(left + (longestBar * ms) / mostMs);
+    return bar(left, right, y, colour) + text(right + 6, y, `${ms} ms`);
+  };
+  const headings = calls.map((call) => text(leftOf(call), 22, call, "heading"));
+  const labels = regions.flatMap((region) => [
+    text(margin, topOf(region), region),
+    text(firstLeft - 8, topOf(region), "Synod", "note", "end"),
+    text(firstLeft - 8, topOf(region) + lineHeight, "etcd", "note", "end"),
+  ]);
+  const bars = latencies.flatMap(({ call, region, synodMs, etcdMs }) => [
+    labelledBar(leftOf(call), topOf(region), synodMs, "blue"),
+    labelledBar(leftOf(call), topOf(region) + lineHeight, etcdMs, "grey"),
+  ]);
+  const notes = [
+    "Round trips of 66, 84 and 140 ms between the regions. etcd's leader is in enam. Shorter is better.",
+    warning,
+  ];
+  const bottom = Math.max(...regions.map(topOf)) + lineHeight;
+  return card(
+    "The time of one call, from each of the three default regions",
+    notes,
+    [...headings, ...labels, ...bars],
+    bottom,
+  );
+}

@@ -1,6 +1,8 @@
 /** The README's figures of the three main jobs. They repeat cells of the page on performance. Pure. */
 import { CommandError } from "../../src/program/errors.ts";
 import { markdownOf } from "../../test/support/measuring/report.ts";
+import { defaultRegions, places } from "../servers/places.ts";
+import type { Latency } from "./charts.ts";
 
 const cellsOf = (line: string): readonly string[] =>
   line
@@ -21,31 +23,66 @@ function rowIn(page: string, table: string, ...keys: readonly string[]): readonl
   throw new CommandError(`the table "${table}" has no row for ${keys.join(", ")}`);
 }
 
+const numberIn = (cell = ""): number => Number.parseInt(cell.replaceAll(",", ""));
+
 /** @param cell the median in ms, and the worst hang in parentheses. */
 function medianIn(cell: string): string {
-  const ms = Number.parseInt(cell.replaceAll(",", ""));
+  const ms = numberIn(cell);
   return `${(ms / 1_000).toFixed(ms < 995 ? 2 : 1)} s`;
 }
 
 /** @param page the text of the page on performance. */
-export function headlineOf(page: string): string {
-  const hang = (call: string): string => {
-    const [synod = "", etcd = ""] = rowIn(page, "outage", call).slice(3);
-    return etcd === "" ? medianIn(synod) : `${medianIn(synod)} (etcd: ${medianIn(etcd)})`;
+export const latenciesIn = (page: string): readonly Latency[] =>
+  defaultRegions.flatMap((region) => {
+    const [, proposal, , create] = rowIn(page, "proposals", region);
+    const [lookup, read] = rowIn(page, "distant-lookups", region);
+    return [
+      { call: "A proposal", region, synodMs: numberIn(proposal), etcdMs: numberIn(create) },
+      { call: "A lookup", region, synodMs: numberIn(lookup), etcdMs: numberIn(read) },
+    ];
+  });
+
+function fiveRegionsLine(page: string): string {
+  const rows = Object.values(places).map((place) => rowIn(page, "latency", place));
+  const rangeOf = (column: number): string => {
+    const times = rows.map((row) => numberIn(row[column]));
+    return `${Math.min(...times)} to ${Math.max(...times)} ms`;
   };
+  const [decisionColumn, etcdColumn] = [1, 4];
+  return `- **With five regions, proposals lose to etcd.** They take ${rangeOf(decisionColumn)}, and etcd's puts take ${rangeOf(etcdColumn)}.`;
+}
+
+function hangLine(page: string): string {
+  const [proposal = "", etcd = ""] = rowIn(page, "outage", "decision").slice(3);
+  const [lookup = ""] = rowIn(page, "outage", "lookup").slice(3);
+  const longest = `the longest proposal takes ${medianIn(proposal)} (etcd: ${medianIn(etcd)})`;
+  return `- **While the leader's region hangs**, ${longest}, and the longest lookup ${medianIn(lookup)}.`;
+}
+
+function coldLine(page: string): string {
+  const [warmProposal, , coldProposal] = rowIn(page, "cold", "proposal");
+  const [warmLookup, , coldLookup] = rowIn(page, "cold", "lookup");
+  const times = `a proposal takes ${coldProposal} ms instead of ${warmProposal}, and a lookup ${coldLookup} ms instead of ${warmLookup}`;
+  return `- **A cold request is slower.** In a simulation, ${times}.`;
+}
+
+function ratesTable(page: string): string {
   const rate = (table: string, load: string, clients: string): string => {
     const [synod = "", etcd = ""] = rowIn(page, table, load, clients);
     return etcd === "" ? synod : `${synod} (etcd: ${etcd})`;
   };
-  const [warm = "", , cold = ""] = rowIn(page, "cold", "proposal");
   const lookups = "lookups of 3 instances";
-  const table = markdownOf([
-    ["Job", "Longest call while the leader's region hangs", "Per second, 63 clients", "Per second, one client"],
-    ["A proposal", hang("decision"), rate("http", "decisions", "63"), rate("http", "decisions", "1")],
-    ["A lookup", hang("lookup"), rate("lookups", lookups, "63"), rate("lookups", lookups, "1")],
-    ["A lookup of 100 instances", "", rate("lookups", "lookups of 100 instances", "63"), ""],
-    ["The time", "", rate("lookups", "the time", "63"), ""],
+  return markdownOf([
+    ["Per second", "63 clients", "One client"],
+    ["Proposals", rate("http", "decisions", "63"), rate("http", "decisions", "1")],
+    ["Lookups of 3 instances", rate("lookups", lookups, "63"), rate("lookups", lookups, "1")],
+    ["Lookups of 100 instances", rate("lookups", "lookups of 100 instances", "63"), ""],
+    ["The time", rate("lookups", "the time", "63"), ""],
   ]);
-  const proposal = `In a simulation of distant regions, a proposal takes ${warm} ms if Synod is warm, and ${cold} ms if it is cold.`;
-  return `${table}\n\n${proposal}`;
+}
+
+/** @param page the text of the page on performance. */
+export function headlineOf(page: string): string {
+  const ratesLine = "- **etcd serves more small requests a second**, if the regions have no distance between them:";
+  return [fiveRegionsLine(page), hangLine(page), coldLine(page), ratesLine, "", ratesTable(page)].join("\n");
 }

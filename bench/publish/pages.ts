@@ -2,8 +2,8 @@
 import { CommandError } from "../../src/program/errors.ts";
 import { markdownOf } from "../../test/support/measuring/report.ts";
 import type { Report } from "../run.ts";
-import { outageChart, throughputChart } from "./charts.ts";
-import { headlineOf } from "./headline.ts";
+import { latencyChart, outageChart, throughputChart } from "./charts.ts";
+import { headlineOf, latenciesIn } from "./headline.ts";
 
 /** What all parts of a run have in common. */
 export interface Conditions {
@@ -23,6 +23,7 @@ export const outageRounds = 6;
 const performancePage = "docs/operating/performance.md";
 const pages = [performancePage, "docs/internals/measurements.md"];
 const outageImage = "docs/images/outage.svg";
+const latencyImage = "docs/images/latency.svg";
 const block = /^(<!-- measured: (\S+) -->)$[^]*?^(<!-- end -->)$/gm;
 
 function required<Figure>(figure: Figure | undefined, name: string): Figure {
@@ -39,12 +40,15 @@ const warningOf = (parts: readonly Part[]): string =>
     ? "These figures are rough: the run shared the machine with other programs."
     : "";
 
-/** Adds the README, whose table repeats figures of the page on performance. */
+/** Adds the README, which repeats figures of the page on performance. */
 function withHeadline(files: Map<string, string>, read: (path: string) => string): Map<string, string> {
   const headline = headlineOf(files.get(performancePage) ?? "");
   const fill = (_: string, start: string, __: string, end: string): string => [start, headline, end].join("\n\n");
   return files.set("README.md", read("README.md").replaceAll(block, fill));
 }
+
+const drawLatencies = (files: ReadonlyMap<string, string>, warning: string): string =>
+  latencyChart(latenciesIn(files.get(performancePage) ?? ""), warning);
 
 /** Names the command, the commit, the machine and the other programs. */
 function originOf(words: string, { commit, machine }: Conditions, parts: readonly Part[]): string {
@@ -65,6 +69,7 @@ export function filesOfPart(name: string, part: Part, read: (path: string) => st
   };
   const files = new Map(pages.map((path) => [path, read(path).replaceAll(block, fill)]));
   if (report.pauses !== undefined) files.set(outageImage, outageChart(report.pauses, warningOf([part])));
+  if (name === "latency") files.set(latencyImage, drawLatencies(files, warningOf([part])));
   return withHeadline(files, read);
 }
 
@@ -94,5 +99,6 @@ export function filesOf(
   if (unused.size > 0) throw new CommandError(`no page has a block for ${[...unused].join(", ")}`);
   return withHeadline(files, read)
     .set("docs/images/performance.svg", throughputChart(ratios, warning))
+    .set(latencyImage, drawLatencies(files, warning))
     .set(outageImage, outageChart(pauses, warning));
 }

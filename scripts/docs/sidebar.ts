@@ -34,7 +34,7 @@ export function sidebarOf(pages: Pages): Group[] {
   }
   return groups.map(({ text, paths }, at) => ({
     text,
-    collapsed: at > 0,
+    collapsed: at > 1,
     items: [...new Set(paths)]
       .filter((path) => pages.has(path))
       .map((path) => ({ text: titleOf(pages.get(path) ?? ""), link: `/${path.replace(/(index)?\.md$/, "")}` })),

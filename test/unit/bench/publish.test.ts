@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { Comparison } from "../../../bench/comparison.ts";
-import { outageChart, throughputChart } from "../../../bench/publish/charts.ts";
-import { headlineOf } from "../../../bench/publish/headline.ts";
+import { latencyChart, outageChart, throughputChart } from "../../../bench/publish/charts.ts";
+import { headlineOf, latenciesIn } from "../../../bench/publish/headline.ts";
 import { filesOf, filesOfPart } from "../../../bench/publish/pages.ts";
 import type { Report } from "../../../bench/run.ts";
 
@@ -17,13 +17,21 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
     [1, 63, 64].map((clients) => ({ group, load, clients, ratio: clients / 100 })),
   ),
 );
-const names =
-  "cold outage other-outages proposals latency library http lookups resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
+const names = "other-outages library resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
 const rowsOf = (...rows: readonly string[]): readonly (readonly string[])[] =>
   ["Name", ...rows].map((row) => row.split(";"));
 const tables = {
   ...Object.fromEntries(names.split(" ").map((name) => [name, rowsOf(`$& ${name}`)])),
-  cold: rowsOf("proposal;170;250;860"),
+  proposals: rowsOf("wnam;66;80;1.2;140", "enam;66;81;1.2;70", "weur;84;95;1.1;160"),
+  "distant-lookups": rowsOf("wnam;72;135", "enam;73;68", "weur;90;150"),
+  latency: rowsOf(
+    "Northern California;1;230;1;1;165",
+    "Montreal;1;167;1;1;84",
+    "Ireland;1;220;1;1;157",
+    "Singapore;1;1,364;1;1;292",
+    "São Paulo;1;313;1;1;210",
+  ),
+  cold: rowsOf("proposal;170;250;860", "lookup;90;180;470"),
   outage: rowsOf("decision;1;2 (3);4 (5);500 (900);1,500 (2,000)", "lookup;1;2 (3);;120 (130);"),
   http: rowsOf("puts;63;1;2", "decisions;1;80;280", ";63;510;1,100"),
   lookups: rowsOf(
@@ -54,14 +62,18 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
   const around = (text = ""): string => text.replaceAll(/^<!-- measured:[^]*?^<!-- end -->/gm, "");
   for (const [path, text] of files) if (path.endsWith(".md")) expect(around(text)).toBe(around(readPage(path)));
   expect(files.get("docs/operating/performance.md")).toContain(
-    "latency -->\n\n| Name |\n|---|\n| $& latency |\n\n<!-- end",
+    "library -->\n\n| Name |\n|---|\n| $& library |\n\n<!-- end",
   );
   expect(files.get("docs/operating/performance.md")).toContain("commit abc");
-  expect(files.get("README.md")).toContain(
-    "| A proposal | 0.50 s (etcd: 1.5 s) | 510 (etcd: 1,100) | 80 (etcd: 280) |",
-  );
-  expect(files.get("README.md")).toContain("| A lookup of 100 instances | | 8 (etcd: 9) | |");
-  expect(files.get("README.md")).toContain("170 ms if Synod is warm, and 860 ms if it is cold");
+  for (const figures of [
+    "They take 167 to 1364 ms, and etcd's puts take 84 to 292 ms",
+    "the longest proposal takes 0.50 s (etcd: 1.5 s), and the longest lookup 0.12 s",
+    "a proposal takes 860 ms instead of 170, and a lookup 470 ms instead of 90",
+    "| Proposals | 510 (etcd: 1,100) | 80 (etcd: 280) |",
+    "| Lookups of 100 instances | 8 (etcd: 9) | |",
+  ]) {
+    expect(files.get("README.md")).toContain(figures);
+  }
   expect(publish({}, false, (path) => files.get(path) ?? "")).toEqual(files);
 });
 
@@ -75,13 +87,16 @@ test("a part that runs alone replaces only its table, and names its run", () => 
 });
 
 test("the README repeats the figures of the page on performance", () => {
-  expect(readPage("README.md")).toContain(headlineOf(readPage("docs/operating/performance.md")));
+  const page = readPage("docs/operating/performance.md");
+  expect(readPage("README.md")).toContain(headlineOf(page));
+  const timesIn = (chart: string): readonly string[] => chart.match(/>\d+ ms</g) ?? [];
+  expect(timesIn(readPage("docs/images/latency.svg"))).toEqual(timesIn(latencyChart(latenciesIn(page), "")));
 });
 
 test("the pages and the charts say if the machine was busy", () => {
   const warned = (wasBusy: boolean): number =>
     [...publish({}, wasBusy).values()].filter((text) => text.includes("shared the machine")).length;
-  expect([warned(false), warned(true)]).toEqual([0, 4]);
+  expect([warned(false), warned(true)]).toEqual([0, 5]);
 });
 
 test.each<[Partial<Report>, string]>([
@@ -103,4 +118,13 @@ test("half and twice the rate have bars of the same length", () => {
 
 test("the bars of an outage begin at zero", () => {
   expect(barsOf(outageChart(pauses.slice(1), ""))).toEqual(["blue 105", "grey 315"]);
+});
+
+test("the chart of latency has a proposal and a lookup from each region, with one scale", () => {
+  const chart = publish().get("docs/images/latency.svg") ?? "";
+  const times = [...chart.matchAll(/>(\d+) ms</g)].map(([, ms]) => Number(ms));
+  expect(times).toEqual([80, 140, 72, 135, 81, 70, 73, 68, 95, 160, 90, 150]);
+  expect(barsOf(chart)).toEqual(
+    times.map((ms, at) => `${at % 2 === 0 ? "blue" : "grey"} ${Math.round((220 * ms) / 160)}`),
+  );
 });
