@@ -41,7 +41,7 @@ function tokenize(question: string): string[] {
 /** Guides come first, then the reference, then the generated reference, and last the history and the internals. */
 function boostDocument(id: string, term: string, section?: Record<string, unknown>): number {
   const weights = [
-    [/CHANGELOG|SPEC|\/internals\//, 0.25],
+    [/CHANGELOG|SPEC|\/internals\/|^\/test\//, 0.25],
     [/\/reference\/(library|api)|\/upgrading.*\d|ARCHITECTURE|\/examples\//, 0.4],
     [/\/reference\/(?!glossary|limits|settings)|CONTRIBUTING/, 0.7],
   ] as const;

@@ -86,6 +86,13 @@ test("a part that runs alone replaces only its table, and names its run", () => 
   expect(own.exec(text)?.[0]).toMatch(/\| new \|[^]*--alone lookups` measured commit abc[^]*rough/);
 });
 
+test("the part on latency redraws its chart if it runs alone", () => {
+  const { proposals, latency, "distant-lookups": lookups } = tables;
+  const part = { conditions, wasBusy: false, report: { tables: { proposals, latency, "distant-lookups": lookups } } };
+  const image = "docs/images/latency.svg";
+  expect(filesOfPart("latency", part, readPage).get(image)).toBe(publish().get(image));
+});
+
 test("the README repeats the figures of the page on performance", () => {
   const page = readPage("docs/operating/performance.md");
   expect(readPage("README.md")).toContain(headlineOf(page));

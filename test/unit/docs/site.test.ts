@@ -6,9 +6,10 @@ import { sidebarOf } from "../../../scripts/docs/sidebar.ts";
 
 const pages = sitePages(resolve(import.meta.dirname, "../../.."));
 
-it("the sidebar has every page of the manual", () => {
+it("the sidebar has every page of the manual once", () => {
   const listed = sidebarOf(pages).flatMap(({ items }) => items.map(({ link }) => `${link.slice(1)}.md`));
   expect(listed).toContain("docs/guides/getting-started.md");
+  expect(listed).toEqual([...new Set(listed)]);
   expect([...pages.keys()].filter((path) => /^docs\/(\w+\/)?[^/]+$/.test(path) && !listed.includes(path))).toEqual([]);
 });
 
