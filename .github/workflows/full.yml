@@ -14,7 +14,7 @@ env:
 jobs:
   full:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 240
     # The container and the checkout are those of ci.yml, which explains them.
     container:
       image: node:24-bookworm
@@ -32,3 +32,5 @@ jobs:
         with:
           init-shell: none
       - run: .ci/full
+      # Repeats each test for every release that has it. That takes over an hour, so a release does not wait for it.
+      - run: CI=true npm run test:compatibility -- --all
