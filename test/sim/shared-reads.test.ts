@@ -48,6 +48,9 @@ it.each(subjects)("[R16] a shared read sees each $kind that was written before i
     if (name === "absent" && isFound) violations.add("a read has received the result of another");
   };
   for (const name of ["a", "b", "c", "d"]) {
+    // A proposal is quick, so only a read that begins before it is sure to find no vote.
+    reads.push(read(name));
+    await deployment.pass(100);
     const writing = write(writer, name).finally(() => written.add(name));
     do {
       await deployment.pass(integerBetween(random, 10, 90));
