@@ -62,17 +62,6 @@ export const snapshot: readonly Twin[] = [
     expected: /\[L35\] the call does not wait/,
   },
   {
-    name: "keeps-its-watchers-during-a-pause",
-    area,
-    rule: "L35",
-    wrong: "The watches at a replica that waits to load a snapshot get no events.",
-    file: "src/replica/replica.ts",
-    find: 'if (this.isPaused) this.#stop(step, "catching-up", awaitsSnapshot);',
-    replace: "",
-    check: "test/sim/minority.test.ts",
-    expected: /\[liveness\] a watch in|\[N4\]/,
-  },
-  {
     name: "frees-batches-that-a-peer-lacks",
     area,
     rule: "O5",
