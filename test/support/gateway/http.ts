@@ -148,6 +148,8 @@ export function digestAtOnce(): () => void {
     const bytes = data instanceof ArrayBuffer ? new Uint8Array(data) : data;
     return new Uint8Array(createHash("sha256").update(bytes).digest()).buffer;
   };
+  // An earlier caller restores the original.
+  if (Object.hasOwn(crypto.subtle, "digest")) return () => undefined;
   Object.defineProperty(crypto.subtle, "digest", { configurable: true, value: digest });
   return () => {
     Reflect.deleteProperty(crypto.subtle, "digest");
