@@ -38,6 +38,26 @@ run_step() {
   times+=$(printf '\n%-18s %s in %4d s' "$name" "$result" $((SECONDS - began)))
 }
 
+# Usage: run_together FIRST SECOND. Runs two functions that call `step` at the same time. The steps of SECOND have a lower
+# priority, and their output appears at the end.
+run_together() {
+  local results
+  results=$(mktemp -d)
+  # Unlike a background job, a pipeline ends with Ctrl-C. With `lastpipe`, FIRST runs in this shell.
+  shopt -s lastpipe
+  {
+    renice -n 5 -p "$BASHPID" > /dev/null || true
+    failed="" times=""
+    "$2"
+    echo "$failed" > "$results/failed"
+    echo "$times" > "$results/times"
+  } > "$results/output" 2>&1 | "$1"
+  cat "$results/output"
+  failed+=$(< "$results/failed")
+  times+=$(< "$results/times")
+  rm -r "$results"
+}
+
 # Runs the named steps, or all, and prints their times. `--list` prints the names instead.
 # shellcheck disable=SC2317
 run_steps() {
