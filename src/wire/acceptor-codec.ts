@@ -3,8 +3,8 @@ import * as v from "valibot";
 import { limits } from "../support/limits.ts";
 import type { Ballot } from "../paxos/ballot.ts";
 import type { ChangeReply, ChangeRequest, DecisionRow, Page } from "../paxos/change/messages.ts";
-import { earlyValueIn } from "../paxos/messages.ts";
-import type { AcceptorReply, AcceptorRequest, ProtocolRequest, Subject, Vote } from "../paxos/messages.ts";
+import { hasEarlyValue, stepsIn } from "../paxos/messages.ts";
+import type { AcceptorReply, AcceptorRequest, Address, Subject, Vote } from "../paxos/messages.ts";
 import {
   ballotSchema,
   decode,
@@ -43,8 +43,11 @@ const phasesOf = (subject: v.GenericSchema<unknown, Subject>) =>
     }),
   ] as const;
 
+const [prepareSchema, acceptSchema] = phasesOf(subjectSchema);
+
 const protocolRequest = v.variant("type", [
-  ...phasesOf(subjectSchema),
+  v.strictObject({ ...prepareSchema.entries, value: v.exactOptional(valueSchema) }),
+  acceptSchema,
   v.strictObject({ type: v.literal("inquire"), subject: subjectSchema, above: slotSchema }),
 ]);
 
@@ -140,6 +143,7 @@ const replySchema = v.variant("type", [
     type: v.literal("not-member"),
     why: v.picklist(["unfounded", "wrong-address", "wrong-set", "wrong-incarnation", "retired"]),
   }),
+  v.strictObject({ type: v.literal("declined") }),
   v.strictObject({ type: v.literal("identity"), identity }),
   v.strictObject({ type: v.literal("sealed"), successor: setSchema }),
   v.strictObject({ type: v.literal("inheriting"), set: setSchema }),
@@ -155,8 +159,7 @@ const refusalMore = v.object({ vote: voteSchema });
 const identityMore = v.object({ changes: v.literal(true), groups: v.exactOptional(v.literal(true)) });
 const reportMore = v.object({ repeated: v.literal(true) });
 const inquiryMore = v.object({ holdMs: whole });
-/** For each step of the request, its early value or null. */
-const earlyMore = v.object({ earlyValues: v.array(v.nullable(valueSchema)) });
+const earlyMore = v.object({ early: requestSchema });
 const listMore = v.object({
   bounds: v.object({
     prefix: decisionSchema,
@@ -201,40 +204,30 @@ function packChange(body: ChangeRequest | ChangeReply): object {
   return "page" in body ? { ...body, page: packPage(body.page) } : body;
 }
 
-/** P13: an early value travels in `more`. So an acceptor before 0.9.0 sees a repeated prepare, and only promises. */
-function packStep(step: ProtocolRequest): object {
-  if (step.type !== "prepare") return packFields(step);
-  const { value: _, ...released } = step;
-  return packFields(released);
-}
+/** P13: a request with an early value travels in `more`. An acceptor before 0.9.0 reads only this query, and writes nothing. */
+const queryOfIdentity = ({ namespace, region }: Address): AcceptorRequest => ({
+  type: "founding",
+  namespace,
+  region,
+  body: { type: "identify" },
+});
 
-function packEarlyValues(steps: readonly ProtocolRequest[]): object {
-  const earlyValues = steps.map(earlyValueIn);
-  return earlyValues.some((value) => value !== null) ? { earlyValues } : {};
-}
-
-/** Puts the early values back into their prepares. */
-function unpackEarlyValues(request: AcceptorRequest, values: readonly (string | null)[]): AcceptorRequest {
-  const unpack = (step: ProtocolRequest, at: number): ProtocolRequest => {
-    const value = values[at] ?? null;
-    return step.type === "prepare" && value !== null ? { ...step, value } : step;
-  };
-  if (request.type === "protocol") return { ...request, body: unpack(request.body, 0) };
-  if (request.type !== "group" || request.body.type !== "steps") return request;
-  return { ...request, body: { type: "steps", steps: request.body.steps.map(unpack) } };
+function encodeSteps(to: Address, request: object, isEarly: boolean): string {
+  return isEarly ? withMore(encode(queryOfIdentity(to)), { early: request }) : encode(request);
 }
 
 export function encodeAcceptorRequest(request: AcceptorRequest): string {
+  const isEarly = hasEarlyValue(stepsIn(request));
   if (request.type === "protocol") {
     const { type, address: to, body, holdMs } = request;
-    const encoded = encode({ type, address: to, body: packStep(body) });
-    return withMore(encoded, holdMs === undefined ? packEarlyValues([body]) : { holdMs });
+    const encoded = encodeSteps(to, { type, address: to, body: packFields(body) }, isEarly);
+    return withMore(encoded, holdMs === undefined ? {} : { holdMs });
+  }
+  if (request.type === "group" && request.body.type === "steps") {
+    const body = { ...request.body, steps: request.body.steps.map(packFields) };
+    return encodeSteps(request.address, { ...request, body }, isEarly);
   }
   const { body } = request;
-  if (body.type === "steps") {
-    const encoded = encode({ ...request, body: { ...body, steps: body.steps.map(packStep) } });
-    return withMore(encoded, packEarlyValues(body.steps));
-  }
   if (body.type === "list" || body.type === "seal") {
     const { bounds, ...released } = body;
     return withMore(encode({ ...request, body: released }), bounds === undefined ? {} : { bounds });
@@ -248,8 +241,7 @@ export function decodeAcceptorRequest(message: unknown): Decoded<AcceptorRequest
   const request = decoded.body;
   if (request.type === "protocol" && request.body.type === "inquire")
     return { ...decoded, body: { ...request, ...moreIn(decoded, inquiryMore) } };
-  const early = moreIn(decoded, earlyMore);
-  if (early !== null) return { ...decoded, body: unpackEarlyValues(request, early.earlyValues) };
+  if (request.type === "founding") return { ...decoded, body: moreIn(decoded, earlyMore)?.early ?? request };
   if (request.type !== "change" || (request.body.type !== "list" && request.body.type !== "seal")) return decoded;
   return { ...decoded, body: { ...request, body: { ...request.body, ...moreIn(decoded, listMore) } } };
 }

@@ -2,12 +2,13 @@
  * Handles one message to an acceptor, the voter of Paxos: checks the acceptor's identity, runs the pure voting logic,
  * stores the result, and answers. It never awaits between reading and writing (D3). Contains no protocol logic.
  */
-import { stepAcceptor, withVote } from "../../src/paxos/acceptor.ts";
+import { stepAcceptor, withVote, type AcceptorChange } from "../../src/paxos/acceptor.ts";
 import { abandonedPlan, stepChange, stillInheriting } from "../../src/paxos/change/acceptor.ts";
 import { BEFORE_DECISIONS, isComplete, nothingMissing } from "../../src/paxos/change/pages.ts";
 import { stepGroupAcceptor } from "../../src/paxos/group-acceptor.ts";
 import { admit, reportedIdentity, stepIdentity } from "../../src/paxos/identity.ts";
-import type { AcceptorReply, AcceptorRequest, GroupRequest } from "../../src/paxos/messages.ts";
+import { hasEarlyValue } from "../../src/paxos/messages.ts";
+import type { AcceptorReply, AcceptorRequest, GroupRequest, ProtocolRequest } from "../../src/paxos/messages.ts";
 import type { AcceptorStorage } from "./acceptor-storage.ts";
 
 export interface AcceptorEvent {
@@ -44,25 +45,31 @@ export function handleAcceptorMessage(
   if (admission.persist !== null) storage.enrol(admission.persist, object);
   if (!admission.admitted) return admission.reply;
   if (!storage.backlog.hasTables) startComparison(storage);
-  if (request.type === "group") return withAbandoned(storage, handleGroup(storage, request.body, now), now);
+  if (request.type === "group") return handleGroup(storage, request.body, now);
   const inheriting = stillInheriting(storage, storage.storedIdentity, request.body.subject);
   if (inheriting !== null) return inheriting;
   const outcome = stepAcceptor(storage, request.body, now);
+  if (shouldDecline([request.body], outcome.persist)) return { type: "declined" };
   const body = withVote(storage, request.body.subject, outcome.reply);
   return withAbandoned(storage, { type: "protocol", counter: storage.save(outcome.persist), body }, now);
 }
 
 type Answer = Extract<AcceptorReply, { counter: number }>;
 
-function handleGroup(storage: AcceptorStorage, request: GroupRequest, now: number): Answer {
+function handleGroup(storage: AcceptorStorage, request: GroupRequest, now: number): AcceptorReply {
   if (request.type === "missed") {
     const counter = storage.save([]);
     storage.backlog.add(request, counter);
-    return { type: "group", counter, replies: [] };
+    return withAbandoned(storage, { type: "group", counter, replies: [] }, now);
   }
   const { persist, replies } = stepGroupAcceptor(storage, storage.storedIdentity, request.steps, now);
-  return { type: "group", counter: storage.save(persist), replies };
+  if (shouldDecline(request.steps, persist)) return { type: "declined" };
+  return withAbandoned(storage, { type: "group", counter: storage.save(persist), replies }, now);
 }
+
+/** P13: only a vote for an early value is worth a commit, which would delay the messages of a rival. */
+const shouldDecline = (steps: readonly ProtocolRequest[], changes: readonly AcceptorChange[]): boolean =>
+  hasEarlyValue(steps) && !changes.some(({ type }) => type === "voted");
 
 /** P10: versions before 0.5.0 kept no record of missed decisions, so the first use after an upgrade compares all. */
 function startComparison(storage: AcceptorStorage): void {

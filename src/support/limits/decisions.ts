@@ -12,11 +12,6 @@ export const decisionLimits = {
   ballotBytes: 128,
   /** A refused proposer starts a new ballot once no rival has started one for between once and twice this time. */
   rivalMs: 300,
-  /**
-   * A ballot sends no early value after this time, in ms (P13). Promises that take longer show slow commits. An early
-   * value would then save little, and cost a further commit if it meets a rival.
-   */
-  earlyValueMs: 500,
   /** A gateway uses its cache for this long after a majority has confirmed the set. A recovery waits as long. */
   confirmedMs: 5_000,
 

@@ -1,4 +1,4 @@
-/** Early values travel in the envelope, so the strict decoders of older versions see only prepares. */
+/** Early values travel in the envelope, so the strict decoders of older versions see only a query of their identity. */
 import { expect, it } from "vitest";
 import { ballot } from "../../../src/paxos/ballot.ts";
 import { decisionSubject, type AcceptorRequest, type Prepare } from "../../../src/paxos/messages.ts";
@@ -20,6 +20,7 @@ const group = (...steps: readonly Prepare[]): AcceptorRequest => ({
   address,
   body: { type: "steps", steps },
 });
+const identify: AcceptorRequest = { type: "founding", namespace: "n", region: "enam", body: { type: "identify" } };
 const bodyOf = (text: string): unknown => (JSON.parse(text) as { body: unknown }).body;
 
 function decoded(text: string): AcceptorRequest {
@@ -34,14 +35,13 @@ it.for([
     early: group(prepare("a", "one"), prepare("b"), prepare("c", "")),
     plain: group(prepare("a"), prepare("b"), prepare("c")),
   },
-])("[P13, W1] $name keeps its body, and each early value arrives at its own prepare", ({ early, plain }) => {
+])("[P13, W1] $name arrives with its early values, and older versions read a query", ({ early, plain }) => {
   const text = encodeAcceptorRequest(early);
   expect(decoded(text)).toStrictEqual(early);
-  expect(bodyOf(text)).toEqual(bodyOf(encodeAcceptorRequest(plain)));
+  expect(bodyOf(text)).toEqual(identify);
   expect(encodeAcceptorRequest(plain)).not.toContain("more");
 });
 
-it.for([[[7]], ["value"], [[]]])("[P13, W1] the invalid early values %j leave a plain prepare", ([earlyValues]) => {
-  const plain = single(prepare("a"));
-  expect(decoded(withMore(encodeAcceptorRequest(plain), { earlyValues }))).toStrictEqual(plain);
+it.for([7, {}, single(prepare("a", "v"))])("[P13, W1] the invalid early request %j leaves the query", (early) => {
+  expect(decoded(withMore(encodeAcceptorRequest(identify), { early }))).toStrictEqual(identify);
 });

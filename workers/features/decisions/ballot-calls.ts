@@ -1,6 +1,6 @@
 /**
- * Makes the calls of one ballot. An acceptor's reply to an early value stands for its reply to the accept (SPEC P13).
- * So an early value adds no call, unless the acceptor has only promised.
+ * Makes the calls of one ballot. An acceptor's vote for an early value stands for its reply to the accept (SPEC P13).
+ * So an early value adds a call only if the acceptor does not vote for it.
  */
 import type { Addressed } from "../../../src/paxos/decision.ts";
 import type { ProtocolReply, ProtocolRequest, Subject } from "../../../src/paxos/messages.ts";
@@ -16,20 +16,16 @@ type RepliesBySubject = ReadonlyMap<Subject, ProtocolReply | null>;
 export class BallotCalls {
   readonly #context: RequestContext;
   readonly #ask: Ask;
-  readonly #startedAt: number;
   /** The replies to the early values, by region. */
   readonly #early = new Map<string, Promise<RepliesBySubject>>();
 
   constructor(context: RequestContext, ask: Ask) {
     this.#context = context;
     this.#ask = ask;
-    this.#startedAt = context.now();
   }
 
   /** Sends prepares with early values. Their replies count only in phase 2. */
   sendEarly(prepares: readonly Addressed[]): void {
-    // To the attempts, prepares that are not sent look like lost messages.
-    if (this.#context.now() - this.#startedAt > limits.decisions.earlyValueMs) return;
     for (const [region, addressed] of Map.groupBy(prepares, ({ to }) => to)) {
       const requests = addressed.map(({ body }) => body);
       const replies = this.#askBySubject(region, requests);
@@ -53,10 +49,7 @@ export class BallotCalls {
     // Waits only as long as for an accept that leaves now. So a lost early value leaves time for another ballot.
     const earlyReplies = await within(this.#context, limits.log.callMs, early);
     if (earlyReplies === null) return accepts.map(() => null);
-    // An acceptor only promises if it has a vote already, or if it is older than 0.9.0.
-    const needsAccept = ({ subject }: ProtocolRequest): boolean =>
-      !earlyReplies.has(subject) || earlyReplies.get(subject)?.type === "promise";
-    const needed = accepts.filter(needsAccept);
+    const needed = accepts.filter(({ subject }) => earlyReplies.get(subject)?.type !== "accepted");
     const lateReplies = needed.length > 0 ? await this.#askBySubject(region, needed) : [];
     const replies = new Map([...earlyReplies, ...lateReplies]);
     return accepts.map(({ subject }) => replies.get(subject) ?? null);

@@ -34,7 +34,10 @@ async function gatewayBeside(release: Release, deployment: Deployment, regions: 
     await deployment.sleep(address.region === "wnam" ? 0 : tripMs);
     const decoded = wire.decodeAcceptorRequest(message);
     if (!decoded.ok) throw new Error(`${release} refuses a message: ${JSON.stringify(decoded.why)}`);
-    return wire.encodeAcceptorReply(acceptor.receive(decoded.body), deployment.now);
+    const commits = acceptor.storage.counter;
+    const reply = acceptor.receive(decoded.body);
+    if (message.includes('"early":{')) expect(acceptor.storage.counter, "commits after an early value").toBe(commits);
+    return wire.encodeAcceptorReply(reply, deployment.now);
   };
   return new Gateway(deployment, { ...context, transport: { call } });
 }
