@@ -112,7 +112,7 @@ it("a scrape initializes no namespace, writes no row, and makes three calls for 
   // J81: a moment after several adds, a follower asks the acceptors whether it has missed one.
   await expect.poll(async () => (await synod.reading()).timers).toBe(0);
   const counts = await synod.count(async () => client.ask("GET", "/metrics"), "scraped");
-  expect([withoutGossip(counts), rowsWrittenIn(counts)]).toEqual([27, 0]);
+  expect([withoutGossip(counts), rowsWrittenIn(counts)]).toEqual([26, 0]);
 });
 
 it("[Z33] a warm scrape by root with 500 API tokens reads at most 100 rows", { timeout: 900_000 }, async () => {
