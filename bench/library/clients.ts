@@ -65,11 +65,12 @@ function synodClient(synod: Library.Synod, load: LibraryLoad, name: string): Cli
     };
   }
   if (load === "limit" || load === "reserve") {
-    const options = { limit: 1e9, per: 3600, reserve: load === "limit" ? undefined : 100 };
+    const rule = { limit: 1e9, per: 3600 };
+    const options = { ...rule, reserve: load === "limit" ? undefined : 100 };
     const call = async (): Promise<void> => {
       if (!(await synod.limit(name, options)).allowed) throw new Error("a call within the limit was refused");
     };
-    const taken = async (): Promise<number> => options.limit - (await synod.peekLimit(name, options)).remaining;
+    const taken = async (): Promise<number> => rule.limit - (await synod.peekLimit(name, rule)).remaining;
     // A reserve takes more permits than its callers use.
     return { call, applied: async (calls) => Math.min(await taken(), load === "limit" ? Infinity : calls) };
   }
