@@ -85,18 +85,6 @@ cases.push((driver) => {
 });
 
 cases.push((driver) => {
-  const meta = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`name-${at}`, "x".repeat(50)]));
-  const record = encodeInstance(recordOf({ meta }));
-  const count = Math.floor(limits.services.lookupReadBytes / (record.length + instances.length + 8)) - 1;
-  fill(driver, `${instances}a`, count, record);
-  measure(`a lookup in ${whole(count)} instances of ${whole(record.length)} bytes`, "answered", () =>
-    ask(driver, lookup),
-  );
-  fill(driver, `${instances}b`, 2, record);
-  deepStrictEqual(ask(driver, lookup), "too-many-keys");
-});
-
-cases.push((driver) => {
   const digest = (): string => (driver.store.isDigestible && driver.store.digest() !== "" ? "a digest" : "none");
   const bytes = Math.floor(limits.store.digestBytes / limits.store.digestRows);
   fill(driver, key("ka"), limits.store.digestRows, new Uint8Array(bytes - key("ka0000000").length));
@@ -125,6 +113,19 @@ cases.push((driver) => {
     peer.sql.close();
     return isEqual ? "equal" : "different";
   });
+});
+
+// This case is the last, because its instances stay in the isolate's cache of services. They take about 34 MB.
+cases.push((driver) => {
+  const meta = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`name-${at}`, "x".repeat(50)]));
+  const record = encodeInstance(recordOf({ meta }));
+  const count = Math.floor(limits.services.lookupReadBytes / (record.length + instances.length + 8)) - 1;
+  fill(driver, `${instances}a`, count, record);
+  measure(`a lookup in ${whole(count)} instances of ${whole(record.length)} bytes`, "answered", () =>
+    ask(driver, lookup),
+  );
+  fill(driver, `${instances}b`, 2, record);
+  deepStrictEqual(ask(driver, lookup), "too-many-keys");
 });
 
 await runBenchmark({
