@@ -116,6 +116,7 @@ cases.push((driver) => {
 });
 
 // This case is the last, because its instances stay in the isolate's cache of services. They take about 34 MB.
+// With the code and a snapshot at its limit (41 MB), that would nearly fill the heap of 96 MB. An isolate has 128 MB.
 cases.push((driver) => {
   const meta = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`name-${at}`, "x".repeat(50)]));
   const record = encodeInstance(recordOf({ meta }));
