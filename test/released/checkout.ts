@@ -1,6 +1,6 @@
 /** Extracts the source of a release from the git history into `.releases`, so that tests can build and run it. */
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { commits, type Release } from "./versions.ts";
@@ -35,8 +35,7 @@ export const isMissingRelease = (error: unknown): error is MissingHistory =>
 export async function checkoutOf(version: Release): Promise<string> {
   const checkout = join(releasesDirectory, `${version}-${commits[version].slice(0, 7)}`);
   if (!existsSync(checkout)) await extract(version, checkout);
-  // Without its own node_modules, a checkout uses those of the repository.
-  if (!hasItsPackages(checkout)) await run("npm", ["ci", "--no-audit", "--no-fund"], { cwd: checkout });
+  if (!hasItsPackages(checkout)) await installBundled(checkout);
   return checkout;
 }
 
@@ -58,6 +57,33 @@ async function extract(version: Release, checkout: string): Promise<void> {
     // Another process may have extracted the same release at the same time.
     if (!existsSync(checkout)) throw error;
   }
+}
+
+/**
+ * Installs the bundled packages of the release's lockfile. The checkout takes all other packages from the repository,
+ * because a whole installation has 800 MB. Another process may do the same, so the result appears in one step.
+ */
+async function installBundled(checkout: string): Promise<void> {
+  const { packages } = JSON.parse(readFileSync(join(checkout, "package-lock.json"), "utf8")) as Lockfile;
+  const names = bundled.filter((name) => `node_modules/${name}` in packages);
+  const locked = names.map((name) => [`node_modules/${name}`, packages[`node_modules/${name}`]] as const);
+  const devDependencies = Object.fromEntries(names.map((name) => [name, packages[`node_modules/${name}`]?.version]));
+  const lockfile = { lockfileVersion: 3, packages: { "": { devDependencies }, ...Object.fromEntries(locked) } };
+  const partial = mkdtempSync(`${checkout}-`);
+  try {
+    writeFileSync(join(partial, "package.json"), JSON.stringify({ devDependencies }));
+    writeFileSync(join(partial, "package-lock.json"), JSON.stringify(lockfile));
+    await run("npm", ["ci", "--include=dev", "--legacy-peer-deps", "--ignore-scripts", "--no-audit"], { cwd: partial });
+    renameSync(join(partial, "node_modules"), join(checkout, "node_modules"));
+  } catch (error) {
+    if (!hasItsPackages(checkout)) throw error;
+  } finally {
+    rmSync(partial, { recursive: true, force: true });
+  }
+}
+
+interface Lockfile {
+  readonly packages: Readonly<Record<string, { readonly version: string }>>;
 }
 
 interface Manifest {

@@ -102,6 +102,7 @@ export const requestsSince: GroupsByRelease = {
   },
   "0.7.0": { "default key of proposals": defaultProposalKey },
   "0.8.0": { monitor, "late results": async (client) => readLateResult(client, await writeLateResult(client)) },
+  "0.9.0": {},
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -114,4 +115,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.6.0": {},
   "0.7.0": { "namespace deletion": namespaceDeletion },
   "0.8.0": {},
+  "0.9.0": {},
 };
