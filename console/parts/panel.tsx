@@ -16,7 +16,9 @@ interface Children {
 export function Boundary({ children }: Children): VNode {
   const [error, reset] = useErrorBoundary() as [unknown, () => void];
   // Renders new children again after an error, because new data may not cause the error.
-  useEffect(() => void (error !== undefined && reset()), [children]);
+  useEffect(() => {
+    if (error !== undefined) reset();
+  }, [children]);
   const retry = (): void => {
     refresh();
     reset();

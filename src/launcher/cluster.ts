@@ -138,7 +138,9 @@ async function startIn(
     byName.set(name, createRegion(name, port, context));
   }
   const regions = [...byName.values()];
-  undo.push(async () => void (await Promise.all(regions.map((region) => region.stop()))));
+  undo.push(async () => {
+    await Promise.all(regions.map((region) => region.stop()));
+  });
   await Promise.all(regions.map((region) => region.start()));
 
   const cluster = {

@@ -166,6 +166,8 @@ export const verbs: Scenarios = {
     await shell.run("synod init my-app");
     await shell.run("tar -tf my-app/vendor/*.tgz", /dist\/worker\.js/);
     for (const verb of ["bash", "zsh", "fish"]) await shell.run(`synod complete ${verb}`, /synod/);
-    await withServer(shell, "--demo", async (demo) => void (await demo.run("synod kv list --namespace default", /./)));
+    await withServer(shell, "--demo", async (demo) => {
+      await demo.run("synod kv list --namespace default", /./);
+    });
   },
 };

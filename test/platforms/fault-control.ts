@@ -38,7 +38,9 @@ export async function startFaultControl(dataDir: string): Promise<Served> {
     cut: async () => proxy.cut(),
     endAnswers: async () => proxy.endAnswers(),
     statuses: async (text) => requests(text).map(({ status }) => status ?? 0),
-    ended: async (text) => void (await Promise.all(requests(text).map(async ({ ended }) => ended))),
+    ended: async (text) => {
+      await Promise.all(requests(text).map(async ({ ended }) => ended));
+    },
     unusedUrl: async () => `http://127.0.0.1:${await findPort()}`,
     async restart(data) {
       process.kill(synod.pid, "SIGKILL");

@@ -65,7 +65,10 @@ async function serving(cwd: string, [file = "", ...args]: readonly string[], mor
   const url = `http://127.0.0.1:${port}`;
   const child = spawn(file, [...args, "--port", String(port)], { cwd, env: { ...env, ...more } });
   const closed = once(child, "close");
-  const stop = async (): Promise<void> => void (child.kill(), await closed);
+  const stop = async (): Promise<void> => {
+    child.kill();
+    await closed;
+  };
   onTestFinished(stop);
   let log = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (log += String(chunk)));

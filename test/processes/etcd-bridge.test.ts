@@ -199,7 +199,9 @@ describe("the command", () => {
     const flags = ["--listen", `unix://${file("socket")}`, "--token-file", file("token"), "--namespace", "other"];
     await (await startBridge(synod.url, flags)).stop("SIGKILL");
     const second = await startBridge(synod.url, flags);
-    onTestFinished(async () => void (await second.stop()));
+    onTestFinished(async () => {
+      await second.stop();
+    });
     await expect(startBridge(synod.url, flags)).rejects.toThrow(/ended with 1: .*another program listens there/);
     const local = new EtcdCalls(second.url);
     await local.call("Put", { key: btoa("b"), value: btoa("c") });
@@ -261,7 +263,9 @@ describe("the command", () => {
       startBridge(synod.url, flags),
       startBridge(synod.url, [...flags, "--trusted-ca-file", file("client.pem")]),
     ]);
-    onTestFinished(async () => void (await Promise.all([open.stop(), closed.stop()])));
+    onTestFinished(async () => {
+      await Promise.all([open.stop(), closed.stop()]);
+    });
     const members = async ({ url }: RunningBridge, name?: string): Promise<object> => {
       const own = name === undefined ? [] : [readFileSync(file(`${name}.key`)), readFileSync(file(`${name}.pem`))];
       const security = credentials.createSsl(readFileSync(file("server.pem")), own[0], own[1]);

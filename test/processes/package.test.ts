@@ -155,7 +155,9 @@ describe("synod etcd", () => {
     const synod = await served(createServer((_, response) => response.end('{"count":"2"}')));
     onTestFinished(synod.stop);
     const bridge = await startBridge(synod.url, [], [process.execPath, join(installed, "dist/synod.js")]);
-    onTestFinished(async () => void (await bridge.stop()));
+    onTestFinished(async () => {
+      await bridge.stop();
+    });
     const client = new EtcdCalls(bridge.url);
     expect(await client.call("Range").finally(() => client.close())).toEqual({ count: "2" });
     expect(await bridge.stop()).toBe(0);

@@ -54,7 +54,9 @@ export async function start(
     const { regions, kill, stop } = await startCluster(options);
     return {
       urls: regions.map(({ url }) => url),
-      kill: async (at) => void (await kill(regions[at]?.region ?? "")),
+      kill: async (at) => {
+        await kill(regions[at]?.region ?? "");
+      },
       stop,
       synod: commandAt(regions[0]?.url),
       connect: libraryAt(regions[0]?.url),

@@ -47,5 +47,4 @@ it("bounds the true time", async () => {
 });
 
 /** The types that users of `synod/worker` see are written by hand. They must fit the module. */
-const fits = (module: typeof implemented): typeof declared => module;
-void fits;
+export const fits = (module: typeof implemented): typeof declared => module;

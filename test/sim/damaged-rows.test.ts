@@ -80,7 +80,9 @@ class Scene {
   }
 
   async writeOnce(): Promise<void> {
-    this.reader.begin(async () => void (await this.reader.write("rare", put("hot", "v"), { region: "wnam" })));
+    this.reader.begin(async () => {
+      await this.reader.write("rare", put("hot", "v"), { region: "wnam" });
+    });
     await this.world.run(3_000);
   }
 

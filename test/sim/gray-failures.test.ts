@@ -35,7 +35,9 @@ function expectWithin(mostMs: number, deployment: Deployment, what: string, regi
 
 const every = (deployment: Deployment, gapMs: () => number, work: () => void): void => {
   work();
-  deployment.world.after(gapMs(), () => void (deployment.driver.running && every(deployment, gapMs, work)));
+  deployment.world.after(gapMs(), () => {
+    if (deployment.driver.running) every(deployment, gapMs, work);
+  });
 };
 
 const hangsInTurn: Action = (one) => {
@@ -152,7 +154,9 @@ describe.each([
       one.hang(hung, false);
       expect(noticedAt).toBe(Infinity);
       causedAt = one.world.now;
-      one.driver.begin(async () => void (await cause(one)));
+      one.driver.begin(async () => {
+        await cause(one);
+      });
     });
     return noticedAt - causedAt;
   }

@@ -41,7 +41,11 @@ it.for(["wnam", "weur"])(
       });
     /** Sends the request, and lets a third of the ttl pass. Then all replicas must agree on `alive` leases. */
     const step = async (body: object, alive: number): Promise<void> => {
-      world.after(0, () => driver.begin(async () => void (await deployment.send("wnam", "POST /services", body))));
+      world.after(0, () =>
+        driver.begin(async () => {
+          await deployment.send("wnam", "POST /services", body);
+        }),
+      );
       await world.run((ttl * 1_000) / 3);
       expect(deployment.failures).toBe(0);
       expect(replicas.map(({ store }) => store.leases("", 2_000).length)).toEqual([alive, alive, alive]);

@@ -73,8 +73,12 @@ export async function startStrict({ switches = {}, environment = {}, code = {} }
     url: synod.url,
     log,
     set,
-    evict: async (selector) => void (await control("evict", selector)),
-    stick: async (selector) => void (await control("stick", selector)),
+    evict: async (selector) => {
+      await control("evict", selector);
+    },
+    stick: async (selector) => {
+      await control("stick", selector);
+    },
     async skip(ms) {
       skippedMs += ms;
       await set({ clockOffsetMs: { "*": skippedMs } });

@@ -54,8 +54,10 @@ class Observer {
   async #follow(after: number): Promise<void> {
     const create_request = { ...this.#range, start_revision: String(after + 1) };
     for await (const response of this.#upstream.stream<Watched>("watch", { create_request }, this.#stream).responses) {
-      if (response.compact_revision !== undefined)
-        return void (await this.#readLeader(Number(response.compact_revision)));
+      if (response.compact_revision !== undefined) {
+        await this.#readLeader(Number(response.compact_revision));
+        return;
+      }
       if (response.canceled === true) throw new RpcError(codes.unknown, response.cancel_reason ?? "");
       for (const { type, kv } of response.events ?? []) {
         const revision = Number(kv.mod_revision);

@@ -524,7 +524,9 @@ export class Attempt {
 function runningJob(job: ClaimedJobJson, leaseMs: number, attempt: Attempt, transport: Transport): RunningJob {
   const store = new Store(transport, {
     headers: { "if-attempt": `${job.id};${job.token}` },
-    onError: ({ code }) => void (code === "attempt-lost" && attempt.fence()),
+    onError: ({ code }) => {
+      if (code === "attempt-lost") attempt.fence();
+    },
   });
   const { namespace, progress, withResult, keepResult, snooze } = attempt;
   const lease = leaseMs / 1000;

@@ -133,7 +133,9 @@ export class Work {
       namespace,
       requests: new WorkerRequests(transport, queue, worker, this.#claimant),
       // In a task of its own, because a callback that throws must not interrupt a report.
-      onError: (error) => void (SynodError.is(error, "closed") || queueMicrotask(() => (onError ?? logError)(error))),
+      onError: (error) => {
+        if (!SynodError.is(error, "closed")) queueMicrotask(() => (onError ?? logError)(error));
+      },
       transport,
       onFailure,
     };

@@ -48,7 +48,9 @@ export async function holdLease(transport: Transport, ttl: number, signal: Abort
       return hold.deadline;
     },
     release: async () => hold.release(),
-    [asyncDispose]: async () => void (await hold.release()),
+    [asyncDispose]: async () => {
+      await hold.release();
+    },
   };
   countArguments("lease", lease, { release: 0 });
   return lease;

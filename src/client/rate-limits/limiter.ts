@@ -145,7 +145,9 @@ export class Limiter {
     const refill: Refill = { began: moment(), unclaimed: size - demand.cost, arrived };
     permits.refill = refill;
     if (isInWorker()) void Promise.resolve().then(() => (refill.arrived = null));
-    const end = (): void => void (permits.refill === refill && (permits.refill = null));
+    const end = (): void => {
+      if (permits.refill === refill) permits.refill = null;
+    };
     void arrived.then(end, end);
     return arrived;
   }

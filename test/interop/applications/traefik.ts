@@ -99,7 +99,9 @@ export async function traefik(tally: Tally, site: Site): Promise<void> {
   await tally.comes("a route from a key", async () => answerOf(`${web}/own`), /^200 old/);
 
   const load = startLoad(`${web}/shop19`);
-  site.until(async () => void (await load.stop()));
+  site.until(async () => {
+    await load.stop();
+  });
   for (const [number, { id, stop }] of old.entries()) {
     const { state } = await startInstance(site, `new-${number}`);
     await tally.comes("a new instance is checked", () => state.checked > 1, true);

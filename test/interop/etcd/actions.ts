@@ -8,11 +8,18 @@ import { memberOf, type Run } from "./run.ts";
 
 export type Action = (run: Run) => Promise<void>;
 
-export const put: Action = async (run) => void (await run.call("put", "/v3/kv/put", putRequest(run)));
-export const range: Action = async (run) => void (await run.call("range", "/v3/kv/range", rangeRequest(run)));
-export const remove: Action = async (run) =>
-  void (await run.call("deleterange", "/v3/kv/deleterange", deleteRequest(run)));
-export const transact: Action = async (run) => void (await run.call("txn", "/v3/kv/txn", transaction(run)));
+export const put: Action = async (run) => {
+  await run.call("put", "/v3/kv/put", putRequest(run));
+};
+export const range: Action = async (run) => {
+  await run.call("range", "/v3/kv/range", rangeRequest(run));
+};
+export const remove: Action = async (run) => {
+  await run.call("deleterange", "/v3/kv/deleterange", deleteRequest(run));
+};
+export const transact: Action = async (run) => {
+  await run.call("txn", "/v3/kv/txn", transaction(run));
+};
 
 /** etcd sends history to new watches every 100 ms. A compaction before that would drop their events. */
 const historyMs = 300;
@@ -70,8 +77,9 @@ export const timeToLive: Action = async (run) => {
   await run.call("lease timetolive", path, { ID: leaseIn(run), keys: chance(run.random, 0.6) });
 };
 
-export const listLeases: Action = async (run) =>
-  void (await run.call("lease leases", oneOf(run.random, ["/v3/lease/leases", "/v3/kv/lease/leases"]), {}));
+export const listLeases: Action = async (run) => {
+  await run.call("lease leases", oneOf(run.random, ["/v3/lease/leases", "/v3/kv/lease/leases"]), {});
+};
 
 export const keepAlive: Action = async (run) => {
   const ids = Array.from({ length: integerBetween(run.random, 1, 3) }, () => leaseIn(run));
@@ -225,7 +233,10 @@ const wrong: readonly ((run: Run) => readonly [path: string, body: unknown])[] =
 ];
 
 export const mistake: Action = async (run) => {
-  if (chance(run.random, 0.05)) return void (await run.call("mistake", "/v3/kv/range", "", "GET"));
+  if (chance(run.random, 0.05)) {
+    await run.call("mistake", "/v3/kv/range", "", "GET");
+    return;
+  }
   if (chance(run.random, 0.15)) return mistyped(run);
   const [path, body] = oneOf(run.random, wrong)(run);
   await run.call("mistake", `/v3/${path}`, body);

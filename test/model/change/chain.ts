@@ -180,7 +180,10 @@ export function changingTwice(bounds: Bounds): Model<State> {
 
   function* successors(state: State): Iterable<Successor<State>> {
     const [call] = runs.at(state.run).calls;
-    if (call === undefined) return void (yield* between(state));
+    if (call === undefined) {
+      yield* between(state);
+      return;
+    }
     const [objects, reply] = deliver(state.objects, state.run, call);
     const event = `${call.request.body.type} at ${nameOf(call.region, call.plan)}`;
     yield { event, state: { ...state, objects, run: step(state.run, reply) } };

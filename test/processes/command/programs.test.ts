@@ -28,7 +28,9 @@ describe("synod lock", () => {
     const holder = start(["lock", signal, "--ttl", "600", "--grace", "0.1", "--", ...program], { url: relay.url });
     const pid = await pidIn(() => holder.printed.stdout);
     const runningAtRelease = new Set<boolean>();
-    relay.faultOf = ({ method }) => void (method === "DELETE" && runningAtRelease.add(isRunning(pid)));
+    relay.faultOf = ({ method }) => {
+      if (method === "DELETE") runningAtRelease.add(isRunning(pid));
+    };
     holder.child.kill(signal);
     expect(await holder.ended).toMatchObject({ code, stderr: "synod: ending the processes that sh left running\n" });
     expect([...runningAtRelease]).toEqual([false]);

@@ -20,7 +20,9 @@ async function json(line: string, options = {}): Promise<unknown[]> {
 function follow(line: string, options = {}) {
   const { child, printed, ended } = start(line.split(" "), options);
   const stop = async (): Promise<unknown> => (child.kill(), ended);
-  onTestFinished(async () => void (await stop()));
+  onTestFinished(async () => {
+    await stop();
+  });
   return { lines: () => linesIn(printed.stdout), ended, stop };
 }
 

@@ -62,7 +62,9 @@ export async function deployWithBucket(
       return outcome === "ok" ? outcome : `${outcome} ${logLine}`;
     },
     files: async (prefix) => (await bucket.list({ prefix })).objects.map(({ key }) => key),
-    addEmptyFile: async (key) => void (await bucket.put(key, "")),
+    addEmptyFile: async (key) => {
+      await bucket.put(key, "");
+    },
     kill,
   };
 }

@@ -106,7 +106,9 @@ export async function createFixture(options: BrowserContextOptions = {}, server?
   );
   context.setDefaultTimeout(Number(process.env["SYNOD_CONSOLE_TIMEOUT_MS"] ?? 120_000));
   const requests: Request[] = [];
-  context.on("request", (request) => void (request.resourceType() === "fetch" && requests.push(request)));
+  context.on("request", (request) => {
+    if (request.resourceType() === "fetch") requests.push(request);
+  });
   context.on("weberror", (error) => void faults.push(String(error.error().stack)));
   await context.exposeFunction("reportViolation", (text: string) => faults.push(text));
   await context.addInitScript(

@@ -67,7 +67,9 @@ it("renders at most 4 times a second at 200 changes a second, and answers input"
 it("loads in eight tabs, with a stream only in the visible one, and misses no change", async () => {
   const { url, namespace, context, synod } = await createFixture();
   const open = new Set<Request>();
-  context.on("request", (request) => void (request.url().includes("/watch") && open.add(request)));
+  context.on("request", (request) => {
+    if (request.url().includes("/watch")) open.add(request);
+  });
   context.on("requestfailed", (request) => void open.delete(request));
   const tabs: Page[] = [];
   for (let at = 0; at < 8; at += 1) {

@@ -90,7 +90,9 @@ async function memory(): Promise<{ readonly live: number; readonly resident: num
 it("[F13] the deletion of a namespace cancels its watches, with the reason", async () => {
   await put("a", "1", `${url}/ns/leaving`);
   const own = await startBridge(url, ["--namespace", "leaving"]);
-  onTestFinished(async () => void (await own.stop()));
+  onTestFinished(async () => {
+    await own.stop();
+  });
   const client = new GrpcClient(own.endpoint);
   clients.push(client);
   const stream = await created(client.watch(folder("a/")));

@@ -23,7 +23,9 @@ const checked = createServer((request, response) => {
   response.end();
 });
 
-beforeAll(async () => void (await once(checked.listen(0, "127.0.0.1"), "listening")));
+beforeAll(async () => {
+  await once(checked.listen(0, "127.0.0.1"), "listening");
+});
 afterAll(() => {
   checked.close();
   rmSync(directory, { recursive: true, force: true });

@@ -51,7 +51,9 @@ afterAll(async () => {
 /** Starts a server and registers it. Its ttl outlasts the test, so only the callers can notice its failure. */
 async function startInstance(service: string, region = "wnam") {
   let hangs = false;
-  const server = createServer((_request, response) => void (hangs || response.end(String(port))));
+  const server = createServer((_request, response) => {
+    if (!hangs) response.end(String(port));
+  });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
   const synod = client();

@@ -16,7 +16,10 @@ beforeAll(async () => {
     code: { probe: fileURLToPath(new URL("../../strict/worker/probe.ts", import.meta.url)) },
   });
   target = await served(
-    createServer(({ url }, response) => void (url === "/hold" ? held.push(response) : response.end("hello"))),
+    createServer(({ url }, response) => {
+      if (url === "/hold") held.push(response);
+      else response.end("hello");
+    }),
   );
 });
 beforeEach(async () => strict.set({ ...allOff, versions: { "*": "probe" } }));

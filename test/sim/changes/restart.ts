@@ -100,7 +100,9 @@ export async function simulateRestart(options: RunOptions, tuning: Tuning): Prom
       path: "/regions",
       body: { regions, epoch: 0, allowSharedDataCentre: true },
     } as const;
-    driver.begin(async () => void (await api.call("changer", change)));
+    driver.begin(async () => {
+      await api.call("changer", change);
+    });
   }
   await pass(world.between(100, 2_500));
   for (const region of lost) {

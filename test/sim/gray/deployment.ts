@@ -93,7 +93,9 @@ export class Deployment {
 
   static async ledBy(leader: string, layout: string): Promise<Deployment> {
     const deployment = new Deployment(layout);
-    deployment.driver.begin(async () => void (await deployment.driver.write("first", put, { region: leader })));
+    deployment.driver.begin(async () => {
+      await deployment.driver.write("first", put, { region: leader });
+    });
     await deployment.world.run(3_000);
     return deployment;
   }

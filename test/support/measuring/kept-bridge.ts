@@ -11,6 +11,8 @@ export async function startKeptBridge(
   resources.keeper.keep(bridge.pid);
   const stop: RunningBridge["stop"] = async (signal) =>
     bridge.stop(signal).finally(() => resources.keeper.forget(bridge.pid));
-  resources.add(async () => void (await stop()));
+  resources.add(async () => {
+    await stop();
+  });
   return { ...bridge, stop };
 }

@@ -61,7 +61,9 @@ const at = (index: number): FakeSocket => {
   if (socket === undefined) throw new Error(`there is no socket ${index}`);
   return socket;
 };
-const turn = async (): Promise<void> => void (await vi.advanceTimersByTimeAsync(0));
+const turn = async (): Promise<void> => {
+  await vi.advanceTimersByTimeAsync(0);
+};
 const done = (id: number): object => ({ id, status: 200, key: "k" });
 const codeOf = async (call: Promise<unknown>): Promise<unknown> =>
   call.then(

@@ -147,7 +147,9 @@ describe("[S18] an upload", () => {
 });
 
 describe.each(["Node", "a Worker"])("[S16] in %s, a call", (platform) => {
-  beforeEach(() => void (platform === "a Worker" && vi.stubGlobal("WebSocketPair", Object)));
+  beforeEach(() => {
+    if (platform === "a Worker") vi.stubGlobal("WebSocketPair", Object);
+  });
   const background = { waitUntil: () => undefined };
 
   it.each([

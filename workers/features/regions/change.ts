@@ -119,7 +119,9 @@ async function choose(
   let silent: readonly string[] = [];
   for (let [attempt, round] = [1, 1]; context.now() < until && !isSpent(context); attempt += 1) {
     const winners: AcceptorSet[] = [];
-    const watch = ({ chosen }: DriverStep): void => void (chosen !== null && winners.push(chosen));
+    const watch = ({ chosen }: DriverStep): void => {
+      if (chosen !== null) winners.push(chosen);
+    };
     const first = startChoice(placeOf(context), prepared, ballot(round, proposer, proposer), lost);
     const result = await drive(context, first, until, watch);
     const winner = winners[0] ?? (result.type === "superseded" ? result.set : undefined);

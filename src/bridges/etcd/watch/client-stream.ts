@@ -101,7 +101,9 @@ export class ClientStream {
    * because an error would end those watches too (SPEC I16).
    */
   async #admit(watch: BridgeWatch | string): Promise<Unanswered["respond"]> {
-    const giveUp = (): void => void (this.#delivery.isEmpty && this.#failed(failing.timedOut()));
+    const giveUp = (): void => {
+      if (this.#delivery.isEmpty) this.#failed(failing.timedOut());
+    };
     const timer = setInterval(giveUp, watchLimits.createMs);
     try {
       while (!this.#isClosed) {

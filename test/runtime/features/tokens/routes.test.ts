@@ -186,7 +186,8 @@ describe.each(cases)("$title", (given) => {
     for (const need of explained) await refuses(need);
     if (isOnTokens(permission)) {
       expect(explained.map(actionOf)).toEqual(declared);
-      return void (await succeedWithLeast(namespace, one, needsOnTokens(one, declared[0] ?? "")));
+      await succeedWithLeast(namespace, one, needsOnTokens(one, declared[0] ?? ""));
+      return;
     }
     if (owner !== null) {
       // A stranger gets a refusal, or the response for a lease that does not exist.

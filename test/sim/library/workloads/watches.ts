@@ -88,8 +88,10 @@ async function follow({ truth, world }: Stage, program: Program, watchers: Watch
   while (start !== null) {
     const signal = isSlow ? undefined : process.abortAfter(rng.between(5_000, 60_000));
     const onProgress = (place: string): void => void (start = { place });
-    const onState = ({ caughtUp }: WatchState): void =>
-      void (caughtUp ? watchers.caughtUp.add(program) : watchers.caughtUp.delete(program));
+    const onState = ({ caughtUp }: WatchState): void => {
+      if (caughtUp) watchers.caughtUp.add(program);
+      else watchers.caughtUp.delete(program);
+    };
     const options = { ...start, relist, signal, onProgress, onState };
     const ended = await program.attempt("watch", async () => {
       for await (const change of synod.watch({ prefix: keyPrefix }, options)) {

@@ -33,7 +33,8 @@ test("[M1] the successor is not inherited: three regions become five, other ones
   const objects = new AcceptorObjects();
   objects.vote(objects.first, all, d, 1, under, "v");
   let set = objects.first;
-  for (const [at, regions] of [[...all, "apac", "oc"], elsewhere, all].entries()) {
+  const lists: readonly (readonly string[])[] = [[...all, "apac", "oc"], elsewhere, all];
+  for (const [at, regions] of lists.entries()) {
     set = objects.change(set, { regions });
     expect([set.epoch, set.members.map(({ region }) => region)]).toEqual([at + 1, regions.toSorted()]);
     for (const region of regions) expect(objects.rows(set, region)).toBe(1);

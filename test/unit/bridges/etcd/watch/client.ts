@@ -12,7 +12,9 @@ import { ModelSynod, revisionOf, textOf } from "./model-synod.ts";
 
 export type Received = WatchResponse<EventJson>;
 
-export const elapse = async (ms = 100): Promise<void> => void (await vi.advanceTimersByTimeAsync(ms));
+export const elapse = async (ms = 100): Promise<void> => {
+  await vi.advanceTimersByTimeAsync(ms);
+};
 
 export class Client {
   readonly received: Received[] = [];
