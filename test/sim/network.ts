@@ -1,7 +1,8 @@
 /**
  * The simulated network between regions. Each direction of a link has its own delay. Messages can be lost, duplicated
- * and reordered. Links can be cut or slowed.
+ * and reordered. Links can be cut or slowed. A gateway in a city has the delays of that city, and the faults of one region.
  */
+import { roundTripMs, type City } from "../support/cities.ts";
 import type { NetworkConditions } from "./swarm.ts";
 import type { World } from "./world.ts";
 
@@ -10,16 +11,20 @@ export type CutScope = "all" | "objects";
 
 export class Network {
   readonly #world: World;
+  readonly #regions: readonly string[];
   readonly #networkConditions: NetworkConditions;
   /** One-way delay in ms, by `from>to`. */
   readonly #delays = new Map<string, number>();
   readonly #cuts = { all: new Set<string>(), objects: new Set<string>() } as const;
   readonly #slow = new Map<string, number>();
   readonly #lags = new Map<string, number>();
+  /** By the address of a city, the region whose cuts and slowness it shares. */
+  readonly #regionsOfCities = new Map<string, string>();
   #calm = false;
 
   constructor(world: World, regions: readonly string[], networkConditions: NetworkConditions) {
     this.#world = world;
+    this.#regions = regions;
     this.#networkConditions = networkConditions;
     for (const from of regions) {
       for (const to of regions) {
@@ -59,6 +64,19 @@ export class Network {
     this.#delays.set(`${other}>${one}`, ms / 2);
   }
 
+  /** @returns the city's address for `carry`. Its links are cut or slow whenever those of `region` are. */
+  connect(city: City, region: string): string {
+    const address = `${city} via ${region}`;
+    if (this.#regionsOfCities.has(address)) return address;
+    this.#regionsOfCities.set(address, region);
+    for (const other of this.#regions) this.setRoundTrip(address, other, roundTripMs(city, other));
+    return address;
+  }
+
+  #regionOf(address: string): string {
+    return this.#regionsOfCities.get(address) ?? address;
+  }
+
   heal(): void {
     this.#cuts.all.clear();
     this.#cuts.objects.clear();
@@ -82,7 +100,7 @@ export class Network {
    */
   carry(from: string, to: string, deliver: () => void, once = false): void {
     const world = this.#world;
-    if (this.#cuts.all.has(`${from}>${to}`)) return world.count("blocked");
+    if (this.#cuts.all.has(`${this.#regionOf(from)}>${this.#regionOf(to)}`)) return world.count("blocked");
     if (!this.#calm && world.chance(this.#networkConditions.loss)) return world.count("lost");
     world.after(this.#travelMs(from, to), deliver);
     if (!once && !this.#calm && world.chance(this.#networkConditions.duplication)) {
@@ -97,10 +115,12 @@ export class Network {
     this.carry(from, to, deliver, once);
   }
 
-  #travelMs(from: string, to: string): number {
+  #travelMs(sender: string, receiver: string): number {
+    const from = this.#regionOf(sender);
+    const to = this.#regionOf(receiver);
     const factor = Math.max(this.#slow.get(from) ?? 1, this.#slow.get(to) ?? 1);
     const jitter = this.#world.random.next() * (this.#calm ? 1 : this.#networkConditions.jitterMs);
     const lagMs = from === to ? 0 : ((this.#lags.get(from) ?? 0) + (this.#lags.get(to) ?? 0)) / 2;
-    return ((this.#delays.get(`${from}>${to}`) ?? 0) + jitter) * factor + lagMs;
+    return ((this.#delays.get(`${sender}>${receiver}`) ?? 0) + jitter) * factor + lagMs;
   }
 }

@@ -50,7 +50,7 @@ import { simulateLibrary } from "./library/run.ts";
 import type { Tuning } from "./nodes/replica-instance.ts";
 import { simulatePlatform } from "./platform/run.ts";
 import { useShortReplies, useSmallPages, useSmallerPages } from "./small-pages.ts";
-import { drawSwarm, type Swarm } from "./swarm.ts";
+import { drawSwarm, withCities, type Swarm } from "./swarm.ts";
 import { World } from "./world.ts";
 import type { RunOptions, RunResult } from "./run-options.ts";
 
@@ -119,7 +119,8 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   const isCold = options.cold === true;
   const isChanging = options.changes === true || (options.decisions === true && changesRegions(options));
   const drawn = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
-  const swarm = isPlatform ? onPlatform(drawn) : isChanging ? withChanges(world, drawn) : drawn;
+  const adapted = isPlatform ? onPlatform(drawn) : isChanging ? withChanges(world, drawn) : drawn;
+  const swarm = options.changes === true || options.decisions === true ? withCities(adapted, options.seed) : adapted;
   const judges = new Judges();
   const cluster = new Cluster(world, { ...swarm, hasNewGateways: isCold }, tuningOf(options), {
     onAcceptorStep: (turn) => judges.each((checker) => checker.onAcceptorStep?.(turn)),

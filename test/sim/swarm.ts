@@ -51,7 +51,18 @@ export interface Swarm {
   readonly clampsClocks?: boolean;
   /** Each request reaches a gateway that remembers nothing. */
   readonly hasNewGateways?: boolean;
+  /** Most requests reach a new gateway in a city. This seed selects the requests and the cities. */
+  readonly citySeed?: number;
+  /** An object takes one incoming call in this time, in ms. By default it takes any number. */
+  readonly callMs?: number;
 }
+
+/** Cloudflare's soft limit for one object is 1,000 calls a second. */
+export const platformCallMs = 1;
+
+/** The last 25 of every 75 seeds get gateways in cities, and the platform's limit of calls. */
+export const withCities = (swarm: Swarm, seed: number): Swarm =>
+  seed % 75 >= 50 ? { ...swarm, citySeed: seed + 2 ** 27, callMs: platformCallMs } : swarm;
 
 /** @param given overrides the seed's clock mode. */
 export function drawSwarm(world: World, faultNames: readonly string[], given?: ClockMode): Swarm {

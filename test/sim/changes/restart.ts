@@ -11,7 +11,7 @@ import { enableFaults, faultNames, heal, injectFault } from "../faults/all.ts";
 import { setClocks } from "../faults/clocks.ts";
 import type { Tuning } from "../nodes/replica-instance.ts";
 import type { RunOptions, RunResult } from "../run-options.ts";
-import { drawSwarm } from "../swarm.ts";
+import { drawSwarm, withCities } from "../swarm.ts";
 import { violated } from "../violated.ts";
 import { World } from "../world.ts";
 import { amongChanges } from "./changes.ts";
@@ -32,7 +32,7 @@ export async function simulateRestart(options: RunOptions, tuning: Tuning): Prom
   const world = new World(options.seed, options.trace ?? null);
   const swarm = options.swarm ?? amongChanges(world, drawSwarm(world, faultNames, options.clocks));
   const lineages = new Lineages(world, (point) => strike(point));
-  const cluster = new Cluster(world, swarm, tuning, lineages);
+  const cluster = new Cluster(world, withCities(swarm, options.seed), tuning, lineages);
   setClocks(cluster);
   const driver = new Driver(cluster);
   const api = new ApiDriver(driver, options.seed);

@@ -83,7 +83,7 @@ export function repairClocks(cluster: Cluster): void {
   const { world, swarm } = cluster;
   const clocks = clocksOf(cluster);
   // X4: a gateway with a wrong clock may fail its first write. These gateways never get to a second one.
-  if (swarm.hasNewGateways === true && swarm.clocks === "wrong")
+  if ((swarm.hasNewGateways === true || swarm.citySeed !== undefined) && swarm.clocks === "wrong")
     for (const { clock } of cluster.gateways.values()) clock.set(0);
   // Correcting these clocks moves them forward, which only makes states appear older.
   if (swarm.clocks === "set-back") for (const clock of clocks) clock.set(0);

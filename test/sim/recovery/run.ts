@@ -13,7 +13,7 @@ import { enableFaults, faultNames, heal, injectFault } from "../faults/all.ts";
 import { setClocks } from "../faults/clocks.ts";
 import type { Tuning } from "../nodes/replica-instance.ts";
 import type { RunOptions, RunResult } from "../run-options.ts";
-import { drawSwarm } from "../swarm.ts";
+import { drawSwarm, withCities } from "../swarm.ts";
 import { violated } from "../violated.ts";
 import { World } from "../world.ts";
 import { Clients, isOk } from "./clients.ts";
@@ -44,7 +44,7 @@ export const killPoints = {
 export async function simulateRecovery(options: RunOptions, tuning: Tuning): Promise<RunResult> {
   const world = new World(options.seed, options.trace ?? null);
   const swarm = options.swarm ?? amongChanges(world, drawSwarm(world, faultNames, options.clocks));
-  const deployment = new Deployment(world, swarm, tuning);
+  const deployment = new Deployment(world, withCities(swarm, options.seed), tuning);
   for (const cluster of deployment.clusters.values()) setClocks(cluster);
   const driver = new Driver(deployment.first);
   const api = new ApiDriver(driver, options.seed);

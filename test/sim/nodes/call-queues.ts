@@ -1,0 +1,31 @@
+/**
+ * The platform's limit on the calls of one object. An object takes one incoming call in `callMs`, and the others wait in
+ * the order of their arrival. The queue has no end, although Cloudflare refuses calls if its queue gets too long.
+ */
+import type { World } from "../world.ts";
+
+export class CallQueues {
+  /** The calls that have arrived at any object. */
+  calls = 0;
+  /** 0 lifts the limit. */
+  callMs: number;
+  readonly #world: World;
+  readonly #freeAt = new Map<object, number>();
+
+  constructor(world: World, callMs: number) {
+    this.#world = world;
+    this.callMs = callMs;
+  }
+
+  /** Runs `receive` when the object has time for this call. */
+  enqueue(object: object, receive: () => void): void {
+    this.calls += 1;
+    if (this.callMs === 0) return receive();
+    const world = this.#world;
+    const startsAt = Math.max(world.now, this.#freeAt.get(object) ?? 0);
+    this.#freeAt.set(object, startsAt + this.callMs);
+    if (startsAt === world.now) return receive();
+    world.count("call-queued");
+    world.after(startsAt - world.now, receive);
+  }
+}
