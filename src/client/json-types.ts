@@ -605,7 +605,7 @@ export interface DecisionJson {
   readonly value: string;
   /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
   readonly encoding?: "base64";
-  /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. `round` is its number, and `proposer` is the random id of the proposer that ran it. The field is only for diagnosis, and can differ between two responses for the same decision. */
+  /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. `round` is its number, and `proposer` is an id that the gateway has made for it from its clock and a random number. The field is only for diagnosis, and can differ between two responses for the same decision. */
   readonly ballot: {
     readonly round: number;
     readonly proposer: string;
@@ -631,7 +631,7 @@ export type DecisionResultJson =
       readonly value: string;
       /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
       readonly encoding?: "base64";
-      /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. `round` is its number, and `proposer` is the random id of the proposer that ran it. The field is only for diagnosis, and can differ between two responses for the same decision. */
+      /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. `round` is its number, and `proposer` is an id that the gateway has made for it from its clock and a random number. The field is only for diagnosis, and can differ between two responses for the same decision. */
       readonly ballot: {
         readonly round: number;
         readonly proposer: string;

@@ -7,7 +7,7 @@ import { assert } from "../support/assert.ts";
 export interface Ballot {
   /** Counts attempts, from 1. Persisted by a replica before it is sent (B2). */
   readonly round: number;
-  /** The proposer's name: a replica's region, or a gateway's random id. */
+  /** The proposer's name: a replica's region, or a gateway's id for this ballot (`gatewayBallot`). */
   readonly proposer: string;
   /** Random, and new at each start of the proposer, so an old instance never shares a ballot with a new one. */
   readonly incarnation: string;
@@ -16,6 +16,18 @@ export interface Ballot {
 export function ballot(round: number, proposer: string, incarnation: string): Ballot {
   assert(Number.isSafeInteger(round) && round > 0, `B1 a round is a whole number from 1: ${round}`);
   return Object.freeze({ round, proposer, incarnation });
+}
+
+/**
+ * A gateway's ballot for one attempt. In a crowd, ballots of a random order would let many newcomers interrupt the
+ * first proposer. So the proposer's id begins with a number that falls with the clock, and within a round the earlier
+ * ballot wins (P8). The number starts again every 65 s, or a ballot that was abandoned long ago would outrank its whole
+ * round. Safety needs no clock, because the incarnation is random (B2).
+ * @param clock in ms. @param fresh 128 random bits.
+ */
+export function gatewayBallot(round: number, clock: number, fresh: string): Ballot {
+  const countdown = (~clock & 0xffff).toString(16).padStart(4, "0");
+  return ballot(round, countdown + fresh.slice(countdown.length), fresh);
 }
 
 const compareText = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);

@@ -155,11 +155,23 @@ const protocolMore = v.object({
   decisionBytes: v.exactOptional(whole),
   abandoned: v.exactOptional(v.strictObject({ set: setSchema, round: whole })),
 });
+const groupMore = v.object({ ...protocolMore.entries, identity: v.exactOptional(identity) });
 const refusalMore = v.object({ vote: voteSchema });
 const identityMore = v.object({ changes: v.literal(true), groups: v.exactOptional(v.literal(true)) });
 const reportMore = v.object({ repeated: v.literal(true) });
 const inquiryMore = v.object({ holdMs: whole });
 const earlyMore = v.object({ early: requestSchema });
+const piggybackMore = v.object({
+  prepares: v.object({
+    regions: v.pipe(v.array(regionSchema), v.maxLength(9)),
+    ballot: ballotSchema,
+    subjects: v.pipe(
+      v.array(decisionSchema),
+      v.maxLength(limits.log.messagePageRows),
+      v.check((subjects) => new Set(subjects).size === subjects.length, "each prepare must concern another decision"),
+    ),
+  }),
+});
 const listMore = v.object({
   bounds: v.object({
     prefix: decisionSchema,
@@ -227,6 +239,10 @@ export function encodeAcceptorRequest(request: AcceptorRequest): string {
     const body = { ...request.body, steps: request.body.steps.map(packFields) };
     return encodeSteps(request.address, { ...request, body }, isEarly);
   }
+  if (request.type === "founding" && request.prepares !== undefined) {
+    const { prepares, ...released } = request;
+    return withMore(encode(released), { prepares: packFields(prepares) });
+  }
   const { body } = request;
   if (body.type === "list" || body.type === "seal") {
     const { bounds, ...released } = body;
@@ -241,7 +257,10 @@ export function decodeAcceptorRequest(message: unknown): Decoded<AcceptorRequest
   const request = decoded.body;
   if (request.type === "protocol" && request.body.type === "inquire")
     return { ...decoded, body: { ...request, ...moreIn(decoded, inquiryMore) } };
-  if (request.type === "founding") return { ...decoded, body: moreIn(decoded, earlyMore)?.early ?? request };
+  if (request.type === "founding" && request.body.type === "identify") {
+    const early = moreIn(decoded, earlyMore)?.early;
+    return { ...decoded, body: early ?? { ...request, ...moreIn(decoded, piggybackMore) } };
+  }
   if (request.type !== "change" || (request.body.type !== "list" && request.body.type !== "seal")) return decoded;
   return { ...decoded, body: { ...request, body: { ...request.body, ...moreIn(decoded, listMore) } } };
 }
@@ -272,7 +291,7 @@ export function decodeAcceptorReply(message: unknown): Decoded<AcceptorReply> {
   if (!decoded.ok || decoded.more === undefined) return decoded;
   const reply = decoded.body;
   if (reply.type === "identity") return { ...decoded, body: { ...reply, ...moreIn(decoded, identityMore) } };
-  if (reply.type === "group") return { ...decoded, body: { ...reply, ...moreIn(decoded, protocolMore) } };
+  if (reply.type === "group") return { ...decoded, body: { ...reply, ...moreIn(decoded, groupMore) } };
   if (reply.type === "change" && reply.body.type === "report")
     return { ...decoded, body: { ...reply, body: { ...reply.body, ...moreIn(decoded, reportMore) } } };
   if (reply.type !== "protocol") return decoded;

@@ -9,6 +9,7 @@ import { stepGroupAcceptor } from "../../src/paxos/group-acceptor.ts";
 import { admit, reportedIdentity, stepIdentity } from "../../src/paxos/identity.ts";
 import { hasEarlyValue } from "../../src/paxos/messages.ts";
 import type { AcceptorReply, AcceptorRequest, GroupRequest, ProtocolRequest } from "../../src/paxos/messages.ts";
+import { unpackPrepares } from "../../src/paxos/piggyback.ts";
 import type { AcceptorStorage } from "./acceptor-storage.ts";
 
 export interface AcceptorEvent {
@@ -21,16 +22,17 @@ export interface AcceptorEvent {
   readonly fresh: string;
 }
 
-export function handleAcceptorMessage(
-  { storage, object, now, fresh }: AcceptorEvent,
-  request: AcceptorRequest,
-): AcceptorReply {
+export function handleAcceptorMessage(event: AcceptorEvent, request: AcceptorRequest): AcceptorReply {
+  const { storage, object, now, fresh } = event;
   refuseCopies(storage, object);
   if (request.type === "founding") {
     const { namespace, region, body } = request;
     const outcome = stepIdentity(storage.storedIdentity, { namespace, region }, body, fresh);
     const created = storage.storedIdentity === null ? { createdAt: now } : {};
     if (outcome.persist !== null) storage.enrol({ ...outcome.persist, ...created }, object);
+    const prepares = unpackPrepares(request, outcome.identity);
+    const promises = prepares && handleAcceptorMessage(event, prepares);
+    if (promises?.type === "group") return { ...promises, identity: outcome.identity };
     return { type: "identity", identity: outcome.identity, changes: true, groups: true };
   }
   if (request.type === "change") {

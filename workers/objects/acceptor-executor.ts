@@ -45,7 +45,7 @@ export class AcceptorExecutor {
     const handle = (): AcceptorReply => {
       const event = { storage: this.#storage, object, now: this.#platform.now(), fresh: randomIdentity(random) };
       const reply = handleAcceptorMessage(event, request);
-      return "counter" in reply && concernsDecisions(request) ? { ...reply, ...this.#usage() } : reply;
+      return "counter" in reply && !concernsLog(request) ? { ...reply, ...this.#usage() } : reply;
     };
     try {
       return request.type === "protocol" && request.body.type === "inquire" && this.#storage.backlog.hasTables
@@ -68,5 +68,4 @@ export class AcceptorExecutor {
   }
 }
 
-const concernsDecisions = (request: AcceptorRequest): boolean =>
-  request.type === "group" || (request.type === "protocol" && request.body.subject !== LOG);
+const concernsLog = (request: AcceptorRequest): boolean => request.type === "protocol" && request.body.subject === LOG;

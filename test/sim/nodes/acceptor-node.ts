@@ -5,6 +5,7 @@
  */
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import type { AcceptorReply, AcceptorRequest } from "../../../src/paxos/messages.ts";
+import { unpackPrepares } from "../../../src/paxos/piggyback.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../src/wire/acceptor-codec.ts";
 import type { AcceptorStorage } from "../../../workers/adapters/acceptor-storage.ts";
 import { AcceptorExecutor } from "../../../workers/objects/acceptor-executor.ts";
@@ -181,8 +182,10 @@ export class AcceptorNode {
   #receive(sent: string, answer: (reply: string | null) => void): void {
     if (!this.#machine.up) return;
     if (this.#machine.overloaded && this.#world.chance(0.8)) return this.#world.count("overloaded");
-    const request = understood(decodeAcceptorRequest(this.wireVersion.hear(sent)));
-    if (request === null) return this.#world.count("version-refused");
+    const decoded = understood(decodeAcceptorRequest(this.wireVersion.hear(sent)));
+    if (decoded === null) return this.#world.count("version-refused");
+    // Piggybacked prepares carry no counter, so they are kept away like other requests that reveal no restore.
+    const request = this.#unnoticed ? withoutPrepares(decoded) : decoded;
     if (this.#keptAway(request)) return;
     const say = (reply: AcceptorReply): void =>
       answer(this.wireVersion.speak(encodeAcceptorReply(reply, this.clock.now())));
@@ -253,7 +256,14 @@ export class AcceptorNode {
     try {
       const reply = executor.receive(request);
       const { promised, floor } = executor.storage.subjectState("log");
-      return { acceptor: this, request, reply, after: { promised, floor }, clock, zombie: false };
+      return {
+        acceptor: this,
+        request: asHandled(request, reply),
+        reply,
+        after: { promised, floor },
+        clock,
+        zombie: false,
+      };
     } catch (error) {
       if (error instanceof WriteFailed) return null;
       throw error;
@@ -317,6 +327,12 @@ export class AcceptorNode {
   }
 }
 
+function withoutPrepares(request: AcceptorRequest): AcceptorRequest {
+  if (request.type !== "founding") return request;
+  const { type, namespace, region, body } = request;
+  return { type, namespace, region, body };
+}
+
 /** P6: each step of a group that the acceptor has handled or refused, as if it had come alone. */
 function stepsOf(turn: AcceptorStepRecord): readonly AcceptorStepRecord[] {
   const { request, reply } = turn;
@@ -328,6 +344,13 @@ function stepsOf(turn: AcceptorStepRecord): readonly AcceptorStepRecord[] {
     if (body === null) return [];
     return [{ ...turn, request: alone, reply: { type: "protocol", counter: reply.counter, body }, inGroup: true }];
   });
+}
+
+/** F14: the checkers see piggybacked prepares that the acceptor has handled as an ordinary group. */
+function asHandled(request: AcceptorRequest, reply: AcceptorReply): AcceptorRequest {
+  if (request.type !== "founding" || reply.type !== "group") return request;
+  const group = reply.identity === undefined ? null : unpackPrepares(request, reply.identity);
+  return group ?? violated("F14", `the acceptor in ${request.region} has handled prepares that it must ignore`);
 }
 
 function inWords(turn: AcceptorStepRecord): string {

@@ -11,6 +11,7 @@ import { system } from "../../http/permissions/principal.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { read } from "../../replica-client/reads.ts";
+import { refuseDeleted } from "../namespaces/deleted.ts";
 import { askIdentity, doubtSet, followSet, findSet } from "./acceptors.ts";
 import { decisionDeadline } from "./decide.ts";
 
@@ -23,6 +24,7 @@ function isConfirmed(context: RequestContext, { members, confirmedAt }: KnownSet
 /**
  * False if the set's decisions may have been replaced. True also if no object that answers knows of a replacement.
  * A gateway that is cut off waits twice `statusMs` here, so it returns a cached decision after at most 3 s.
+ * @throws {Problem} if an acceptor has answered with its tombstone. Otherwise a deletion would look like an outage.
  */
 export async function confirmCache(context: RequestContext, set: KnownSet): Promise<boolean> {
   if (isConfirmed(context, set) || (await confirm(context, set))) return true;
@@ -33,6 +35,7 @@ export async function confirmCache(context: RequestContext, set: KnownSet): Prom
     if (error instanceof Problem) return null;
     throw error;
   });
+  refuseDeleted(context);
   return latest === set;
 }
 

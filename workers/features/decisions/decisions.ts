@@ -9,7 +9,8 @@ import { encodeProposal, type Decided, type Proposal } from "../../../src/wire/d
 import type { RequestContext, Wait } from "../../context.ts";
 import { audit } from "../../http/permissions/audit.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { findSet } from "./acceptors.ts";
+import type { KnownSet } from "../../replica-client/memory.ts";
+import { findSet, rememberedSet } from "./acceptors.ts";
 import { confirmCache } from "./confirming.ts";
 import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
 import { decisionDeadline, inquire, inquireAll, type Learned } from "./decide.ts";
@@ -24,6 +25,8 @@ export interface Proposed {
   readonly id: string;
   readonly proposal: Proposal;
 }
+
+type Results = Map<Proposed, Decided | Error>;
 
 /** @returns the chosen value. @throws {Problem} whose outcome says if the proposal may still be chosen. */
 export async function decide(context: RequestContext, id: string, proposal: Proposal): Promise<Decided> {
@@ -42,29 +45,17 @@ export async function decideAll(
   context: RequestContext,
   all: readonly Proposed[],
 ): Promise<ReadonlyMap<Proposed, Decided | Error>> {
-  const results = new Map<Proposed, Decided | Error>();
-  if (all.length === 0) return results;
+  if (all.length === 0) return new Map();
   const until = decisionDeadline(context) - waitedMsOf(context);
-  const set = await findSet(context, "initialize", until);
-  assert(set !== null, "an initialization ends with a set");
-  for (const one of all) {
-    const kept = rememberedDecision(context, set, one.id);
-    if (kept !== null) results.set(one, kept);
-  }
-  if (results.size > 0 && !(await confirmCache(context, set))) results.clear();
-  const unanswered = (): readonly Proposed[] => all.filter((one) => !results.has(one));
-  if (noRoomIn(context, set) !== null) {
-    // O9, O10: an earlier decision is still returned. Reading it also refreshes what `noRoomIn` knows.
-    const earlier = await inquireAll(context, [...new Set(unanswered().map(({ id }) => id))], until);
-    for (const one of unanswered()) {
-      const result = earlier.get(one.id) ?? noRoomIn(context, set);
-      if (result !== null) results.set(one, result instanceof Error ? result : remember(context, one.id, result));
-    }
-  }
-  const open = unanswered();
+  // F14: without a set, the gateway knows no decision and no quota. The proposals' group then searches for the set.
+  const known = rememberedSet(context) === null ? null : await findSet(context, "initialize", until);
+  const results: Results = known === null ? new Map() : await answerWithoutBallot(context, known, all, until);
+  const open = all.filter((one) => !results.has(one));
   const offers = open.map(({ id, proposal }) => ({ subject: decisionSubject(id), own: encodeProposal(proposal) }));
-  const proposed = await propose(context, set, offers, until);
-  refreshQuota(context, set);
+  const proposed = await propose(context, known, offers, until);
+  const set = known ?? context.memory.sets.get(context);
+  if (set === null) throwFailedSearch(proposed);
+  else refreshQuota(context, set);
   open.forEach((one, at) => {
     const result = proposed[at];
     assert(result !== undefined, "each offer has a result");
@@ -72,6 +63,38 @@ export async function decideAll(
     results.set(one, result instanceof Error ? result : remember(context, one.id, result));
   });
   return results;
+}
+
+/** Answers the proposals whose decision is cached, and all of them if the namespace has no room for new decisions. */
+async function answerWithoutBallot(
+  context: RequestContext,
+  set: KnownSet,
+  all: readonly Proposed[],
+  until: number,
+): Promise<Results> {
+  const results: Results = new Map();
+  for (const one of all) {
+    const kept = rememberedDecision(context, set, one.id);
+    if (kept !== null) results.set(one, kept);
+  }
+  if (results.size > 0 && !(await confirmCache(context, set))) results.clear();
+  if (noRoomIn(context, set) === null) return results;
+  // O9, O10: an earlier decision is still returned. Reading it also refreshes what `noRoomIn` knows.
+  const unanswered = all.filter((one) => !results.has(one));
+  const earlier = await inquireAll(context, [...new Set(unanswered.map(({ id }) => id))], until);
+  for (const one of unanswered) {
+    const result = earlier.get(one.id) ?? noRoomIn(context, set);
+    if (result !== null) results.set(one, result instanceof Error ? result : remember(context, one.id, result));
+  }
+  return results;
+}
+
+/** A failed search for the set fails the whole request. No value was sent, so the audit log gets no line. */
+function throwFailedSearch(results: readonly (Learned | Error)[]): void {
+  const [first] = results;
+  const isNotApplied = (result: Learned | Error): boolean =>
+    result instanceof Problem && result.options.outcome === "not-applied";
+  if (first instanceof Problem && results.every(isNotApplied)) throw first;
 }
 
 function auditProposal(context: RequestContext, id: string, result: Learned | Error): void {

@@ -8,7 +8,7 @@ import { system } from "../../http/permissions/principal.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { read } from "../../replica-client/reads.ts";
-import { findSet } from "./acceptors.ts";
+import { findSet, type PendingIdentities } from "./acceptors.ts";
 import { recoverCommand } from "../../../src/support/text/phrases.ts";
 
 /** The sets of acceptors that are known not to wait for a restore. Only a new log waits, so one check is enough. */
@@ -19,8 +19,9 @@ export async function findOpenSet(
   context: RequestContext,
   mode: "lookup" | "initialize",
   until: number,
+  pending?: PendingIdentities,
 ): Promise<KnownSet | null> {
-  const set = await findSet(context, mode, until);
+  const set = await findSet(context, mode, until, pending);
   if (set !== null) await requireRestored(context, set);
   return set;
 }

@@ -4,11 +4,11 @@
  */
 import type { Subject } from "../../../src/paxos/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
-import type { RequestContext } from "../../context.ts";
+import { memoryPart, type RequestContext } from "../../context.ts";
 import { actingAs } from "../../http/permissions/permit.ts";
 import { system } from "../../http/permissions/principal.ts";
 import { Problem, withOutcome } from "../../http/responses/problems.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
+import { ByNamespace, type KnownSet } from "../../replica-client/memory.ts";
 import { Lane, type Entry } from "../../replica-client/stages/lane.ts";
 import { answerAll, noMajority, type Learned, type Question } from "./decide.ts";
 
@@ -51,22 +51,29 @@ class ProposalLane extends Lane<Offer, Learned | Error> {
   }
 }
 
-const lanes = new WeakMap<KnownSet, ProposalLane>();
+/** Each namespace's lane, and the set for which it was last used. */
+const lanesOf = memoryPart(() => new ByNamespace<{ readonly set: KnownSet | null; readonly lane: ProposalLane }>());
 
-function laneOf(set: KnownSet): ProposalLane {
-  const lane = lanes.get(set) ?? new ProposalLane();
-  lanes.set(set, lane);
+/** Each set gets a new lane, except the first: that takes over the lane whose proposals have searched for it. */
+function chooseLane(context: RequestContext, set: KnownSet | null): ProposalLane {
+  const last = lanesOf(context).get(context);
+  if (last !== null && last.set === set) return last.lane;
+  const lane = last !== null && last.set === null ? last.lane : new ProposalLane();
+  lanesOf(context).set(context, "", { set, lane });
   return lane;
 }
 
-/** @returns for each offer the chosen value, or a failure whose outcome is true of that offer (U1). */
+/**
+ * @param set null if the gateway knows none. The group then searches for it.
+ * @returns for each offer the chosen value, or a failure whose outcome is true of that offer (U1).
+ */
 export async function propose(
   context: RequestContext,
-  set: KnownSet,
+  set: KnownSet | null,
   offers: readonly Offer[],
   until: number,
 ): Promise<readonly (Learned | Error)[]> {
-  const firstLane = context.coalesces ? laneOf(set) : new ProposalLane();
+  const firstLane = context.coalesces ? chooseLane(context, set) : new ProposalLane();
   let ownLane: ProposalLane | undefined;
   const results = new Map<Offer, Learned | Error>();
   const inDoubt = new Set<Offer>();

@@ -13,7 +13,7 @@ export const decisionFields = {
   value: about("The chosen value", v.string()),
   encoding: base64Mark("value"),
   ballot: about(
-    "Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. `round` is its number, and `proposer` is the random id of the proposer that ran it. The field is only for diagnosis, and can differ between two responses for the same decision",
+    "Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. `round` is its number, and `proposer` is an id that the gateway has made for it from its clock and a random number. The field is only for diagnosis, and can differ between two responses for the same decision",
     fields({ round: integer, proposer: v.string() }),
   ),
   acceptors: about(
