@@ -95,7 +95,7 @@ function objectsOf(given: Given, exports: unknown): Objects & Pick<Bindings, "SY
 
 const withoutExports =
   "Synod finds its classes in ctx.exports, which is missing. Pass the ctx of your handler (in Hono: c.executionCtx), " +
-  'and add "enable_ctx_exports" to the compatibility_flags in wrangler.jsonc if the compatibility_date is before 2025-11-17';
+  'and add "enable_ctx_exports" to the compatibility flags in wrangler.jsonc or cloudflare.config.ts if the compatibility date is before 2025-11-17';
 
 function adviceFor(missing: readonly string[], exported: Readonly<Record<string, unknown>>): string {
   const unexported = missing.filter((name) => exported[name] === undefined);
@@ -107,5 +107,6 @@ function adviceFor(missing: readonly string[], exported: Readonly<Record<string,
       : [`Add to the main module: export { ${unexported.join(", ")} } from "synod/worker";`]),
     `Add to "migrations" in wrangler.jsonc: { "tag": "synod-${missing.join("-").toLowerCase()}", "new_sqlite_classes": [${names}] }`,
     `If that file has "exports" instead, add there: ${missing.map((name) => `"${name}": { "type": "durable-object", "storage": "sqlite" }`).join(", ")}`,
+    `If the project has cloudflare.config.ts instead, add to its "exports": ${missing.map((name) => `${name}: exports.durableObject({ storage: "sqlite" })`).join(", ")}`,
   ].join("\n");
 }

@@ -45,6 +45,11 @@ it("takes numbers and lists as variables, and ignores an app's binding with one 
 it.each([
   ["is not exported", { ...declared, Clock: undefined }, 'export { Clock } from "synod/worker";'],
   ["is not declared", { ...declared, Replica: () => undefined }, '"new_sqlite_classes": ["Replica"]'],
+  [
+    "is not declared in a project of cf",
+    { ...declared, Replica: () => undefined },
+    'cloudflare.config.ts instead, add to its "exports": Replica: exports.durableObject({ storage: "sqlite" })',
+  ],
   ["cannot be found without ctx.exports", undefined, 'add "enable_ctx_exports"'],
 ])("the first response has the line to add if a class %s", async (_, exports, line) => {
   const logged = vi.spyOn(console, "error").mockReturnValue();

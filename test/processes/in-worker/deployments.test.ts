@@ -1,27 +1,20 @@
 /** An existing Worker with the guide's configuration under `wrangler dev`. Saving its file is a deployment. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { until, userEnvironment, whileServing } from "../../../scripts/package/new-project.ts";
 import { Synod } from "../../../src/client/index.ts";
+import { devArguments, entriesFor, findInGuide } from "../../support/worker-guide.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
-const guide = readFileSync(join(root, "docs/guides/worker.md"), "utf8");
-const inGuide = (pattern: RegExp): string => pattern.exec(guide)?.[1] ?? expect.fail(`the guide lacks ${pattern}`);
 
 function configFor(date: string): object {
-  const config = JSON.parse(inGuide(/```jsonc\n([^`]+)```/).replaceAll(/\/\/.*|,(?=\n\})/g, "")) as {
-    compatibility_flags: string[];
-  };
-  for (const [, before = "", flag = ""] of guide.matchAll(/a date before (\S+) \|.* the flag `(\w+)`/g))
-    if (date < before) config.compatibility_flags.push(flag);
-  const paths = JSON.parse(inGuide(/"run_worker_first": (\[.*?\])/)) as readonly string[];
+  const paths = JSON.parse(findInGuide(/"run_worker_first": (\[.*?\])/)) as readonly string[];
   return {
-    ...config,
+    ...entriesFor(date),
     name: "app",
     main: "index.js",
-    compatibility_date: date,
     assets: {
       directory: "public",
       not_found_handling: "single-page-application",
@@ -56,7 +49,7 @@ function projectFor(date: string): string {
   const project = mkdtempSync(join(tmpdir(), "synod-deployments-"));
   onTestFinished(() => rmSync(project, { recursive: true, force: true, maxRetries: 5 }));
   const wrangler = `"${process.execPath}" "${join(root, "node_modules/wrangler/bin/wrangler.js")}"`;
-  const scripts = { dev: `${wrangler} ${inGuide(/`npx wrangler (dev .*?)`/)}` };
+  const scripts = { dev: `${wrangler} ${devArguments}` };
   mkdirSync(join(project, "public"));
   writeFileSync(join(project, "public/index.html"), "the app");
   writeFileSync(join(project, "package.json"), JSON.stringify({ scripts }));
@@ -65,7 +58,7 @@ function projectFor(date: string): string {
   return project;
 }
 
-it.each([inGuide(/`compatibility_date` if it is (\S+) or later/), "2026-10-01"])(
+it.each([findInGuide(/`compatibility_date` if it is (\S+) or later/), "2026-10-01"])(
   "[J62] with the date %s, Synod follows the code through changes and a rollback",
   { timeout: 900_000 },
   async (date) => {

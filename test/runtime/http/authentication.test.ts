@@ -45,7 +45,7 @@ describe("the token", () => {
     const response = await at({ SYNOD_OPEN: "false", ...bindings }, "/", bearing("Bearer x"));
     const problem = await problemIn(response);
     expect(problem).toMatchObject({ code: "token-not-set", status: 503, retryable: false });
-    expect(problem["detail"]).toMatch(/wrangler secret put SYNOD_TOKEN.*\.dev\.vars/);
+    expect(problem["detail"]).toMatch(/wrangler secret put SYNOD_TOKEN.*\.dev\.vars.*cloudflare\.config\.ts/);
   });
 
   it("is not asked for where the gateway is open", async () => {

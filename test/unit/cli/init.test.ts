@@ -99,12 +99,11 @@ it("says how to build a clone that is not built", () => {
   expect(() => filesOf({ ...project, source: emptyDirectory() })).toThrow("run npm run prepare");
 });
 
-it("the guide has the project's classes, and the versions of its tools", () => {
+it("the guide has the project's classes, and names the same lowest wrangler", () => {
   const guide = readFileSync(new URL("../../../docs/guides/worker.md", import.meta.url), "utf8");
-  const { wrangler, node } = manifest.devDependencies;
   expect(guide).toContain(/"migrations".*/.exec(templates().app["wrangler.jsonc"] ?? "")?.[0]);
   expect(guide).toContain(templates().standalone["src/index.ts"]);
-  expect(guide).toContain(`wrangler@${wrangler} node@${node}`);
+  const [lowest = "the guide names no lowest wrangler"] = /wrangler [\d.]+ or newer/.exec(guide) ?? [];
   for (const project of [templates().app, templates().standalone])
-    expect(project["wrangler.jsonc"]).toContain(`install wrangler ${wrangler} or newer`);
+    expect(project["wrangler.jsonc"]).toContain(`install ${lowest}`);
 });
