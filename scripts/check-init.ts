@@ -1,7 +1,8 @@
 /**
  * Goes a new user's way outside of the repository: installs the packed package, runs `synod init`, and then the
  * project's own commands. Drives the app under `wrangler dev`, also across a restart. Needs the npm registry.
- * With `--all`, it also checks the standalone project, and that the project of each release works unchanged.
+ * With `--all`, it also checks the standalone project, and that the project of each release works unchanged, with the
+ * tools that it pins. The app's data then moves to the older runtime of such a project, and back.
  *
  *   npm run suite -- starter [--all]
  */
@@ -76,8 +77,16 @@ async function checkOrder(synod: Synod, id: string, item: string): Promise<void>
   assert.deepEqual([state, steps["ship"]?.result], ["done", `shipped ${item}`]);
 }
 
-/** Uses each feature. @returns what it has made, and a run that waits in a paused queue. */
-async function useApp(url: string, lastTicket: number) {
+interface Made {
+  readonly ticket: number;
+  readonly job: string;
+  readonly order: string;
+  /** A run that waits in a paused queue. */
+  readonly waiting: string;
+}
+
+/** Uses each feature. */
+async function useApp(url: string, lastTicket: number): Promise<Made> {
   const synod = synodOf(url);
   const startedAt = new Date().toISOString();
   const { ticket } = await post<{ readonly ticket: number }>(`${url}/tickets`);
@@ -93,15 +102,14 @@ async function useApp(url: string, lastTicket: number) {
   return { ticket, job, order, waiting };
 }
 
-async function driveApp(project: string): Promise<void> {
+function speedUpSchedule(project: string): void {
   const jobs = join(project, "src/jobs.ts");
   writeFileSync(jobs, readFileSync(jobs, "utf8").replace('cron: "0 9 * * *"', "every: 3"));
-  const before = await whileServing(project, env, async (url) => {
-    const made = await useApp(url, 0);
-    await checkConsole(url);
-    return made;
-  });
-  await whileServing(project, env, async (url) => {
+}
+
+/** Starts the app on the data of an earlier start, checks that data, and uses each feature again. */
+const restartApp = async (project: string, before: Made): Promise<Made> =>
+  whileServing(project, env, async (url) => {
     const synod = synodOf(url);
     await checkMail(synod, before.job);
     await checkOrder(synod, before.order, "book");
@@ -110,9 +118,53 @@ async function driveApp(project: string): Promise<void> {
     await until("the stored schedule", async () => (await synod.schedule("report").get()).started > started);
     await synod.queue("ship").resume();
     await checkOrder(synod, before.waiting, "pen");
-    await useApp(url, before.ticket);
+    return useApp(url, before.ticket);
   });
+
+async function driveApp(project: string): Promise<Made> {
+  speedUpSchedule(project);
+  const before = await whileServing(project, env, async (url) => {
+    const made = await useApp(url, 0);
+    await checkConsole(url);
+    return made;
+  });
+  const after = await restartApp(project, before);
   console.log("the lock, the job, the workflow and the schedule work before and after a restart");
+  return after;
+}
+
+/** Runs the app's data in a project with an older runtime, and then in the app again. */
+async function moveDataAndBack(app: string, older: string, made: Made): Promise<void> {
+  const moveData = (from: string, to: string): void => {
+    rmSync(join(to, ".wrangler"), { recursive: true, force: true });
+    renameSync(join(from, ".wrangler"), join(to, ".wrangler"));
+  };
+  const findRuntime = (project: string): string => run(project, env, "node_modules/.bin/workerd", "--version").trim();
+  const [newRuntime, oldRuntime] = [findRuntime(app), findRuntime(older)];
+  assert.notEqual(oldRuntime, newRuntime);
+  speedUpSchedule(older);
+  moveData(app, older);
+  const madeByOlder = await restartApp(older, made);
+  moveData(older, app);
+  await restartApp(app, madeByOlder);
+  console.log(`${newRuntime} and ${oldRuntime} open each other's data`);
+}
+
+/** The project of this release has the lowest versions that the manual names: wrangler 4.164.0, and Hono 4. */
+const releaseWithLowestTools = "0.9.0";
+
+async function checkReleasedProjects(app: string, made: Made): Promise<void> {
+  let previous: string | undefined;
+  for (const version of releasesWithProject) {
+    console.log(`the project of ${version}`);
+    const project = join(scratch, version);
+    unpackProject(version, join(app, tarballPath), project);
+    // Most releases pin the same tools, so npm has little to replace.
+    if (previous !== undefined) renameSync(join(previous, "node_modules"), join(project, "node_modules"));
+    checkCommands(project);
+    if (version === releaseWithLowestTools) await moveDataAndBack(app, project, made);
+    previous = project;
+  }
 }
 
 /** The README offers its Worker as a replacement for the project's `src/index.ts`. */
@@ -137,19 +189,11 @@ run(first, env, command, "init", "../My App");
 for (const path of [first, tarball, join(scratch, "source")]) rmSync(path, { recursive: true });
 const app = join(scratch, "My App");
 checkCommands(app);
-await driveApp(app);
+const made = await driveApp(app);
+if (values.all) await checkReleasedProjects(app, made);
 await driveWorkerOfReadme(app);
 
 if (!values.all) process.exit();
-
-for (const version of releasesWithProject) {
-  console.log(`the project of ${version}`);
-  const project = join(scratch, version);
-  unpackProject(version, join(app, tarballPath), project);
-  renameSync(join(app, "node_modules"), join(project, "node_modules"));
-  checkCommands(project);
-  renameSync(join(project, "node_modules"), join(app, "node_modules"));
-}
 
 run(app, env, command, "init", "../synod", "--standalone");
 const standalone = join(scratch, "synod");
