@@ -7,6 +7,10 @@ runMenu("suite", {
   installed: { summary: "the installed package on Node 20", command: node("test/installed/main.ts") },
   proxy: { summary: "the installed package behind nginx, over HTTPS", command: node("test/proxy/main.ts") },
   starter: { summary: "the projects of `synod init`", command: node("scripts/check-init.ts") },
+  newest: {
+    summary: "the guide for an existing Worker, with the newest Node, wrangler, cf, Hono, Vite and Vitest",
+    command: node("test/machines/newest-tools.ts"),
+  },
   "first-steps": {
     summary: "npm ci, a start, the three main jobs and the test kit, in this clone",
     command: node("test/machines/first-steps.ts"),

@@ -1,4 +1,4 @@
-name: Search with fresh seeds
+name: Search with fresh seeds and the newest tools
 
 on:
   schedule:

@@ -16,7 +16,7 @@ export async function until<Found>(what: string, look: () => Promise<Found | und
   throw new Error(`waited in vain for ${what}`);
 }
 
-/** The environment without this repository's programs. Wrangler calls no outside host, and writes only to `scratch`. */
+/** The environment without this repository's programs. Wrangler and cf call no outside host, and write only to `scratch`. */
 export function userEnvironment(scratch: string): NodeJS.ProcessEnv {
   const inherited = Object.entries(process.env).filter(
     ([name]) => !/^(SYNOD_|CLOUDFLARE_|WRANGLER_|npm_(?!config_(cache|registry)$))/.test(name),
@@ -25,7 +25,9 @@ export function userEnvironment(scratch: string): NodeJS.ProcessEnv {
   return {
     ...Object.fromEntries(inherited),
     PATH: path.join(delimiter),
+    // This also turns off cf's check for updates.
     CI: "true",
+    DO_NOT_TRACK: "1",
     NO_COLOR: "1",
     npm_config_audit: "false",
     npm_config_update_notifier: "false",
@@ -57,13 +59,18 @@ export function run(cwd: string, env: NodeJS.ProcessEnv, command: string, ...arg
   return printed;
 }
 
-/** Runs `npm run dev` on a free port during `work`, and then kills all of its processes, as a crash would. */
+const wranglerOnFreePort = ["run", "dev", "--", "--ip", "127.0.0.1", "--port", "0", "--inspector-port", "0"];
+
+/**
+ * Runs a development server during `work`, and then kills all of its processes, as a crash would.
+ * @param args the arguments of npm that start wrangler or Vite.
+ */
 export async function whileServing<Result>(
   cwd: string,
   env: NodeJS.ProcessEnv,
   work: (url: string) => Promise<Result>,
+  args: readonly string[] = wranglerOnFreePort,
 ): Promise<Result> {
-  const args = ["run", "dev", "--", "--ip", "127.0.0.1", "--port", "0", "--inspector-port", "0"];
   const child = spawn("npm", args, { cwd, env, detached: true, stdio: ["ignore", "pipe", "pipe"] });
   const closed = once(child, "close");
   let printed = "";
@@ -78,9 +85,9 @@ export async function whileServing<Result>(
   // The group does not get the terminal's signals. This runs before the caller's listener removes the directory.
   process.prependOnceListener("exit", kill);
   try {
-    const url = await until("wrangler dev", async () => {
+    const url = await until("the development server", async () => {
       if (child.exitCode !== null) throw new Error("npm run dev has ended");
-      return /Ready on (http:\S+)\s/.exec(printed)?.[1];
+      return /(?:Ready on|Local:) +(http:\S+?)\/?\s/.exec(printed)?.[1];
     });
     if (/warning/i.test(printed)) throw new Error("npm run dev warns");
     return await work(url);

@@ -10,6 +10,7 @@ import { once } from "node:events";
 import { delimiter, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { until, userEnvironment } from "../../scripts/package/new-project.ts";
+import { doMainJobs } from "./main-jobs.ts";
 import { makeScratch } from "./scratch.ts";
 import { checkSignals } from "./signals.ts";
 import { checkTestKit } from "./test-kit.ts";
@@ -24,17 +25,10 @@ const env = userEnvironment(scratch);
 const commandOf = (file: string, ...args: string[]): [string, string[]] =>
   isWindows ? ["cmd.exe", ["/d", "/c", file, ...args]] : [file, args];
 
-function doMainJobs(url: string): void {
+function runCommandsAt(url: string): void {
   const path = [join(cwd, "node_modules", ".bin"), env["PATH"]].join(delimiter);
   const options = { cwd, env: { ...env, PATH: path, SYNOD_URL: url }, encoding: "utf8" } as const;
-  const synod = (line: string, input = ""): string =>
-    execFileSync(...commandOf("synod", ...line.split(" "), "--timeout", "120"), { ...options, input });
-  assert.equal(synod("decide winner ada"), "ada\n");
-  assert.equal(synod("decide winner bob"), "ada\n");
-  synod("instance put web web-1", '{"address":"127.0.0.1","port":8080,"ttl":600}');
-  assert.match(synod("services web"), /web-1/);
-  assert.match(synod("time"), /"earliest":\d+/);
-  console.log("a proposal, a lookup and the time work");
+  doMainJobs((args, input) => execFileSync(...commandOf("synod", ...args), { ...options, input }));
 }
 
 /** Runs `npm start` during `work`, and checks that the server ends with npm. */
@@ -60,7 +54,7 @@ async function whileStarted(work: (url: string) => void): Promise<void> {
 }
 
 if (!values["skip-install"]) execFileSync(...commandOf("npm", "ci"), { cwd, env, stdio: "inherit" });
-await whileStarted(doMainJobs);
+await whileStarted(runCommandsAt);
 await checkTestKit({ evaluate: ["node", "--input-type=module", "--eval"], cwd, env, scratch });
 if (!isWindows) {
   await checkSignals(cwd, scratch, {});
