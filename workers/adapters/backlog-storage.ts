@@ -5,7 +5,7 @@
 import { BEFORE_DECISIONS } from "../../src/paxos/change/pages.ts";
 import type { Missed, Subject } from "../../src/paxos/messages.ts";
 import { limits } from "../../src/support/limits.ts";
-import { numberIn, textIn, type Sql } from "../../src/support/storage/sql.ts";
+import { hasTable, numberIn, textIn, type Sql } from "../../src/support/storage/sql.ts";
 
 const schema = [
   `CREATE TABLE backlogs (
@@ -31,7 +31,7 @@ export class BacklogStorage {
 
   constructor(sql: Sql) {
     this.#sql = sql;
-    this.#hasTables = sql.all("SELECT 1 FROM sqlite_master WHERE name = 'backlogs'").length > 0;
+    this.#hasTables = hasTable(sql, "backlogs");
   }
 
   /** False if a version before 0.5.0 has used this acceptor last. Its gateways did not report missed decisions. */

@@ -4,7 +4,7 @@
  * stores whether it has taken over. A Checker without checks has no tables.
  */
 import { migrate, recordFormat, type StoredKind } from "../../src/support/storage/formats.ts";
-import { numberIn, textIn, type Sql } from "../../src/support/storage/sql.ts";
+import { hasTable, numberIn, textIn, type Sql } from "../../src/support/storage/sql.ts";
 import type { StoredProgress } from "../../src/services/checks/check-plan.ts";
 import type { Standby } from "../../src/services/checks/standby.ts";
 import type { ObjectAddress } from "./port.ts";
@@ -36,7 +36,7 @@ export class CheckerStorage {
   }
 
   #isMade(table = "checker"): boolean {
-    return this.#sql.all("SELECT name FROM sqlite_master WHERE type = 'table' AND name = ?", table).length > 0;
+    return hasTable(this.#sql, table);
   }
 
   load(): CheckerRows | null {

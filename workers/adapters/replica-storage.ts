@@ -2,7 +2,7 @@
  * Stores the one row that a replica has besides its key-value store: its address, the highest Paxos round that it has
  * used (B2), and the set of acceptors that it works with. The first write creates the row, so reads leave no rows.
  */
-import { numberIn, textIn, type Sql } from "../../src/support/storage/sql.ts";
+import { hasTable, numberIn, textIn, type Sql } from "../../src/support/storage/sql.ts";
 import { firstSet, membersOf, type Member } from "../../src/paxos/membership.ts";
 import type { Followed, StepEffects } from "../../src/replica/step.ts";
 
@@ -34,8 +34,7 @@ export class ReplicaStorage {
   }
 
   load(): ReplicaRow | null {
-    const [table] = this.#sql.all("SELECT name FROM sqlite_master WHERE type = 'table' AND name = 'replica'");
-    const [row] = table === undefined ? [] : this.#sql.all("SELECT * FROM replica WHERE id = 1");
+    const [row] = hasTable(this.#sql, "replica") ? this.#sql.all("SELECT * FROM replica WHERE id = 1") : [];
     if (row === undefined) return null;
     this.#saved = true;
     return {

@@ -118,9 +118,10 @@ function addTable(sql: Sql, [name, columns]: readonly [string, string, true]): v
 
 /** Version 0.4.0 ignores this column, which stays NULL until the store has format 9 (L28). */
 function addPendingColumn(sql: Sql): void {
-  const lacking = "SELECT name FROM sqlite_master WHERE name IN (?, ?, ?) AND instr(sql, 'pending') = 0";
-  for (const row of sql.all(lacking, "batches", asideOf("batches"), stagedOf("batches")))
-    sql.all(`ALTER TABLE ${textIn(row, "name")} ADD COLUMN pending TEXT`);
+  for (const table of ["batches", asideOf("batches"), stagedOf("batches")]) {
+    const columns = sql.all("SELECT name FROM pragma_table_info(?)", table).map((row) => textIn(row, "name"));
+    if (columns.length > 0 && !columns.includes("pending")) sql.all(`ALTER TABLE ${table} ADD COLUMN pending TEXT`);
+  }
 }
 
 export function createTables(sql: Sql): void {

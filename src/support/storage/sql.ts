@@ -34,8 +34,12 @@ export function bytesIn(row: SqlRow, column: string): Uint8Array {
   return value;
 }
 
+/**
+ * Each start of an object asks for many tables. Cloudflare would bill a query of `sqlite_master` with one read row for
+ * each table and index of the database. A pragma reads the schema from memory.
+ */
 export const hasTable = (sql: Sql, name: string): boolean =>
-  sql.all("SELECT name FROM sqlite_master WHERE type = 'table' AND name = ?", name).length > 0;
+  sql.all("SELECT name FROM pragma_table_list(?) WHERE type = 'table'", name).length > 0;
 
 /** Compares by code points, as SQLite does. JavaScript's `<` compares UTF-16 units. */
 export function compareText(a: string, b: string): number {
