@@ -83,7 +83,7 @@ export interface RequestContext {
   readonly principal: Principal;
   /** The API token's state and checked permissions. Null for the root token and for Synod's own work. */
   readonly access: Access | null;
-  /** For requests with the root token: computes the permissions that the route declares. Only the audit log uses it. */
+  /** For writes with the root token: computes the permissions that the route declares, for waking and the audit log. */
   readonly declared?: () => readonly Need[];
   /** The sender of the request. Absent in Synod's own work, such as health checks. */
   readonly client?: Client | undefined;

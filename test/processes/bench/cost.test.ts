@@ -54,14 +54,14 @@ describe("with three acceptors and three replicas", () => {
     expect(told).toBeLessThanOrEqual(20);
   });
 
-  it("[L37] a wrong API token starts the six objects of a quiet `default`, and writes none of their rows", async () => {
+  it("[L37] a write with a wrong API token starts the six objects of a quiet `default`, and writes no row there", async () => {
     // The first namespace initializes the system namespace, which has the tokens.
     await led("before-the-stranger");
     const variables = JSON.stringify({ SYNOD_OPEN: "false", SYNOD_TOKEN: "the-root-token-of-the-counted-synod" });
     const unknownSecret = drawSecret(seededRandom(1), "0123456789ab", "synod");
     const headers = { [variablesHeader]: variables, authorization: `Bearer ${unknownSecret}` };
     const counts = await synod.count(async () => {
-      expect((await fetch(`${synod.url}/kv/a`, { headers })).status).toBe(401);
+      expect((await fetch(`${synod.url}/kv/a`, { method: "PUT", headers })).status).toBe(401);
     });
     expect(counts).toMatchObject({ [called("acceptor", "start")]: 3, [called("replica", "start")]: 3 });
     // The lookup of the token is one linearizable read there, which two or three acceptors count.

@@ -191,15 +191,14 @@ export type Handler = (call: Call) => Promise<Response> | Response;
 
 /**
  * Declares the permissions that a request needs, besides those of the endpoint's entry in `permissions.ts`.
- * @param needsOf must read no stored data. For the root token it runs only if the request is an audited write.
+ * @param needsOf must read no stored data. For the root token it runs only if the request may write.
  */
 export const needing =
   (needsOf: (call: Call) => Promise<readonly Need[]> | readonly Need[], handler: Handler): Handler =>
   async (call) => {
-    const { access, client } = call.context;
-    if (access !== null) call.permit(await needsOf(call));
+    if (call.context.access !== null) call.permit(await needsOf(call));
     // With the root token, errors of `needsOf` are ignored here: the handler reports an invalid request.
-    else if (client?.isAudited === true && call.method !== "GET")
+    else if (call.method !== "GET")
       call.permit(
         await Promise.resolve(call)
           .then(needsOf)

@@ -55,7 +55,7 @@ function dispatcher({ route, handler }: Served): Dispatch {
     const checked = precheck?.(headers, query, context);
     const call = (body: unknown) => {
       const parsed = { request, params, query, checked, body, context, refusals: [], env, arrived };
-      if (context.access === null && !(mayWrite && context.client?.isAudited === true)) return handler(parsed);
+      if (context.access === null && !mayWrite) return handler(parsed);
       const declared = () => [...declaredNeeds(route, params, query), ...(needsOf?.(parsed as never) ?? [])];
       if (context.access === null)
         return handler({ ...parsed, context: { ...context, declared: () => orNone(declared) } });
@@ -70,7 +70,7 @@ function dispatcher({ route, handler }: Served): Dispatch {
   };
 }
 
-/** Returns no permissions if `needs` throws. The audit log calls it after a write, which must still succeed. */
+/** Returns no permissions if `needs` throws. Waking and the audit log call it, and neither may fail a write. */
 function orNone(needs: () => readonly Need[]): readonly Need[] {
   try {
     return needs();
