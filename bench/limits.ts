@@ -94,16 +94,6 @@ cases.push((driver) => {
 });
 
 cases.push((driver) => {
-  const snapshot = driver.store.openSnapshot();
-  const keyed = { fingerprint: "f", deadline: driver.now + limits.store.idempotencyLifeMs };
-  // A snapshot that is open during too many writes must start over.
-  for (let writes = 0; snapshot.page(null).type === "page"; writes += limits.log.batchCommands) {
-    if (writes > limits.store.snapshotChangeBytes / 16) throw new Error("the snapshot has no limit");
-    driver.apply(...Array.from({ length: limits.log.batchCommands }, () => driver.command(put("k", "v"), keyed)));
-  }
-});
-
-cases.push((driver) => {
   // Control characters are sent in base64, which makes the longest batch.
   const value = "\u0001".repeat(limits.requests.valueBytes);
   measure("40 puts of 1.5 MiB, and their snapshot", "equal", () => {
@@ -115,8 +105,6 @@ cases.push((driver) => {
   });
 });
 
-// This case is the last, because its instances stay in the isolate's cache of services. They take about 34 MB.
-// With the code and a snapshot at its limit (41 MB), that would nearly fill the heap of 96 MB. An isolate has 128 MB.
 cases.push((driver) => {
   const meta = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`name-${at}`, "x".repeat(50)]));
   const record = encodeInstance(recordOf({ meta }));
@@ -127,6 +115,25 @@ cases.push((driver) => {
   );
   fill(driver, `${instances}b`, 2, record);
   deepStrictEqual(ask(driver, lookup), "too-many-keys");
+});
+
+// The heap must hold a full cache of services beside a snapshot at its limit.
+cases.push((driver) => {
+  // The dash makes each text take two bytes a character.
+  const meta = Object.fromEntries(Array.from({ length: 8 }, (_, at) => [`name-${at}`, "–".padEnd(500, "x")]));
+  const record = encodeInstance(recordOf({ meta }));
+  const names = Array.from({ length: 12 }, (_, at) => refOf(`service-${at}`, "any").service);
+  for (const name of names) {
+    fill(driver, `${instancesPrefix(name)}synod\0`, 500, record);
+    deepStrictEqual(ask(driver, { type: "instances", lookup: wholeService(name) }), "answered");
+  }
+  const snapshot = driver.store.openSnapshot();
+  const keyed = { fingerprint: "f", deadline: driver.now + limits.store.idempotencyLifeMs };
+  // A snapshot that is open during too many writes must start over.
+  for (let writes = 0; snapshot.page(null).type === "page"; writes += limits.log.batchCommands) {
+    if (writes > limits.store.snapshotChangeBytes / 16) throw new Error("the snapshot has no limit");
+    driver.apply(...Array.from({ length: limits.log.batchCommands }, () => driver.command(put("k", "v"), keyed)));
+  }
 });
 
 await runBenchmark({

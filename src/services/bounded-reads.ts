@@ -45,6 +45,7 @@ function boundedReads(store: Store, mostKeys: number): RegistryReads {
   };
   return {
     source: store,
+    object: store.object,
     revision: store.revision,
     registryFormat: store.registryFormat,
     count,

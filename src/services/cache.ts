@@ -1,7 +1,7 @@
 /**
  * Cache of the services that were read last. After a change many clients ask for the same service, and its instances
  * are read and decoded only once. An entry is used only at the same revision, or while the service has not changed, so
- * it equals what a new read would return. Each store has its own cache.
+ * it equals what a new read would return. All stores of an isolate share its memory, but no entries.
  */
 import type { Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
@@ -21,29 +21,61 @@ export interface ServiceSnapshot {
   readonly bytes: number;
   readonly views: readonly InstanceView[];
   readonly nodes: ReadonlyMap<string, NodeView>;
+  /** The stored size of the nodes and their checks. */
+  readonly nodeBytes: number;
   readonly index: Revision;
   readonly ranges: readonly KeyRange[];
 }
 
-/** The cache entries of all stores in this isolate. The entries of an evicted replica go first: nothing reads them. */
-const entries = new Lru<ServiceSnapshot>(Infinity, limits.services.cachedInstances);
-let caches = 0;
+interface CachedService {
+  readonly cache: ServiceCache;
+  readonly snapshot: ServiceSnapshot;
+}
 
+/** The entries of all stores in this isolate, by replica and service. Their weights are bytes of memory. */
+const entries = new Lru<CachedService>(Infinity);
+let roomBytes: number = limits.memory.isolateBufferBytes;
+let unnamedStores = 0;
+
+/** Makes the cache give way to the buffers of replicas. @param freeBytes what they have left of their budget. */
+export function limitServiceCache(freeBytes: number): void {
+  roomBytes = Math.max(freeBytes, limits.memory.reservedServiceBytes);
+  entries.shrinkTo(roomBytes);
+}
+
+/** One character above U+00FF doubles the memory of a whole text, so each stored byte counts twice. */
+const estimateMemory = ({ found, bytes, nodeBytes }: ServiceSnapshot): number =>
+  Math.max((1 + found.length) * limits.services.cachedInstanceBytes, 2 * (bytes + nodeBytes));
+
+/** One store's view of the cache. */
 export class ServiceCache {
   readonly #prefix: string;
 
-  constructor() {
-    caches += 1;
-    this.#prefix = `${caches} `;
+  /**
+   * @param replica the id of the store's Durable Object. The platform gives no notice of an eviction. So each start
+   * uses the same keys, and replaces the entries of the start before it.
+   */
+  constructor(replica: string | null) {
+    if (replica === null) unnamedStores += 1;
+    this.#prefix = `${replica ?? unnamedStores} `;
   }
 
   get(service: ServiceName): ServiceSnapshot | null {
-    return entries.get(this.#prefix + service);
+    const key = this.#prefix + service;
+    const entry = entries.get(key);
+    if (entry?.cache === this) return entry.snapshot;
+    // An entry of an earlier start is not used, because the object's storage may have been restored since.
+    entries.delete(key);
+    return null;
   }
 
-  set(service: ServiceName, whole: ServiceSnapshot): void {
-    // Large instances count once for each KiB.
-    const weight = 1 + Math.max(whole.found.length, Math.floor(whole.bytes / 1024));
-    entries.set(this.#prefix + service, whole, Math.min(weight, limits.services.cachedInstances));
+  /** A service above `cachedServiceBytes` is cached alone, if the buffers leave room for it. */
+  set(service: ServiceName, snapshot: ServiceSnapshot): void {
+    const key = this.#prefix + service;
+    const bytes = estimateMemory(snapshot);
+    entries.delete(key);
+    if (bytes > roomBytes) return;
+    entries.shrinkTo(Math.min(roomBytes, limits.services.cachedServiceBytes) - bytes);
+    entries.set(key, { cache: this, snapshot }, bytes);
   }
 }

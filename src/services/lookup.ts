@@ -100,7 +100,7 @@ const caches = new WeakMap<RegistryReads, ServiceCache>();
 
 /** Reads a service, or returns it from the cache if nothing in it has changed. */
 function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceSnapshot {
-  const cache = caches.get(reads.source ?? reads) ?? new ServiceCache();
+  const cache = caches.get(reads.source ?? reads) ?? new ServiceCache(reads.object ?? null);
   caches.set(reads.source ?? reads, cache);
   const known = cache.get(service);
   const at = reads.revision;
@@ -116,7 +116,7 @@ function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceSnapshot
   const bytes = found === known?.found ? known.bytes : reader.bytes;
   const views = reader.views(service, found);
   const nodes = new Map(nodesOf(reader, views).map((view) => [view.name.toLowerCase(), view]));
-  const whole = { at, changed, found, bytes, views, nodes, ...basisOf(reader) };
+  const whole = { at, changed, found, bytes, views, nodes, nodeBytes: reader.nodeBytes, ...basisOf(reader) };
   cache.set(service, whole);
   return whole;
 }

@@ -31,6 +31,8 @@ import { agentRecord, decodeNode, decodeNodeCheck, decodeState, decodeStored } f
 export interface RegistryReads {
   /** The underlying store, if this object only wraps one. Caches are kept for each underlying store. */
   readonly source?: RegistryReads;
+  /** The id of the store's Durable Object, if it has one. */
+  readonly object?: string | null;
   readonly revision: Revision;
   readonly registryFormat: { readonly originalRevision: number };
   get(key: ByteString): Entry | null;
@@ -79,6 +81,7 @@ export class Reader {
   /** True if a wanted instance was not found. It could appear in any service, so the answer depends on all of them. */
   #missedInstance = false;
   #bytes = 0;
+  #nodeBytes = 0;
   #walkedKeys = 0;
   readonly #target: AliasTarget = (alias, pin) => this.#statusesOf(alias, pin);
 
@@ -89,6 +92,11 @@ export class Reader {
   /** The size of all pages that were read. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** The size of the nodes that were read, with their checks. */
+  get nodeBytes(): number {
+    return this.#nodeBytes;
   }
 
   /** Whether a listing has read so much that it must continue on its next page. */
@@ -260,7 +268,9 @@ export class Reader {
     const view = record === null || entry === null ? implicitNode(node) : nodeView(record, entry);
     // Prevents endless recursion: an alias of this node may refer to an instance on it.
     this.#nodes.set(name, { view, checks: [] });
+    const bytesBefore = this.#bytes;
     const checks = [...this.#nodeChecks(node)];
+    this.#nodeBytes += (entry?.value.length ?? 0) + this.#bytes - bytesBefore;
     this.#nodes.set(name, { view, checks });
     return { view, checks };
   }
@@ -278,6 +288,7 @@ export class Reader {
 
   #nodeState(node: NodeName, { check }: CheckDefinition): StoredState | undefined {
     const entry = this.#reads.get(keys.nodeStateKey(node, check));
+    this.#nodeBytes += entry?.value.length ?? 0;
     return entry === null ? undefined : (stateIn(entry) ?? undefined);
   }
 

@@ -90,6 +90,11 @@ export class Store extends StoreReader {
     moveSomeValues(this.tables);
   }
 
+  /** The id of the store's Durable Object, if it has one. */
+  get object(): string | null {
+    return this.#memory.object;
+  }
+
   /** True between `beginLoad` and `endLoad` or `abandonLoad`. The store then reads as empty and applies nothing. */
   get loading(): boolean {
     return this.#load !== null;

@@ -5,8 +5,10 @@ export const memoryLimits = {
   /**
    * The large buffers of all replicas together: half of the isolate's 128 MB. When these and a replica's reserve are
    * full, writes get `overloaded`, events of WebSockets arrive later, an object with too many unanswered calls counts
-   * as unreachable, and the readers of a snapshot start again. Caches and recent outcomes do not count. So dozens of
-   * busy namespaces can still exhaust an isolate, whose objects then restart from their storage.
+   * as unreachable, and the readers of a snapshot start again. The cache of services gets only what the buffers leave.
+   * Each store's small caches and recent outcomes do not count. So dozens of busy namespaces can still exhaust an
+   * isolate, whose objects then restart from their storage. So can buffers full of texts with characters above U+00FF,
+   * which take up to twice their counted size.
    */
   isolateBufferBytes: 64 * MiB,
 
@@ -21,6 +23,8 @@ export const memoryLimits = {
   reservedSnapshotBytes: 2 * MiB,
   /** Unacknowledged events of WebSockets: a few clients that do not read must not delay the others. */
   reservedEventBytes: 2 * MiB,
+  /** Cached services, of all replicas together: lookups of a few thousand small instances stay cheap. */
+  reservedServiceBytes: 4 * MiB,
 
   // --- large values ---
   /** After reading this many bytes in one event, a replica leaves further reads and watches to a later event. */

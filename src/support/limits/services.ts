@@ -146,8 +146,10 @@ export const serviceLimits = {
   lookupPageKeys: 100_000,
   /** The instances of a service that are read: limits the time of a lookup. */
   instancesPerService: 20_000,
-  /** The instances in an isolate's cache of decoded services, about 1 KiB each. Locally, three replicas share it. */
-  cachedInstances: 32_000,
+  /** The memory of an isolate's cache of decoded services. Locally, three replicas share it. */
+  cachedServiceBytes: 32 * MiB,
+  /** The memory that a small instance takes in that cache. */
+  cachedInstanceBytes: 1 * KiB,
   /** The key ranges that a lookup watches for changes. A lookup that needs more watches all nodes and services. */
   lookupRanges: 64,
   /** How long clients may cache a lookup, in seconds. Also the ttl of DNS records. */

@@ -42,6 +42,15 @@ export class Lru<Value> {
     }
   }
 
+  /** Evicts entries until the rest weighs at most `weight`. */
+  shrinkTo(weight: number): void {
+    if (this.#weight <= weight) return;
+    for (const oldest of this.#entries.keys()) {
+      this.delete(oldest);
+      if (this.#weight <= weight) return;
+    }
+  }
+
   #fits(): boolean {
     return this.#entries.size <= this.#maxEntries && this.#weight <= this.#maxWeight;
   }

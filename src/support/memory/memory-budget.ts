@@ -18,6 +18,8 @@ type BufferName = keyof typeof reserves;
 
 /** One replica's part of the budget. It refers to no buffer, so it keeps no evicted object in memory. */
 export interface MemoryShare {
+  /** The id of the replica's Durable Object, which stays the same from one start to the next. */
+  readonly object: string | null;
   hold(buffer: BufferName, bytes: number): void;
   /** True if the isolate is short of memory, and this buffer holds more than is reserved for it. */
   isExceeded(buffer: BufferName): boolean;
@@ -26,7 +28,12 @@ export interface MemoryShare {
 }
 
 /** For a replica or store that shares its memory with no other. Each buffer's own limits still apply. */
-export const unshared: MemoryShare = { hold: () => undefined, isExceeded: () => false, renew: () => undefined };
+export const unshared: MemoryShare = {
+  object: null,
+  hold: () => undefined,
+  isExceeded: () => false,
+  renew: () => undefined,
+};
 
 interface Account {
   bytes: number;
@@ -44,12 +51,15 @@ const sweepGapMs = 10_000;
 
 export class MemoryBudget {
   readonly #limitBytes: number;
+  readonly #limitCache: (freeBytes: number) => void;
   readonly #accounts = new Map<string, Account>();
   #bytes = 0;
   #sweptAt = 0;
 
-  constructor(limitBytes: number) {
+  /** @param limitCache gets the unused bytes after each change, so that a cache can use them. */
+  constructor(limitBytes: number, limitCache: (freeBytes: number) => void = () => undefined) {
     this.#limitBytes = limitBytes;
+    this.#limitCache = limitCache;
   }
 
   get bytes(): number {
@@ -72,11 +82,12 @@ export class MemoryBudget {
     const account: Account = { bytes: 0, renewedAt: now, isCounted: false };
     this.#count(object, account);
     return {
+      object,
       hold: (buffer, bytes) => {
         const added = bytes - held[buffer];
         held[buffer] = bytes;
         account.bytes += added;
-        if (account.isCounted) this.#bytes += added;
+        if (account.isCounted) this.#add(added);
       },
       isExceeded: (buffer) =>
         this.#bytes > this.#limitBytes * (buffer === "delayedRows" ? delayedRowsPart : 1) &&
@@ -90,11 +101,16 @@ export class MemoryBudget {
     };
   }
 
+  #add(bytes: number): void {
+    this.#bytes += bytes;
+    this.#limitCache(this.#limitBytes - this.#bytes);
+  }
+
   #count(object: string, account: Account): void {
     this.#release(object);
     this.#accounts.set(object, account);
     account.isCounted = true;
-    this.#bytes += account.bytes;
+    this.#add(account.bytes);
   }
 
   #release(object: string): void {
@@ -102,7 +118,7 @@ export class MemoryBudget {
     if (account === undefined) return;
     this.#accounts.delete(object);
     account.isCounted = false;
-    this.#bytes -= account.bytes;
+    this.#add(-account.bytes);
   }
 
   #sweep(now: number): void {

@@ -1,10 +1,13 @@
 /** The buffers of several replicas that share the memory of one isolate. */
-import { expect, it, onTestFinished, vi } from "vitest";
-import { ServiceCache, type ServiceSnapshot } from "../../../src/services/cache.ts";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { limitServiceCache, ServiceCache, type ServiceSnapshot } from "../../../src/services/cache.ts";
+import { wholeService } from "../../../src/services/lookup.ts";
 import type { ServiceName } from "../../../src/services/model.ts";
 import { commandKey, PendingCommands } from "../../../src/replica/writes/pending-commands.ts";
+import { answer } from "../../../src/replica/reads/query.ts";
 import { SnapshotServer } from "../../../src/replica/sync/snapshot-server.ts";
 import { Step } from "../../../src/replica/step.ts";
+import { Store } from "../../../src/store/store.ts";
 import { instant, logTime, requestId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { KiB, MiB } from "../../../src/support/limits/sizes.ts";
@@ -14,6 +17,7 @@ import { ObjectTimers } from "../../../workers/adapters/timers.ts";
 import { Unanswered } from "../../../workers/adapters/unanswered.ts";
 import { lower } from "../../support/lower-limits.ts";
 import { Driver, put } from "../../support/store/driver.ts";
+import { recordOf, refOf, register } from "../../support/store/service-examples.ts";
 
 const now = instant(1_800_000_000_000);
 
@@ -101,21 +105,75 @@ it("without memory, a region that hangs gets no more calls, and the others do", 
   expect(budget.bytes).toBe(0);
 });
 
-it("the caches of services share one limit, and no entries", () => {
-  const web = "web" as ServiceName;
-  const large = { bytes: 0, found: { length: limits.services.instancesPerService } } as ServiceSnapshot;
-  const [one, two] = [new ServiceCache(), new ServiceCache()];
-  one.set(web, large);
-  expect([one.get(web), two.get(web)]).toEqual([large, null]);
-  two.set(web, large);
-  expect([one.get(web), two.get(web)]).toEqual([null, large]);
+describe("the cache of services", () => {
+  const [web, other] = ["web" as ServiceName, "other" as ServiceName];
+  const snapshotWith = (instances: number, bytes = 0, nodeBytes = 0): ServiceSnapshot =>
+    ({ bytes, nodeBytes, found: { length: instances } }) as ServiceSnapshot;
+  afterEach(() => limitServiceCache(limits.memory.isolateBufferBytes));
+
+  it("has one limit for all stores, which share no entries", () => {
+    const large = snapshotWith(limits.services.instancesPerService);
+    const [one, two] = [new ServiceCache(null), new ServiceCache(null)];
+    one.set(web, large);
+    expect([one.get(web), two.get(web)]).toEqual([large, null]);
+    two.set(web, large);
+    expect([one.get(web), two.get(web)]).toEqual([null, large]);
+  });
+
+  it.each([
+    ["instances", snapshotWith(1, limits.services.cachedServiceBytes / 2)],
+    ["nodes", snapshotWith(1, 0, limits.services.cachedServiceBytes / 2)],
+  ])("keeps a service alone if the texts of its %s may fill it with two bytes a character", (_, large) => {
+    const cache = new ServiceCache(null);
+    cache.set(other, snapshotWith(1));
+    cache.set(web, large);
+    expect([cache.get(web), cache.get(other)]).toEqual([large, null]);
+  });
+
+  it("has one copy of a service, however often its replica starts", () => {
+    const budget = new MemoryBudget(Infinity);
+    const driver = new Driver();
+    driver.one(register({ ref: refOf("web", "a"), record: recordOf({}), initial: {}, indexed: false }));
+    const start = (object: string): Store => new Store(driver.sql, { memory: budget.share(object, 0) });
+    const lookUp = (store: Store): unknown => {
+      const result = answer(store, { type: "instances", lookup: wholeService(web) }, now);
+      return result.type === "instances" ? result.instances[0] : expect.unreachable();
+    };
+    const [evicted, neighbour] = [start("a"), start("b")];
+    const [first, neighbours] = [lookUp(evicted), lookUp(neighbour)];
+    expect(lookUp(evicted)).toBe(first);
+    expect(lookUp(start("a")), "the next start reads the service itself").not.toBe(first);
+    expect(lookUp(evicted), "the earlier copy is gone").not.toBe(first);
+    expect(lookUp(neighbour)).toBe(neighbours);
+  });
+
+  it("gives way to the buffers of replicas, down to its reserve", () => {
+    const memory = new MemoryBudget(limits.memory.isolateBufferBytes, limitServiceCache).share("a", 0);
+    const [large, small] = [snapshotWith(limits.services.instancesPerService), snapshotWith(1_000)];
+    const cache = new ServiceCache("a");
+    const fill = (): void => {
+      cache.set(web, large);
+      cache.set(other, small);
+    };
+    const cached = (): unknown[] => [cache.get(web), cache.get(other)];
+    fill();
+    memory.hold("snapshot", limits.store.snapshotChangeBytes);
+    expect(cached()).toEqual([large, small]);
+    memory.hold("events", limits.watches.watchAllUnackedBytes);
+    expect(cached()).toEqual([null, small]);
+    fill();
+    expect(cached()).toEqual([null, small]);
+    memory.hold("events", 0);
+    fill();
+    expect(cached()).toEqual([large, small]);
+  });
 });
 
-it("a service that is larger than the whole cache is cached alone", () => {
-  const [web, small] = ["web" as ServiceName, "small" as ServiceName];
-  const large = { bytes: limits.services.cachedInstances * 1024, found: { length: 1 } } as ServiceSnapshot;
-  const cache = new ServiceCache();
-  cache.set(small, { ...large, bytes: 0 });
-  cache.set(web, large);
-  expect([cache.get(web), cache.get(small)]).toEqual([large, null]);
+it("the buffers of replicas and the caches of an isolate leave 16 MiB for the code", () => {
+  const { memory, gateway, tokens, watches, services } = limits;
+  const replicas = memory.isolateBufferBytes + memory.reservedServiceBytes;
+  const values = gateway.cachedDecisionBytes + gateway.cachedEntryBytes + watches.sharedAnswerBytes;
+  // A gateway keeps a lookup's instances as received, decoded and as JSON, with up to two bytes a character.
+  const lookups = 3 * 2 * services.lookupBytes;
+  expect(replicas + values + lookups + tokens.cachedTokenBytes).toBeLessThanOrEqual((128 - 16) * MiB);
 });
