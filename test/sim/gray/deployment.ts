@@ -9,6 +9,7 @@ import { utf8 } from "../../../src/support/bytes.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { fromNow, readEvents } from "../../../workers/replica-client/watching/watching.ts";
 import { changesIn } from "../../../workers/replica-client/watching/read-until.ts";
+import { hubOf, roundTripMs } from "../../support/cities.ts";
 import type { HttpAnswer } from "../../support/gateway/http.ts";
 import { Driver } from "../actors/driver.ts";
 import { Cluster, type Watchers } from "../cluster.ts";
@@ -19,12 +20,23 @@ import { World } from "../world.ts";
 
 type RoundTrips = Readonly<Record<string, number>>;
 export const three = ["wnam", "enam", "weur"];
+
+/** The regions with the round trips of `cities.ts`, so that they agree with those of gateways in cities. */
+function amongCities(regions: readonly string[]): readonly [readonly string[], RoundTrips] {
+  const pairs = regions.flatMap((from) =>
+    regions.map((to) => [`${from}-${to}`, roundTripMs(hubOf(from), to)] as const),
+  );
+  return [regions, Object.fromEntries(pairs)];
+}
+
 const layouts: Readonly<Record<string, readonly [readonly string[], RoundTrips]>> = {
   near: [three, {}],
   distant: [three, { "wnam-enam": 60, "enam-weur": 80, "wnam-weur": 100 }],
   atlantic: [three, { "wnam-enam": 66, "enam-weur": 84, "wnam-weur": 140 }],
   worldwide: [["wnam", "enam", "weur", "apac-se", "sam"], matrix],
   farthest: [["wnam", "apac-se", "sam"], matrix],
+  cities: amongCities(three),
+  pacific: amongCities(["wnam", "enam", "apac"]),
 };
 
 export const key = userKey(utf8("k"));

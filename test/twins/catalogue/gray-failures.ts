@@ -174,6 +174,17 @@ export const grayFailures: readonly Twin[] = [
     expected: /\[L25\] the longest put/,
   },
   {
+    name: "deposes-a-distant-leader-after-a-read",
+    area,
+    rule: "L25",
+    wrong: "After a read, a replica waits for a distant leader only as long as for the nearest acceptors.",
+    file: forwarding,
+    find: "Math.max(recentMs || limits.log.slowMs, this.#patience.lastMs)",
+    replace: "recentMs || Math.max(limits.log.slowMs, this.#patience.lastMs)",
+    check: "test/sim/gray/far-leader.test.ts",
+    expected: /\[L25\] takeovers/,
+  },
+  {
     name: "gives-up-on-a-distant-relay",
     area,
     rule: "L25",
