@@ -62,6 +62,17 @@ function angle(a: Point, b: Point): number {
   return Math.acos(Math.min(1, Math.max(-1, cosine)));
 }
 
+const singapore = point(1, 104);
+
+/**
+ * The length of the way from a visitor to a region, in radians. The shortest line from East Asia to Europe crosses
+ * Siberia, but most traffic goes around by sea. By that line, Seoul and Taipei would prefer Europe to western America.
+ */
+function wayFrom(visitor: Point, region: string, middle: Point): number {
+  const goesAround = visitor.longitude > singapore.longitude && (region === "weur" || region === "eeur");
+  return goesAround ? angle(visitor, singapore) + angle(singapore, middle) : angle(visitor, middle);
+}
+
 /** Sorts regions by their distance from `home`, or else from the request's origin. Without either, the order stays. */
 export function nearestFirst<Region extends string>(
   regions: readonly Region[],
@@ -114,7 +125,8 @@ function inOrder<Region extends string>(
 ): readonly Region[] {
   const far = (region: Region): number => {
     const middle = middles[region];
-    return region === home || middle === undefined ? -1 : angle(origin, middle);
+    if (region === home || middle === undefined) return -1;
+    return home === null ? wayFrom(origin, region, middle) : angle(origin, middle);
   };
   return regions.toSorted((a, b) => far(a) - far(b));
 }

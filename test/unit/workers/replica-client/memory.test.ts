@@ -70,7 +70,8 @@ describe("the nearest region", () => {
   it.each([
     ["Paris", { latitude: "48.85", longitude: "2.35" }, ["weur", "enam", "wnam"]],
     ["Seattle", { latitude: "47.6", longitude: "-122.3" }, ["wnam", "enam", "weur"]],
-    ["across the date line", { latitude: "35.7", longitude: "139.7" }, ["wnam", "weur", "enam"]],
+    ["across the date line", { latitude: "35.7", longitude: "139.7" }, ["wnam", "enam", "weur"]],
+    ["Taipei", { latitude: "25", longitude: "121.5" }, ["wnam", "enam", "weur"]],
     ["a continent only", { continent: "AF" }, ["weur", "enam", "wnam"]],
     ["nonsense", { latitude: "north", longitude: {}, continent: 7 }, regions],
     ["an unknown continent", { continent: "XX" }, regions],
