@@ -7,14 +7,11 @@ import { callerOf, type RegistrationDefaults } from "./register-body.ts";
 
 /** Defaults for the agent's API: its node, the nearest region, and the address of the client. */
 export function defaultsOf({ context, request, agent }: Call): RegistrationDefaults {
-  const { regions } = context;
-  const [nearest] = regions;
+  const [nearest] = context.regions;
   assert(nearest !== undefined, "a deployment has regions");
   return {
     node: agent,
     region: regionName(nearest),
-    // Regions that the deployment has left stay valid, because clients keep their configuration after such a change.
-    regions: [...new Set([...regions, ...context.config.earlierRegions.flat()])],
     address: callerOf(request.headers),
     allowed: allowedIn(context.config),
   };

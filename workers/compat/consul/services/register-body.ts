@@ -3,6 +3,7 @@
  * values. Validates the whole body before anything is written. Pure.
  */
 import { regionName, type RegionName } from "../../../../src/support/brand.ts";
+import { isLocationHint, locationHints } from "../../../../src/support/names/location-hints.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { isIpv4, isIpv6 } from "../../../../src/services/addresses.ts";
 import { checkDefinition, checkState, checkStatuses } from "../../../../src/services/checks/checks.ts";
@@ -56,9 +57,8 @@ export interface NewService {
 
 export interface RegistrationDefaults {
   readonly node: NodeName;
-  /** The nearest region. The service may name another one of `regions`. */
+  /** The nearest region. The service may name any location hint instead. */
   readonly region: RegionName;
-  readonly regions: readonly string[];
   /** The address of a service without one; "" means the address of its node. */
   readonly address: string;
   readonly allowed: Allowed;
@@ -109,7 +109,7 @@ export function serviceOf(from: Fields, nameField: "Name" | "Service", defaults:
     );
   refuseMesh(from);
   refuseDivisions(from);
-  const region = regionOf(from, defaults);
+  const region = regionOf(from);
   const record = recordOf(from, defaults, region ?? defaults.region);
   const single = from.object("Check");
   const sent = [
@@ -176,16 +176,16 @@ function recordOf(from: Fields, defaults: RegistrationDefaults, region: RegionNa
   return record;
 }
 
-/** `Locality.Region`, which newer clients may send, or null. */
-function regionOf(from: Fields, { regions }: RegistrationDefaults): RegionName | null {
+/** `Locality.Region`, which newer clients may send, or null. An instance may run far from all regions of the deployment. */
+function regionOf(from: Fields): RegionName | null {
   const locality = from.object("Locality");
   const named = locality?.text("Region") ?? "";
   locality?.ignore("Zone");
   locality?.end();
   if (named === "") return null;
-  if (regions.includes(named)) return regionName(named);
+  if (isLocationHint(named)) return regionName(named);
   throw bad(
-    `Invalid Locality.Region ${JSON.stringify(named.slice(0, 80))}: the regions here are ${regions.join(", ")}`,
+    `Invalid Locality.Region ${JSON.stringify(named.slice(0, 80))}: the regions here are ${locationHints.join(", ")}`,
   );
 }
 

@@ -22,7 +22,6 @@ const around = {
   allowed,
   node: agentNode,
   region: regionName("weur"),
-  regions: ["weur", "enam"],
   address: "192.0.2.1",
 };
 const fields = (value: unknown): Fields => new Fields(parsed(utf8(JSON.stringify(value))));
