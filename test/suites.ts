@@ -71,6 +71,7 @@ const gate = [
     "modes",
     "recovery/late-copies",
     "twins",
+    "wrong-list",
   ]),
   ...filesOf("interop", ["etcdctl", "ntp/ntp", "services"]),
   // The commands that delete or recover data. A later release cannot undo their mistakes.

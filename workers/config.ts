@@ -46,6 +46,8 @@ export interface Config {
   readonly regions: readonly LocationHint[];
   /** The lists of regions that the deployment had before, the newest first. */
   readonly earlierRegions: readonly (readonly LocationHint[])[];
+  /** Where a removed list may have left data (SPEC F15). Absent on a local server, whose launcher checks the lists. */
+  readonly possibleRegions?: readonly LocationHint[];
   readonly home: LocationHint | null;
   /** When to delay the expiry of many leases at once, which suggests an outage (SPEC H1). Null: never. */
   readonly expiryGuard: ExpiryGuard | null;
@@ -105,6 +107,7 @@ function configIn(env: Variables): Config {
     datacenter: datacenterIn(env),
     regions,
     earlierRegions,
+    ...(home === null && { possibleRegions: locationHints }),
     home,
     expiryGuard: expiryGuardIn(env),
     checkPrivate: env.SYNOD_CHECK_PRIVATE === "true",
@@ -187,4 +190,5 @@ export const replicaIdentityOf = (config: Config, namespace: string, region: str
   namespace,
   region,
   lists: listsOf(config),
+  possibleRegions: config.possibleRegions ?? [],
 });

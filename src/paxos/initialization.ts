@@ -3,23 +3,27 @@
  * functions. Initialization needs every acceptor: each mints an incarnation (a random id), then each stores the
  * complete set. Only then may a Paxos message be sent. Initialization can be repeated and resumed. A lookup never
  * initializes anything. After a change of the set, an object answers `moved` with a pointer, the newest set that it
- * knows. Upholds F1-F3, F6, M13, M14, M29.
+ * knows. Upholds F1-F3, F6, F15, M13, M14, M29.
  */
 import { limits } from "../support/limits.ts";
 import { firstSet, incarnationOf, latestOf, majorityOf, membersOf } from "./membership.ts";
 import type { AcceptorSet, Members } from "./membership.ts";
 import type { InitializationRequest, Identity, ListHistory, RegionLists } from "./messages.ts";
+import { dispensableAnswers, isListed, livesElsewhere, wrongRegions, type WrongRegions } from "./unlisted-regions.ts";
 
 export interface Initialization {
   readonly mode: "lookup" | "initialize";
   readonly cluster: string;
   /** The lists of regions that the deployment has had, the newest first. The longest known history is used. */
   readonly lists: RegionLists;
-  /** The regions that this round asks: those of all lists, and at last those of the set. */
+  /** The regions that this round asks: those of all lists, then the unlisted ones, and at last those of the set. */
   readonly regions: readonly string[];
   /** True if the caller's known set has failed. One answer is then not enough: it may have missed a change. */
   readonly thorough: boolean;
-  readonly round: "identify" | "mint" | "enrol";
+  /** F15: the regions in which the deployment may have data, whether they are listed or not. */
+  readonly possibleRegions: readonly string[];
+  /** The calls of the round `unlisted` get the timeout of `unlistedTimeoutMs`. */
+  readonly round: "identify" | "mint" | "unlisted" | "enrol";
   /** The answers of this round. Null for an acceptor that did not answer. */
   readonly answers: ReadonlyMap<string, Identity | null>;
   /** The set that the acceptors are asked to store. */
@@ -33,8 +37,7 @@ export type InitializationResult =
   | { readonly type: "uninitialized" }
   /** A lookup got no majority, or an initialization did not get all acceptors. No value was proposed. */
   | { readonly type: "unreachable"; readonly regions: readonly string[] }
-  /** The namespace was initialized with other regions than are configured. */
-  | { readonly type: "wrong-regions"; readonly storedRegions: readonly string[] }
+  | WrongRegions
   /** An acceptor was emptied or retired before the initialization was complete (F2). */
   | { readonly type: "conflict"; readonly region: string };
 
@@ -63,6 +66,7 @@ export function startInitialization(
   regions: readonly string[],
   thorough = false,
   earlier: RegionLists = [],
+  possibleRegions: readonly string[] = [],
 ): InitializationStep {
   const lists = [regions, ...earlier];
   return ask(
@@ -72,6 +76,7 @@ export function startInitialization(
       lists,
       regions: [...new Set(lists.flat())],
       thorough,
+      possibleRegions,
       round: "identify",
       answers: new Map(),
       members: null,
@@ -83,19 +88,15 @@ export function startInitialization(
 const historyOf = (identity: Identity | null | undefined): ListHistory | undefined =>
   identity?.type === "minted" || identity?.type === "enrolled" ? identity.history : undefined;
 
-const isListed = ({ lists }: Initialization, regions: readonly string[]): boolean =>
-  lists.some((list) => list.toSorted().join() === regions.join());
-
 const isMajorityOf = (list: readonly string[], holds: (region: string) => boolean): boolean =>
   list.filter(holds).length >= majorityOf(list.length);
 
 const end = (state: Initialization, result: InitializationResult): InitializationStep => ({ state, send: [], result });
 
 function done(state: Initialization, members: Members): InitializationStep {
-  const storedRegions = members.map((m) => m.region);
-  return isListed(state, storedRegions) || [...state.answers.values()].some((one) => one?.type === "moved")
+  return isListed(state.lists, members) || [...state.answers.values()].some((one) => one?.type === "moved")
     ? end(state, { type: "initialized", members, set: firstSet(members) })
-    : end(state, { type: "wrong-regions", storedRegions });
+    : end(state, wrongRegions(state.lists, firstSet(members)));
 }
 
 /** Handles an acceptor's identity; null means that it did not answer. A second answer in one round changes nothing. */
@@ -106,10 +107,11 @@ export function stepInitialization(
 ): InitializationStep {
   if (before.answers.has(region) || !before.regions.includes(region)) return { state: before, send: [], result: null };
   const state: Initialization = { ...before, answers: new Map(before.answers).set(region, identity) };
+  if (state.round === "unlisted") return judgeUnlisted(state);
   // M13: the deployment has a newer list than this caller's configuration.
   const [newest, ...earlier] = historyOf(identity)?.lists ?? [];
   if (newest !== undefined && earlier.length >= state.lists.length)
-    return startInitialization(state.mode, state.cluster, newest, state.thorough, earlier);
+    return startInitialization(state.mode, state.cluster, newest, state.thorough, earlier, state.possibleRegions);
   // M29: regions that have lost all pointers may hold a second namespace. The newest list decides between the two.
   const [first, ...others] = state.regions
     .flatMap((one) => setIn(state.answers.get(one) ?? null))
@@ -212,8 +214,10 @@ function initialize(state: Initialization): InitializationStep {
       });
       const refused = incarnations.indexOf(null);
       if (refused >= 0) return end(state, { type: "conflict", region: regions[refused] ?? "" });
-      return storeMembers(state, membersOf(incarnations.filter((m) => m !== null)));
+      return askUnlisted({ ...state, members: membersOf(incarnations.filter((m) => m !== null)) });
     }
+    case "unlisted":
+      return judgeUnlisted(state);
     case "enrol": {
       const { members } = state;
       const refusing = state.regions.find((region) => {
@@ -244,10 +248,37 @@ function listToUse({ lists, answers }: Initialization): readonly string[] | null
   return null;
 }
 
+/** Asks only the unlisted regions, for a caller that has found the namespace in no listed region. Stores nothing. */
+export function startUnlistedSearch(lists: RegionLists, possibleRegions: readonly string[]): InitializationStep {
+  const [newest = [], ...earlier] = lists;
+  return askUnlisted(startInitialization("lookup", "", newest, false, earlier, possibleRegions).state);
+}
+
+/** F15: the question follows `mint`, because the duration of that round shows how much time the write can spare. */
+function askUnlisted(state: Initialization): InitializationStep {
+  const regions = state.possibleRegions.filter((region) => !state.regions.includes(region));
+  if (regions.length <= dispensableAnswers) return treatAsNew(state);
+  return ask({ ...state, regions, round: "unlisted" }, { type: "identify" });
+}
+
+/** F15: only an answer can refuse a write. Silence refuses nothing. */
+function judgeUnlisted(state: Initialization): InitializationStep {
+  const identities = [...state.answers.values()];
+  for (const identity of identities) {
+    const set = setIn(identity).find(({ members }) => livesElsewhere(members, state.regions));
+    if (set !== undefined) return end(state, wrongRegions(state.lists, set, historyOf(identity)?.lists));
+  }
+  const missing = state.regions.length - identities.filter((identity) => identity !== null).length;
+  const isOver = missing <= dispensableAnswers || identities.length === state.regions.length;
+  return isOver ? treatAsNew(state) : { state, send: [], result: null };
+}
+
+const treatAsNew = (state: Initialization): InitializationStep =>
+  state.members === null ? end(state, { type: "uninitialized" }) : storeMembers(state, state.members);
+
 function storeMembers(state: Initialization, members: Members): InitializationStep {
-  const storedRegions = members.map((m) => m.region);
-  if (!isListed(state, storedRegions)) return end(state, { type: "wrong-regions", storedRegions });
-  const regions = state.regions.filter((region) => storedRegions.includes(region));
+  if (!isListed(state.lists, members)) return end(state, wrongRegions(state.lists, firstSet(members)));
+  const regions = [...new Set(state.lists.flat())].filter((region) => incarnationOf(members, region) !== null);
   // F2: each acceptor must still have the incarnation that `members` lists for its region. A different incarnation
   // means that the acceptor has lost its data since `members` was formed, and it must not rejoin.
   const mismatched = regions.find((region) => {

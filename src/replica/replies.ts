@@ -1,6 +1,7 @@
 /** Creates a replica's answers to clients. */
 import type { Revision } from "../support/brand.ts";
 import type { InitializationResult } from "../paxos/initialization.ts";
+import { describeWrongRegions } from "../paxos/unlisted-regions.ts";
 import type { Outcome } from "../store/shared/command.ts";
 import type { ClientReply, Failure } from "./messages.ts";
 
@@ -29,7 +30,7 @@ export function refusal(
     case "unreachable":
       return ["founding-incomplete", `these acceptors did not answer: ${result.regions.join(", ")}`];
     case "wrong-regions":
-      return ["wrong-regions", `the namespace was initialized with acceptors in ${result.storedRegions.join(", ")}`];
+      return ["wrong-regions", describeWrongRegions(result)];
     case "conflict":
       return [
         "founding-conflict",

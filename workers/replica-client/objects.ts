@@ -26,6 +26,8 @@ const acceptor = v.object({
   identity: v.looseObject({
     type: v.picklist(["empty", "minted", "enrolled", "retired", "moved"]),
     set: v.optional(setSchema),
+    members: v.optional(v.array(v.object({ region: v.string(), incarnation: v.string() }))),
+    history: v.optional(v.object({ lists: v.array(v.array(v.string())) })),
   }),
   inheriting: v.optional(v.boolean()),
   /** The regions that this acceptor knows to have missed decisions. */

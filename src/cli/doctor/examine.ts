@@ -11,11 +11,14 @@ import {
   bestOf,
   clockFinding,
   dataCentresFinding,
+  isDeployed,
   namespacesFinding,
+  openAccessFinding,
   regionsFinding,
   roundTripsFinding,
   silentParts,
   versionsFinding,
+  wrongListFinding,
   type TimeSample,
 } from "./overview.ts";
 import { checkAlarms, checkSnapshot } from "./replica-checks.ts";
@@ -104,8 +107,15 @@ export async function examine(
     return error as SynodError;
   }
   found("connection", ok(`the gateway accepts requests for the namespace ${doctorNamespace(session.generation)}`));
+  const names = [...new Set([systemNamespace, "default", namespace])];
+  const wrongList = wrongListFinding(await session.warningsOfEach(names));
+  if (wrongList !== null) {
+    // A write would create the doctor's namespace in the wrong regions.
+    found("regions", wrongList);
+    return null;
+  }
   try {
-    await runChecks(session, namespace, first, target, run);
+    await runChecks(session, names, first, target, run);
   } finally {
     const left = await session.cleanUp();
     const advice = `Keys and instances end by themselves within ${leftoverTtl / 60} minutes. Run synod doctor again for the rest.`;
@@ -123,7 +133,7 @@ type Run = (check: string, work: () => Promise<Finding>) => Promise<Finding | nu
 
 async function runChecks(
   session: DoctorSession,
-  namespace: string,
+  names: readonly string[],
   first: ReportedStatus,
   target: DoctorTarget | null,
   run: Run,
@@ -147,15 +157,15 @@ async function runChecks(
   const time = await timeSample(session);
   const hasJobs = status.version !== undefined || (await servesJobs(session));
   const { app } = first;
-  const names = [...new Set([systemNamespace, "default", namespace])];
-  const warnings = new Map(
-    await Promise.all(names.map(async (name) => [name, await session.warningsOf(name)] as const)),
-  );
+  const warnings = await session.warningsOfEach(names);
+  // A local server without a token is meant to be open.
+  const isExposed = (session.hasToken || isDeployed(session.url)) && (await session.isOpen());
   const lost = lostMajorities(warnings);
   const namespaces = lost === null && namespacesFinding(warnings, status);
   const overview = {
     regions: lost ?? regionsFinding(status),
     ...(namespaces && { namespaces }),
+    ...(isExposed && { access: openAccessFinding }),
     "data-centres": dataCentresFinding(status, session.url),
     versions: versionsFinding(status, hasJobs),
     "round-trips": roundTripsFinding(status, time),

@@ -81,6 +81,23 @@ export function namespacesFinding(
   return warning(found.join("; "), "Correct the cause, and check with `synod status --namespace NAME`.");
 }
 
+/** @param warnings by namespace. @returns null unless `SYNOD_REGIONS` lacks the regions of one of them. */
+export function wrongListFinding(warnings: ReadonlyMap<string, readonly string[]>): Finding | null {
+  const found = [...warnings.values()].flat().find(isWrongList);
+  if (found === undefined) return null;
+  return failed(found, "A wrong list deletes nothing. Correct it, and run synod doctor again for the other checks.");
+}
+
+export const isWrongList = (text: string): boolean => text.startsWith(warningPhrases.wrongList);
+
+/** A deployment on Cloudflare has HTTPS and a public host name. */
+export const isDeployed = (url: string): boolean => /^\s*https:\/\/(?!localhost\b|[\d.]+(?:[:/]|$)|\[)/i.test(url);
+
+export const openAccessFinding: Finding = warning(
+  "Synod accepts requests without a token, so anyone who reaches it can read and write",
+  "Remove the variable SYNOD_OPEN, which overrides SYNOD_TOKEN, and deploy again. Start a local Synod with SYNOD_TOKEN set.",
+);
+
 /** Fails if a Durable Object is silent or broken, or at a limit of the plan. Any other warning stays a warning. */
 export function regionsFinding(status: ReportedStatus): Finding {
   const { acceptors, warnings } = status;
@@ -109,14 +126,14 @@ const traceAdvice =
 
 /**
  * Fails if a majority of the acceptors shares a data centre. Warns if fewer do, or if a data centre is unknown.
- * @param url the address of Synod. A deployment on Cloudflare has HTTPS and a public host name.
+ * @param url the address of Synod.
  */
 export function dataCentresFinding({ acceptors }: ReportedStatus, url: string): Finding {
   const answered = acceptors.filter(({ reachable }) => reachable);
   if (answered.length === 0) return skipped("no acceptor answers");
   if (answered.every(({ dataCentre }) => dataCentre === "local")) {
-    const isDeployed = /^\s*https:\/\/(?!localhost\b|[\d.]+(?:[:/]|$)|\[)/i.test(url);
-    if (isDeployed) return warning("Synod does not look up its data centres, so regions may share one", traceAdvice);
+    if (isDeployed(url))
+      return warning("Synod does not look up its data centres, so regions may share one", traceAdvice);
     return ok("all regions run on one machine, as expected of a local Synod; they do not survive its failure");
   }
   const unknown = acceptors.filter(({ dataCentre = "unknown" }) => ["unknown", "local"].includes(dataCentre));

@@ -8,6 +8,7 @@ import { Transport, type Request } from "../../client/transport/transport.ts";
 import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { nextPause } from "../../support/timing/back-off.ts";
 import { pages } from "../tokens/requests.ts";
+import { isWrongList } from "./overview.ts";
 import { statusSchema, type ReportedStatus } from "./status.ts";
 import { repeatDeletion } from "../../support/text/deletion.ts";
 import { warningPhrases } from "../../support/text/phrases.ts";
@@ -37,9 +38,11 @@ export class DoctorSession {
   /** Part of the names of keys, locks and instances, so that a run ignores the leftovers of earlier runs. */
   readonly id: string = newIdentity();
   readonly url: string;
+  readonly hasToken: boolean;
   transport: Transport;
   generation = 1;
   readonly #connect: (namespace: string) => Transport;
+  readonly #withoutToken: Transport;
   /** The HTTP requests so far, retries included. */
   requests = 0;
   /** The HTTP status of the last response, or 0. */
@@ -59,6 +62,8 @@ export class DoctorSession {
       return response;
     };
     this.url = url;
+    this.hasToken = token !== undefined;
+    this.#withoutToken = new Transport(url, { fetch: counted });
     this.#connect = (namespace) => new Transport(url, { token, namespace, fetch: counted });
     this.transport = this.#connect(doctorNamespace(this.generation));
     this.#patience = Math.max(1, timeoutMs / (defaultTimeout * 1000));
@@ -109,28 +114,34 @@ export class DoctorSession {
     return this.ask(statusSchema, "GET", `/status${query}`);
   }
 
-  /** Chooses the first doctor namespace that has a short log and has not lost its majority. @returns its status. */
+  /** Chooses the first doctor namespace that has a short log, a majority, and listed regions. @returns its status. */
   async begin(): Promise<ReportedStatus> {
     for (;;) {
       const status = await this.status();
       const isShort = status.replicas.every(({ applied = 0 }) => applied <= mostSlots);
-      if (this.within(1) === 0 || (isShort && !status.warnings.some(isLostMajority))) return status;
+      const isUsable = isShort && !status.warnings.some((text) => isLostMajority(text) || isWrongList(text));
+      if (this.within(1) === 0 || isUsable) return status;
       this.generation += 1;
       this.transport = this.#connect(doctorNamespace(this.generation));
     }
   }
 
-  /** The warnings of another namespace. None if the API token may not read it. */
-  async warningsOf(namespace: string): Promise<readonly string[]> {
-    const request = {
-      method: "GET",
-      path: "/status",
-      repeatable: "reads",
-      signal: this.#signal,
-      timeoutMs: 5_000,
-    } as const;
+  /** Whether Synod answers a request that needs a token, but has none. */
+  async isOpen(): Promise<boolean> {
+    return this.#readStatus(this.#withoutToken).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /** The warnings of other namespaces, by name. None for a namespace that the API token may not read. */
+  async warningsOfEach(names: readonly string[]): Promise<ReadonlyMap<string, readonly string[]>> {
+    return new Map(await Promise.all(names.map(async (name) => [name, await this.#warningsOf(name)] as const)));
+  }
+
+  async #warningsOf(namespace: string): Promise<readonly string[]> {
     // An invalid name throws at once.
-    const response = await (async () => this.#connect(namespace).send(request))().catch((error: unknown) =>
+    const response = await (async () => this.#readStatus(this.#connect(namespace)))().catch((error: unknown) =>
       SynodError.is(error, "namespace-deleted") ? ("deleted" as const) : null,
     );
     if (response === "deleted") {
@@ -139,6 +150,16 @@ export class DoctorSession {
     }
     const parsed = v.safeParse(statusSchema, response?.json);
     return parsed.success ? parsed.output.warnings : [];
+  }
+
+  async #readStatus(transport: Transport): ReturnType<Transport["send"]> {
+    return transport.send({
+      method: "GET",
+      path: "/status",
+      repeatable: "reads",
+      signal: this.#signal,
+      timeoutMs: 5_000,
+    });
   }
 
   async #isListed(namespace: string): Promise<boolean> {

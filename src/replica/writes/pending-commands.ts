@@ -14,6 +14,7 @@ import {
 } from "../../store/commands/command-codec.ts";
 import { semanticsOf } from "../../store/commands/operation-table.ts";
 import type { Command, Operation, Outcome } from "../../store/shared/command.ts";
+import { estimateAgeMs } from "../commands.ts";
 import type { Failure } from "../messages.ts";
 import { outcomeReply } from "../replies.ts";
 import type { Step } from "../step.ts";
@@ -149,6 +150,15 @@ export class PendingCommands {
   get holdsRelayed(): boolean {
     for (const pending of this.#pending.values()) if (pending.relayed) return true;
     return false;
+  }
+
+  /** F16: the time until the oldest command fails, here or at its gateway, which may have waited for this replica's start. */
+  timeLeftMs(step: Step): number {
+    const [oldest] = this.#pending.values();
+    if (oldest === undefined) return Infinity;
+    const command = decodeCommand(oldest.encoded);
+    const ageMs = "type" in command ? 0 : estimateAgeMs(command, step.clock);
+    return Math.min(oldest.until - step.now, limits.gateway.gatewayMs - ageMs);
   }
 
   hasRoomFor(commands: readonly string[]): boolean {

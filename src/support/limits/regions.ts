@@ -2,6 +2,8 @@
 export const regionLimits = {
   /** The lists of regions in `SYNOD_REGIONS`. A namespace's first write calls the regions of all these lists. */
   regionLists: 32,
+  /** How often a gateway may look for an empty system namespace in the unlisted regions. Strangers can cause that. */
+  unlistedCheckMs: 60_000,
   /** How long a replica prepares for an announced change of regions: several times the longest request. */
   plannedChangeMs: 20_000,
   /** How long a request waits for the new regions' replicas to load the store. Short, to leave time for the change. */

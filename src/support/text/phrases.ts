@@ -37,6 +37,7 @@ export const warningPhrases = {
   backup: "scheduled backup",
   quota: "writes that add data",
   refused: "are refused",
+  wrongList: "SYNOD_REGIONS lacks a list",
 } as const;
 
 /** The code `invalid-body` covers wrong values too. The library reports these faults as `invalid-argument`. */

@@ -38,6 +38,7 @@ import { jobModes } from "./simulator/jobs.ts";
 import { serviceMode } from "./simulator/services.ts";
 import { libraryModes } from "./simulator/library.ts";
 import { wire } from "./wire.ts";
+import { wrongList } from "./gateway/wrong-list.ts";
 
 export const catalogue: readonly Twin[] = [
   ...logCheckers,
@@ -71,6 +72,7 @@ export const catalogue: readonly Twin[] = [
   ...repair,
   ...grayFailures,
   ...cold,
+  ...wrongList,
   ...decisionGroups,
   ...clocks,
   ...wire,

@@ -135,7 +135,10 @@ test("[F2] a retired acceptor stops an initialization", () => {
 test("[F2] data that was initialized with other regions is not initialized again", () => {
   const acceptors = [...enrolledAcceptors(members), new MemoryAcceptor("d")];
   const { result } = run("initialize", acceptors, { configured: ["a", "b", "d"] });
-  expect(result).toEqual({ type: "wrong-regions", storedRegions: ["a", "b", "c"] });
+  expect(result).toMatchObject({
+    type: "wrong-regions",
+    set: { members: ["a", "b", "c"].map((region) => ({ region })) },
+  });
   expect(acceptors.at(-1)?.storage).toEqual(emptyStorage);
 });
 

@@ -19,12 +19,16 @@ import { hexDigest } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
 import { changeRecords, putRecord, readRecords, unchanged } from "../../replica-client/system.ts";
 import { admitLogin, countFailedLogin } from "./failed-logins.ts";
+import { refuseMissingSystem, searchMissingSystem } from "./missing-system.ts";
 
 /**
  * L38: the whole request waits for the lookup, and a copy of a read is harmless. So a replica gets only the time that
  * its first sign of life needs to reach a nearby gateway.
  */
 const firstCopyMs = limits.gateway.signGapMs + limits.log.silenceMarginMs;
+
+/** The revision of a namespace in which nothing was written. */
+const emptyRevision = 1;
 
 export const digestOf = async (secret: string): Promise<string> => hexDigest(utf8(secret));
 
@@ -49,8 +53,11 @@ export function findPrincipal(
   return requireValid(context, known);
 }
 
-function requireValid(context: RequestContext, { principal }: KnownSecret): TokenPrincipal {
-  if (principal === null) throw new EndedToken("the token is wrong, or was revoked");
+function requireValid(context: RequestContext, { principal, revision }: KnownSecret): TokenPrincipal {
+  if (principal === null) {
+    if (revision === emptyRevision) refuseMissingSystem(context);
+    throw new EndedToken("the token is wrong, or was revoked");
+  }
   if (context.clock() >= principal.ends) {
     throw new EndedToken(`the token ${principal.name} expired at ${new Date(principal.ends).toISOString()}`);
   }
@@ -137,6 +144,7 @@ async function confirm(context: RequestContext, secret: string, readAt: () => Pr
   // The token may be revoked right after the read, so the cache's lifetime counts from before the read.
   const confirmedAt = context.now();
   const { credential, revision, wasIssued } = await readAt();
+  if (revision === emptyRevision) await searchMissingSystem(context);
   const tokens = tokenMemoryOf(context);
   const other = tokens.get(secret);
   if (other !== null && other.confirmedAt > confirmedAt) return other;

@@ -3,6 +3,7 @@ import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import { randomIdentity } from "../../../../src/support/random.ts";
 import { regionsOf } from "../../../../src/paxos/change/task.ts";
+import { describeWrongRegions } from "../../../../src/paxos/unlisted-regions.ts";
 import { isLocationHint, listsOf, locationHints } from "../../../config.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";
 import { wholeSchema } from "../../../http/bodies/fields.ts";
@@ -120,6 +121,8 @@ async function show({ context }: Call<typeof showRoute>): Responds<typeof showRo
   // `findSet` throws if too few acceptors answer, so that an outage does not make the namespace look unused.
   const known = await findSet(context, "lookup", context.now() + limits.log.callMs);
   const [found] = await survey(context, false, async () => Promise.resolve());
+  if (known === null && found.wrongList !== undefined)
+    throw new Problem("wrong-regions", describeWrongRegions(found.wrongList));
   const set = setToJson({ ...found, set: found.set ?? known?.current ?? null });
   const revision = highestRevision(found.replicas);
   const unreachable = found.unreachable.length > 0 && { unreachable: found.unreachable };

@@ -72,6 +72,8 @@ export function warningItem(warning: string): Item {
   const message = warning.replaceAll("`", '"');
   if (warning.includes(warningPhrases.noMajority) || warning.includes(warningPhrases.lostMajority))
     return { kind: "no-majority", severity: "critical", message, command: commandIn(warning) };
+  if (warning.startsWith(warningPhrases.wrongList))
+    return { kind: "server", severity: "critical", message, command: "synod doctor" };
   if (warning.includes(warningPhrases.backup))
     return { kind: "old-backup", severity: "warning", message, command: "synod backup DIR" };
   const command = warning.includes(warningPhrases.quota) ? "synod quota" : commandIn(warning);

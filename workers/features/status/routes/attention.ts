@@ -87,7 +87,9 @@ async function attention({ query, context, env }: Call<typeof attentionRoute>): 
   const all = [...(isOperator || hasMajority(status) ? ofServer : [noMajority]), ...ofData];
   const ofNamespace = all.map((item) => ({ ...item, command: withNamespace(item.command, context.namespace) }));
   // Regions usually fail for all namespaces at once, and one item says enough.
-  const ofDeployment = ofSystem.filter((warning) => warning !== systemOutage || hasMajority(status)).map(systemItem);
+  const ofDeployment = ofSystem
+    .filter((warning) => (warning === systemOutage ? hasMajority(status) : !status.warnings.includes(warning)))
+    .map(systemItem);
   const json = {
     items: ranked([...ofNamespace, ...ofDeployment]),
     filtered: !rights.every((right) => may(context, onAll(right))),

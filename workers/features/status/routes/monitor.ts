@@ -48,6 +48,7 @@ async function probeSystem(context: RequestContext): Promise<readonly string[]> 
     return [];
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
+    if (error.code === "wrong-regions") return [error.message];
     // No API token exists before the system namespace is initialized.
     return error.code === "founding-incomplete" ? [] : [systemOutage];
   }

@@ -12,7 +12,7 @@ import { also, needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { backupStatusOf } from "../../backup/records.ts";
 import { plannedRegionWarnings } from "../../regions/planned-warnings.ts";
-import { setToJson, survey } from "../../regions/survey.ts";
+import { setToJson, survey, wrongListWarnings } from "../../regions/survey.ts";
 import { replicasOf } from "../../../replica-client/current-regions.ts";
 import { readClock, replicaLocation, checkerStatus, type AcceptorStatus } from "../../../replica-client/objects.ts";
 import type { ReplicaStatus } from "../../../../src/replica/messages.ts";
@@ -71,7 +71,8 @@ async function status({ query, context, env }: Call<typeof statusRoute>): Respon
     context.namespace === systemNamespace ? systemWarnings(context, env) : [],
   ]);
   // The warning of an outage would only refer to this response.
-  const warnings = [...json.warnings, ...more, ...ofSystem.filter((warning) => warning !== systemOutage)];
+  const others = ofSystem.filter((warning) => warning !== systemOutage && !json.warnings.includes(warning));
+  const warnings = [...json.warnings, ...more, ...others];
   return jsonResponse({ ...json, ...appOf(context, env), warnings }, 200, { "cache-control": "no-store" });
 }
 
@@ -145,6 +146,7 @@ export async function namespaceStatus(
     ...(wantsCheckers ? { checkers } : {}),
     backup,
     warnings: [
+      ...wrongListWarnings(found),
       ...accountWarnings(reports.map(({ accountLimits }) => accountLimits)),
       ...warningsOf(acceptors, replicas),
       ...setWarnings(set),

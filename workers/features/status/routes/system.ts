@@ -14,7 +14,7 @@ import { may } from "../../../http/permissions/permit.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { inNamespace, systemContext } from "../../../replica-client/system.ts";
 import { readSummary, summaryWarnings } from "../../backup/summary.ts";
-import { setToJson, survey, type Survey } from "../../regions/survey.ts";
+import { setToJson, survey, wrongListWarnings, type Survey } from "../../regions/survey.ts";
 import { recentExpiringTokens } from "../../tokens/expiring.ts";
 import { counted, durationText } from "./attention-item.ts";
 import { hasMajority } from "./attention-server.ts";
@@ -31,11 +31,14 @@ export const systemOutage =
 export const seesAllNamespaces = (context: RequestContext): boolean =>
   may(inNamespace(context, "*"), onAll("store:read"));
 
-/** A token that does not see all namespaces gets at most `systemOutage`, which its failed writes show too. */
+/** A token that does not see all namespaces gets at most `systemOutage` or a wrong list, as in its errors. */
 export async function systemWarnings(context: RequestContext, env: Env): Promise<readonly string[]> {
   const [found] = await survey(systemContext(context), false, async () => Promise.resolve(null));
   const set = setToJson(found);
-  if (!hasMajority({ set }) || !found.replicas.some(serves)) return [systemOutage];
+  const wrongList = wrongListWarnings(found);
+  if (!hasMajority({ set }) || !found.replicas.some(serves)) return [...wrongList, systemOutage];
+  // The records cannot be read until the list is corrected.
+  if (wrongList.length > 0) return [...wrongList, ...(seesAllNamespaces(context) ? set.lost.map(lostWarning) : [])];
   if (set.epoch === null || !seesAllNamespaces(context)) return [];
   try {
     return [...set.lost.map(lostWarning), ...(await recordWarnings(context, env, found))];

@@ -45,14 +45,16 @@ function urgentWarnings({ set, replicas, warnings }: StatusJson): readonly strin
 }
 
 function stopsWrites(warning: string): boolean {
-  const { accountLimit, fullDisk, refused, closed, backup } = warningPhrases;
+  const { accountLimit, fullDisk, refused, closed, backup, wrongList } = warningPhrases;
   // The warning about a failed backup quotes an error of the past.
   if (warning.includes(backup)) return false;
-  return [accountLimit, fullDisk, refused, closed].some((phrase) => warning.includes(phrase));
+  return [accountLimit, fullDisk, refused, closed, wrongList].some((phrase) => warning.includes(phrase));
 }
 
 /** Adds the namespace to the warning and to its command. Only the warning of a full quota leaves out a command that helps. */
 function reasonOf(warning: string, namespace: string): string {
+  // A wrong list concerns the whole deployment.
+  if (warning.startsWith(warningPhrases.wrongList)) return warning;
   const text = warning.includes(warningPhrases.quota) ? `${warning}. Run \`synod quota\`` : warning;
   return `in ${namespace}: ${text.replace(/(?<=`)synod [^`]+/, (command) => withNamespace(command, namespace))}`;
 }

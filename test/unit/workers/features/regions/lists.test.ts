@@ -110,7 +110,10 @@ it.each(["wnam", "oc"])(
     await gateway.change(elsewhere);
     await deployment.pass(20_000);
     for (const region of first) deployment.wipe(region);
+    // F15 prevents the second namespace if one of these answers.
+    for (const region of elsewhere) deployment.down.add(region);
     await deployment.gateway("wnam").must("PUT /decisions/d", "second");
+    deployment.down.clear();
     for (const line of ["GET /decisions/d", "PUT /decisions/d"]) {
       const { json } = await deployment.gateway(home, newer).must(line, line.startsWith("PUT") ? "third" : undefined);
       expect(json).toMatchObject({ value: "original" });

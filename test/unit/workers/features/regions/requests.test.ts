@@ -191,6 +191,8 @@ describe("another lineage", () => {
     const { deployment, gateway } = await initialized();
     deployment.down.add("weur");
     for (const id of ["winner", "cached"]) await gateway.must(`PUT /decisions/${id}`, "ada");
+    // The last request for a vote may still be on its way to weur.
+    await deployment.pass(500);
     deployment.down.clear();
     for (const region of ["wnam", "enam"]) deployment.wipe(region);
     const operator = deployment.gateway("weur");

@@ -1,0 +1,246 @@
+/** A list of `SYNOD_REGIONS` that was edited instead of extended, and what must work as it does without the guard. */
+import { describe, expect, it } from "vitest";
+import { limits } from "../../src/support/limits.ts";
+import { seededRandom } from "../../src/support/random.ts";
+import { drawSecret } from "../../src/tokens/secrets.ts";
+import { locationHints } from "../../src/support/names/location-hints.ts";
+import { addNamespace } from "../../workers/features/tokens/namespaces.ts";
+import {
+  Deployment,
+  elsewhere,
+  first,
+  five,
+  initialized,
+  isOfType,
+  Gateway,
+  type Call,
+} from "../unit/workers/features/regions/deployment.ts";
+
+const unlisted: readonly string[] = locationHints.filter((region) => !first.includes(region));
+const isUnlisted = ({ to }: Call): boolean => unlisted.includes(to.region);
+const writes = ["PUT /decisions/d", "PUT /kv/b"];
+
+const adviceFor = (wrong: string, stored = "enam,weur,wnam"): string =>
+  `SYNOD_REGIONS lacks a list: data is stored in ${stored}. Deploy with SYNOD_REGIONS = "${wrong};${stored}", or undo the last change of that variable`;
+
+function deploy(deployment: Deployment, regions: string): void {
+  deployment.regions = regions;
+  for (const region of locationHints) deployment.restart(region);
+}
+
+async function fetchJson(gateway: Gateway, path: string, init: RequestInit = {}): Promise<Record<string, unknown>> {
+  const response = await gateway.fetch(new Request(`http://synod.test${path}`, init));
+  return (await response.json()) as Record<string, unknown>;
+}
+
+describe.each(writes)("%s", (line) => {
+  it.each([0, 1, 2])("[F15] is refused after the list was replaced, with %i old regions down", async (down) => {
+    const { deployment } = await initialized();
+    deploy(deployment, elsewhere.join());
+    for (const region of first.slice(0, down)) deployment.down.add(region);
+    deployment.fate = ({ to }) => (first.includes(to.region) ? 1_500 : 0);
+    const calls = await deployment.callsOf(async () => {
+      const { json } = await deployment.gateway("oc").send(line, "x");
+      expect(json, "[F15] the refusal").toMatchObject({ code: "wrong-regions", detail: adviceFor(elsewhere.join()) });
+      await deployment.pass(10_000);
+    });
+    expect(calls.filter((call) => isOfType(call, "enrol"))).toEqual([]);
+  });
+
+  it("[F15] is refused if the lost list is the one to which the namespace has moved", async () => {
+    const { deployment, gateway } = await initialized();
+    await gateway.change(elsewhere);
+    await deployment.pass(20_000);
+    for (const region of first) deployment.wipe(region);
+    const { json } = await deployment.gateway("wnam").send(line, "x");
+    expect(json).toMatchObject({ detail: adviceFor(first.join(), "apac,eeur,oc") });
+  });
+
+  it("[F16] does not wait for two unlisted regions that hang, and succeeds if all hang", async () => {
+    const measureMs = async (hanging: number): Promise<number> => {
+      const deployment = new Deployment();
+      deployment.fate = ({ to }) => (unlisted.slice(0, hanging).includes(to.region) ? 60_000 : 0);
+      return (await deployment.gateway("wnam").must(line, "x")).tookMs;
+    };
+    const usualMs = await measureMs(0);
+    expect(await measureMs(2)).toBe(usualMs);
+    expect(await measureMs(8)).toBeLessThanOrEqual(usualMs + limits.log.callMs);
+  });
+
+  it.each([
+    { startMs: 2_500, extraMs: 0 },
+    { startMs: 3_800, extraMs: 0 },
+    { startMs: 1_500, extraMs: 250 },
+    { startMs: 0, extraMs: 450 },
+  ])("[F16] gives up in time if objects start in $startMs ms, and calls take $extraMs ms more", async (timing) => {
+    const deployment = new Deployment();
+    deployment.startMs = (call) => (isUnlisted(call) ? 60_000 : timing.startMs);
+    deployment.fate = ({ from, to }) => (from === to.region ? 0 : timing.extraMs);
+    const { context } = deployment.gateway("wnam");
+    const { status } = await new Gateway(deployment, { ...context, wakesObjects: true }).send(line, "x");
+    expect(status, "[F16] the status of a slow first write").toBe(201);
+  });
+
+  it("[F16] succeeds for a crowd at new gateways while all unlisted regions hang", async () => {
+    const deployment = new Deployment();
+    deployment.startMs = (call) => (isUnlisted(call) ? 60_000 : 500);
+    const gateways = first.map(
+      (home) => new Gateway(deployment, { ...deployment.gateway(home).context, coalesces: true }),
+    );
+    const crowd = gateways.flatMap((gateway, at) =>
+      [0, 10, 900, 2_000].map(async (delayMs) => {
+        await deployment.sleep(delayMs);
+        return (await gateway.start(`${line}${at}-${delayMs}`, "x")).status;
+      }),
+    );
+    expect(new Set(await deployment.until(Promise.all(crowd)))).toEqual(new Set([201]));
+  });
+
+  it("[F15] calls no unlisted region in an existing namespace, even if all objects restart", async () => {
+    const { deployment } = await initialized();
+    deploy(deployment, first.join());
+    const calls = await deployment.callsOf(async () => deployment.gateway("weur").must(line, "x"));
+    expect(calls.filter(isUnlisted)).toEqual([]);
+  });
+
+  it("[F15] succeeds after a move there and back, and the loss of all listed regions", async () => {
+    const { deployment } = await initialized();
+    for (const regions of [elsewhere, first]) {
+      await deployment.gateway("wnam").change(regions);
+      await deployment.pass(20_000);
+    }
+    for (const region of first) deployment.wipe(region);
+    expect((await deployment.gateway("wnam").send(line, "x")).status).toBe(201);
+  });
+
+  it("[F15] succeeds in both namespaces if silent regions have let a second one begin", async () => {
+    const { deployment } = await initialized();
+    deploy(deployment, elsewhere.join());
+    for (const region of first) deployment.down.add(region);
+    await deployment.gateway("oc").must(line, "second");
+    deployment.down.clear();
+    for (const regions of [elsewhere, first]) {
+      deploy(deployment, regions.join());
+      const gateway = deployment.gateway(regions[0] ?? "");
+      await gateway.must(line, "x");
+      expect((await gateway.must("GET /status")).json["warnings"]).toEqual([]);
+    }
+  });
+});
+
+it("[F15] a read of an unused namespace calls no unlisted region, and a first write stores nothing there", async () => {
+  const deployment = new Deployment();
+  for (const line of ["GET /kv/a", "GET /decisions/d"]) await deployment.gateway("wnam").send(line);
+  expect(deployment.calls.filter(isUnlisted)).toEqual([]);
+  await deployment.gateway("wnam").must("PUT /kv/a", "1");
+  expect(deployment.calls.filter(isUnlisted)).toHaveLength(unlisted.length);
+  expect(unlisted.flatMap((region) => deployment.acceptorSql(region).all("SELECT * FROM sqlite_master"))).toEqual([]);
+});
+
+it("[F15] after a refused write and the undo, the namespace can move to the regions of the wrong list", async () => {
+  const { deployment } = await initialized();
+  deploy(deployment, elsewhere.join());
+  await deployment.gateway("oc").send("PUT /kv/a", "second");
+  deploy(deployment, first.join());
+  const gateway = deployment.gateway("wnam");
+  await gateway.change(elsewhere);
+  expect((await gateway.must("GET /kv/a")).text).toBe("1");
+});
+
+describe.each([
+  { edit: "one region replaced", before: first, wrong: "wnam,enam,oc" },
+  { edit: "two regions replaced", before: first, wrong: "wnam,apac,oc" },
+  { edit: "all regions replaced", before: first, wrong: "eeur,apac,oc" },
+  { edit: "three regions extended to five", before: first, wrong: five.join() },
+  { edit: "five regions cut to three", before: five, wrong: first.join() },
+])("$edit", ({ before, wrong }) => {
+  const stored = before.toSorted().join();
+  const advice = adviceFor(wrong, stored);
+  async function misconfigure(line: string): Promise<Deployment> {
+    const deployment = new Deployment({ regions: before.join() });
+    await deployment.gateway("wnam").must(line, "first");
+    await deployment.pass(1_000);
+    deploy(deployment, wrong);
+    return deployment;
+  }
+
+  it.each(writes)("[F17] after %s, each report has the value to deploy, and that value works", async (line) => {
+    const deployment = await misconfigure(line);
+    const ask = async (request: string, body?: string) => (await deployment.gateway("oc").send(request, body)).json;
+    expect(await ask("PUT /decisions/e", "x")).toMatchObject({ code: "wrong-regions", detail: advice });
+    expect(await ask("GET /regions")).toMatchObject({ code: "wrong-regions", detail: advice });
+    expect(await ask("GET /status"), "[F17] the status").toMatchObject({
+      warnings: [advice],
+      set: { epoch: 0, lost: [] },
+    });
+    expect(await ask("GET /monitor")).toEqual({ reasons: [advice] });
+    const { items } = (await ask("GET /attention")) as { items: readonly { kind: string }[] };
+    expect(items.filter(({ kind }) => kind !== "unchecked")).toMatchObject([{ severity: "critical", message: advice }]);
+
+    deploy(deployment, `${wrong};${stored}`);
+    expect((await deployment.gateway("oc").must(line.replace("PUT", "GET"))).text).toContain("first");
+    expect(await ask("GET /monitor")).toEqual({ reasons: [] });
+  });
+
+  it("[F17] a real loss is reported too", async () => {
+    const deployment = await misconfigure("PUT /decisions/d");
+    deployment.wipe("weur");
+    const { json } = await deployment.gateway("oc").must("GET /status");
+    expect(json).toMatchObject({ set: { lost: ["weur"] } });
+    expect(json["warnings"]).toEqual([advice, expect.stringContaining("weur is empty"), expect.any(String)]);
+  });
+});
+
+it("[F17] the value to deploy is the earlier one, if an acceptor has stored more lists than are configured", async () => {
+  const regions = `${elsewhere.join()};${first.join()}`;
+  const { deployment } = await initialized({ regions });
+  deploy(deployment, "sam,afr,me");
+  deployment.down.add("wnam");
+  const { json } = await deployment.gateway("me").send("PUT /decisions/d", "x");
+  expect(json["detail"]).toContain(`SYNOD_REGIONS = "${regions}"`);
+});
+
+it("[F18] an API token gets the value to deploy, and a wrong token is still wrong", async () => {
+  const deployment = new Deployment();
+  const body = JSON.stringify({ name: "app", rules: [{ ns: "default", on: "keys", may: ["read"] }] });
+  const json = { "content-type": "application/json" };
+  const { secret } = await fetchJson(deployment.gateway("wnam"), "/tokens", { method: "POST", headers: json, body });
+  await deployment.pass(60_000);
+  const init = { headers: { authorization: `Bearer ${String(secret)}` } };
+  deploy(deployment, elsewhere.join());
+  const gateway = deployment.gateway("oc");
+  for (const pauseMs of [0, 0, 20_000, 120_000]) {
+    await deployment.pass(pauseMs);
+    expect(await fetchJson(gateway, "/kv/a", init)).toMatchObject({ detail: adviceFor(elsewhere.join()) });
+  }
+  expect(await fetchJson(new Deployment().gateway("oc"), "/kv/a", init)).toMatchObject({ code: "unauthorized" });
+});
+
+describe("[F18] wrong tokens in a deployment without API tokens", () => {
+  const random = seededRandom(1);
+  /** Sends 20 requests at once, every 5 s for 50 s. @returns the calls of unlisted regions. */
+  async function flood(deployment: Deployment): Promise<readonly Call[]> {
+    const gateway = deployment.gateway("wnam");
+    const guess = async (): Promise<void> => {
+      const authorization = `Bearer ${drawSecret(random, "0123456789ab", "synod")}`;
+      expect((await gateway.start("GET /kv/a", undefined, { authorization })).status).toBeOneOf([401, 429]);
+    };
+    const calls = await deployment.callsOf(async () => {
+      for (let burst = 0; burst < 10; burst += 1) {
+        await deployment.until(Promise.all(Array.from({ length: 20 }, guess)));
+        await deployment.pass(5_000);
+      }
+    });
+    return calls.filter(isUnlisted);
+  }
+
+  it("call each unlisted region once a minute while nothing is written", async () => {
+    expect(await flood(new Deployment()), "[F18] the calls").toHaveLength(unlisted.length);
+  });
+
+  it("call no unlisted region once the system namespace has a record", async () => {
+    const deployment = new Deployment();
+    await deployment.until(addNamespace(deployment.gateway("wnam").context, "n"));
+    expect(await flood(deployment)).toEqual([]);
+  });
+});
