@@ -19,7 +19,7 @@ import { announce, nextAfter, queueOf, type FailureHook } from "./failures.ts";
 import { failedReport, failure, outcomeOf, released, reportText, snoozeOf } from "./outcome.ts";
 import { isRefusal } from "./reports.ts";
 import type { RunningJob } from "./running-job.ts";
-import { hidesUse, onUse } from "./signal-use.ts";
+import { hidesUse, makeWatchedController } from "./signal-use.ts";
 import type { WorkerRequests } from "./worker-requests.ts";
 import { jobLimits } from "../../support/limits/jobs.ts";
 import type { Outcome } from "../../wire/job-outcome.ts";
@@ -90,7 +90,7 @@ export class Attempt {
   readonly #timeoutMs: number;
   readonly #isPushed: boolean;
   readonly #owner: Owner;
-  readonly #controller = new AbortController();
+  readonly #controller = makeWatchedController(() => this.#noteUse());
   /** True once the handler was seen to check its signal, or to listen to it. If the platform hides that, to take it. */
   #isSignalUsed = false;
   /** Set once the attempt is aborted. `outcome` is reported in place of what the handler returns. */
@@ -133,7 +133,6 @@ export class Attempt {
     const cancelTimeout = after(this.#timeoutInMs(), () => this.#timeOut());
     let outcome: Outcome;
     this.#phase = "in-handler";
-    onUse(this.#controller.signal, () => this.#noteUse());
     try {
       outcome = this.#outcomeOf(await handler(runningJob(this.#job, this.#leaseMs, this, this.#owner.transport)));
     } catch (error) {

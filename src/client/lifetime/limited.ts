@@ -107,6 +107,19 @@ export function checkOnRead(signal: AbortSignal, check: () => void): void {
     };
     Object.defineProperty(signal, name, { get, configurable: true });
   }
+  // Node keeps the state under a symbol. `AbortSignal.any` of Node 26 reads that symbol, and no public member.
+  const key = Object.getOwnPropertySymbols(signal).find(({ description }) => description === "kAborted");
+  if (key === undefined) return;
+  let isAborted: unknown = Reflect.get(signal, key);
+  const get = (): unknown => {
+    check();
+    return isAborted;
+  };
+  const set = (value: unknown): void => {
+    isAborted = value;
+  };
+  // A copy or a log of the signal must not read the property.
+  Object.defineProperty(signal, key, { get, set, enumerable: false });
 }
 
 /** Resolves after `ms`. Rejects as `limited` does. */

@@ -64,10 +64,13 @@ describe.each<[string, (client: Synod, ttl: number) => Promise<Lock | Lease>, st
     expect(held.signal.reason).toMatchObject({ code: lost });
   });
 
-  it("[G1] is lost as soon as the machine wakes from a long sleep, before any timer has fired", async () => {
+  it.each<[string, (signal: AbortSignal) => AbortSignal]>([
+    ["its signal", (signal) => signal],
+    ["AbortSignal.any", (signal) => AbortSignal.any([signal])],
+  ])("[G1] is lost for %s as soon as the machine wakes from a long sleep, before any timer", async (_, follow) => {
     const held = await take(scripted(granted, silent).client, 30);
     vi.setSystemTime(Date.now() + 60_000);
-    expect(held.signal.aborted).toBe(true);
+    expect(follow(held.signal).aborted).toBe(true);
   });
 
   it.each([

@@ -1,0 +1,13 @@
+/** The library trusts what it sees of a signal's use only on a platform that hides no use. */
+import { expect, it, onTestFinished, vi } from "vitest";
+import { probeForHiddenUse } from "../../../src/client/jobs/signal-use.ts";
+
+it("[G9] this version of Node hides no use of a signal", () => {
+  expect(probeForHiddenUse()).toBe(false);
+});
+
+it("[G9] one function that uses a signal unseen is enough to hide a use", () => {
+  const any = vi.spyOn(AbortSignal, "any").mockReturnValue(new AbortController().signal);
+  onTestFinished(() => any.mockRestore());
+  expect(probeForHiddenUse()).toBe(true);
+});
