@@ -68,11 +68,19 @@ describe("a holder that dies", () => {
     return replica;
   }
 
-  it("[E2] keeps its lease for its ttl, although the leader's clock is ahead", () => {
-    const { expiry, driver, times } = dead();
-    const ahead = { ...times, now: instant(times.now + 60_000) };
-    expiry.confirmed();
-    expect(expiry.drive(ahead, true, driver.now)).toEqual([]);
+  it("[E2] keeps its lease until the acceptors' clocks have passed its end, although the leader's estimate is ahead", () => {
+    const replica = new Expiring();
+    replica.driver.one(grant("L", 8_000));
+    const dueAt = replica.driver.now + 8_000 + limits.store.maxSkewMs;
+    // These barriers show that the owner could have renewed, so the lease gets no grace.
+    for (const ms of [4_000, 7_000]) replica.eventAt(ms);
+    const proposeAfterBarrier = (aheadMs: number, passed: number): unknown => {
+      const estimate = instant(dueAt + aheadMs);
+      replica.expiry.confirmed();
+      return replica.expiry.drive({ now: estimate, logNow: estimate }, true, passed);
+    };
+    expect(proposeAfterBarrier(60_000, dueAt - 1)).toEqual([]);
+    expect(proposeAfterBarrier(61_000, dueAt)).toMatchObject([{ operation: { type: "expire", lease: "L" } }]);
   });
 
   it("[E4] loses its lease in time if alarms are punctual", () => {

@@ -2,7 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { leaseId, requestId } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import type { Command } from "../../../../src/store/shared/command.ts";
+import { decodeCommands } from "../../../../src/replica/writes/pending-commands.ts";
+import type { Command, Operation } from "../../../../src/store/shared/command.ts";
 import { SEMANTICS } from "../../../../src/store/shared/semantics.ts";
 import { Driver, enqueue, expire, grant, key, put, renew, revoke } from "../../../support/store/driver.ts";
 import { ReplicaHarness, members, write } from "../harness.ts";
@@ -29,6 +30,27 @@ describe("a lease with very many keys", () => {
     harness.acceptorsHaveNothing();
     const forwarded = harness.sent.flatMap(({ message }) => (message.type === "forward" ? message.commands : []));
     expect(forwarded.join()).toContain(`["r","L",${atMost}]`);
+  });
+
+  it("[E5] expires in parts", () => {
+    const [harness, source] = [new ReplicaHarness(undefined, members), new Driver()];
+    source.semantics = SEMANTICS;
+    harness.learn(...largeLease(source));
+    const proposed: Operation[] = [];
+    // The replica sees neither checkpoint, so it first proposes a grace.
+    for (let round = 0; round < 20 && proposed.at(-1)?.type !== "expire"; round += 1) {
+      harness.now += 10_000;
+      harness.step({ type: "alarm" });
+      harness.acceptorsHaveNothing();
+      const texts = harness.sent.flatMap(({ message }) => (message.type === "forward" ? message.commands : []));
+      for (const { operation } of decodeCommands(texts) ?? []) {
+        proposed.push(operation);
+        source.now = harness.now;
+        harness.learn(source.batch([source.command(operation)]));
+      }
+    }
+    expect(proposed.at(-1)).toMatchObject({ type: "expire", lease: "L", atMost });
+    expect(harness.store.leaseKeys(leaseId("L"), 10)).toHaveLength(1);
   });
 });
 
