@@ -33,7 +33,7 @@ const logKeeper = {
     };`,
 };
 
-export function useApp(source: (typeof sources)[number], { keepsLogs = false } = {}): App {
+export function useApp(source: (typeof sources)[number], { keepsLogs = false, compatibility = {} } = {}): App {
   let miniflare: Miniflare;
   let origin: string;
   const logged: string[] = [];
@@ -43,6 +43,7 @@ export function useApp(source: (typeof sources)[number], { keepsLogs = false } =
     const worker = await workerOf("app", entry, isSeparate);
     const app = {
       ...worker,
+      ...compatibility,
       bindings: { ...worker.bindings, SYNOD_CHECK_PRIVATE: "true", SYNOD_CHECK_ADDRESSES: "true" },
       durableObjects,
       ...(isSeparate && { serviceBindings }),

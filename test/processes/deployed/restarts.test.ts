@@ -2,14 +2,23 @@
  * Restarts the real objects under running handlers. The queues have `attempts: 1`, and a lease that is longer than the
  * test. So a job or a queue that waits for the end of a lease fails the test, and no time needs to be measured.
  */
+import { createRequire } from "node:module";
 import { describe, expect, it } from "vitest";
 import { sources, useApp } from "./app.ts";
 
 type Seen = Readonly<Record<"started" | "finished" | "failed", readonly string[]>>;
 const queues = ["ignores", "logs", "spreads", "obeys", "counts"];
 
-describe.each(sources)("an app with %s", (source) => {
-  const app = useApp(source, { keepsLogs: true });
+const workerd = createRequire(import.meta.url)("workerd") as { readonly compatibilityDate: string };
+/** With this flag, the caller's disposal of an RPC call cancels the call. Cloudflare plans to make that the default. */
+const newest = { compatibilityDate: workerd.compatibilityDate, compatibilityFlags: ["rpc_dispose_cancels_call"] };
+const apps = [
+  ...sources.map((source) => ({ title: source, source, compatibility: {} })),
+  ...sources.map((source) => ({ title: `${source} and the newest behaviour`, source, compatibility: newest })),
+];
+
+describe.each(apps)("an app with $title", ({ source, compatibility }) => {
+  const app = useApp(source, { keepsLogs: true, compatibility });
   const seen = async (): Promise<Seen> => (await app.ask("/seen")) as Seen;
 
   it("[J71] [J72] [J73] runs each handler once across ten restarts", async () => {
