@@ -1,4 +1,4 @@
-/** Installs a tarball and Node 20 into an empty project, and runs programs there with no other Node. */
+/** Installs a tarball and one version of Node into an empty project, and runs programs there with no other Node. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -6,7 +6,8 @@ import { delimiter, join } from "node:path";
 import { run, until, userEnvironment } from "../../scripts/package/new-project.ts";
 import { runtimeBinary } from "../../src/launcher/programs.ts";
 
-const nodeVersion = "20.20.2";
+/** The oldest version that the package supports, and two that users install today. */
+export const nodeVersions = ["20.20.2", "24.21.0", "26.15.1"] as const;
 
 /** No program needs this long, even on a machine that is very busy. */
 const patienceMs = 600_000;
@@ -85,7 +86,12 @@ export class Shell {
   }
 }
 
-export async function install(scratch: string, tarball: string, packages: readonly string[] = []): Promise<Shell> {
+export async function install(
+  scratch: string,
+  tarball: string,
+  packages: readonly string[] = [],
+  nodeVersion: string = nodeVersions[0],
+): Promise<Shell> {
   const project = join(scratch, "project");
   const env = userEnvironment(scratch);
   mkdirSync(project);
