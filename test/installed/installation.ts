@@ -11,6 +11,8 @@ export const nodeVersions = ["20.20.2", "24.21.0", "26.15.1"] as const;
 
 /** No program needs this long, even on a machine that is very busy. */
 const patienceMs = 600_000;
+/** A server runs during all scenarios. */
+const serverLifeMs = 3_600_000;
 
 export interface Program {
   /** Waits until standard output or standard error matches. @returns the first group. @throws if the program ends first. */
@@ -50,9 +52,9 @@ export class Shell {
     return expected.exec(output)?.[1] ?? output;
   }
 
-  start(line: string): Program {
+  start(line: string, lifeMs = patienceMs): Program {
     this.history.push(line);
-    const options = { cwd: this.directory, env: this.env, timeout: patienceMs, killSignal: "SIGKILL" } as const;
+    const options = { cwd: this.directory, env: this.env, timeout: lifeMs, killSignal: "SIGKILL" } as const;
     const child = spawn("sh", ["-c", `exec ${line}`], { ...options, stdio: ["ignore", "pipe", "pipe"] });
     const kill = (): void => void child.kill("SIGKILL");
     process.prependListener("exit", kill);
@@ -110,7 +112,7 @@ export async function install(
 
 /** Runs `synod start` during `work`, which gets a shell with its address. */
 export async function withServer(shell: Shell, flags: string, work: (shell: Shell) => Promise<void>): Promise<void> {
-  const server = shell.start(`synod start --port 0 --json ${flags}`);
+  const server = shell.start(`synod start --port 0 --json ${flags}`, serverLifeMs);
   try {
     await work(shell.with({ SYNOD_URL: await server.prints(/"url":"(.+?)"/) }));
   } finally {
