@@ -25,8 +25,8 @@ export interface SynodBindings {
    */
   readonly SYNOD_REGIONS?: string;
   /**
-   * The name of this deployment of Synod. Never change it after the first deployment, because the name is part of the
-   * stored data. Default: `"synod"`.
+   * The name of this deployment of Synod. A change keeps all data, but changes etcd's cluster id.
+   * Default: `"synod"`.
    */
   readonly SYNOD_CLUSTER?: string;
   /**
