@@ -24,7 +24,7 @@ const filesOf = (folder: string, patterns: readonly string[]): readonly string[]
 /** Large data, random runs, and faults at every step. Other files test the same features in `npm test`. */
 const slowUnit = filesOf("unit", [
   "**/{large-*,*random}",
-  "backup/{recovery,recovery-limits}",
+  "backup/{recovery,recovery-limits,replacement}",
   "cli/child",
   "paxos/change/handover",
   "released/compare",
@@ -75,7 +75,7 @@ const gate = [
   ]),
   ...filesOf("interop", ["etcdctl", "ntp/ntp", "services"]),
   // The commands that delete or recover data. A later release cannot undo their mistakes.
-  ...filesOf("unit", ["backup/histories", "backup/recovery", "backup/recovery-limits"]),
+  ...filesOf("unit", ["backup/histories", "backup/recovery", "backup/recovery-limits", "backup/replacement"]),
   ...filesOf("processes/command", ["backup", "move", "namespace", "queues", "verbs"]),
   ...filesOf("processes", [
     "client",

@@ -81,6 +81,14 @@ const differingTypes: readonly Differing[] = [
 export const differing: readonly Differing[] = [
   ...differingTypes,
   {
+    versions: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"],
+    file: "test/processes/command/backup.test.ts",
+    tests: ["the commands of the manual print what it says"],
+    wrong:
+      "`restore --replace` dropped data without a copy or a word. Standard error now has the command that brings the " +
+      "data back, and the test expects nothing there. Standard output and the exit code are the same.",
+  },
+  {
     versions: ["0.8.0"],
     file: "test/unit/client/failure-causes.test.ts",
     tests: ["a timeout > over https among 150 calls points 150 of them to the recipe for busy programs"],

@@ -26,8 +26,12 @@ const copiesOfBundles = `import { copyFileSync, cpSync } from "node:fs";
 export const bundleCommand = async (file: string) => copyFileSync(new URL("../../dist/synod.js", import.meta.url), file);
 export const bundleWorkerModule = async (file: string) => cpSync(new URL("../../dist/worker.js", import.meta.url), file);`;
 
+/** `restore --replace` saves a copy in its working directory, which some tests of releases leave at this repository. */
+const commandOutsideRepository = `if (process.argv[2] === "restore" && process.cwd() === ${JSON.stringify(root)}) process.chdir(import.meta.dirname);
+await import("../../dist/synod.js");`;
+
 const command: readonly (readonly [string, string])[] = [
-  ["src/cli/main.ts", 'import "../../dist/synod.js";'],
+  ["src/cli/main.ts", commandOutsideRepository],
   ["scripts/package/bundles.ts", copiesOfBundles],
 ];
 

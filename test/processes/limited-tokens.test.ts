@@ -62,7 +62,10 @@ describe("synod restore", () => {
       code: 1,
       stderr: expect.stringMatching(/it has newer data .* needs the permissions operator:backup/) as unknown,
     });
-    expect(await synod("restore one --replace", restorer)).toMatchObject({ code: 0 });
+    expect(await synod("restore one --replace", restorer)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/cannot be saved.* needs the permission operator:backup/) as unknown,
+    });
     expect(await keysOf("kept")).toEqual({ a: "old" });
     expect(await synod("kv get a --namespace kept", restorer)).toMatchObject(refusal("keys:read"));
     expect(await synod("backup two --namespace kept", restorer)).toMatchObject(refusal("operator:backup"));

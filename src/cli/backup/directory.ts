@@ -9,6 +9,12 @@ import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
 import { isNamespace } from "../flags.ts";
 
+/**
+ * `synod restore --replace` saves the data that it replaces in this folder of the working directory. The operator has
+ * rejected that data, so no restore or recovery may take it for the newest backup, unless the command names the folder.
+ */
+export const replacedDirectory = "synod-replaced";
+
 /** Turns a file system error, whose message names the path, into a one-line `CommandError`. */
 function explained(error: unknown): never {
   throw error instanceof Error && "syscall" in error ? new CommandError(error.message, { cause: error }) : error;
@@ -153,6 +159,8 @@ async function backupsUnder(path: string, depth: number, seen: Set<string>): Pro
     return mayBeOurs ? nullIfMissing(error) : null;
   });
   if (entries === null) return [];
+  // A namespace can have the same name. Its folder holds backups, not folders of namespaces.
+  if (depth > 0 && basename(path) === replacedDirectory && !entries.some(isBackupName)) return [];
   const { dev, ino } = await stat(path, { bigint: true }).catch(explained);
   // Skips a folder that was already visited. `ino` is 0 on file systems without inode numbers.
   if (ino > 0 && seen.has(`${dev} ${ino}`)) return [];

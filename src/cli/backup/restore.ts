@@ -1,6 +1,7 @@
 /** `synod restore`: verifies backups, and then sends each to its namespace. */
 import type { Archive } from "../../backup/archive.ts";
 import { SynodError } from "../../client/index.ts";
+import { limits } from "../../support/limits.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { skippedAsDeleted } from "../../support/text/deletion.ts";
 import { command } from "../command.ts";
@@ -8,7 +9,7 @@ import { connectionFlags, connectionNotes } from "../verbs/client.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
 import { asDamaged, newest, noBackup, sourceOf, type Backup } from "./choose.ts";
 import { hasTokensOrMarks, isDeleted, marksInArchives } from "./deleted.ts";
-import { directoryArchive } from "./directory.ts";
+import { replacedDirectory } from "./directory.ts";
 import { verifyWithProgress } from "./inspect.ts";
 import { describePlan } from "./recovery/plan.ts";
 import { examine } from "./recovery/examine.ts";
@@ -16,7 +17,7 @@ import { supersedes } from "./recovery/history.ts";
 import { recoverNamespaces } from "./recovery/procedure.ts";
 import { lackedForSaving, restartUnsaved } from "./recovery/restart.ts";
 import { chooseSource, collectSources, openSources, rescueDirectory } from "./recovery/sources.ts";
-import { saveBackup } from "./saving.ts";
+import { Replacement } from "./replacement.ts";
 import { decisionParts, readPosition, sendBackup, type Position } from "./sending.ts";
 import { inSession, labelOf, nullIfNotRoot, type BackupSession } from "./session.ts";
 
@@ -39,8 +40,10 @@ export const restore = command({
   notes: `API tokens are restored only if the deployment has never had any. An unfinished restore can be run again.
 DIR is one backup, or has backups at any depth. A backup returns to its own namespace, unless you name another.
 A repeated --all skips the namespaces that it has restored, unless you add --replace.
+--replace first saves the present data in ./${replacedDirectory}, and prints the command that brings it back. It warns if it
+cannot save, or if the backup is of another deployment or namespace. On a terminal, it then waits ${limits.backup.warningMs / 1000} s for Ctrl-C.
 With --lost-majority, --backup or another namespace in --from wins over a newer survivor. A namespace that still works
-gets an ordinary restore, and --replace first saves its data in ./${rescueDirectory}.
+gets an ordinary restore, and --replace saves its data in ./${rescueDirectory}.
 ${connectionNotes}`,
   run: async (invocation) =>
     inSession(invocation, async (session) => {
@@ -62,7 +65,8 @@ ${connectionNotes}`,
       const targets = wanted.map(({ target }) => target);
       const lacked = lostMajority ? await lackedForSaving(session, replace ? undefined : words[0], targets) : null;
       if (lacked !== null) session.note(`this restores only backups. Saving and recovering survivors needs ${lacked}`);
-      const job = { session, archive, isAll, replace, lostMajority, lacked, only: values.backup };
+      const replacement = replace && lacked === null ? new Replacement(session, { lostMajority }) : null;
+      const job = { session, archive, isAll, replace, replacement, lostMajority, lacked, only: values.backup };
       const working = lostMajority && lacked === null ? await recoverLost(job, words[0], wanted, withTokens) : null;
       const isLeft = (namespace: string): boolean => working?.includes(namespace) ?? true;
       const left = wanted.filter(({ target }) => isLeft(target));
@@ -75,6 +79,8 @@ interface Job {
   readonly archive: Archive;
   readonly isAll: boolean;
   readonly replace: boolean;
+  /** Null without `--replace`, and if `lacked` is set. */
+  readonly replacement: Replacement | null;
   readonly lostMajority: boolean;
   /** Why `--lost-majority` cannot save the surviving replicas, or null. If set, newer data is never replaced. */
   readonly lacked: string | null;
@@ -133,6 +139,7 @@ async function restoreAll(job: Job, wanted: readonly Wanted[], withTokens: boole
   // Y7: all backups are verified before anything is written.
   for (const one of [...chosen.values(), ...(system === null ? [] : [system])])
     await verifyWithProgress(session, one).catch(asDamaged(one.place));
+  await job.replacement?.warnOfOtherHistories(chosen);
   for (const [target, one] of chosen) {
     const work = async (): Promise<void> => restoreOne(job, one, target).catch(withAdvice);
     await (isAll ? session.attemptUnlessDeleted(target, work) : session.attempt(target, work));
@@ -152,7 +159,8 @@ const skip = (session: BackupSession, { place }: Backup, cause: string): void =>
 
 /** Restores the API tokens. Y10: `--replace` never applies to them, because that would revive revoked tokens. */
 async function restoreTokens(job: Job, system: Backup): Promise<void> {
-  await restoreOne({ ...job, replace: false, lostMajority: false }, system, systemNamespace).catch((error: unknown) => {
+  const intoEmpty = { ...job, replace: false, replacement: null, lostMajority: false };
+  await restoreOne(intoEmpty, system, systemNamespace).catch((error: unknown) => {
     const hasOwn = SynodError.is(error, "namespace-not-empty");
     if (!hasOwn) nullIfNotRoot(error);
     const cause = hasOwn
@@ -186,10 +194,7 @@ async function restoreOne(job: Job, source: Backup, target: string): Promise<voi
       ? { closed: false, revision: position.revision }
       : await restartUnsaved(session, { source, target, replace, lacked });
   if (lostMajority && !closed) session.note(`${target} has not lost its majority, so it keeps its acceptors`);
-  if (lostMajority && replace && lacked === null) {
-    const saved = await saveBackup(session, directoryArchive(rescueDirectory), { namespace: target, replica: null });
-    if (saved !== null) session.note(`its present data is saved in ${rescueDirectory}/${labelOf(saved.place)}`);
-  }
+  await job.replacement?.savePresentData(target, { isRepeated: isFinished });
   const decisions = manifest.replica === null ? [source] : await withOtherDecisions(job, source);
   await sendBackup(session, { by: "restore", source, target, replace, decisions }).catch(async (error: unknown) => {
     if (!SynodError.is(error, "namespace-not-empty")) throw error;

@@ -7,6 +7,7 @@ import type { BackupPageJson } from "../../client/json-types.ts";
 import { limits } from "../../support/limits.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { pagesOf } from "../../client/transport/reads.ts";
+import type { Request } from "../../client/transport/transport.ts";
 import { CommandError } from "../../program/errors.ts";
 import { counted, showProgress } from "../progress.ts";
 import type { Backup } from "./choose.ts";
@@ -15,14 +16,16 @@ import type { BackupSession } from "./session.ts";
 interface Wanted extends Pick<BackupSource, "namespace" | "replica" | "keepsEmpty"> {
   /** Whether the copy of a replica also includes its region's Paxos votes on decisions (write-once values). */
   readonly withVotes?: boolean;
+  /** The codes of errors that are not retried. */
+  readonly final?: Request["final"];
 }
 
 async function requestPage(session: BackupSession, wanted: Wanted, cursor: string | null): Promise<BackupPageJson> {
-  const { namespace, replica, withVotes = false } = wanted;
+  const { namespace, replica, withVotes = false, final = [] } = wanted;
   const first = replica === null ? {} : { replica, ...(withVotes && { votes: "true" }) };
   const query = new URLSearchParams(cursor === null ? first : { cursor }).toString();
   const path = query === "" ? "/backup" : `/backup?${query}`;
-  const sent = session.sendAfterHandover<BackupPageJson>(namespace, { method: "GET", path });
+  const sent = session.sendAfterHandover<BackupPageJson>(namespace, { method: "GET", path, final });
   const page = await sent.catch(async (error: unknown) => {
     // Version 0.3.0 refuses the parameter `votes`, so the request is repeated without it. A recovery in the same
     // deployment still keeps the votes, because it takes them directly from the surviving regions.

@@ -22,6 +22,8 @@ export class BackupSession {
   readonly signal: AbortSignal;
   /** The namespace that the flag or the environment names. */
   readonly namespace: string | undefined;
+  /** The address that the flag or the environment names. */
+  readonly url: string;
   /** The highest exit code of the failures after which the command has continued. */
   exitCode = 0;
   readonly #flags: Flags;
@@ -31,6 +33,7 @@ export class BackupSession {
     this.#flags = flags;
     this.signal = signal;
     this.namespace = flags.values.namespace ?? (process.env["SYNOD_NAMESPACE"] || undefined);
+    this.url = flags.values.url ?? process.env["SYNOD_URL"] ?? "";
   }
 
   transport(namespace: string): Transport {
@@ -50,7 +53,7 @@ export class BackupSession {
     const began = performance.now();
     for (let failures = 0; ; failures += 1) {
       try {
-        return await this.send<Json>(namespace, { ...request, final: ["catching-up"] });
+        return await this.send<Json>(namespace, { ...request, final: [...(request.final ?? []), "catching-up"] });
       } catch (error) {
         if (!SynodError.is(error, "catching-up")) throw error;
         const isHandover = error.message.includes(handoverPhrase);

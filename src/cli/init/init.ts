@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { command } from "../command.ts";
+import { quoted } from "../quoted.ts";
 import { UsageError } from "../../program/errors.ts";
 import { print } from "../../program/output.ts";
 import { filesOf, workerNameOf } from "./project.ts";
@@ -9,13 +10,6 @@ import { writeProject } from "./writing.ts";
 
 /** The folder of the package. This module runs from its source, or as a part of `dist/synod.js`. */
 const source = fileURLToPath(new URL(import.meta.url.endsWith(".ts") ? "../../.." : "..", import.meta.url));
-
-/** The directory as an argument of a shell's `cd`. */
-export function quoted(directory: string): string {
-  const path = directory.startsWith("-") ? `./${directory}` : directory;
-  if (/^[\w./-]+$/.test(path)) return path;
-  return process.platform === "win32" ? `"${path}"` : `'${path.replaceAll("'", String.raw`'\''`)}'`;
-}
 
 export const init = command({
   name: "init",

@@ -22,6 +22,8 @@ export const backupLimits = {
   handoverWaitMs: 3_600_000,
   /** How often a backup is started before it fails. It starts over if its replica loses the backup's state. */
   backupAttempts: 3,
+  /** How long `synod restore --replace` waits for Ctrl-C after a warning on a terminal, in ms: time to read it. */
+  warningMs: 10_000,
   /**
    * The first revision after a restore is the log's current time in ms, multiplied by this (SPEC Y2). No namespace
    * sustains so many revisions in a ms, and the product has 15 digits until the year 2286.

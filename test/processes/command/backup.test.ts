@@ -38,6 +38,28 @@ it("the commands of the manual print what it says", async () => {
   expect(await eventually("the record", recorded)).toMatchObject({ last: { revision: 2, by: "command" } });
 });
 
+it("the manual's commands undo each mistake, and so does the command that a restore prints", async () => {
+  const shell = { command, directory: join(directory, "ada's $HOME"), url: await newServer() };
+  mkdirSync(shell.directory);
+  const printed = await typeSession(shell, sessionsOf("docs/operating/operations.md", "server").flat());
+  const undo = /synod restore .*synod-replaced\/default.*/.exec(printed.join(""))?.[0] ?? "";
+  // Another shell, in another directory, and aimed at another deployment.
+  await typeSession({ command, directory, url: url() }, [{ command: undo, output: "…" }]);
+  expect(await succeeds("kv get app/colour", shell)).toContain("green");
+});
+
+it("[Y24] on a terminal, Ctrl-C after the warning of another history leaves the namespace as it was", async () => {
+  for (const name of ["staging", "production"]) await succeeds(`decide ${name} yes --namespace ${name}`);
+  await succeeds("backup foreign --namespace staging");
+  const line = "exec $SYNOD restore foreign --from staging --namespace production --replace";
+  const { child, printed, ended } = startProgram(["script", "-qec", line, "/dev/null"], { input: null });
+  await eventually("the wait", async () => (printed.stdout.includes("Press Ctrl-C") ? true : null));
+  child.stdin.write("\u0003");
+  const { code, stdout } = await ended;
+  expect([code, stdout]).toEqual([1, expect.stringMatching(/another history[^]*nothing was restored/)]);
+  expect(await succeeds("decisions --namespace production")).not.toContain("staging");
+});
+
 it("the manual's commands for exporting and moving keys print what it says", async () => {
   const examples = sessionsOf("docs/operating/moving-keys.md", "server").flat();
   expect(await typeSession({ command, directory, url: await newServer() }, examples)).toHaveLength(examples.length);

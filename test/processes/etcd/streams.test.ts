@@ -164,7 +164,7 @@ it("[I10] a restore cancels a watch, and new ones continue at its revision", asy
   const directory = mkdtempSync(join(tmpdir(), "synod-etcd-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const synod = (...args: readonly string[]) =>
-    promisify(execFile)(process.execPath, [main, ...args], { env: { ...process.env, SYNOD_URL: url } });
+    promisify(execFile)(process.execPath, [main, ...args], { cwd: directory, env: { ...process.env, SYNOD_URL: url } });
   const stream = await created(connect().watch(folder("restored/")));
   await synod("backup", directory);
   const lost = await put("restored/a");

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import manifest from "../../../package.json" with { type: "json" };
 import { templates } from "../../../scripts/package/templates.ts";
-import { quoted } from "../../../src/cli/init/init.ts";
+import { quoted } from "../../../src/cli/quoted.ts";
 import { filesOf, tarballPath, workerNameOf } from "../../../src/cli/init/project.ts";
 import { writeProject } from "../../../src/cli/init/writing.ts";
 
