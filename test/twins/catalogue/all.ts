@@ -12,6 +12,7 @@ import { checkers } from "./services/checkers.ts";
 import { change } from "./paxos/change.ts";
 import { changeModels } from "./paxos/change-models.ts";
 import { lostPlan } from "./paxos/lost-plan.ts";
+import { piggyback } from "./paxos/piggyback.ts";
 import { recovery } from "./paxos/recovery.ts";
 import { scheduledBackups } from "./gateway/scheduled-backups.ts";
 import { identity } from "./paxos/identity.ts";
@@ -74,6 +75,7 @@ export const catalogue: readonly Twin[] = [
   ...cold,
   ...wrongList,
   ...decisionGroups,
+  ...piggyback,
   ...clocks,
   ...wire,
   ...registering,

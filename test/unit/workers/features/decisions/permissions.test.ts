@@ -1,5 +1,6 @@
 /** Each proposal of a request has its own permission check, audit line and idempotency key. */
 import { expect, it, onTestFinished, vi } from "vitest";
+import type { Transport } from "../../../../../workers/adapters/port.ts";
 import { charge } from "../../../../../workers/http/permissions/token-limits.ts";
 import { AcceptorObjects } from "../../../../support/acceptor-objects.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
@@ -38,6 +39,18 @@ it("[Z2] [Z19] each proposal is permitted and logged by itself", async () => {
   ]);
   expect(JSON.stringify(lines)).not.toContain("secret");
   expect((await app.send("GET /decisions/b/1")).status).toBe(404);
+});
+
+it("[F14] a refused proposal calls no acceptor, and a failed search for the set writes no audit line", async () => {
+  const { gateway, lines } = createGateway();
+  const call = vi.fn<Transport["call"]>(async () => null);
+  gateway.context = { ...gateway.context, transport: { call } };
+  const app = gateway.token(rule("decisions", "write", "a/"));
+  expect(await statusesOf(app, "b/1")).toEqual([403]);
+  expect(call).not.toHaveBeenCalled();
+  expect((await app.send("POST /decisions", { proposals: [{ id: "a/1", value: "v" }] })).status).toBe(503);
+  await gateway.store.pass(2_000);
+  expect(lines).toMatchObject([{ audit: "refused" }]);
 });
 
 it("[Z6] [Z19] concurrent requests of two tokens keep their own keys and audit lines", async () => {

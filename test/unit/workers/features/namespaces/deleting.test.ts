@@ -93,3 +93,16 @@ it.each(["GET /decisions/open?wait=60", "GET /decisions/open", "PUT /decisions/o
     expect(tookMs).toBeLessThan(limits.log.decisionMs / 2);
   },
 );
+
+it.each(["GET", "PUT"])("[P11] [F13] a %s gets no cached decision after a tombstone", async (method) => {
+  const { deployment, gateway } = await initialized();
+  await gateway.must("PUT /decisions/d", marker);
+  await deleteNamespace(deployment.gateway("enam"));
+  await deployment.pass(limits.decisions.confirmedMs);
+  deployment.fate = () => {
+    noteTombstone(gateway.context, new Error(deletedMessage));
+    return 0;
+  };
+  const { json } = await gateway.send(`${method} /decisions/d`, method === "PUT" ? "other" : undefined);
+  expect(json).toMatchObject({ status: 410, code: "namespace-deleted" });
+});
