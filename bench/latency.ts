@@ -1,4 +1,4 @@
-/** `npm run bench -- latency`: single calls of Synod and etcd, in the default three regions and in five distant ones. */
+/** `npm run bench -- latency`: single calls of Synod and etcd, in the default three regions, from Sydney, and in five regions. */
 import { startCluster } from "../src/launcher/cluster.ts";
 import { checkRoundTrips, roundTrip } from "../src/launcher/links/round-trips.ts";
 import { majorityOf } from "../src/paxos/membership.ts";
@@ -9,7 +9,8 @@ import { createIfAbsent } from "./http/loads.ts";
 import { etcdRegistry, synodRegistry, type HttpRequest, type Registry } from "./lookups/registries.ts";
 import { Probe, type Question } from "./probe.ts";
 import { keysOf, progress, runBenchmark, whole, type Report, type Run, type Table } from "./run.ts";
-import { defaultRegions, defaultTrips, places, placeTrips } from "./servers/places.ts";
+import { startDelayProxy } from "./servers/delay-proxy.ts";
+import { defaultRegions, defaultTrips, farCaller, places, placeTrips } from "./servers/places.ts";
 
 /** The place of the leader with the lowest mean time of a write, among three regions and among five. */
 const central = "enam";
@@ -24,10 +25,20 @@ async function medianMs(count: number, question: (index: number) => Question): P
 
 const put = (url: string): Question => ({ method: "PUT", url, body: "hello" });
 
-/** Starts Synod and etcd behind the same delays. */
-async function startBoth({ resources }: Run, regions: readonly string[], rtt: Readonly<Record<string, number>>) {
-  const roundTrips = checkRoundTrips(rtt, regions);
-  const cluster = await startCluster({ regions, rtt, dataDir: resources.subdirectory(`synod-${regions.length}`) });
+/** Starts Synod and etcd behind the same delays. @param spare regions that have a gateway, but no member of either. */
+async function startBoth(
+  { resources }: Run,
+  regions: readonly string[],
+  rtt: Readonly<Record<string, number>>,
+  spare: readonly string[] = [],
+) {
+  const roundTrips = checkRoundTrips(rtt, [...regions, ...spare]);
+  const cluster = await startCluster({
+    regions,
+    spare,
+    rtt,
+    dataDir: resources.subdirectory(`synod-${regions.length}`),
+  });
   resources.add(cluster.stop);
   const etcd = await startDistantEtcd(resources, regions, roundTrips, etcdTimeouts);
   await etcd.lead(central);
@@ -35,26 +46,43 @@ async function startBoth({ resources }: Run, regions: readonly string[], rtt: Re
     const nearestFirst = regions.map((to) => roundTrip(roundTrips, from, to)).toSorted((a, b) => a - b);
     return nearestFirst[majorityOf(regions.length) - 1] ?? 0;
   };
-  return { cluster, etcd, majorityMs };
+  /** A caller in a region uses that region's member. Any other caller tries each member, and the fastest one counts. */
+  const timeEtcd = async (
+    from: string,
+    count: number,
+    question: (url: string, id: string) => Question,
+  ): Promise<number> => {
+    if (regions.includes(from)) return medianMs(count, (index) => question(etcd.url(from), `${from}-${index}`));
+    const times: number[] = [];
+    for (const member of regions) {
+      const url = await startDelayProxy(resources, etcd.url(member), roundTrip(roundTrips, from, member));
+      times.push(await medianMs(count, (index) => question(url, `${from}-${member}-${index}`)));
+    }
+    return Math.min(...times);
+  };
+  return { cluster, etcd, majorityMs, timeEtcd };
 }
 
 type Both = Awaited<ReturnType<typeof startBoth>>;
 
+/** The callers of the default regions, each with its name in the tables and the region of its gateway. */
+const callers = [...defaultRegions.map((region) => ({ name: region, region })), farCaller];
+
 /** Proposals, beside etcd's transaction that creates a key if it is absent. */
-async function measureProposals({ cluster, etcd, majorityMs }: Both, count: number): Promise<Table> {
+async function measureProposals({ cluster, majorityMs, timeEtcd }: Both, count: number): Promise<Table> {
   const rows = [
     ["Caller in", "Round trip to a majority", "Proposal", "In round trips", "etcd", "Share of etcd's time"],
   ];
-  for (const from of defaultRegions) {
-    progress(`proposals from ${from}`);
+  for (const { name, region: from } of callers) {
+    progress(`proposals from ${name}`);
     const ownMs = await medianMs(count, (index) => put(`${urlOf(cluster, from)}/decisions/${from}-${index}`));
-    const etcdMs = await medianMs(count, (index) => ({
+    const etcdMs = await timeEtcd(from, count, (url, id) => ({
       method: "POST",
-      url: `${etcd.url(from)}/v3/kv/txn`,
-      body: JSON.stringify(createIfAbsent(base64(`${from}-${index}`), "hello")),
+      url: `${url}/v3/kv/txn`,
+      body: JSON.stringify(createIfAbsent(base64(id), "hello")),
     }));
     const trips = (ownMs / majorityMs(from)).toFixed(2);
-    rows.push([from, whole(majorityMs(from)), whole(ownMs), trips, whole(etcdMs), (ownMs / etcdMs).toFixed(2)]);
+    rows.push([name, whole(majorityMs(from)), whole(ownMs), trips, whole(etcdMs), (ownMs / etcdMs).toFixed(2)]);
   }
   return rows;
 }
@@ -75,21 +103,21 @@ async function registerThreeInstances(registry: Registry, base: string): Promise
 }
 
 /** Linearizable lookups of a service, beside etcd's read of a prefix. */
-async function measureLookups({ cluster, etcd }: Both, count: number): Promise<Table> {
+async function measureLookups({ cluster, etcd, timeEtcd }: Both, count: number): Promise<Table> {
   await registerThreeInstances(synodRegistry, urlOf(cluster, central));
   await registerThreeInstances(etcdRegistry, etcd.url(central));
   const rows = [["Caller in", "Lookup", "etcd", "Share of etcd's time"]];
-  for (const from of defaultRegions) {
-    progress(`lookups from ${from}`);
+  for (const { name, region: from } of callers) {
+    progress(`lookups from ${name}`);
     const ownMs = await medianMs(count, () => questionOf(urlOf(cluster, from), synodRegistry.lookup("web")));
-    const etcdMs = await medianMs(count, () => questionOf(etcd.url(from), etcdRegistry.lookup("web")));
-    rows.push([from, whole(ownMs), whole(etcdMs), (ownMs / etcdMs).toFixed(2)]);
+    const etcdMs = await timeEtcd(from, count, (url) => questionOf(url, etcdRegistry.lookup("web")));
+    rows.push([name, whole(ownMs), whole(etcdMs), (ownMs / etcdMs).toFixed(2)]);
   }
   return rows;
 }
 
 async function measureThreeRegions(run: Run, count: number): Promise<Report["tables"]> {
-  const both = await startBoth(run, defaultRegions, defaultTrips);
+  const both = await startBoth(run, defaultRegions, { ...defaultTrips, ...farCaller.trips }, [farCaller.region]);
   const proposals = await measureProposals(both, count);
   const lookups = await measureLookups(both, count);
   if ((await both.etcd.leader()) !== central) throw new Error("etcd's leader has moved");
@@ -141,6 +169,7 @@ await runBenchmark({
   name: "latency",
   method: `The default three regions, with round trips of 66, 84 and 140 ms. Then five regions with the ping times between AWS regions.
 One caller sends one request at a time to its own region. Medians in ms.
+Sydney is 140, 200 and 256 ms from the three regions. It has a gateway of Synod, and uses the fastest member of etcd.
 The leader is in ${central} (${places[central]}), unless the column says otherwise.`,
   measure,
 });

@@ -21,3 +21,10 @@ export const placeTrips: Readonly<Record<string, number>> = matrix;
 /** The default regions of a deployment, and their round trips in ms, which `npm run bench -- cold` simulates too. */
 export const defaultRegions: readonly string[] = ["wnam", "enam", "weur"];
 export const defaultTrips: Readonly<Record<string, number>> = { "wnam-enam": 66, "enam-weur": 84, "wnam-weur": 140 };
+
+/** A caller far from all default regions: the spare region whose gateway it uses, and its round trips in ms. */
+export const farCaller = {
+  name: "Sydney",
+  region: "oc",
+  trips: { "oc-wnam": 140, "oc-enam": 200, "oc-weur": 256 },
+} as const;
