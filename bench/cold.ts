@@ -1,10 +1,14 @@
-/** `npm run bench -- cold`: single requests of a quiet app, in the simulator's virtual time. */
+/** `npm run bench -- cold`: single requests of a quiet app, far cities and sales, in the simulator's virtual time. */
 import { calls, home, QuietApp, type Call } from "../test/sim/gray/quiet-app.ts";
 import { digestAtOnce } from "../test/support/gateway/http.ts";
 import { median } from "../test/support/measuring/report.ts";
-import { runBenchmark, whole, type Report, type Run } from "./run.ts";
+import { countWorkOfProposals, timeProposalsInCities } from "./cold/cities.ts";
+import { measureSales } from "./cold/sales.ts";
+import { runBenchmark, whole, type Report, type Run, type Table } from "./run.ts";
 
 const usualStartMs = 300;
+const usualVisitors = 2_000;
+const parts = ["regions", "cities", "sales"] as const;
 
 /** Brings a deployment into one state. @returns the time of the call in ms. */
 type Situation = (app: QuietApp, call: Call, startMs: number) => Promise<number>;
@@ -41,9 +45,7 @@ const situations: Readonly<Record<string, Situation>> = {
   },
 };
 
-async function measure({ rounds, integer }: Run<"start">): Promise<Report> {
-  digestAtOnce();
-  const startMs = integer("start", usualStartMs);
+async function timeCallsInRegion(rounds: number, startMs: number): Promise<Table> {
   const table = [["Simulated, ms", ...Object.keys(situations)]];
   for (const [name, call] of Object.entries(calls)) {
     const row = [name];
@@ -55,14 +57,40 @@ async function measure({ rounds, integer }: Run<"start">): Promise<Report> {
     }
     table.push(row);
   }
-  return { tables: { cold: table } };
+  return table;
+}
+
+async function measure({
+  rounds,
+  isQuick,
+  integer,
+  choices,
+}: Run<"start" | "visitors" | "seed" | "only">): Promise<Report> {
+  digestAtOnce();
+  const chosen = choices("only", parts) ?? parts;
+  const tables: Record<string, Table> = {};
+  if (chosen.includes("regions")) tables["cold"] = await timeCallsInRegion(rounds, integer("start", usualStartMs));
+  if (chosen.includes("cities")) {
+    tables["cities"] = await timeProposalsInCities(rounds);
+    tables["proposal-work"] = await countWorkOfProposals();
+  }
+  if (chosen.includes("sales"))
+    tables["sales"] = await measureSales(integer("visitors", isQuick ? 200 : usualVisitors), integer("seed", 1));
+  return { tables };
 }
 
 await runBenchmark({
   name: "cold",
-  method:
-    "Simulated: each request has an API token. Round trips between regions take 66, 84 and 140 ms, a write to disk 20 ms on average, and computing no time.",
+  method: `Simulated: a write to disk takes 20 ms on average, and computing no time.
+In the first table, each request has an API token, and round trips between regions take 66, 84 and 140 ms.
+The other tables have the round trips of test/support/cities.ts.
+In a sale, all visitors arrive within a second, each at a new gateway, and an object takes one call each ms.`,
   rounds: 9,
-  flags: { start: `the ms that a sleeping object needs to start (${usualStartMs})` },
+  flags: {
+    only: `which tables are measured: ${parts.join(", ")}`,
+    start: `the ms that a sleeping object needs to start (${usualStartMs})`,
+    seed: "selects the cities and the moments of a sale (1)",
+    visitors: `the size of a sale (${usualVisitors})`,
+  },
   measure,
 });

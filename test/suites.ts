@@ -68,6 +68,7 @@ const gate = [
     "backups/scheduled",
     "cost/{awake,strangers}",
     "drills/drills",
+    "gray/{far-leader,sale}",
     "modes",
     "recovery/late-copies",
     "twins",

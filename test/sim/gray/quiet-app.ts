@@ -3,6 +3,7 @@
  * asleep. The app and both leaders are in `home`. The caller must use `digestAtOnce`.
  */
 import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
+import type { City } from "../../support/cities.ts";
 import { withToken, type HttpAnswer } from "../../support/gateway/http.ts";
 import { Cluster } from "../cluster.ts";
 import { putToSleep } from "../faults/sleep.ts";
@@ -19,6 +20,8 @@ export interface Call {
   readonly path: string;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
+  /** The call comes from the same Worker through `local`, so it needs no API token. */
+  readonly isLocal?: boolean;
 }
 
 export const calls = {
@@ -36,16 +39,16 @@ export class QuietApp extends Deployment {
   readonly system: Cluster;
   token = { id: "", secret: "" };
 
-  private constructor(seed: number) {
-    super("atlantic", seed, confirmMs);
+  private constructor(seed: number, layout: string) {
+    super(layout, seed, confirmMs);
     const swarm = { ...this.cluster.swarm, namespace: systemNamespace };
     const watchers = { onAcceptorStep: (): void => undefined, onReplicaStep: (): void => undefined };
     this.system = new Cluster(this.world, swarm, {}, watchers, this.cluster);
   }
 
   /** The namespace has a key and a service, the token has been used, and all objects are awake. */
-  static async deployed(seed = 1): Promise<QuietApp> {
-    const app = new QuietApp(seed);
+  static async deployed(seed = 1, layout = "atlantic"): Promise<QuietApp> {
+    const app = new QuietApp(seed, layout);
     const rules = ["keys", "decisions", "services", "locks"].map((on) => ({
       ns: "default",
       on,
@@ -82,9 +85,16 @@ export class QuietApp extends Deployment {
     return gateway;
   }
 
-  /** Sends the call with the API token. @throws {Error} without a response. */
-  async ask({ path, ...init }: Call, gateway = this.newGateway()): Promise<TimedAnswer> {
-    const request = withToken(new Request(`http://127.0.0.1${path}`, init), this.token.secret);
+  newGatewayIn(city: City): GatewayNode {
+    const gateway = this.cluster.newGatewayIn(city, home);
+    gateway.listsNamespaces = true;
+    return gateway;
+  }
+
+  /** Sends the call with the API token, unless it is local. @throws {Error} without a response. */
+  async ask({ path, isLocal = false, ...init }: Call, gateway = this.newGateway()): Promise<TimedAnswer> {
+    const plain = new Request(`http://127.0.0.1${path}`, init);
+    const request = isLocal ? plain : withToken(plain, this.token.secret);
     const sentAt = this.world.now;
     const heard = await this.driver.hear<HttpAnswer>((tell) => gateway.fetch(request, tell), 120_000);
     if (heard?.type !== "answer") throw new Error(`[liveness] ${init.method} ${path} got no response`);

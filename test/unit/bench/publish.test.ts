@@ -17,7 +17,8 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
     [1, 63, 64].map((clients) => ({ group, load, clients, ratio: clients / 100 })),
   ),
 );
-const names = "other-outages library resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
+const names =
+  "cities proposal-work sales other-outages library resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
 const rowsOf = (...rows: readonly string[]): readonly (readonly string[])[] =>
   ["Name", ...rows].map((row) => row.split(";"));
 const tables = {
