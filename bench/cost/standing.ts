@@ -1,11 +1,12 @@
 /**
  * The monthly bill of what stays on. The production code and the library run in the simulator, with three distant regions
- * and one API token. So each run gives the same figures on any machine. The simulator does not count read rows or
- * processor time, and it assumes that each call keeps its object awake for at least 50 ms. The backups are
+ * and one API token. So each run gives the same figures on any machine. The simulator estimates read rows, does not
+ * count processor time, and assumes that each call keeps its object awake for at least 50 ms. The backups are
  * counted for 50 namespaces, and multiplied.
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { priceStandingUse, standingUses, type StandingCost } from "../../test/sim/cost/standing.ts";
+import type { Gateways } from "../../test/sim/cost/deployment.ts";
+import { priceStandingUse, standingUses, type StandingCost, type StandingUse } from "../../test/sim/cost/standing.ts";
 import { markdownOf, print, printTable } from "../../test/support/measuring/report.ts";
 
 const page = new URL("../../docs/operating/cost.md", import.meta.url);
@@ -16,10 +17,16 @@ const bill = ({ dollars }: StandingCost): string => `$${dollars.toFixed(dollars 
 const freeShare = ({ freePlan: { share, limit } }: StandingCost): string =>
   `${Math.round(100 * share).toLocaleString("en-GB")}% of the ${limit}`;
 
-function writeTable(costs: ReadonlyMap<string, StandingCost>): void {
+function formatCounts(cost: StandingCost): string[] {
+  const counts = [cost.workerRequests, cost.objectRequests, cost.rowsWritten, cost.rowsRead];
+  const millions = counts.map((count) => (count / 1e6).toFixed(2));
+  return [...millions, cost.awakeObjects.toFixed(2), `$${cost.dollars.toFixed(2)}`, freeShare(cost)];
+}
+
+function writeTable(costs: ReadonlyMap<string, Readonly<Record<Gateways, StandingCost>>>): void {
   const table = markdownOf([
-    ["What stays on", "Bill for a month, with the plan's $5", "Share of the free plan"],
-    ...[...costs].map(([title, cost]) => [title, bill(cost), freeShare(cost)]),
+    ["What stays on", "One gateway in each region", "One gateway for each program", "Share of the free plan"],
+    ...[...costs].map(([title, { shared, own }]) => [title, bill(shared), bill(own), freeShare(shared)]),
   ]);
   const text = readFileSync(page, "utf8");
   if (!block.test(text)) throw new Error(`${page.pathname} has no block for the table`);
@@ -35,16 +42,20 @@ export async function printStanding(chosen: readonly string[]): Promise<void> {
   const names = Object.keys(standingUses);
   const unknown = chosen.find((name) => !names.includes(name));
   if (unknown !== undefined) throw new Error(`"${unknown}" is not one of ${names.join(", ")}`);
-  const costs = new Map<string, StandingCost>();
+  const costs = new Map<string, Record<Gateways, StandingCost>>();
   const rows: string[][] = [];
-  for (const [name, use] of Object.entries(standingUses)) {
+  for (const [name, use] of Object.entries<StandingUse>(standingUses)) {
     if (chosen.length > 0 && !chosen.includes(name)) continue;
-    const cost = await priceStandingUse(use);
-    const millions = [cost.workerRequests, cost.objectRequests, cost.rowsWritten].map((n) => (n / 1e6).toFixed(2));
-    costs.set(use.title, cost);
-    rows.push([name, ...millions, cost.awakeObjects.toFixed(2), `$${cost.dollars.toFixed(2)}`, freeShare(cost)]);
+    const shared = await priceStandingUse(use, "shared");
+    const own = use.mayShareGateways === true ? await priceStandingUse(use, "own") : shared;
+    costs.set(use.title, { shared, own });
+    rows.push([name, ...formatCounts(shared)]);
+    if (own !== shared) rows.push([`${name}, own gateways`, ...formatCounts(own)]);
   }
   print("What stays on, simulated, in millions a month, with later deletions:\n");
-  printTable([["use", "requests", "calls", "rows written", "objects awake", "bill", "free plan"], ...rows]);
+  printTable([
+    ["use", "requests", "calls", "rows written", "rows read", "objects awake", "bill", "free plan"],
+    ...rows,
+  ]);
   if (chosen.length === 0) writeTable(costs);
 }

@@ -130,8 +130,8 @@ it("[Z33] a warm scrape by root with 500 API tokens reads at most 100 rows", { t
 });
 
 it.each([
-  { ns: "default", calls: 27, rowsRead: 1_400 },
-  { ns: "*", calls: 35, rowsRead: 2_000 },
+  { ns: "default", calls: 33, rowsRead: 350 },
+  { ns: "*", calls: 41, rowsRead: 480 },
 ])("a poll of /monitor for $ns that starts all objects has a bounded cost", async (usual) => {
   const dataDir = mkdtempSync(join(directory, "monitor-"));
   let own = await startCounted(dataDir, 600);
@@ -147,6 +147,6 @@ it.each([
   const counts = await own.count(poll);
   console.log({ calls: requestsIn(counts), rowsRead: rowsReadIn(counts), rowsWritten: rowsWrittenIn(counts) });
   // A slow start adds a second look, or the copy of a call.
-  expect(requestsIn(counts)).toBeLessThan(2 * usual.calls);
+  expect(requestsIn(counts)).toBeLessThan(1.6 * usual.calls);
   expect(rowsReadIn(counts)).toBeLessThan(2 * usual.rowsRead);
 });

@@ -1,6 +1,7 @@
 /**
- * A metered deployment in three distant regions, with one gateway in each. It requires a token, and its requests pass
- * the production code from the authentication on. The caller must use `digestAtOnce`, and for programs `useVirtualGlobals`.
+ * A metered deployment in three distant regions, with one gateway in each, or one for each program. It requires a token,
+ * and its requests pass the production code from the authentication on. The caller must use `digestAtOnce`, and for
+ * programs `useVirtualGlobals`.
  */
 import { Synod } from "../../../src/client/index.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -42,6 +43,9 @@ const verbs = {
 
 export type Program = (synod: Synod, process: ClientProcess) => Promise<unknown>;
 
+/** Whether the programs of a region share its gateway, or each has its own. Only requests at one gateway share calls. */
+export type Gateways = "shared" | "own";
+
 export class MeteredDeployment {
   readonly world: World;
   readonly meter: Meter;
@@ -50,6 +54,8 @@ export class MeteredDeployment {
   env: object = { SYNOD_TOKEN: rootToken };
   /** False plays `SYNOD_GATHER=false`. */
   coalesces = true;
+  /** Applies to the programs that start later. */
+  gateways: Gateways = "shared";
   /** The secret of the API token. */
   apiToken = "";
   readonly #namespaces = new Map<string, Cluster>();
@@ -127,12 +133,16 @@ export class MeteredDeployment {
     });
   }
 
-  /** Runs work of the Worker at the region's gateway, as one billed request. */
-  async serve<Result>(region: string, work: (context: RequestContext) => Promise<Result>): Promise<Result> {
+  /** Runs work of the Worker in the region, as one billed request. @param gateway the name of the isolate. */
+  async serve<Result>(
+    region: string,
+    work: (context: RequestContext) => Promise<Result>,
+    gateway: string = region,
+  ): Promise<Result> {
     this.meter.workerRequests += 1;
     // A simulated gateway has smaller limits than a real one in its own memory.
-    const memory = this.#memories.get(region) ?? new Memory();
-    this.#memories.set(region, memory);
+    const memory = this.#memories.get(gateway) ?? new Memory();
+    this.#memories.set(gateway, memory);
     const own = { memory, open: false, coalesces: this.coalesces, onInitialized: noteNamespace };
     return new Promise((resolve, reject) => {
       this.cluster.gateway(region).serve(
@@ -173,14 +183,15 @@ export class MeteredDeployment {
   start(main: Program, region = home, afterMs = 0, token = this.apiToken): void {
     this.#programs += 1;
     const process = new ClientProcess(this.world, region, new RandomStream(this.#programs));
-    const fetch = async (url: string, init: RequestInit): Promise<Response> => this.#fetch(process, url, init);
+    const gateway = this.gateways === "own" ? `program ${this.#programs}` : region;
+    const fetch = async (url: string, init: RequestInit): Promise<Response> => this.#fetch(process, gateway, url, init);
     process.receive(afterMs, () => {
       const synod = new Synod("http://127.0.0.1", { fetch, token });
       main(synod, process).catch((error: unknown) => this.world.fail(error));
     });
   }
 
-  async #fetch(process: ClientProcess, url: string, init: RequestInit): Promise<Response> {
+  async #fetch(process: ClientProcess, gateway: string, url: string, init: RequestInit): Promise<Response> {
     const { world } = this;
     const exchange = new Exchange(process, init.signal);
     const hangUp = new AbortController();
@@ -202,7 +213,10 @@ export class MeteredDeployment {
         exchange.write(latencyMs, step.value);
       exchange.close(latencyMs);
     };
-    world.after(latencyMs, () => void this.serve(process.name, relay).catch((error: unknown) => world.fail(error)));
+    world.after(
+      latencyMs,
+      () => void this.serve(process.name, relay, gateway).catch((error: unknown) => world.fail(error)),
+    );
     return exchange.response;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Counts what Cloudflare bills for simulated objects: calls, written rows and awake time. Like the platform, it evicts
+ * Counts what Cloudflare bills for simulated objects: calls, rows and awake time. Like the platform, it evicts
  * an object that has been idle for 10 s.
  */
 import { expiringRows } from "../../support/cost/expiring-rows.ts";
@@ -20,6 +20,8 @@ export interface Usage {
   readonly calls: number;
   /** With the alarms that were set, and the later deletion of each row that was added. */
   readonly rowsWritten: number;
+  /** An estimate: see `countReadRows`. */
+  readonly rowsRead: number;
   /** The sum of all objects. */
   readonly awakeMs: number;
   /** Lists and uploads in R2. */
@@ -45,6 +47,7 @@ export class MeteredObject {
   constructor(meter: Meter, node: SimulatedObject) {
     this.#meter = meter;
     this.node = node;
+    countReadRows(node.sql, (rows) => void (meter.rowsRead += rows));
   }
 
   /** Counts a call or an alarm. */
@@ -105,6 +108,7 @@ export class Meter {
   readonly world: World;
   workerRequests = 0;
   calls = 0;
+  rowsRead = 0;
   alarmWrites = 0;
   bucketOperations = 0;
   /** When any object last got a call, answered one, or wrote a row. */
@@ -162,23 +166,42 @@ export class Meter {
       workerRequests: after.workerRequests - before.workerRequests,
       calls: after.calls - before.calls,
       rowsWritten: after.rowsWritten - before.rowsWritten,
+      rowsRead: after.rowsRead - before.rowsRead,
       awakeMs: after.awakeMs - before.awakeMs,
       bucketOperations: after.bucketOperations - before.bucketOperations,
     };
   }
 
   #totals(): Usage {
+    const { rowsRead } = this;
     const objects = [...this.#objects.values()];
     const changes = sum(objects.map(({ node }) => node.sql.changes));
     const laterDeletions = sum(this.#replicas.flatMap(({ sql }) => Object.values(expiringRows(sql.all.bind(sql)))));
+    // The meter's own queries are not billed.
+    this.rowsRead = rowsRead;
     return {
       workerRequests: this.workerRequests,
       calls: this.calls,
       rowsWritten: changes + this.alarmWrites + laterDeletions,
+      rowsRead,
       awakeMs: sum(objects.map(({ awakeMs }) => awakeMs)),
       bucketOperations: this.bucketOperations,
     };
   }
+}
+
+/**
+ * Node's SQLite does not count read rows. So a statement counts the rows that it returns, and at least one. A query of
+ * `sqlite_master` counts that whole table, which has no index. Other rows that a query passes over are missed.
+ */
+function countReadRows(sql: SimSql, add: (rows: number) => void): void {
+  const all = sql.all.bind(sql);
+  sql.all = (statement, ...bindings) => {
+    const rows = all(statement, ...bindings);
+    if (statement.includes("sqlite_master")) add(all("SELECT 1 FROM sqlite_master").length);
+    else if (!statement.includes("total_changes()")) add(Math.max(1, rows.length));
+    return rows;
+  };
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, n) => total + n, 0);

@@ -13,6 +13,12 @@ it.for([
   expect(cost.dollars).toBeLessThanOrEqual(dollars);
 });
 
+it("a sparse reader stays far below the free plan's 5 million read rows a day", async () => {
+  const { rowsRead } = await priceStandingUse(standingUses.reader);
+  expect(rowsRead / 30).toBeGreaterThan(0.5e6);
+  expect(rowsRead / 30).toBeLessThan(2e6);
+});
+
 it("a caller that follows a service as in the guide avoids a removed instance within a second", async () =>
   withDeployment(async (deployment) => {
     const { world } = deployment;

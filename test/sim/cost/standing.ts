@@ -8,7 +8,7 @@ import { digestAtOnce } from "../../support/gateway/http.ts";
 import { Bucket, SynchronousGzip } from "../backups/bucket.ts";
 import { three } from "../gray/deployment.ts";
 import { replace, useVirtualGlobals } from "../library/globals.ts";
-import { home, MeteredDeployment, type Program } from "./deployment.ts";
+import { home, MeteredDeployment, type Gateways, type Program } from "./deployment.ts";
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -21,15 +21,28 @@ export interface StandingUse {
   readonly countedMs: number;
   /** The counts are multiplied by this. */
   readonly scale?: number;
+  /** It has several programs in one region, so its cost depends on whether they share a gateway. */
+  readonly mayShareGateways?: boolean;
   start(deployment: MeteredDeployment): Promise<unknown> | void;
 }
 
 const address = { address: "127.0.0.1", port: 8080 };
 
-const alone = (title: string, ...programs: readonly Program[]): StandingUse => ({
+const alone = (title: string, program: Program): StandingUse => ({
   title,
   countedMs: 10 * minuteMs,
-  start: (deployment) => programs.forEach((program, at) => deployment.start(program, undefined, at * 1_000)),
+  start: (deployment) => deployment.start(program),
+});
+
+/** The holder is in `home`. */
+const lockWithWaiter = (title: string, waiterRegion: string): StandingUse => ({
+  title,
+  countedMs: 10 * minuteMs,
+  mayShareGateways: waiterRegion === home,
+  start(deployment) {
+    deployment.start(async (synod) => synod.lock("leader", { ttl: 15 }));
+    deployment.start(async (synod) => synod.lock("leader", { ttl: 15, wait: 3_600 }), waiterRegion, 1_000);
+  },
 });
 
 const register =
@@ -74,6 +87,7 @@ const caller =
 const fleet = (title: string, callers?: Program): StandingUse => ({
   title,
   countedMs: 1.5 * minuteMs,
+  mayShareGateways: true,
   start(deployment) {
     startMany(deployment, 50, register(30));
     if (callers !== undefined) startMany(deployment, 50, callers);
@@ -122,13 +136,14 @@ export const standingUses = {
     for await (const _ of synod.watch({ prefix: "settings/" }));
   }),
   worker: alone("One idle worker", async (synod) => synod.work("mail", {}, () => undefined).finished),
+  // The pause is just long enough for the objects to be evicted, so each read pays for their starts.
+  reader: alone("One `get` every 12 s", async (synod, process) => {
+    for (;;) await Promise.all([synod.get("first"), process.sleep(12_000)]);
+  }),
   "short-ttl": instance(15),
   "long-ttl": instance(60),
-  waiter: alone(
-    "One lock with a `ttl` of 15 s, and one waiter",
-    async (synod) => synod.lock("leader", { ttl: 15 }),
-    async (synod) => synod.lock("leader", { ttl: 15, wait: 3_600 }),
-  ),
+  waiter: lockWithWaiter("One lock with a `ttl` of 15 s, and one waiter", home),
+  "far-waiter": lockWithWaiter("The same, with the waiter in another region", "weur"),
   check: {
     title: "One health check that Synod runs every 10 s",
     countedMs: 10 * minuteMs,
@@ -155,11 +170,13 @@ export const standingUses = {
   "own-tokens": {
     title: "50 instances with a `ttl` of 30 s, each with an API token of its own",
     countedMs: 1.5 * minuteMs,
+    mayShareGateways: true,
     start: async (deployment) => startWithOwnTokens(deployment, 50, register(30)),
   },
   "large-fleet": {
     title: "1,000 instances with a `ttl` of 30 s",
     countedMs: minuteMs / 2,
+    mayShareGateways: true,
     start: (deployment) => startMany(deployment, 1_000, register(30)),
   },
   backups: {
@@ -175,6 +192,7 @@ export interface StandingCost {
   readonly workerRequests: number;
   readonly objectRequests: number;
   readonly rowsWritten: number;
+  readonly rowsRead: number;
   /** The number of objects that are awake, on average. */
   readonly awakeObjects: number;
   /** For a month, with the plan. */
@@ -202,8 +220,9 @@ export async function withDeployment<Result>(
   }
 }
 
-export async function priceStandingUse(use: StandingUse): Promise<StandingCost> {
+export async function priceStandingUse(use: StandingUse, gateways: Gateways = "shared"): Promise<StandingCost> {
   const used = await withDeployment(async (deployment) => {
+    deployment.gateways = gateways;
     await use.start(deployment);
     await deployment.world.run(Math.max(45_000, use.countedMs / 5));
     return deployment.meter.count(async () => deployment.world.run(use.countedMs));
@@ -213,6 +232,7 @@ export async function priceStandingUse(use: StandingUse): Promise<StandingCost> 
     workerRequests: used.workerRequests * periods,
     objectRequests: used.calls * periods,
     rowsWritten: used.rowsWritten * periods,
+    rowsRead: used.rowsRead * periods,
     awakeObjects: (used.awakeMs * periods) / monthMs,
     bucketOperations: used.bucketOperations * periods,
   };
@@ -220,7 +240,8 @@ export async function priceStandingUse(use: StandingUse): Promise<StandingCost> 
   const shares = [
     { limit: "requests", share: month.workerRequests / 30 / freeEachDay.workerRequests },
     { limit: "calls", share: month.objectRequests / 30 / freeEachDay.objectRequests },
-    { limit: "rows", share: month.rowsWritten / 30 / freeEachDay.rowsWritten },
+    { limit: "written rows", share: month.rowsWritten / 30 / freeEachDay.rowsWritten },
+    { limit: "read rows", share: month.rowsRead / 30 / freeEachDay.rowsRead },
     { limit: "awake time", share: (month.awakeObjects * awakeMonthGbSeconds) / 30 / freeEachDay.awakeGbSeconds },
   ];
   const freePlan = shares.reduce((most, one) => (one.share > most.share ? one : most));

@@ -69,6 +69,7 @@ export interface MonthlyUse {
   readonly workerRequests: number;
   readonly objectRequests: number;
   readonly rowsWritten: number;
+  readonly rowsRead?: number;
   /** The number of objects that are awake, on average. */
   readonly awakeObjects: number;
   readonly bucketOperations?: number;
@@ -86,6 +87,7 @@ export function monthlyBill(use: MonthlyUse): number {
     millionsBeyond(use.workerRequests, included.workerRequests) * perMillion.workerRequests +
     Math.ceil(millionsBeyond(use.objectRequests, included.objectRequests)) * perMillion.objectRequests +
     Math.ceil(millionsBeyond(use.rowsWritten, included.rowsWritten)) * perMillion.rowsWritten +
+    Math.ceil(millionsBeyond(use.rowsRead ?? 0, included.rowsRead)) * perMillion.rowsRead +
     Math.ceil(millionsBeyond(use.bucketOperations ?? 0, included.bucketOperations)) * perMillion.bucketOperations +
     Math.ceil(millionsBeyond(use.awakeObjects * awakeMonthGbSeconds, included.awakeGbSeconds)) * awakeGbSeconds
   );
