@@ -15,6 +15,8 @@ import { callAcceptor } from "./driving.ts";
 export interface Piggyback {
   readonly ballot: Ballot;
   readonly identities: PendingIdentities;
+  /** The regions whose call has ended without an answer so far. */
+  readonly unanswered: ReadonlySet<string>;
   /** Waits for a region's replies to the prepares. @returns null if they do not count in this set. */
   awaitReplies(set: KnownSet, region: string, prepares: readonly ProtocolRequest[]): Promise<Replies | null>;
 }
@@ -26,14 +28,18 @@ export function sendPiggyback(context: RequestContext, subjects: readonly Subjec
   const ballot = gatewayBallot(1, context.clock(), randomIdentity(context.random));
   const query = { type: "founding", namespace, body: { type: "identify" } } as const;
   const sentAt = context.now();
-  const calls = new Map<string, Promise<AcceptorReply | null>>();
-  for (const region of regions) {
+  const unanswered = new Set<string>();
+  const call = async (region: string): Promise<AcceptorReply | null> => {
     const request = { ...query, region, prepares: { regions, ballot, subjects } };
-    calls.set(region, callAcceptor(context, region, null, request, until));
-  }
+    const reply = await callAcceptor(context, region, null, request, until);
+    if (reply === null) unanswered.add(region);
+    return reply;
+  };
+  const calls = new Map(regions.map((region: string) => [region, call(region)]));
   return {
     ballot,
-    identities: new Map([...calls].map(([region, call]) => [region, call.then(identityIn)])),
+    identities: new Map([...calls].map(([region, reply]) => [region, reply.then(identityIn)])),
+    unanswered,
     async awaitReplies(set, region, prepares) {
       const reply = (await calls.get(region)) ?? null;
       if (!countsInSet(set.current, reply)) return null;
