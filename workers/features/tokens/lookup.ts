@@ -25,7 +25,7 @@ import { refuseMissingSystem, searchMissingSystem } from "./missing-system.ts";
  * L38: the whole request waits for the lookup, and a copy of a read is harmless. So a replica gets only the time that
  * its first sign of life needs to reach a nearby gateway.
  */
-const firstCopyMs = limits.gateway.signGapMs + limits.log.silenceMarginMs;
+export const firstCopyMs = limits.gateway.signGapMs + limits.log.silenceMarginMs;
 
 /** The revision of a namespace in which nothing was written. */
 const emptyRevision = 1;
