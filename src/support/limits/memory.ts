@@ -6,9 +6,11 @@ export const memoryLimits = {
    * The large buffers of all replicas together: half of the isolate's 128 MB. When these and a replica's reserve are
    * full, writes get `overloaded`, events of WebSockets arrive later, an object with too many unanswered calls counts
    * as unreachable, and the readers of a snapshot start again. The cache of services gets only what the buffers leave.
-   * Each store's small caches and recent outcomes do not count. So dozens of busy namespaces can still exhaust an
-   * isolate, whose objects then restart from their storage. So can buffers full of texts with characters above U+00FF,
-   * which take up to twice their counted size.
+   *
+   * Three kinds of memory do not count. They can still exhaust an isolate, whose objects then restart from storage:
+   * - small caches and recent outcomes, which matter with dozens of busy namespaces;
+   * - the second byte of each character in a buffered text that has a character above U+00FF;
+   * - `largeBodiesBytes`, `largeResponsesBytes` and `pipelinesUnreadBytes` of a gateway in the same isolate.
    */
   isolateBufferBytes: 64 * MiB,
 

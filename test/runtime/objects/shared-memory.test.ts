@@ -1,5 +1,7 @@
 /** A replica in an isolate whose memory another namespace has taken. */
 import { expect, it, onTestFinished } from "vitest";
+import { ServiceCache, type ServiceSnapshot } from "../../../src/services/cache.ts";
+import type { ServiceName } from "../../../src/services/model.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { isolateBudget } from "../../../workers/objects/replica.ts";
 import { freshNamespace, postJson, put } from "../api.ts";
@@ -22,6 +24,15 @@ it("accepts the largest value, and refuses writes that would wait behind one", a
   const operations = ["b", "c"].map((key) => ({ put: { key, value } }));
   const answer = await (await postJson(`${ns}/batch`, { operations })).text();
   expect(answer).toMatch(/"version":1.*"overloaded".*"not-applied"/);
+});
+
+it("drops a large service from the cache", () => {
+  const [cache, web] = [new ServiceCache(null), "web" as ServiceName];
+  const large = { bytes: limits.memory.reservedServiceBytes, nodeBytes: 0, found: { length: 1 } } as ServiceSnapshot;
+  cache.set(web, large);
+  expect(cache.get(web)).toBe(large);
+  takeAllMemory();
+  expect(cache.get(web)).toBeNull();
 });
 
 it("[N1] delays events, and sends them when the memory is free", async () => {

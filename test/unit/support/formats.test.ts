@@ -7,7 +7,7 @@ import {
   type Migration,
   type StoredKind,
 } from "../../../src/support/storage/formats.ts";
-import type { Sql, SqlRow } from "../../../src/support/storage/sql.ts";
+import { hasTable, type Sql, type SqlRow } from "../../../src/support/storage/sql.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 
 const renamed: Migration = {
@@ -104,4 +104,11 @@ describe("storage formats", () => {
     expect(() => migrate(sql, first)).toThrow(/format 4, written by Synod \d+\.\d+\.\d+.* Run Synod \d+\.\d+\.\d+/);
     expect(contents(sql)).toEqual(before);
   });
+});
+
+it("a view does not count as a table", () => {
+  const sql = new NodeSql();
+  sql.all("CREATE TABLE notes (text TEXT)");
+  sql.all("CREATE VIEW letters AS SELECT text FROM notes");
+  expect(["notes", "letters", "missing"].filter((name) => hasTable(sql, name))).toEqual(["notes"]);
 });

@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { limitServiceCache, ServiceCache, type ServiceSnapshot } from "../../../src/services/cache.ts";
 import { wholeService } from "../../../src/services/lookup.ts";
 import type { ServiceName } from "../../../src/services/model.ts";
+import { registerAll } from "../../../src/services/register.ts";
 import { commandKey, PendingCommands } from "../../../src/replica/writes/pending-commands.ts";
 import { answer } from "../../../src/replica/reads/query.ts";
 import { SnapshotServer } from "../../../src/replica/sync/snapshot-server.ts";
@@ -17,7 +18,7 @@ import { ObjectTimers } from "../../../workers/adapters/timers.ts";
 import { Unanswered } from "../../../workers/adapters/unanswered.ts";
 import { lower } from "../../support/lower-limits.ts";
 import { Driver, put } from "../../support/store/driver.ts";
-import { recordOf, refOf, register } from "../../support/store/service-examples.ts";
+import { checks, nodeOf, recordOf, refOf, register } from "../../support/store/service-examples.ts";
 
 const now = instant(1_800_000_000_000);
 
@@ -147,6 +148,27 @@ describe("the cache of services", () => {
     expect(lookUp(neighbour)).toBe(neighbours);
   });
 
+  it.each([checks[0], checks[4]])("counts the output of a node's $kind check twice", (definition) => {
+    const driver = new Driver();
+    const [node, output] = [nodeOf("host"), "x".repeat(4_000)];
+    driver.one(
+      registerAll({
+        node,
+        checks: [{ definition, state: { status: "passing", output } }],
+        registrations: [{ ref: refOf("web", "a", node), record: recordOf({}), initial: {}, indexed: false }],
+      }),
+    );
+    const lookUp = (): unknown => {
+      const result = answer(driver.store, { type: "instances", lookup: wholeService(web) }, now);
+      return result.type === "instances" ? result.instances[0] : expect.unreachable();
+    };
+    onTestFinished(lower({ reservedServiceBytes: 0 }));
+    limitServiceCache(3 * output.length);
+    expect(lookUp()).toBe(lookUp());
+    limitServiceCache(2 * output.length);
+    expect(lookUp()).not.toBe(lookUp());
+  });
+
   it("gives way to the buffers of replicas, down to its reserve", () => {
     const memory = new MemoryBudget(limits.memory.isolateBufferBytes, limitServiceCache).share("a", 0);
     const [large, small] = [snapshotWith(limits.services.instancesPerService), snapshotWith(1_000)];
@@ -169,6 +191,7 @@ describe("the cache of services", () => {
   });
 });
 
+// The sum leaves out what `isolateBufferBytes` names as uncounted.
 it("the buffers of replicas and the caches of an isolate leave 16 MiB for the code", () => {
   const { memory, gateway, tokens, watches, services } = limits;
   const replicas = memory.isolateBufferBytes + memory.reservedServiceBytes;
