@@ -7,6 +7,7 @@ it("the phrases keep the words that stored data and other versions of Synod have
   expect(texts.toSorted()).toEqual([
     "HTTP ",
     "Jobs has no handler",
+    "SYNOD_REGIONS lacks a list",
     "a majority of the acceptors has lost",
     "are refused",
     "differ, and no majority",
