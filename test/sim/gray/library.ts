@@ -17,6 +17,8 @@ interface ProgramOptions {
   readonly seed?: number;
   /** The secret of an API token. */
   readonly token?: string | undefined;
+  /** The client's `timeout`, in seconds. */
+  readonly timeout?: number | undefined;
 }
 
 /** Starts a healthy program that sends all its requests to one gateway. It cannot read event streams. */
@@ -24,7 +26,7 @@ export function startProgram(
   { world, cluster }: Deployment,
   region: string,
   main: (synod: Synod) => Promise<void>,
-  { gateway = cluster.gateway(region), seed = 1, token }: ProgramOptions = {},
+  { gateway = cluster.gateway(region), seed = 1, token, timeout }: ProgramOptions = {},
 ): void {
   const process = new ClientProcess(world, region, new RandomStream(seed));
   const fetch = async (url: string, init: RequestInit): Promise<Response> => {
@@ -40,6 +42,6 @@ export function startProgram(
     return exchange.response;
   };
   process.receive(0, () => {
-    main(new Synod("http://127.0.0.1", { fetch })).catch((error: unknown) => world.fail(error));
+    main(new Synod("http://127.0.0.1", { fetch, timeout })).catch((error: unknown) => world.fail(error));
   });
 }

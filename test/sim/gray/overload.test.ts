@@ -14,7 +14,7 @@ const scale = 50;
 
 /** Lets each visitor run the real library. @returns the decisions, and the number of requests that were repeated. */
 async function sellWithLibrary(
-  { visitors, isLocal }: Omit<Sale, "ids">,
+  { visitors, isLocal, timeout }: Omit<Sale, "ids"> & { readonly timeout?: number },
   decide: (synod: Synod, visitor: string) => Promise<Decision>,
 ): Promise<{ readonly decisions: readonly Decision[]; readonly retries: number }> {
   const app = await deployForSale(scale);
@@ -23,7 +23,7 @@ async function sellWithLibrary(
   const visit = async (gateway: GatewayNode, seed: number): Promise<Decision> =>
     new Promise((resolve) => {
       const main = async (synod: Synod): Promise<void> => resolve(await decide(synod, `visitor-${seed}`));
-      startProgram(app, home, main, { gateway, seed, token });
+      startProgram(app, home, main, { gateway, seed, token, timeout });
     });
   const decisions = await runVisits(app, visitors / scale, visit);
   return { decisions, retries: (app.world.counts["request-in-city"] ?? 0) - decisions.length };
@@ -41,6 +41,13 @@ it.each([
 ])("[G7] the library's retries give $visitors visitors in a second one winner $way", async (sale) => {
   const { decisions, retries } = await sellWithLibrary(sale, async (synod, visitor) => synod.decide("seat", visitor));
   expect(retries).toBeGreaterThan(0);
+  expectOneWinner(decisions);
+});
+
+it("[G52] with a timeout of five minutes, the library's retries give 6,000 visitors in a second one winner", async () => {
+  const sale = { visitors: 6_000, isLocal: false, timeout: 300 };
+  const { decisions, retries } = await sellWithLibrary(sale, async (synod, visitor) => synod.decide("seat", visitor));
+  expect(retries).toBeGreaterThan(decisions.length);
   expectOneWinner(decisions);
 });
 

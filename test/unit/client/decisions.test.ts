@@ -1,8 +1,8 @@
 /** Proposals that share requests, waiting and listing, against scripted responses. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { Synod } from "../../../src/client/index.ts";
 import { broken, problemOf, refuse, scripted, silent, slow, useVirtualTime, within } from "./scripted-server.ts";
-import { batchOf, type Received, type Script } from "./scripted-server.ts";
+import { batchOf, ScriptedServer, type Received, type Script } from "./scripted-server.ts";
 
 useVirtualTime();
 
@@ -196,4 +196,25 @@ it("a list sends `after` as text", async () => {
   const server = scripted(() => ({ decisions: [], cursor: null }));
   await server.client.decisions({ after: "a%41" }).next();
   expect(server.lines).toEqual(["GET /decisions?after=a%41"]);
+});
+
+describe("[G52] the longest pause between attempts", () => {
+  const noQuorum = refuse(503, "no-quorum");
+  const propose = async (synod: Synod): Promise<unknown> => synod.decide("a", "v");
+  const read = async (synod: Synod): Promise<unknown> => synod.get("a");
+
+  it.each([
+    { call: "a proposal that gets 503", work: propose, script: noQuorum, timeout: 600, longestMs: 60_000 },
+    { call: "a proposal with the default timeout", work: propose, script: noQuorum, timeout: 15, longestMs: 2_000 },
+    { call: "a proposal without a connection", work: propose, script: broken, timeout: 600, longestMs: 2_000 },
+    { call: "a read that gets 503", work: read, script: noQuorum, timeout: 600, longestMs: 2_000 },
+  ])("of $call is $longestMs ms", async ({ work, script, timeout, longestMs }) => {
+    vi.spyOn(Math, "random").mockReturnValue(1);
+    const server = new ScriptedServer(script, { timeout });
+    await within(timeout * 1000, work(server.client));
+    const times = server.requests.map(({ at }) => at);
+    const pauses = times.slice(1).map((at, before) => at - (times[before] ?? 0));
+    expect(Math.max(...pauses)).toBe(longestMs);
+    expect(times.at(-1)).toBeGreaterThanOrEqual(timeout * 1000 - 2_000);
+  });
 });
