@@ -147,6 +147,26 @@ it("[F15] after a refused write and the undo, the namespace can move to the regi
   expect((await gateway.must("GET /kv/a")).text).toBe("1");
 });
 
+it("[F17] an export and a backup do not report an empty namespace", async () => {
+  const { deployment } = await initialized();
+  deploy(deployment, elsewhere.join());
+  for (const line of ["GET /kv?revision=1", "GET /backup"])
+    expect((await deployment.gateway("oc").send(line)).json).toMatchObject({ detail: adviceFor(elsewhere.join()) });
+});
+
+it("[M29] a refused move to the regions of a second namespace leaves the gateway with the first", async () => {
+  const { deployment } = await initialized();
+  deploy(deployment, elsewhere.join());
+  for (const region of first) deployment.down.add(region);
+  for (const home of elsewhere) await deployment.gateway(home).must("PUT /kv/a", "second");
+  deployment.down.clear();
+  deploy(deployment, first.join());
+  const gateway = deployment.gateway("wnam");
+  const { json } = await gateway.send("POST /regions", { regions: elsewhere, epoch: 0 });
+  expect(json).toMatchObject({ code: "regions-refused" });
+  expect((await gateway.must("GET /kv/a")).text).toBe("1");
+});
+
 describe.each([
   { edit: "one region replaced", before: first, wrong: "wnam,enam,oc" },
   { edit: "two regions replaced", before: first, wrong: "wnam,apac,oc" },

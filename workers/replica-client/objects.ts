@@ -88,7 +88,8 @@ export async function replicaStatus(
   const text = await context.transport.call("client", context.address(region), message, timeoutMs);
   const decoded = text === null ? null : decodeClientReply(text);
   if (decoded?.ok !== true) return null;
-  recordRegions(context, decoded.regions);
+  // A replica in another region may belong to a second namespace of the same name, which must get no request (M29).
+  if (regionsOf(context).some((one) => one === region)) recordRegions(context, decoded.regions);
   const status = decoded.body.type === "status" ? decoded.body.status : null;
   if (status !== null && status.applied > 0) context.onInitialized?.(context);
   return status;

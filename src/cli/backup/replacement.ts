@@ -97,8 +97,11 @@ export class Replacement {
 }
 
 /** An outage fails the restore too. If it ended just now, going on would drop data that a second run can save. */
-const isOutage = (error: unknown): boolean =>
-  SynodError.is(error) && (error.status === 503 || error.code === "network" || error.code === "deadline");
+function isOutage(error: unknown): boolean {
+  // After a rollback, a gateway may not understand the present rows. It can still replace them.
+  if (!SynodError.is(error) || error.code === "unknown-semantics") return false;
+  return error.status === 503 || error.code === "network" || error.code === "deadline";
+}
 
 /** @returns false if the namespace is unused, or cannot be read. A later step reports why it cannot be read. */
 async function hasOtherHistory(session: BackupSession, target: string, { manifest }: Backup): Promise<boolean> {

@@ -246,3 +246,13 @@ it("the waits for a hanging region do not add up", async () => {
   expect((await tenants.run()).written).toHaveLength(20);
   expect(summaryWarnings(await tenants.summary())).toEqual([]);
 });
+
+it("[F17] a run with a wrong list of regions fails, and leaves the bucket as it was", async () => {
+  const tenants = await Tenants.create(1);
+  await tenants.run();
+  const files = [...tenants.bucket.files.keys()];
+  tenants.deployment.regions = "eeur,apac,oc";
+  tenants.clockAheadMs = 30 * day;
+  await expect(tenants.run()).rejects.toMatchObject({ code: "wrong-regions" });
+  expect([...tenants.bucket.files.keys()]).toEqual(files);
+});

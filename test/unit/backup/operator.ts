@@ -9,6 +9,7 @@ import { restore } from "../../../src/cli/backup/restore.ts";
 import { invoke } from "../../../src/cli/command.ts";
 import { regions as regionsCommand } from "../../../src/cli/regions/command.ts";
 import { CommandError } from "../../../src/program/errors.ts";
+import { locationHints } from "../../../src/support/names/location-hints.ts";
 import { Deployment, first } from "../workers/features/regions/deployment.ts";
 
 /** @returns true if this and all later requests of the command must not arrive, as after a kill. Or the response. */
@@ -108,7 +109,13 @@ export function setUp(regions: readonly string[] = first) {
     expect(await http("GET default/tokens")).toContain('"tokens":[]');
     expect(await http("GET default/namespaces")).toMatch(/ahead.*behind/);
   };
-  return { deployment, gateway, lost, survivors, http, run, must, loseMajority, expectNewest };
+  /** Deploys another `SYNOD_REGIONS`. The objects and the gateway lose their memory. */
+  const deploy = (lists: string): void => {
+    deployment.regions = lists;
+    for (const region of locationHints) deployment.restart(region);
+    Object.assign(gateway.context, deployment.gateway("wnam").context);
+  };
+  return { deployment, gateway, lost, survivors, deploy, http, run, must, loseMajority, expectNewest };
 }
 
 export const isChange = ({ method }: Request): boolean => method !== "GET";

@@ -90,6 +90,7 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
   it.each<[string, Kill]>([
     ["operator:backup", (request) => isSaving(request) && refusal(403, "forbidden")],
     ["lost the state of the backup", (request) => isSaving(request) && refusal(410, "backup-gone")],
+    ["unknown-semantics", (request) => isSaving(request) && refusal(503, "unknown-semantics")],
     ["ENOTDIR", () => (writeFileSync("synod-replaced", "a file in the way"), false)],
   ])("[Y24] warns and goes on if it cannot save: %s", async (cause, fault) => {
     const { run, value } = await withBackup();
@@ -120,6 +121,21 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     expect(await value()).toBe("old");
   });
 });
+
+it.each(["wnam,enam,oc", "eeur,apac,oc"])(
+  "[F17] with the wrong list %s, a backup and a recovery give the value to deploy",
+  { timeout: 300_000 },
+  async (wrong) => {
+    const { deploy, run } = await withBackup();
+    for (const line of ["backup c --namespace n", "recover b --yes", "recover b --namespace n --yes"]) {
+      deploy(wrong);
+      const { code, text } = await run(line);
+      expect(code, text).not.toBe(0);
+      expect(text).toContain(`SYNOD_REGIONS = "${wrong};enam,weur,wnam"`);
+      expect(text).not.toContain("lost");
+    }
+  },
+);
 
 it("synod backup list names the histories of a namespace only if it has several", async () => {
   const { http, must, wipeAll } = await withBackup();

@@ -5,6 +5,7 @@
 import { SynodError } from "../../../client/index.ts";
 import type { BackupPageJson, StatusJson } from "../../../client/json-types.ts";
 import { CommandError } from "../../../program/errors.ts";
+import { warningPhrases } from "../../../support/text/phrases.ts";
 import { showProgress } from "../../progress.ts";
 import type { BackupSession } from "../session.ts";
 import type { PresentState } from "./history.ts";
@@ -41,8 +42,12 @@ export async function examine(session: BackupSession, namespace: string, looks =
 
 async function look(session: BackupSession, namespace: string): Promise<NamespaceCondition> {
   showProgress(`examining ${namespace}`);
-  const { set, acceptors, replicas } = await session.send<StatusJson>(namespace, { method: "GET", path: "/status" });
+  const status = await session.send<StatusJson>(namespace, { method: "GET", path: "/status" });
+  const { set, acceptors, replicas, warnings } = status;
   if (set === undefined) throw new CommandError("all regions must run Synod 0.3.0 or later");
+  // F17: with a wrong list of regions, a namespace can look empty or lost.
+  const wrongList = warnings.find((warning) => warning.startsWith(warningPhrases.wrongList));
+  if (wrongList !== undefined) throw new CommandError(wrongList);
   const isMajority = (count: number): boolean => 2 * count > set.regions.length;
   const enrolled = acceptors.filter(({ identity }) => identity === "enrolled").map(({ region }) => region);
   const voters = enrolled.filter((region) => set.change?.waitingFor.includes(region) !== true);
