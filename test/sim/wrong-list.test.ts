@@ -147,6 +147,22 @@ it("[F15] after a refused write and the undo, the namespace can move to the regi
   expect((await gateway.must("GET /kv/a")).text).toBe("1");
 });
 
+it("[F15] a second wrong list is refused too, although its acceptors have stored the first", async () => {
+  const { deployment } = await initialized();
+  for (const wrong of [`${elsewhere.join()};sam,afr,me`, "sam,afr,me"]) {
+    deploy(deployment, wrong);
+    expect((await deployment.gateway("me").send("PUT /decisions/d", "x")).json["code"]).toBe("wrong-regions");
+  }
+});
+
+it("[F17] a gateway still refuses writes after its status has asked the right regions", async () => {
+  const { deployment } = await initialized();
+  deploy(deployment, elsewhere.join());
+  const gateway = deployment.gateway("oc");
+  await gateway.must("GET /status");
+  for (const line of writes) expect((await gateway.send(line, "x")).json["code"], line).toBe("wrong-regions");
+});
+
 it("[F17] an export and a backup do not report an empty namespace", async () => {
   const { deployment } = await initialized();
   deploy(deployment, elsewhere.join());

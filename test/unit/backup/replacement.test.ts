@@ -80,6 +80,16 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     expect(text).toMatch(/^synod: warning: n\/\S+ is of another history/);
   });
 
+  it("[Y10] does not save the API tokens, because it does not replace them", async () => {
+    const { gateway, must } = await withBackup();
+    const body = JSON.stringify({ name: "t", rules: [{ ns: "n", on: "keys", may: ["read"] }] });
+    const headers = { "content-type": "application/json" };
+    await gateway.fetch(new Request("http://synod.test/tokens", { method: "POST", headers, body }));
+    await must("backup b --namespace n");
+    expect(await must("restore b --replace")).toContain("API tokens of its own");
+    expect(existsSync("synod-replaced/_system")).toBe(false);
+  });
+
   it("neither saves nor warns for an unused namespace", async () => {
     const { must, wipeAll } = await withBackup();
     wipeAll();
