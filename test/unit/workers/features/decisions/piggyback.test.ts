@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { decisionSubject } from "../../../../../src/paxos/messages.ts";
 import { AcceptorStorage } from "../../../../../workers/adapters/acceptor-storage.ts";
 import {
+  asksForVote,
   Deployment,
   elsewhere,
   first,
@@ -45,6 +46,20 @@ describe("[F14] a new gateway", () => {
       expect(result).toMatchObject({ status: 200, json: { value: "first" }, tookMs: tripMs });
     });
     expect(toAcceptors(calls).map(hasPiggyback)).toEqual([true, true, true]);
+  });
+
+  it("[P7] counts a vote whose reply came too late for its ballot, and so starts no other", async () => {
+    const { deployment, gateway } = await initialized();
+    const missesVote = (call: Call): boolean => call.to.region === "enam" && asksForVote(call);
+    deployment.fate = (call) => (missesVote(call) ? "lost" : 0);
+    await gateway.must("PUT /decisions/d", "first");
+    deployment.fate = (call) =>
+      missesVote(call) || call.by !== "gateway" ? "lost" : call.to.region === "weur" ? 200 : 0;
+    const calls = await deployment.callsOf(async () => {
+      const result = await deployment.gateway("wnam").send("PUT /decisions/d", "second");
+      expect(result).toMatchObject({ status: 200, json: { value: "first", acceptors: ["weur", "wnam"] } });
+    });
+    expect(toAcceptors(calls).filter(isPlainPrepare)).toEqual([]);
   });
 
   it("searches once for each group of concurrent proposals", async () => {
