@@ -13,8 +13,7 @@ const directory = mkdtempSync(join(tmpdir(), "synod-https-"));
 const authority = certificateAuthority(directory);
 const token = "the-root-token-of-this-test";
 const patient = { timeout: 60_000 };
-const logged: string[] = [];
-const options = { environment: { SYNOD_TOKEN: token }, log: (line: string): void => void logged.push(line) };
+const options = { environment: { SYNOD_TOKEN: token }, log: (): void => undefined };
 let server: Served;
 let synod: Synod;
 
@@ -22,7 +21,6 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 function useServer(authoritiesFile: string, start: () => Promise<Served>): void {
   beforeAll(async () => {
-    logged.length = 0;
     vi.stubEnv("SSL_CERT_FILE", authoritiesFile);
     server = await start().finally(() => vi.unstubAllEnvs());
     synod = new Synod(server.url, { token, timeout: 60 });
@@ -54,8 +52,13 @@ async function push(target: Issuer): Promise<string> {
   return (await synod.job(id, { wait: 60 })).state;
 }
 
-/** @returns the status of a health check once it has a result. */
-async function check(target: Issuer): Promise<string | undefined> {
+interface CheckResult {
+  readonly status: string;
+  readonly output: string;
+}
+
+/** @returns the first result of a health check. */
+async function check(target: Issuer): Promise<CheckResult | undefined> {
   const path = `/services/web/${nameOf(target)}`;
   const checks = [{ kind: "http", url: `${target.url}/health`, interval: 5, timeout: 5 }];
   const registered = await send("PUT", path, {
@@ -65,37 +68,42 @@ async function check(target: Issuer): Promise<string | undefined> {
     checks,
   });
   expect(registered.ok, await registered.text()).toBe(true);
-  const status = await vi.waitFor(async () => {
-    const instance = (await (await send("GET", path)).json()) as { checks: { status: string; output: string }[] };
+  const result = await vi.waitFor(async () => {
+    const instance = (await (await send("GET", path)).json()) as { checks: CheckResult[] };
     expect(instance.checks[0]?.output).toBeTruthy();
-    return instance.checks[0]?.status;
+    return instance.checks[0];
   }, patient);
   await send("DELETE", path);
-  return status;
+  return result;
 }
 
-/** @returns whether Synod exchanges a JWT of the target for an API token. */
-async function exchange(target: Issuer): Promise<boolean> {
+/** Asks Synod to exchange a JWT of the target for an API token. */
+async function exchange(target: Issuer): Promise<Response> {
   const trust = { issuer: target.url, audience: "synod", claims: { sub: ["a"] } };
   const rules = [{ ns: "default", on: "keys", prefix: "a", may: ["read"] }];
   const created = await send("POST", "/tokens", { name: nameOf(target), rules, trust });
   expect(created.status, await created.text()).toBe(201);
   const jwt = await target.sign({ aud: "synod", sub: "a" });
-  return (await send("POST", "/tokens/exchange", { jwt })).ok;
+  return send("POST", "/tokens/exchange", { jwt });
 }
 
-async function expectRefusal(target: Issuer, cause: string): Promise<void> {
-  await expect(push(target)).rejects.toMatchObject({ code: "invalid-body" });
-  expect(await check(target)).toBe("critical");
-  expect(await exchange(target)).toBe(false);
+const containing = (text: string): unknown => expect.stringContaining(text);
+
+/** @param ownCause what pushes and checks report, if Synod refuses them before the runtime can. */
+async function expectRefusal(target: Issuer, cause: string, ownCause = cause): Promise<void> {
+  await expect(push(target)).rejects.toMatchObject({ code: "invalid-body", message: containing(ownCause) });
+  expect(await check(target)).toMatchObject({ status: "critical", output: containing(ownCause) });
+  expect(await (await exchange(target)).json()).toMatchObject({
+    code: "issuer-unavailable",
+    detail: containing(cause),
+  });
   expect(target.requests).toEqual([]);
-  await expect.poll(() => logged.join("\n"), patient).toContain(cause);
 }
 
 async function expectSuccess(target: Issuer): Promise<void> {
   expect(await push(target)).toBe("done");
-  expect(await check(target)).toBe("passing");
-  expect(await exchange(target)).toBe(true);
+  expect(await check(target)).toMatchObject({ status: "passing" });
+  expect((await exchange(target)).ok).toBe(true);
 }
 
 describe("a single server", () => {
@@ -107,7 +115,7 @@ describe("a single server", () => {
     ["an expired certificate", authority.issue({ isExpired: true }), "certificate expired"],
     ["a certificate for another name", authority.issue({ names: ["other.test"] }), "not valid for name"],
     ["a certificate of another authority", certificateAuthority(directory).issue(), "UnknownIssuer"],
-  ])("refuses %s, and logs why", async (_, certificate, cause) => expectRefusal(await startTarget(certificate), cause));
+  ])("refuses %s, and says why", async (_, certificate, cause) => expectRefusal(await startTarget(certificate), cause));
 });
 
 describe("a cluster", () => {
@@ -125,7 +133,7 @@ describe("without --checks private", () => {
   it.each(["127.0.0.1", "localhost"])("nothing calls %s, although its certificate is trusted", async (host) => {
     const target = await startTarget(authority.issue());
     target.url = target.url.replace("127.0.0.1", host);
-    await expectRefusal(target, `connecting to ${new URL(target.url).host} is not allowed`);
+    await expectRefusal(target, `connecting to ${new URL(target.url).host} is not allowed`, "is not public");
   });
 });
 
