@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { limits } from "../../src/support/limits.ts";
-import { ReplicaExecutor } from "../../workers/objects/replica-executor.ts";
+import { ReplicaExecutor } from "../../workers/objects/replica/replica-executor.ts";
 import { checkoutOf, isMissingRelease } from "../released/checkout.ts";
 import { digestAtOnce } from "../support/gateway/http.ts";
 import { Deployment, three } from "./gray/deployment.ts";

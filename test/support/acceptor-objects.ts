@@ -19,7 +19,7 @@ import {
 } from "../../src/wire/acceptor-codec.ts";
 import type { Decoded } from "../../src/wire/envelope.ts";
 import type { Transport } from "../../workers/adapters/port.ts";
-import { AcceptorExecutor } from "../../workers/objects/acceptor-executor.ts";
+import { AcceptorExecutor } from "../../workers/objects/acceptor/acceptor-executor.ts";
 import { NodeSql } from "./node-sql.ts";
 
 export const firstRegions = ["enam", "weur", "wnam"] as const;

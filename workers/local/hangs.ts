@@ -3,7 +3,7 @@
  * `blockConcurrencyWhile`, so the runtime gives it no call, reply, timer or alarm until the region resumes.
  */
 import { hangKey } from "../../src/support/test-hooks.ts";
-import type { Hangable } from "../objects/observed.ts";
+import type { Hangable } from "../objects/shared/observed.ts";
 
 /** The runtime resets an object whose `blockConcurrencyWhile` takes 30 s. So a hang consists of shorter blocks. */
 const blockMs = 20_000;

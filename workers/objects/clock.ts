@@ -8,7 +8,7 @@ import { limits } from "../../src/support/limits.ts";
 import { dataCentre } from "../adapters/data-centre.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
 import type { Bindings } from "../bindings.ts";
-import { showToHangs } from "./observed.ts";
+import { showToHangs } from "./shared/observed.ts";
 
 export class Clock extends DurableObject<Bindings> {
   #location: string;

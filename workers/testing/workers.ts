@@ -1,7 +1,7 @@
 /** Knows which workers and registered processes still run, so that `advance` waits only for those. */
 import type { ClientRequest } from "../../src/replica/messages.ts";
 import { isAnyHung } from "../local/hangs.ts";
-import type { ReplicaExecutor } from "../objects/replica-executor.ts";
+import type { ReplicaExecutor } from "../objects/replica/replica-executor.ts";
 import { realNow } from "./clock.ts";
 
 /** A process that is awaited for this long, and sends no claim or renewal, has stopped. */

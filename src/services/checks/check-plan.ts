@@ -2,7 +2,7 @@
  * Schedule of a Checker, the Durable Object that runs a region's health checks: decides when to read the list of
  * checks, which checks to run, and which results to report. Each check waits, runs and reports in turn. The plan
  * removes nothing: it reports failed runs, and a command in the replicated log decides whether an instance is removed
- * (SPEC S7). `workers/objects/checker-executor.ts` passes events in and carries out the outcome. Never reads a clock.
+ * (SPEC S7). `workers/objects/checker/checker-executor.ts` passes events in and carries out the outcome. Never reads a clock.
  * The object may lose its memory between two alarms, so `StoredProgress` holds what must survive that.
  */
 import {

@@ -2,7 +2,7 @@
  * Decides when a standby takes over the health checks of another region (SPEC S10). A Checker is the Durable Object
  * that runs the checks of one region. It reports to its standbys, which are Checkers in other regions. If the reports
  * stop, a standby writes a takeover record to the log. It runs the checks unless the first Checker removes that record
- * in time. `workers/objects/checker-executor.ts` carries out the steps. Pure.
+ * in time. `workers/objects/checker/checker-executor.ts` carries out the steps. Pure.
  */
 import { limits } from "../../support/limits.ts";
 import { intervalOf } from "./check-times.ts";

@@ -8,8 +8,8 @@ import type { AcceptorReply, AcceptorRequest } from "../../../src/paxos/messages
 import { unpackPrepares } from "../../../src/paxos/piggyback.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../src/wire/acceptor-codec.ts";
 import type { AcceptorStorage } from "../../../workers/adapters/acceptor-storage.ts";
-import { AcceptorExecutor } from "../../../workers/objects/acceptor-executor.ts";
-import { HeldInquiries } from "../../../workers/objects/held-inquiries.ts";
+import { AcceptorExecutor } from "../../../workers/objects/acceptor/acceptor-executor.ts";
+import { HeldInquiries } from "../../../workers/objects/acceptor/held-inquiries.ts";
 import { Clock } from "../clocks.ts";
 import { Disk } from "../disk.ts";
 import { WireVersion, understood } from "../versions.ts";

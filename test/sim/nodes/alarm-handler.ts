@@ -1,8 +1,8 @@
 /** The alarm of a simulated acceptor: runs the production `BacklogWorker`, whose calls cross the simulated network. */
 import { assert } from "../../../src/support/assert.ts";
 import type { RequestContext } from "../../../workers/context.ts";
-import type { AcceptorExecutor } from "../../../workers/objects/acceptor-executor.ts";
-import { BacklogWorker } from "../../../workers/objects/backlog-worker.ts";
+import type { AcceptorExecutor } from "../../../workers/objects/acceptor/acceptor-executor.ts";
+import { BacklogWorker } from "../../../workers/objects/acceptor/backlog-worker.ts";
 import type { GatewayNode } from "./gateway-node.ts";
 import type { OutputGate } from "./output-gate.ts";
 import type { SimAlarm } from "./sim-alarm.ts";

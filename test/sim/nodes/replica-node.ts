@@ -9,7 +9,7 @@ import { Disk } from "../disk.ts";
 import { WireVersion, understood } from "../versions.ts";
 import type { Swarm } from "../swarm.ts";
 import type { OnAlive } from "../../../workers/adapters/port.ts";
-import { ReplicaExecutor } from "../../../workers/objects/replica-executor.ts";
+import { ReplicaExecutor } from "../../../workers/objects/replica/replica-executor.ts";
 import type { World } from "../world.ts";
 import { Hang } from "./hang.ts";
 import { ReplicaInstance, type ReplicaEnvironment, type Tuning, type Wires } from "./replica-instance.ts";

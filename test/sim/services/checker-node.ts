@@ -8,7 +8,7 @@ import type { CheckState } from "../../../src/services/model.ts";
 import type { Timers } from "../../../src/support/checks/stalls.ts";
 import { objectName, type ObjectAddress } from "../../../workers/adapters/port.ts";
 import type { RequestContext } from "../../../workers/context.ts";
-import { CheckerExecutor } from "../../../workers/objects/checker-executor.ts";
+import { CheckerExecutor } from "../../../workers/objects/checker/checker-executor.ts";
 import type { GatewayNode } from "../nodes/gateway-node.ts";
 import { SimSql } from "../nodes/sim-sql.ts";
 import type { World } from "../world.ts";

@@ -3,7 +3,7 @@ import type { Twin } from "../twin.ts";
 
 const area = "grace and alarms";
 const expiry = "src/replica/timers/expiry.ts";
-const executor = "workers/objects/replica-executor.ts";
+const executor = "workers/objects/replica/replica-executor.ts";
 const episodes = "test/sim/platform/leases.test.ts";
 
 export const grace: readonly Twin[] = [

@@ -9,7 +9,7 @@ export const wire: readonly Twin[] = [
     area,
     rule: "W2",
     wrong: "The leader and a replica that loads its snapshot call each other until the platform refuses it.",
-    file: "workers/objects/replica-executor.ts",
+    file: "workers/objects/replica/replica-executor.ts",
     find: "withHops(encoded, hops)",
     replace: "withHops(encoded, Math.min(hops, 1))",
     check: "test/sim/platform/invocations.test.ts",

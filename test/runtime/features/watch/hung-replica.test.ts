@@ -2,7 +2,7 @@
 import { runInDurableObject } from "cloudflare:test";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
-import { ReplicaExecutor } from "../../../../workers/objects/replica-executor.ts";
+import { ReplicaExecutor } from "../../../../workers/objects/replica/replica-executor.ts";
 import { freshNamespace, put } from "../../api.ts";
 import { replicaOf, Socket } from "../../watching.ts";
 

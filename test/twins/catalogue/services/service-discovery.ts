@@ -10,7 +10,7 @@ export const serviceDiscovery: readonly Twin[] = [
     area,
     rule: "S9",
     wrong: "An instance that registers while its Checker restarts is critical until a takeover.",
-    file: "workers/objects/waiting-standby.ts",
+    file: "workers/objects/checker/waiting-standby.ts",
     find: "if (!isRelaying)",
     replace: "if (isRelaying)",
     check: outages,

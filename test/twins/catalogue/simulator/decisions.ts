@@ -59,7 +59,7 @@ export const decisionCheckers: readonly Twin[] = [
     area,
     rule: "P10",
     wrong: "An idle namespace costs requests for ever.",
-    file: "workers/objects/backlog-worker.ts",
+    file: "workers/objects/acceptor/backlog-worker.ts",
     find: "if (left.length > 0) this.#set(this.#triedAt + pauseOf(left));",
     replace: "this.#set(this.#triedAt + (left.length > 0 ? pauseOf(left) : catchUpMaxMs));",
     check: "decision simulation",

@@ -67,7 +67,7 @@ export const faultModes: readonly Twin[] = [
     area,
     rule: "T5",
     wrong: "A renewal that arrives after a pause counts from before the pause.",
-    file: "workers/objects/replica-executor.ts",
+    file: "workers/objects/replica/replica-executor.ts",
     find: "platform.isTimerDue()",
     replace: "false",
     check: "platform simulation",

@@ -9,7 +9,7 @@ import { firstSet, membersOf, setDigest } from "../../../../src/paxos/membership
 import { decisionSubject, LOG, type AcceptorReply, type ProtocolRequest } from "../../../../src/paxos/messages.ts";
 import { handleAcceptorMessage, acceptorStatusOf } from "../../../../workers/adapters/acceptor-handler.ts";
 import { AcceptorStorage } from "../../../../workers/adapters/acceptor-storage.ts";
-import { AcceptorExecutor } from "../../../../workers/objects/acceptor-executor.ts";
+import { AcceptorExecutor } from "../../../../workers/objects/acceptor/acceptor-executor.ts";
 import { NodeSql } from "../../../support/node-sql.ts";
 
 const incarnation = "i".repeat(26);

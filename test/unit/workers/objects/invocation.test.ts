@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import type { PeerRequest } from "../../../../src/replica/messages.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { Invocation } from "../../../../workers/objects/invocation.ts";
+import { Invocation } from "../../../../workers/objects/replica/invocation.ts";
 
 /** One replica. `depth` is the platform's own count. Its alarm rings only if the test says so. */
 class Replica {

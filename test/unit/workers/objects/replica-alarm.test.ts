@@ -1,8 +1,8 @@
 /** When a replica sets its durable alarm, and when its clock counts as stale. */
 import { expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
-import { ReplicaAlarm } from "../../../../workers/objects/replica-alarm.ts";
-import { StaleClock } from "../../../../workers/objects/stale-clock.ts";
+import { ReplicaAlarm } from "../../../../workers/objects/replica/replica-alarm.ts";
+import { StaleClock } from "../../../../workers/objects/replica/stale-clock.ts";
 
 function alarmAt(at: number) {
   const platform = { ms: 0, set: [] as number[] };

@@ -8,8 +8,8 @@ import type { ClientRequest } from "../../../../src/replica/messages.ts";
 import { userKey } from "../../../../src/store/shared/key-space.ts";
 import { prefixRange } from "../../../../src/store/shared/transaction.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../../src/wire/acceptor-codec.ts";
-import { AcceptorExecutor } from "../../../../workers/objects/acceptor-executor.ts";
-import { ReplicaExecutor, type ReplicaPlatform } from "../../../../workers/objects/replica-executor.ts";
+import { AcceptorExecutor } from "../../../../workers/objects/acceptor/acceptor-executor.ts";
+import { ReplicaExecutor, type ReplicaPlatform } from "../../../../workers/objects/replica/replica-executor.ts";
 import { NodeSql } from "../../../support/node-sql.ts";
 
 const regions = ["wnam", "enam", "weur"];

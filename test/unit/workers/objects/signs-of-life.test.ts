@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { requestTimer } from "../../../../workers/adapters/timers.ts";
-import { SignsOfLife } from "../../../../workers/objects/signs-of-life.ts";
+import { SignsOfLife } from "../../../../workers/objects/replica/signs-of-life.ts";
 
 const { signGapMs, signsPerRound } = limits.gateway;
 

@@ -1,6 +1,6 @@
 /** Which refused calls restart an object. `test/processes/strict/faults.test.ts` has real objects. */
 import { expect, it } from "vitest";
-import { StuckChain } from "../../../../workers/objects/stuck-chain.ts";
+import { StuckChain } from "../../../../workers/objects/shared/stuck-chain.ts";
 
 const tooDeep = "Subrequest depth limit exceeded. This request recursed through Workers too many times.";
 

@@ -1,6 +1,6 @@
 /** A standby Checker in front of one real store, while the region's own Checker is silent. */
 import { expect, it } from "vitest";
-import { CheckerExecutor } from "../../../../workers/objects/checker-executor.ts";
+import { CheckerExecutor } from "../../../../workers/objects/checker/checker-executor.ts";
 import { SimSql } from "../../../sim/nodes/sim-sql.ts";
 import { checks, refOf, recordOf, register } from "../../../support/store/service-examples.ts";
 import { ConsulGateway } from "../../../support/gateway/consul.ts";

@@ -4,7 +4,7 @@ import { describe, expect, it, type TestContext } from "vitest";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import type * as codec from "../../../../../src/wire/acceptor-codec.ts";
 import { objectName, type Transport } from "../../../../../workers/adapters/port.ts";
-import type * as executor from "../../../../../workers/objects/acceptor-executor.ts";
+import type * as executor from "../../../../../workers/objects/acceptor/acceptor-executor.ts";
 import { checkoutOf, isMissingRelease } from "../../../../released/checkout.ts";
 import type { Release } from "../../../../released/versions.ts";
 import { Deployment, first, Gateway, tripMs } from "../regions/deployment.ts";

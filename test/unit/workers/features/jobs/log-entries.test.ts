@@ -7,7 +7,7 @@ import type { JobCommand } from "../../../../../src/store/jobs/commands.ts";
 import { requestId, slot } from "../../../../../src/support/brand.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { requestTimer } from "../../../../../workers/adapters/timers.ts";
-import { Pusher } from "../../../../../workers/objects/pusher.ts";
+import { Pusher } from "../../../../../workers/objects/replica/pusher.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
 import { members, ReplicaHarness, write } from "../../../replica/harness.ts";
 

@@ -9,7 +9,7 @@ import {
 } from "../../../../../workers/features/jobs/routes/plans/changes.ts";
 import { plansOf } from "../../../../../workers/features/jobs/routes/plans/declared.ts";
 import { planWarnings } from "../../../../../workers/features/jobs/routes/plans/requests.ts";
-import { PlanKeeper } from "../../../../../workers/objects/plan-keeper.ts";
+import { PlanKeeper } from "../../../../../workers/objects/replica/plan-keeper.ts";
 import { dueSchedules } from "../../../../../src/planning/plan.ts";
 import { regions } from "../../../../support/gateway/context.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";

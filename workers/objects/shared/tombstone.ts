@@ -1,10 +1,10 @@
 /** A Durable Object's part in the deletion of its namespace: it closes, and then runs as a `Tombstone` (SPEC F12). */
 import { DurableObject } from "cloudflare:workers";
-import type { SetObjects } from "../../src/paxos/membership.ts";
-import { deletedMessage, type DeletionReply, type ObjectAddress, type ObjectKind } from "../adapters/port.ts";
-import { sqlOf } from "../adapters/sql.ts";
-import { TombstoneStorage } from "../adapters/tombstone-storage.ts";
-import type { Bindings } from "../bindings.ts";
+import type { SetObjects } from "../../../src/paxos/membership.ts";
+import { deletedMessage, type DeletionReply, type ObjectAddress, type ObjectKind } from "../../adapters/port.ts";
+import { sqlOf } from "../../adapters/sql.ts";
+import { TombstoneStorage } from "../../adapters/tombstone-storage.ts";
+import type { Bindings } from "../../bindings.ts";
 import { showToTests } from "./observed.ts";
 
 const bindings = { acceptor: "ACCEPTOR", replica: "REPLICA", checker: "CHECKER" } as const;

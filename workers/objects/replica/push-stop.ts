@@ -3,10 +3,10 @@
  * job's lease can expire (SPEC J9). The decision uses only the local clock, so a replica that is cut off stops before
  * another replica starts the job again.
  */
-import type { AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
-import { reportOfStop } from "../features/jobs/push.ts";
+import type { AttemptUpdate } from "../../../src/store/jobs/queues/job-commands.ts";
+import { reportOfStop } from "../../features/jobs/push.ts";
 import type { HandlersPlatform } from "./handled-queues.ts";
-import { jobErrorPhrases } from "../../src/support/text/phrases.ts";
+import { jobErrorPhrases } from "../../../src/support/text/phrases.ts";
 
 type Clock = Pick<HandlersPlatform, "now" | "after">;
 

@@ -2,12 +2,12 @@
  * Runs an acceptor, the voter of Paxos: handles each message in one transaction. It is separate from the Durable Object
  * (`acceptor.ts`), so that the simulator can run it on another platform. Contains no protocol logic.
  */
-import { limits } from "../../src/support/limits.ts";
-import { randomIdentity, type Random } from "../../src/support/random.ts";
-import type { Sql } from "../../src/support/storage/sql.ts";
-import { LOG, type AcceptorReply, type AcceptorRequest } from "../../src/paxos/messages.ts";
-import { handleAcceptorMessage } from "../adapters/acceptor-handler.ts";
-import { AcceptorStorage } from "../adapters/acceptor-storage.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { randomIdentity, type Random } from "../../../src/support/random.ts";
+import type { Sql } from "../../../src/support/storage/sql.ts";
+import { LOG, type AcceptorReply, type AcceptorRequest } from "../../../src/paxos/messages.ts";
+import { handleAcceptorMessage } from "../../adapters/acceptor-handler.ts";
+import { AcceptorStorage } from "../../adapters/acceptor-storage.ts";
 
 /** The platform of an acceptor. It sends an answer only after everything written before it is durable (D1). */
 export interface AcceptorPlatform {

@@ -3,9 +3,9 @@
  * not tell a watch without events from a replica that hangs. A sign is a callback within the open call, so it is no
  * billed request, and the call keeps the object awake anyway.
  */
-import { limits } from "../../src/support/limits.ts";
-import type { OnAlive } from "../adapters/port.ts";
-import type { After } from "../adapters/timers.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { OnAlive } from "../../adapters/port.ts";
+import type { After } from "../../adapters/timers.ts";
 
 interface HeldCall {
   readonly onAlive: OnAlive;

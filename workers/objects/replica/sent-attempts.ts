@@ -2,11 +2,11 @@
  * A replica's durable note of the attempts that have reached their handlers. After a restart, the note tells which of the
  * replica's claimed jobs never started, so that the `Pusher` can release them (SPEC J73). A lost note releases nothing.
  */
-import type { AttemptReport } from "../../src/store/jobs/queues/job-commands.ts";
-import { partsOf, recordKey } from "../../src/store/jobs/storage/keys.ts";
-import { readJob } from "../../src/store/jobs/storage/record.ts";
-import type { Store } from "../../src/store/store.ts";
-import { limits } from "../../src/support/limits.ts";
+import type { AttemptReport } from "../../../src/store/jobs/queues/job-commands.ts";
+import { partsOf, recordKey } from "../../../src/store/jobs/storage/keys.ts";
+import { readJob } from "../../../src/store/jobs/storage/record.ts";
+import type { Store } from "../../../src/store/store.ts";
+import { limits } from "../../../src/support/limits.ts";
 
 export type Attempt = Omit<AttemptReport, "update">;
 

@@ -2,7 +2,7 @@
  * Restarts an object whose chain of calls has not ended with its alarm (SPEC W2). An alarm should begin a new chain, but
  * Cloudflare does not promise that. If it does not, the platform refuses each call of the object until a restart.
  */
-import { isTooDeep } from "../adapters/refused-calls.ts";
+import { isTooDeep } from "../../adapters/refused-calls.ts";
 
 export class StuckChain {
   readonly #restart: (error: unknown) => void;

@@ -5,19 +5,19 @@
  * silent, a standby Checker in another region runs the checks, and stores a takeover record in the log to say so (SPEC
  * S10). The Durable Object (`checker.ts`) and the simulator provide the platform.
  */
-import { CheckPlan, type CheckRun, type PlanEvent, type RunReport } from "../../src/services/checks/check-plan.ts";
-import { newStandby, refused, waitFor, type Standby } from "../../src/services/checks/standby.ts";
-import { parseJson } from "../../src/support/json/json-shape.ts";
-import { limits } from "../../src/support/limits.ts";
-import { repeatAfterStalls } from "../adapters/check-attempts.ts";
-import { CheckerStorage, type CheckerRows } from "../adapters/checker-storage.ts";
-import type { ObjectAddress } from "../adapters/port.ts";
-import { listChecks, reportRun, takeBack, type Charge, type Listed } from "../features/services/check-duty.ts";
-import { fetchesPerEvent } from "../config.ts";
-import { allowedIn, handOver, standbyAddress, standbysOf } from "../features/services/checkers.ts";
-import { regionsOf } from "../replica-client/current-regions.ts";
-import { readClock } from "../replica-client/objects.ts";
-import type { RequestContext } from "../context.ts";
+import { CheckPlan, type CheckRun, type PlanEvent, type RunReport } from "../../../src/services/checks/check-plan.ts";
+import { newStandby, refused, waitFor, type Standby } from "../../../src/services/checks/standby.ts";
+import { parseJson } from "../../../src/support/json/json-shape.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { repeatAfterStalls } from "../../adapters/check-attempts.ts";
+import { CheckerStorage, type CheckerRows } from "../../adapters/checker-storage.ts";
+import type { ObjectAddress } from "../../adapters/port.ts";
+import { listChecks, reportRun, takeBack, type Charge, type Listed } from "../../features/services/check-duty.ts";
+import { fetchesPerEvent } from "../../config.ts";
+import { allowedIn, handOver, standbyAddress, standbysOf } from "../../features/services/checkers.ts";
+import { regionsOf } from "../../replica-client/current-regions.ts";
+import { readClock } from "../../replica-client/objects.ts";
+import type { RequestContext } from "../../context.ts";
 import type { CheckerPlatform } from "./checker-platform.ts";
 import { WaitingStandby } from "./waiting-standby.ts";
 

@@ -3,7 +3,7 @@
  * run it a minute late, and gives it up after six failed retries. So a failed alarm sets the next alarm, and any event
  * replaces an overdue alarm. Upholds E6.
  */
-import { limits } from "../../src/support/limits.ts";
+import { limits } from "../../../src/support/limits.ts";
 
 export interface AlarmPlatform {
   /** This machine's clock in ms. */

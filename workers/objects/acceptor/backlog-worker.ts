@@ -3,17 +3,17 @@
  * each region, so that it stays within the platform's limits on calls and their chains. The tries are bounded, so an
  * idle namespace falls silent even if a region stays down.
  */
-import { sealedBy } from "../../src/paxos/identity.ts";
-import { setDigest } from "../../src/paxos/membership.ts";
-import { subjectsVotedBy, type AcceptorRequest } from "../../src/paxos/messages.ts";
-import { pauseAfter } from "../../src/support/timing/back-off.ts";
-import { limits } from "../../src/support/limits.ts";
-import type { Backlog } from "../adapters/backlog-storage.ts";
-import type { ObjectAddress } from "../adapters/port.ts";
-import type { RequestContext } from "../context.ts";
-import { doubtSet, followSet, findSet } from "../features/decisions/acceptors.ts";
-import { catchUp, comparePage } from "../features/decisions/catching-up.ts";
-import { Problem } from "../http/responses/problems.ts";
+import { sealedBy } from "../../../src/paxos/identity.ts";
+import { setDigest } from "../../../src/paxos/membership.ts";
+import { subjectsVotedBy, type AcceptorRequest } from "../../../src/paxos/messages.ts";
+import { pauseAfter } from "../../../src/support/timing/back-off.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { Backlog } from "../../adapters/backlog-storage.ts";
+import type { ObjectAddress } from "../../adapters/port.ts";
+import type { RequestContext } from "../../context.ts";
+import { doubtSet, followSet, findSet } from "../../features/decisions/acceptors.ts";
+import { catchUp, comparePage } from "../../features/decisions/catching-up.ts";
+import { Problem } from "../../http/responses/problems.ts";
 import type { AcceptorExecutor } from "./acceptor-executor.ts";
 
 export interface BacklogPlatform {

@@ -4,16 +4,16 @@
  * hibernating sockets and answers their pings while the object sleeps. A restarted object finds the sockets with their
  * positions (SPEC N1-N4). Never changes the store.
  */
-import { limits } from "../../src/support/limits.ts";
-import type { MemoryShare } from "../../src/support/memory/memory-budget.ts";
-import { isTouched, startOf, type EventPosition, type EventQuery } from "../../src/store/engine/history/events.ts";
-import type { TouchedKeys } from "../../src/store/engine/history/change-log.ts";
-import type { Store } from "../../src/store/store.ts";
-import type { Entry } from "../../src/store/shared/entry.ts";
-import { encodePosition, isBefore, eventJson, wholeRevisions } from "../../src/wire/watch-codec.ts";
-import { decodeWatchMessage } from "../../src/wire/watch-message.ts";
-import type { ObjectAddress } from "../adapters/port.ts";
-import { closeReason } from "../http/streams/close-reason.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { MemoryShare } from "../../../src/support/memory/memory-budget.ts";
+import { isTouched, startOf, type EventPosition, type EventQuery } from "../../../src/store/engine/history/events.ts";
+import type { TouchedKeys } from "../../../src/store/engine/history/change-log.ts";
+import type { Store } from "../../../src/store/store.ts";
+import type { Entry } from "../../../src/store/shared/entry.ts";
+import { encodePosition, isBefore, eventJson, wholeRevisions } from "../../../src/wire/watch-codec.ts";
+import { decodeWatchMessage } from "../../../src/wire/watch-message.ts";
+import type { ObjectAddress } from "../../adapters/port.ts";
+import { closeReason } from "../../http/streams/close-reason.ts";
 import { acceptAwake, type SocketHandlers } from "./awake-socket.ts";
 import {
   acknowledged,

@@ -3,7 +3,7 @@
  * servers need this, because their runtime keeps the connection of a hibernating socket open after the close frames if
  * the client never sent a message. Must not be used in a deployment, where an awake object is billed.
  */
-import { limits } from "../../src/support/limits.ts";
+import { limits } from "../../../src/support/limits.ts";
 
 export interface SocketHandlers {
   webSocketMessage(socket: WebSocket, message: string | ArrayBuffer): Promise<void>;

@@ -3,15 +3,15 @@
  * stored timers of queues with a URL. All of it is in memory, and comes from the store and from the Worker's code. So a
  * replica claims only jobs for which it knows a handler (SPEC J44). It does nothing while no job waits (SPEC J46).
  */
-import { limits } from "../../src/support/limits.ts";
-import { nextPause } from "../../src/support/timing/back-off.ts";
-import type { ByteString } from "../../src/support/brand.ts";
-import { partsOf } from "../../src/store/jobs/storage/keys.ts";
-import type { QueueSettings } from "../../src/store/jobs/storage/record.ts";
-import { jobPrefixes } from "../../src/store/shared/key-space.ts";
-import type { Store } from "../../src/store/store.ts";
-import type { HandlerSource } from "../adapters/port.ts";
-import { changesFor, type Declaration, type Declarations } from "../features/jobs/declarations.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { nextPause } from "../../../src/support/timing/back-off.ts";
+import type { ByteString } from "../../../src/support/brand.ts";
+import { partsOf } from "../../../src/store/jobs/storage/keys.ts";
+import type { QueueSettings } from "../../../src/store/jobs/storage/record.ts";
+import { jobPrefixes } from "../../../src/store/shared/key-space.ts";
+import type { Store } from "../../../src/store/store.ts";
+import type { HandlerSource } from "../../adapters/port.ts";
+import { changesFor, type Declaration, type Declarations } from "../../features/jobs/declarations.ts";
 
 export interface HandlersPlatform {
   readonly store: Pick<Store, "queue" | "list" | "claimable" | "takeChangedQueues">;

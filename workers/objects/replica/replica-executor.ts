@@ -3,22 +3,22 @@
  * effects. This class converts messages, answers, timers and alarms to events, and carries out the effects in a fixed
  * order: persist, send, reply, wake. The Durable Object (`replica.ts`) and the simulator provide the platform.
  */
-import { instant } from "../../src/support/brand.ts";
-import { NewerFormat } from "../../src/support/storage/formats.ts";
-import { BufferedSql } from "../../src/support/storage/buffered-sql.ts";
-import { limits } from "../../src/support/limits.ts";
-import { unshared, type MemoryShare } from "../../src/support/memory/memory-budget.ts";
-import type { Sql } from "../../src/support/storage/sql.ts";
-import type { AcceptorSet } from "../../src/paxos/membership.ts";
-import { Replica as Core } from "../../src/replica/replica.ts";
-import type { ClientReply, PeerReply } from "../../src/replica/messages.ts";
-import type { Start } from "../../src/replica/start.ts";
-import type { Event, Send, StepEffects } from "../../src/replica/step.ts";
-import { Store } from "../../src/store/store.ts";
-import type { StoreLimits } from "../../src/store/shared/store-limits.ts";
-import { decodeAcceptorReply, encodeAcceptorRequest } from "../../src/wire/acceptor-codec.ts";
-import { decodeClientRequest, encodeClientReply } from "../../src/wire/client-codec.ts";
-import { withCutOff, answerIn, withHops, type Decoded, type Undecodable } from "../../src/wire/envelope.ts";
+import { instant } from "../../../src/support/brand.ts";
+import { NewerFormat } from "../../../src/support/storage/formats.ts";
+import { BufferedSql } from "../../../src/support/storage/buffered-sql.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { unshared, type MemoryShare } from "../../../src/support/memory/memory-budget.ts";
+import type { Sql } from "../../../src/support/storage/sql.ts";
+import type { AcceptorSet } from "../../../src/paxos/membership.ts";
+import { Replica as Core } from "../../../src/replica/replica.ts";
+import type { ClientReply, PeerReply } from "../../../src/replica/messages.ts";
+import type { Start } from "../../../src/replica/start.ts";
+import type { Event, Send, StepEffects } from "../../../src/replica/step.ts";
+import { Store } from "../../../src/store/store.ts";
+import type { StoreLimits } from "../../../src/store/shared/store-limits.ts";
+import { decodeAcceptorReply, encodeAcceptorRequest } from "../../../src/wire/acceptor-codec.ts";
+import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client-codec.ts";
+import { withCutOff, answerIn, withHops, type Decoded, type Undecodable } from "../../../src/wire/envelope.ts";
 import {
   decodePeerReply,
   decodePeerRequest,
@@ -26,9 +26,9 @@ import {
   encodePeerRequest,
   setIn,
   withSet,
-} from "../../src/wire/peer-codec.ts";
-import { ReplicaStorage, type ReplicaRow } from "../adapters/replica-storage.ts";
-import { withPlan, type ObjectAddress, type OnAlive } from "../adapters/port.ts";
+} from "../../../src/wire/peer-codec.ts";
+import { ReplicaStorage, type ReplicaRow } from "../../adapters/replica-storage.ts";
+import { withPlan, type ObjectAddress, type OnAlive } from "../../adapters/port.ts";
 import { Invocation, type InvocationPlatform } from "./invocation.ts";
 import { ReplicaAlarm, type AlarmPlatform } from "./replica-alarm.ts";
 import { SignsOfLife } from "./signs-of-life.ts";

@@ -6,13 +6,13 @@
  * A deployment wakes no object, and an awake object can keep the old code. So each replica wakes once more after it was
  * last used, and each replica checks when it starts. It then has the new code, and also pushes the jobs of new queues.
  */
-import type { Operation } from "../../src/store/shared/command.ts";
-import type { Store } from "../../src/store/store.ts";
-import { sameValue } from "../../src/support/json/json-equal.ts";
-import { limits } from "../../src/support/limits.ts";
-import { markedSchedules, markKey, planChanges } from "../features/jobs/routes/plans/changes.ts";
-import { faultsOf, type Plans } from "../features/jobs/routes/plans/declared.ts";
-import { freshIdentity } from "../http/identity.ts";
+import type { Operation } from "../../../src/store/shared/command.ts";
+import type { Store } from "../../../src/store/store.ts";
+import { sameValue } from "../../../src/support/json/json-equal.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { markedSchedules, markKey, planChanges } from "../../features/jobs/routes/plans/changes.ts";
+import { faultsOf, type Plans } from "../../features/jobs/routes/plans/declared.ts";
+import { freshIdentity } from "../../http/identity.ts";
 import type { PushPlatform } from "./pusher.ts";
 
 export interface KeeperPlatform extends Pick<PushPlatform, "namespace" | "random" | "now" | "ask" | "afterwards"> {

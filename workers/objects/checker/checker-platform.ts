@@ -1,10 +1,10 @@
 /** What a Checker, the object that runs health checks, needs from Cloudflare (`checker.ts`) or from the simulator. */
-import type { ActiveCheck } from "../../src/services/checks/check-results.ts";
-import type { CheckState } from "../../src/services/model.ts";
-import type { Sql } from "../../src/support/storage/sql.ts";
-import type { RunControl } from "../adapters/check-attempts.ts";
-import type { ObjectAddress } from "../adapters/port.ts";
-import type { RequestContext } from "../context.ts";
+import type { ActiveCheck } from "../../../src/services/checks/check-results.ts";
+import type { CheckState } from "../../../src/services/model.ts";
+import type { Sql } from "../../../src/support/storage/sql.ts";
+import type { RunControl } from "../../adapters/check-attempts.ts";
+import type { ObjectAddress } from "../../adapters/port.ts";
+import type { RequestContext } from "../../context.ts";
 
 export interface CheckerPlatform {
   readonly sql: Sql;

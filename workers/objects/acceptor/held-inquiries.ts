@@ -2,11 +2,11 @@
  * Delays inquiries about decisions for which this acceptor has no vote (SPEC P9). To Paxos, a held inquiry is only a
  * message that arrives late. Nothing is stored: if the object restarts, the calls fail and the gateways ask again.
  */
-import { admit, sealedBy } from "../../src/paxos/identity.ts";
-import { stillInheriting } from "../../src/paxos/change/acceptor.ts";
-import { subjectsVotedBy, type AcceptorRequest, type Subject } from "../../src/paxos/messages.ts";
-import { limits } from "../../src/support/limits.ts";
-import type { After } from "../adapters/timers.ts";
+import { admit, sealedBy } from "../../../src/paxos/identity.ts";
+import { stillInheriting } from "../../../src/paxos/change/acceptor.ts";
+import { subjectsVotedBy, type AcceptorRequest, type Subject } from "../../../src/paxos/messages.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { After } from "../../adapters/timers.ts";
 import type { AcceptorExecutor } from "./acceptor-executor.ts";
 
 export class HeldInquiries {

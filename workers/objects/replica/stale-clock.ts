@@ -3,7 +3,7 @@
  * has not run. After a pause, a request may be handled before that timer, and would get a timestamp or an age from
  * before the pause. Only the sender's clock can show this.
  */
-import { limits } from "../../src/support/limits.ts";
+import { limits } from "../../../src/support/limits.ts";
 
 export class StaleClock {
   /** The largest recent lead of a sender's clock while no timer was due. A lead of this size delays no request. */

@@ -3,10 +3,10 @@
  * and plain, because the runtime stores it as the socket's attachment while the object sleeps. So its members must keep
  * their names.
  */
-import { limits } from "../../src/support/limits.ts";
-import type { EventPosition, EventQuery } from "../../src/store/engine/history/events.ts";
-import { isBefore } from "../../src/wire/watch-codec.ts";
-import type { ObjectAddress } from "../adapters/port.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { EventPosition, EventQuery } from "../../../src/store/engine/history/events.ts";
+import { isBefore } from "../../../src/wire/watch-codec.ts";
+import type { ObjectAddress } from "../../adapters/port.ts";
 
 /** The version of this record. Increase it when the meaning changes. Sockets with another version must reconnect. */
 const version = 1;

@@ -7,8 +7,8 @@
  * Near a limit, outgoing calls wait for the next invocation. An alarm starts one if no call arrives. To the protocol
  * that is only a delay. Calls to acceptors never wait, because acceptors answer without a call. Upholds W2.
  */
-import type { PeerRequest } from "../../src/replica/messages.ts";
-import { limits } from "../../src/support/limits.ts";
+import type { PeerRequest } from "../../../src/replica/messages.ts";
+import { limits } from "../../../src/support/limits.ts";
 
 export interface InvocationPlatform {
   /** How many calls of objects, and how many HTTP requests, one invocation may make. */

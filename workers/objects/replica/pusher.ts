@@ -8,22 +8,22 @@
  * Handlers stay on the replica's thread. An object for each attempt would avoid that, but is billed while its handler
  * waits.
  */
-import { limits } from "../../src/support/limits.ts";
-import type { Random } from "../../src/support/random.ts";
-import type { ClientReply, ClientRequest, Consistency } from "../../src/replica/messages.ts";
-import type { JobResult, JobCommand } from "../../src/store/jobs/commands.ts";
-import { recordKey, settingsKey } from "../../src/store/jobs/storage/keys.ts";
-import { isStopping, readJob, type Push } from "../../src/store/jobs/storage/record.ts";
-import type { Store } from "../../src/store/store.ts";
-import { freshIdentity } from "../http/identity.ts";
-import type { PushedJob } from "../features/jobs/push.ts";
-import type { HandlerSource } from "../adapters/port.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { Random } from "../../../src/support/random.ts";
+import type { ClientReply, ClientRequest, Consistency } from "../../../src/replica/messages.ts";
+import type { JobResult, JobCommand } from "../../../src/store/jobs/commands.ts";
+import { recordKey, settingsKey } from "../../../src/store/jobs/storage/keys.ts";
+import { isStopping, readJob, type Push } from "../../../src/store/jobs/storage/record.ts";
+import type { Store } from "../../../src/store/store.ts";
+import { freshIdentity } from "../../http/identity.ts";
+import type { PushedJob } from "../../features/jobs/push.ts";
+import type { HandlerSource } from "../../adapters/port.ts";
 import { HandledQueues, type HandlersPlatform } from "./handled-queues.ts";
 import { PushStop } from "./push-stop.ts";
 import { SentAttempts, type Attempt, type NotePlatform } from "./sent-attempts.ts";
-import type { AttemptReport, AttemptUpdate, JobExchange } from "../../src/store/jobs/queues/job-commands.ts";
-import { mostAttempts } from "../../src/store/jobs/queues/attempts.ts";
-import { pauseAfter } from "../../src/support/timing/back-off.ts";
+import type { AttemptReport, AttemptUpdate, JobExchange } from "../../../src/store/jobs/queues/job-commands.ts";
+import { mostAttempts } from "../../../src/store/jobs/queues/attempts.ts";
+import { pauseAfter } from "../../../src/support/timing/back-off.ts";
 
 /** J94: the release of an attempt that no handler has begun. */
 const unstarted: AttemptUpdate = { type: "released", isUnstarted: true };

@@ -3,14 +3,14 @@
  * it waits (SPEC S10). It runs no check, and expects reports from the Checker in charge. If no report arrives in time,
  * it writes a takeover record to the log. The end of the wait is stored as the alarm, so the object may be evicted.
  */
-import { limits } from "../../src/support/limits.ts";
-import { newStandby, silenceMs, type Standby } from "../../src/services/checks/standby.ts";
-import type { CheckerStorage } from "../adapters/checker-storage.ts";
-import type { ObjectAddress } from "../adapters/port.ts";
-import { listChecks, takeOver } from "../features/services/check-duty.ts";
-import { handOver, standbysOf } from "../features/services/checkers.ts";
-import { regionsOf } from "../replica-client/current-regions.ts";
-import { pause } from "../context.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { newStandby, silenceMs, type Standby } from "../../../src/services/checks/standby.ts";
+import type { CheckerStorage } from "../../adapters/checker-storage.ts";
+import type { ObjectAddress } from "../../adapters/port.ts";
+import { listChecks, takeOver } from "../../features/services/check-duty.ts";
+import { handOver, standbysOf } from "../../features/services/checkers.ts";
+import { regionsOf } from "../../replica-client/current-regions.ts";
+import { pause } from "../../context.ts";
 import type { CheckerPlatform } from "./checker-platform.ts";
 
 export class WaitingStandby {
