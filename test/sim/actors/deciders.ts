@@ -5,7 +5,7 @@
 import { utf8 } from "../../../src/support/bytes.ts";
 import type { Decided } from "../../../src/wire/decision-value.ts";
 import { decideAll, lookUp } from "../../../workers/features/decisions/decisions.ts";
-import { listDecisions } from "../../../workers/features/decisions/listing.ts";
+import { listDecisions } from "../../../workers/features/decisions/reading/listing.ts";
 import type { Cluster } from "../cluster.ts";
 import type { DecisionAsked, DecisionsListed } from "../history.ts";
 import { problemOf, type ClientResult, type GatewayNode } from "../nodes/gateway-node.ts";

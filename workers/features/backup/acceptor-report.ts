@@ -4,8 +4,8 @@ import { limits } from "../../../src/support/limits.ts";
 import type { LocationHint } from "../../config.ts";
 import type { RequestContext } from "../../context.ts";
 import { acceptorStatus } from "../../replica-client/objects.ts";
-import { findSet } from "../decisions/acceptors.ts";
-import { decisionDeadline } from "../decisions/decide.ts";
+import { findSet } from "../decisions/acceptor-set/acceptors.ts";
+import { decisionDeadline } from "../decisions/proposing/decide.ts";
 import { setToJson } from "../regions/survey.ts";
 
 export interface AcceptorReport {

@@ -3,7 +3,7 @@ import { Hash } from "../../../src/support/hash.ts";
 import type { RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { regionsOf } from "../../replica-client/current-regions.ts";
-import { askRegionForSet } from "../decisions/acceptors.ts";
+import { askRegionForSet } from "../decisions/acceptor-set/acceptors.ts";
 
 /**
  * The digest of the first set. An acceptor is asked, because a gateway may remember a set that all regions have lost.

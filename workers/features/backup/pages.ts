@@ -19,7 +19,7 @@ import type { RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { askOneReplica } from "../../replica-client/stages.ts";
 import { found, read } from "../../replica-client/reads.ts";
-import { confirmEmpty, decisionPage, votePage } from "../decisions/transfer.ts";
+import { confirmEmpty, decisionPage, votePage } from "../decisions/acceptor-set/transfer.ts";
 import { historyOf } from "./history.ts";
 
 const whole = v.pipe(v.number(), v.safeInteger());

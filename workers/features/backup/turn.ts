@@ -11,7 +11,7 @@ import { repeatDeletion } from "../../../src/support/text/deletion.ts";
 import { isSpent, type RequestContext } from "../../context.ts";
 import { read } from "../../replica-client/reads.ts";
 import { deletedProblem } from "../../replica-client/tombstones.ts";
-import { decisionPage } from "../decisions/transfer.ts";
+import { decisionPage } from "../decisions/acceptor-set/transfer.ts";
 import { acceptorReport, type AcceptorReport } from "./acceptor-report.ts";
 import { historyOf } from "./history.ts";
 import { nextAttempt, noteBackup, type BackupRecord } from "./records.ts";

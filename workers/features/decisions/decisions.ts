@@ -10,15 +10,15 @@ import type { RequestContext, Wait } from "../../context.ts";
 import { audit } from "../../http/permissions/audit.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
-import { findSet, rememberedSet } from "./acceptors.ts";
-import { confirmCache } from "./confirming.ts";
+import { findSet, rememberedSet } from "./acceptor-set/acceptors.ts";
+import { confirmCache } from "./reading/confirming.ts";
 import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
-import { decisionDeadline, inquire, inquireAll, type Learned } from "./decide.ts";
-import { rememberDecision, rememberedDecision } from "./decision-cache.ts";
-import { noRoomIn, refreshQuota } from "./quota.ts";
-import { inquireShared } from "./shared-reads.ts";
-import { propose } from "./sharing.ts";
-import { awaitDecision } from "./waiting.ts";
+import { decisionDeadline, inquire, inquireAll, type Learned } from "./proposing/decide.ts";
+import { rememberDecision, rememberedDecision } from "./reading/decision-cache.ts";
+import { noRoomIn, refreshQuota } from "./proposing/quota.ts";
+import { inquireShared } from "./reading/shared-reads.ts";
+import { propose } from "./proposing/sharing.ts";
+import { awaitDecision } from "./reading/waiting.ts";
 
 /** A proposal, and the id of its decision. */
 export interface Proposed {

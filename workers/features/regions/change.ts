@@ -13,8 +13,8 @@ import type { AcceptorSet } from "../../../src/paxos/membership.ts";
 import { isSpent, pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { acceptorStatus } from "../../replica-client/objects.ts";
-import { followSet, findSet } from "../decisions/acceptors.ts";
-import { drive, placeOf } from "../decisions/driving.ts";
+import { followSet, findSet } from "../decisions/acceptor-set/acceptors.ts";
+import { drive, placeOf } from "../decisions/acceptor-set/driving.ts";
 import { floorOf, highestRevision, loadReplicas, replicasBelow, tellReplicas } from "./replicas.ts";
 import { survey } from "./survey.ts";
 

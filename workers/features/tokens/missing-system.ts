@@ -8,7 +8,7 @@ import { memoryPart, type RequestContext } from "../../context.ts";
 import { SharedWork } from "../../http/permissions/shared-work.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { systemContext } from "../../replica-client/system.ts";
-import { searchUnlistedRegions } from "../decisions/acceptors.ts";
+import { searchUnlistedRegions } from "../decisions/acceptor-set/acceptors.ts";
 
 interface LastCheck {
   startedAt: number;

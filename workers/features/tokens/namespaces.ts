@@ -20,7 +20,7 @@ import {
   readRecord,
   unchanged,
 } from "../../replica-client/system.ts";
-import { findSet } from "../decisions/acceptors.ts";
+import { findSet } from "../decisions/acceptor-set/acceptors.ts";
 import { deletedProblem } from "../../replica-client/tombstones.ts";
 
 /** An entry of the list. A deleted namespace keeps its entry, so that a recovery does not bring it back. */

@@ -11,8 +11,8 @@ import { limits } from "../../../src/support/limits.ts";
 import type { Backlog } from "../../adapters/backlog-storage.ts";
 import type { ObjectAddress } from "../../adapters/port.ts";
 import type { RequestContext } from "../../context.ts";
-import { doubtSet, followSet, findSet } from "../../features/decisions/acceptors.ts";
-import { catchUp, comparePage } from "../../features/decisions/catching-up.ts";
+import { doubtSet, followSet, findSet } from "../../features/decisions/acceptor-set/acceptors.ts";
+import { catchUp, comparePage } from "../../features/decisions/proposing/catching-up.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { AcceptorExecutor } from "./acceptor-executor.ts";
 

@@ -1,7 +1,7 @@
 /**
  * A lane: the queue in which the items of concurrent requests wait to be sent as one group. The first waiting request
  * sends the group, at the pace of `CallPacing`, and another one steps in if that request was cancelled. Used for calls
- * to replicas (`coalesce.ts`) and for proposals (`features/decisions/sharing.ts`). Requires the runtime's
+ * to replicas (`coalesce.ts`) and for proposals (`features/decisions/proposing/sharing.ts`). Requires the runtime's
  * `handle_cross_request_promise_resolution` (default since 2024-10-14), which resumes each request in its own context.
  */
 import { limits } from "../../../src/support/limits.ts";

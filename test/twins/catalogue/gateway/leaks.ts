@@ -10,7 +10,7 @@ export const leaks: readonly Twin[] = [
     name: "lists-decisions-beyond-the-prefix",
     rule: "Z26",
     wrong: "A list of decisions checks the permission for its prefix, and then ignores that prefix.",
-    file: "workers/features/decisions/listing.ts",
+    file: "workers/features/decisions/reading/listing.ts",
     find: "justBefore(prefix), prefix, mostRows",
     replace: 'justBefore(""), "", mostRows',
     expected: /\[Z26\] the responses to listDecisions differ/,

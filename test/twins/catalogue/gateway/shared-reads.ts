@@ -29,7 +29,7 @@ export const sharedReads: readonly Twin[] = [
     area,
     rule: "R16",
     wrong: "A read reports no value, although one was chosen before the read began.",
-    file: "workers/features/decisions/shared-reads.ts",
+    file: "workers/features/decisions/reading/shared-reads.ts",
     find: addInquiry,
     replace: joinLate("id", addInquiry),
     check,

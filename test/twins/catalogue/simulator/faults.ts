@@ -32,7 +32,7 @@ export const faultModes: readonly Twin[] = [
     area,
     rule: "Y1",
     wrong: "A decision that only the backup has gets another value.",
-    file: "workers/features/decisions/restoring.ts",
+    file: "workers/features/decisions/acceptor-set/restoring.ts",
     find: "result.isClosed || result.slot === 0",
     replace: "false",
     check: "restart simulation",

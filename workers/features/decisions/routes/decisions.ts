@@ -11,7 +11,7 @@ import { decisionIdIn } from "../../../http/routing/names.ts";
 import { secondsParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { decisionCacheControl } from "../decision-cache.ts";
+import { decisionCacheControl } from "../reading/decision-cache.ts";
 import { decide, lookUp } from "../decisions.ts";
 import { codes, decisionSchema, example, isChosen, proposalOf, refuseReusedKey, toJson } from "./decision-json.ts";
 import { listServed } from "./list.ts";

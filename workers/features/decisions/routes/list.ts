@@ -10,7 +10,7 @@ import { encodeCursor, foreignCursor, nameCursorParameter } from "../../../http/
 import { textParameter, wholeParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { listDecisions } from "../listing.ts";
+import { listDecisions } from "../reading/listing.ts";
 import { codes, decisionSchema, example, toJson } from "./decision-json.ts";
 
 const { decisionIdBytes, defaultPageKeys, pageKeys } = limits.requests;

@@ -19,7 +19,7 @@ import { checkKeySize } from "../../../http/routing/names.ts";
 import { bytesParameter, flagParameter, invalidQuery, wholeParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { confirmEmpty } from "../../decisions/transfer.ts";
+import { confirmEmpty } from "../../decisions/acceptor-set/transfer.ts";
 import { entryJson, entrySchema } from "../entries.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import { read } from "../../../replica-client/reads.ts";

@@ -12,7 +12,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { findSet } from "../../decisions/acceptors.ts";
+import { findSet } from "../../decisions/acceptor-set/acceptors.ts";
 import { changeRegions } from "../change.ts";
 import { highestRevision } from "../replicas.ts";
 import { setToJson, survey } from "../survey.ts";

@@ -19,7 +19,7 @@ import {
   writeResponseHeaders,
 } from "../../../replica-client/route-parts.ts";
 import { write } from "../../../replica-client/writes.ts";
-import { noteQuota } from "../../decisions/quota.ts";
+import { noteQuota } from "../../decisions/proposing/quota.ts";
 import { survey } from "../../regions/survey.ts";
 import { decisionBytesOf, storageOf } from "../../status/routes/storage.ts";
 

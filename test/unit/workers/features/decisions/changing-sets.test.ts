@@ -7,11 +7,11 @@ import { decisionSubject, LOG } from "../../../../../src/paxos/messages.ts";
 import { encodeProposal } from "../../../../../src/wire/decision-value.ts";
 import type { Transport } from "../../../../../workers/adapters/port.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
-import { findSet } from "../../../../../workers/features/decisions/acceptors.ts";
-import { forceSuccessor } from "../../../../../workers/features/decisions/change.ts";
+import { findSet } from "../../../../../workers/features/decisions/acceptor-set/acceptors.ts";
+import { forceSuccessor } from "../../../../../workers/features/decisions/acceptor-set/change.ts";
 import { decide, lookUp } from "../../../../../workers/features/decisions/decisions.ts";
-import { decisionPage, loadDecisions } from "../../../../../workers/features/decisions/transfer.ts";
-import type { StoredDecision } from "../../../../../workers/features/decisions/transfer.ts";
+import { decisionPage, loadDecisions } from "../../../../../workers/features/decisions/acceptor-set/transfer.ts";
+import type { StoredDecision } from "../../../../../workers/features/decisions/acceptor-set/transfer.ts";
 import { AcceptorObjects, firstRegions as all, losing } from "../../../../support/acceptor-objects.ts";
 import { contextWith } from "../../../../support/gateway/context.ts";
 

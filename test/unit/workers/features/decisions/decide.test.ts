@@ -6,7 +6,7 @@ import { membersOf } from "../../../../../src/paxos/membership.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../../../src/wire/acceptor-codec.ts";
 import { decisionSubject, type AcceptorReply } from "../../../../../src/paxos/messages.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
-import { inquire } from "../../../../../workers/features/decisions/decide.ts";
+import { inquire } from "../../../../../workers/features/decisions/proposing/decide.ts";
 import { decide } from "../../../../../workers/features/decisions/decisions.ts";
 import { enrolledStorage, MemoryAcceptor, namespace } from "../../../../support/memory-acceptor.ts";
 import { regions, contextWith } from "../../../../support/gateway/context.ts";

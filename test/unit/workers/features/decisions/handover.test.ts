@@ -2,8 +2,8 @@
 import { expect, it, onTestFinished } from "vitest";
 import { logTime } from "../../../../../src/support/brand.ts";
 import { encodeBatch } from "../../../../../src/store/commands/batch-codec.ts";
-import { forceSuccessor } from "../../../../../workers/features/decisions/change.ts";
-import { decisionPage, type DecisionPage } from "../../../../../workers/features/decisions/transfer.ts";
+import { forceSuccessor } from "../../../../../workers/features/decisions/acceptor-set/change.ts";
+import { decisionPage, type DecisionPage } from "../../../../../workers/features/decisions/acceptor-set/transfer.ts";
 import { acceptorReport } from "../../../../../workers/features/backup/acceptor-report.ts";
 import { lower } from "../../../../support/lower-limits.ts";
 import { elsewhere, first, isOfType, load, type Call, type Deployment } from "../regions/deployment.ts";

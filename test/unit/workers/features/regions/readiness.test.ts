@@ -8,7 +8,7 @@ import { instant, slot } from "../../../../../src/support/brand.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { decodeClientReply, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
-import { findSet } from "../../../../../workers/features/decisions/acceptors.ts";
+import { findSet } from "../../../../../workers/features/decisions/acceptor-set/acceptors.ts";
 import { loadReplicas } from "../../../../../workers/features/regions/replicas.ts";
 import { recordRegions, regionsOf } from "../../../../../workers/replica-client/current-regions.ts";
 import { Deployment, first, initialized, isOfType } from "./deployment.ts";

@@ -1,6 +1,6 @@
 /** `GET /regions` and `POST /regions`: what operators are told, and what is refused before anything is decided. */
 import { describe, expect, it } from "vitest";
-import { forceSuccessor } from "../../../../../workers/features/decisions/change.ts";
+import { forceSuccessor } from "../../../../../workers/features/decisions/acceptor-set/change.ts";
 import { tellReplicas } from "../../../../../workers/features/regions/replicas.ts";
 import { logTime } from "../../../../../src/support/brand.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";

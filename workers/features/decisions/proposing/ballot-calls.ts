@@ -2,10 +2,10 @@
  * Makes the calls of one ballot. An acceptor's vote for an early value stands for its reply to the accept (SPEC P13).
  * So an early value adds a call only if the acceptor does not vote for it.
  */
-import type { Addressed } from "../../../src/paxos/decision.ts";
-import type { ProtocolReply, ProtocolRequest, Subject } from "../../../src/paxos/messages.ts";
-import { limits } from "../../../src/support/limits.ts";
-import { within, type RequestContext } from "../../context.ts";
+import type { Addressed } from "../../../../src/paxos/decision.ts";
+import type { ProtocolReply, ProtocolRequest, Subject } from "../../../../src/paxos/messages.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { within, type RequestContext } from "../../../context.ts";
 import type { Replies } from "./calls.ts";
 
 type Ask = (region: string, requests: readonly ProtocolRequest[]) => Promise<Replies>;

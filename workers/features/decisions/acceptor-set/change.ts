@@ -1,14 +1,14 @@
 /** Restarts a namespace that has lost the majority of its acceptors, on the operator's order (SPEC M17). */
-import { slot } from "../../../src/support/brand.ts";
-import { limits } from "../../../src/support/limits.ts";
-import { randomIdentity } from "../../../src/support/random.ts";
-import { ballot } from "../../../src/paxos/ballot.ts";
-import { startChoice, startHandover, startPlan } from "../../../src/paxos/change/driver.ts";
-import type { DriverResult, DriverStep } from "../../../src/paxos/change/driver.ts";
-import { describeRefusal } from "../../../src/paxos/change/task.ts";
-import { isLater, type AcceptorSet } from "../../../src/paxos/membership.ts";
-import { pause, type RequestContext } from "../../context.ts";
-import { Problem } from "../../http/responses/problems.ts";
+import { slot } from "../../../../src/support/brand.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { randomIdentity } from "../../../../src/support/random.ts";
+import { ballot } from "../../../../src/paxos/ballot.ts";
+import { startChoice, startHandover, startPlan } from "../../../../src/paxos/change/driver.ts";
+import type { DriverResult, DriverStep } from "../../../../src/paxos/change/driver.ts";
+import { describeRefusal } from "../../../../src/paxos/change/task.ts";
+import { isLater, type AcceptorSet } from "../../../../src/paxos/membership.ts";
+import { pause, type RequestContext } from "../../../context.ts";
+import { Problem } from "../../../http/responses/problems.ts";
 import { followSet, findSet, requireUnused } from "./acceptors.ts";
 import { drive, placeOf } from "./driving.ts";
 

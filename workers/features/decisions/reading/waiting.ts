@@ -2,18 +2,18 @@
  * Waits until a decision has a value (SPEC P9). Acceptors hold an inquiry until they have a vote. The requests of this
  * isolate that wait for one decision share those calls. Only a chosen value is shared, and never its absence.
  */
-import { isMajority } from "../../../src/paxos/membership.ts";
-import { decisionSubject } from "../../../src/paxos/messages.ts";
-import { limits } from "../../../src/support/limits.ts";
-import { isWaitOver, pause, type RequestContext, type Wait } from "../../context.ts";
-import { actingAs } from "../../http/permissions/permit.ts";
-import { system } from "../../http/permissions/principal.ts";
-import { whilePermitted } from "../../http/permissions/supervision.ts";
-import { Problem } from "../../http/responses/problems.ts";
-import { refuseDeleted } from "../namespaces/deleted.ts";
-import { decidedBy, decisionDeadline, inquire, type Learned } from "./decide.ts";
-import { findOpenSet } from "./restoring.ts";
-import { Rounds, type Finding } from "./rounds.ts";
+import { isMajority } from "../../../../src/paxos/membership.ts";
+import { decisionSubject } from "../../../../src/paxos/messages.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { isWaitOver, pause, type RequestContext, type Wait } from "../../../context.ts";
+import { actingAs } from "../../../http/permissions/permit.ts";
+import { system } from "../../../http/permissions/principal.ts";
+import { whilePermitted } from "../../../http/permissions/supervision.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import { refuseDeleted } from "../../namespaces/deleted.ts";
+import { decidedBy, decisionDeadline, inquire, type Learned } from "../proposing/decide.ts";
+import { findOpenSet } from "../acceptor-set/restoring.ts";
+import { Rounds, type Finding } from "../proposing/rounds.ts";
 
 /** `not-held`: the acceptors have no vote, and have answered without waiting for one, because they hold too many calls. */
 type Watched = Learned | "not-held" | null;

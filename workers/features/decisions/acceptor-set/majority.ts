@@ -2,21 +2,21 @@
  * Asks a majority of the acceptors to list or to load decisions (write-once values). While a new set inherits the
  * decisions, a list also reads the previous set. Upholds P10 and P12.
  */
-import type { ChangeReply, ChangeRequest, DecisionsPage, PageBounds } from "../../../src/paxos/change/messages.ts";
-import { BEFORE_DECISIONS, lackingIn, mergeDecisions } from "../../../src/paxos/change/pages.ts";
-import { majorityOf, setDigest, type AcceptorSet } from "../../../src/paxos/membership.ts";
-import type { Subject } from "../../../src/paxos/messages.ts";
-import { limits } from "../../../src/support/limits.ts";
-import { handoverPhrase } from "../../../src/support/text/phrases.ts";
-import { pauseAfter } from "../../../src/support/timing/back-off.ts";
-import { pause, type RequestContext } from "../../context.ts";
-import { Problem } from "../../http/responses/problems.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
+import type { ChangeReply, ChangeRequest, DecisionsPage, PageBounds } from "../../../../src/paxos/change/messages.ts";
+import { BEFORE_DECISIONS, lackingIn, mergeDecisions } from "../../../../src/paxos/change/pages.ts";
+import { majorityOf, setDigest, type AcceptorSet } from "../../../../src/paxos/membership.ts";
+import type { Subject } from "../../../../src/paxos/messages.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { handoverPhrase } from "../../../../src/support/text/phrases.ts";
+import { pauseAfter } from "../../../../src/support/timing/back-off.ts";
+import { pause, type RequestContext } from "../../../context.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
 import { doubtSet, findSet, noteRefusal, requireUnused } from "./acceptors.ts";
-import { decisionDeadline } from "./decide.ts";
+import { decisionDeadline } from "../proposing/decide.ts";
 import { callAcceptor } from "./driving.ts";
-import { reportMissed } from "./missed.ts";
-import { deletedProblem } from "../../replica-client/tombstones.ts";
+import { reportMissed } from "../proposing/missed.ts";
+import { deletedProblem } from "../../../replica-client/tombstones.ts";
 
 interface WantedPage {
   readonly after: Subject;

@@ -4,10 +4,10 @@
  * A report lists ids, because with random ids a range would soon cover all decisions. A gateway that dies before its
  * report leaves a gap, which the next list or backup finds. Closing that gap would cost an alarm for every decision.
  */
-import { incarnationOf } from "../../../src/paxos/membership.ts";
-import type { Missed } from "../../../src/paxos/messages.ts";
-import type { RequestContext } from "../../context.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
+import { incarnationOf } from "../../../../src/paxos/membership.ts";
+import type { Missed } from "../../../../src/paxos/messages.ts";
+import type { RequestContext } from "../../../context.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
 import { callGroup } from "./calls.ts";
 
 /** Tries the other acceptors, nearest first, until one has stored the report. */

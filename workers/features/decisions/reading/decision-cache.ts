@@ -5,9 +5,9 @@
  *
  * Must not use Cloudflare's Cache API: each of its calls takes one of the app's subrequests, of which the free plan has 50.
  */
-import type { Decided } from "../../../src/wire/decision-value.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import type { RequestContext } from "../../context.ts";
+import type { Decided } from "../../../../src/wire/decision-value.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { RequestContext } from "../../../context.ts";
 
 function keyOf({ config, namespace }: RequestContext, { current }: KnownSet, id: string): string {
   return JSON.stringify([config.cluster, current.lineage, namespace, id]);

@@ -3,26 +3,26 @@
  * section 2.2). `rounds.ts` runs one ballot for a group of decisions. This file repeats ballots until each decision has
  * a result, and yields to rival proposers in between. Upholds U1, P5 and P8.
  */
-import { sameBallot, type Ballot } from "../../../src/paxos/ballot.ts";
-import { startDecisionHandover } from "../../../src/paxos/change/driver.ts";
-import type { Motion } from "../../../src/paxos/decision-group.ts";
-import type { Chosen } from "../../../src/paxos/learner.ts";
-import { decisionSubject, type Subject } from "../../../src/paxos/messages.ts";
-import { pauseAfter } from "../../../src/support/timing/back-off.ts";
-import { limits } from "../../../src/support/limits.ts";
-import { decodeProposal, type Decided } from "../../../src/wire/decision-value.ts";
-import { pause, type RequestContext } from "../../context.ts";
-import { outcomeOf } from "../../http/responses/outcome.ts";
-import { Problem, withOutcome } from "../../http/responses/problems.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { doubtSet, followSet, rememberedSet } from "./acceptors.ts";
+import { sameBallot, type Ballot } from "../../../../src/paxos/ballot.ts";
+import { startDecisionHandover } from "../../../../src/paxos/change/driver.ts";
+import type { Motion } from "../../../../src/paxos/decision-group.ts";
+import type { Chosen } from "../../../../src/paxos/learner.ts";
+import { decisionSubject, type Subject } from "../../../../src/paxos/messages.ts";
+import { pauseAfter } from "../../../../src/support/timing/back-off.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { decodeProposal, type Decided } from "../../../../src/wire/decision-value.ts";
+import { pause, type RequestContext } from "../../../context.ts";
+import { outcomeOf } from "../../../http/responses/outcome.ts";
+import { Problem, withOutcome } from "../../../http/responses/problems.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { doubtSet, followSet, rememberedSet } from "../acceptor-set/acceptors.ts";
 import { affordableHandovers } from "./call-budget.ts";
-import { drive, placeOf } from "./driving.ts";
+import { drive, placeOf } from "../acceptor-set/driving.ts";
 import { reportMissed } from "./missed.ts";
 import { sendPiggyback } from "./piggyback.ts";
-import { findOpenSet } from "./restoring.ts";
+import { findOpenSet } from "../acceptor-set/restoring.ts";
 import { Rounds, type Finding, type Listener } from "./rounds.ts";
-import { refuseDeleted } from "../namespaces/deleted.ts";
+import { refuseDeleted } from "../../namespaces/deleted.ts";
 
 /** A chosen value, and the set of acceptors that chose it. */
 export interface Learned extends Decided {

@@ -2,14 +2,14 @@
  * Sends messages about decisions to one acceptor of a set, with the address that SPEC F3-F5 require. Several messages
  * share a call (P6).
  */
-import { fitting } from "../../../src/paxos/change/pages.ts";
-import { incarnationOf, setDigest } from "../../../src/paxos/membership.ts";
-import type { Address, AcceptorReply, AcceptorRequest, GroupRequest } from "../../../src/paxos/messages.ts";
-import { valueIn, type ProtocolReply, type ProtocolRequest } from "../../../src/paxos/messages.ts";
-import type { RequestContext } from "../../context.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { noteRefusal } from "./acceptors.ts";
-import { callAcceptor, heal } from "./driving.ts";
+import { fitting } from "../../../../src/paxos/change/pages.ts";
+import { incarnationOf, setDigest } from "../../../../src/paxos/membership.ts";
+import type { Address, AcceptorReply, AcceptorRequest, GroupRequest } from "../../../../src/paxos/messages.ts";
+import { valueIn, type ProtocolReply, type ProtocolRequest } from "../../../../src/paxos/messages.ts";
+import type { RequestContext } from "../../../context.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { noteRefusal } from "../acceptor-set/acceptors.ts";
+import { callAcceptor, heal } from "../acceptor-set/driving.ts";
 
 /** In the order of the requests. Null for a request that the acceptor has refused, or has not answered in time. */
 export type Replies = readonly (ProtocolReply | null)[];

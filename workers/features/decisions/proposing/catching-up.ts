@@ -5,13 +5,13 @@
  * Both phases run again. Resending the chosen vote would be cheaper, but fails at an acceptor with a higher promise,
  * and for inherited votes.
  */
-import { lackingIn, mergeDecisions } from "../../../src/paxos/change/pages.ts";
-import type { Subject } from "../../../src/paxos/messages.ts";
-import type { RequestContext } from "../../context.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { requireRestored } from "./restoring.ts";
+import { lackingIn, mergeDecisions } from "../../../../src/paxos/change/pages.ts";
+import type { Subject } from "../../../../src/paxos/messages.ts";
+import type { RequestContext } from "../../../context.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { requireRestored } from "../acceptor-set/restoring.ts";
 import { inquiryOf, Rounds, type Finding, type Listener } from "./rounds.ts";
-import { pageOf } from "./transfer.ts";
+import { pageOf } from "../acceptor-set/transfer.ts";
 
 /** @returns the decisions that need nothing more: the region has the chosen value, or none is chosen. */
 export async function catchUp(

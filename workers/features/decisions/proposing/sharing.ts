@@ -2,14 +2,14 @@
  * Combines the concurrent proposals of this isolate into groups (SPEC P6). One of the requests runs the group, and
  * stays alive for the others. A decision has one proposal in progress, and its rivals wait for that result.
  */
-import type { Subject } from "../../../src/paxos/messages.ts";
-import { limits } from "../../../src/support/limits.ts";
-import { memoryPart, type RequestContext } from "../../context.ts";
-import { actingAs } from "../../http/permissions/permit.ts";
-import { system } from "../../http/permissions/principal.ts";
-import { Problem, withOutcome } from "../../http/responses/problems.ts";
-import { ByNamespace, type KnownSet } from "../../replica-client/memory.ts";
-import { Lane, type Entry } from "../../replica-client/stages/lane.ts";
+import type { Subject } from "../../../../src/paxos/messages.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { memoryPart, type RequestContext } from "../../../context.ts";
+import { actingAs } from "../../../http/permissions/permit.ts";
+import { system } from "../../../http/permissions/principal.ts";
+import { Problem, withOutcome } from "../../../http/responses/problems.ts";
+import { ByNamespace, type KnownSet } from "../../../replica-client/memory.ts";
+import { Lane, type Entry } from "../../../replica-client/stages/lane.ts";
 import { answerAll, noMajority, type Learned, type Question } from "./decide.ts";
 
 /** A decision, and the encoded proposal for it. */

@@ -2,15 +2,15 @@
  * Makes the calls in which the first prepares of a gateway travel with `identify` (SPEC F14). Each reply serves twice:
  * the search for the set takes its identity, and the ballot takes its promises. `src/paxos/piggyback.ts` has the rules.
  */
-import { gatewayBallot, type Ballot } from "../../../src/paxos/ballot.ts";
-import type { AcceptorReply, ProtocolRequest, Subject } from "../../../src/paxos/messages.ts";
-import { countsInSet, identityIn } from "../../../src/paxos/piggyback.ts";
-import { randomIdentity } from "../../../src/support/random.ts";
-import type { RequestContext } from "../../context.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import type { PendingIdentities } from "./acceptors.ts";
+import { gatewayBallot, type Ballot } from "../../../../src/paxos/ballot.ts";
+import type { AcceptorReply, ProtocolRequest, Subject } from "../../../../src/paxos/messages.ts";
+import { countsInSet, identityIn } from "../../../../src/paxos/piggyback.ts";
+import { randomIdentity } from "../../../../src/support/random.ts";
+import type { RequestContext } from "../../../context.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { PendingIdentities } from "../acceptor-set/acceptors.ts";
 import { noteReply, type Replies } from "./calls.ts";
-import { callAcceptor } from "./driving.ts";
+import { callAcceptor } from "../acceptor-set/driving.ts";
 
 export interface Piggyback {
   readonly ballot: Ballot;

@@ -3,20 +3,20 @@
  * Neither waits long for a silent acceptor once a majority has answered (SPEC P8). Also records which acceptor is known
  * to have which vote, so that the others can catch up (P10).
  */
-import { gatewayBallot, higherBallot, outranks, type Ballot } from "../../../src/paxos/ballot.ts";
-import { isAwaited, startGroup, stepGroup } from "../../../src/paxos/decision-group.ts";
-import type { Group, GroupStep, Motion } from "../../../src/paxos/decision-group.ts";
-import type { AttemptResult } from "../../../src/paxos/decision.ts";
-import { countVote, type Tallies } from "../../../src/paxos/learner.ts";
-import { majorityOf } from "../../../src/paxos/membership.ts";
-import { hasEarlyValue, valueIn, voteIn } from "../../../src/paxos/messages.ts";
-import type { Inquire, ProtocolRequest, Subject, Vote } from "../../../src/paxos/messages.ts";
-import { mayContinueBallot } from "../../../src/paxos/piggyback.ts";
-import { slot } from "../../../src/support/brand.ts";
-import { limits } from "../../../src/support/limits.ts";
-import { randomIdentity } from "../../../src/support/random.ts";
-import type { RequestContext } from "../../context.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
+import { gatewayBallot, higherBallot, outranks, type Ballot } from "../../../../src/paxos/ballot.ts";
+import { isAwaited, startGroup, stepGroup } from "../../../../src/paxos/decision-group.ts";
+import type { Group, GroupStep, Motion } from "../../../../src/paxos/decision-group.ts";
+import type { AttemptResult } from "../../../../src/paxos/decision.ts";
+import { countVote, type Tallies } from "../../../../src/paxos/learner.ts";
+import { majorityOf } from "../../../../src/paxos/membership.ts";
+import { hasEarlyValue, valueIn, voteIn } from "../../../../src/paxos/messages.ts";
+import type { Inquire, ProtocolRequest, Subject, Vote } from "../../../../src/paxos/messages.ts";
+import { mayContinueBallot } from "../../../../src/paxos/piggyback.ts";
+import { slot } from "../../../../src/support/brand.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { randomIdentity } from "../../../../src/support/random.ts";
+import type { RequestContext } from "../../../context.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
 import { BallotCalls } from "./ballot-calls.ts";
 import { askGroup, type Replies } from "./calls.ts";
 import type { Piggyback } from "./piggyback.ts";

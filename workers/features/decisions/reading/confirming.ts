@@ -3,17 +3,17 @@
  * decision, which may then get another value. So a gateway trusts its cache only for a short time after a majority has
  * confirmed the set, and a recovery waits as long.
  */
-import { isMajority, setDigest, type AcceptorSet } from "../../../src/paxos/membership.ts";
-import { limits } from "../../../src/support/limits.ts";
-import { pause, type RequestContext } from "../../context.ts";
-import { actingAs } from "../../http/permissions/permit.ts";
-import { system } from "../../http/permissions/principal.ts";
-import { Problem } from "../../http/responses/problems.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { read } from "../../replica-client/reads.ts";
-import { refuseDeleted } from "../namespaces/deleted.ts";
-import { askIdentity, doubtSet, followSet, findSet } from "./acceptors.ts";
-import { decisionDeadline } from "./decide.ts";
+import { isMajority, setDigest, type AcceptorSet } from "../../../../src/paxos/membership.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { pause, type RequestContext } from "../../../context.ts";
+import { actingAs } from "../../../http/permissions/permit.ts";
+import { system } from "../../../http/permissions/principal.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { read } from "../../../replica-client/reads.ts";
+import { refuseDeleted } from "../../namespaces/deleted.ts";
+import { askIdentity, doubtSet, followSet, findSet } from "../acceptor-set/acceptors.ts";
+import { decisionDeadline } from "../proposing/decide.ts";
 
 function isConfirmed(context: RequestContext, { members, confirmedAt }: KnownSet): boolean {
   const since = context.now() - limits.decisions.confirmedMs;

@@ -2,9 +2,9 @@
  * Keeps a group within its request's limit of subrequests (SPEC P6). A group usually takes a few calls. But each
  * decision needs calls of its own at acceptors that have not inherited it yet.
  */
-import type { RequestContext } from "../../context.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { placeOf } from "./driving.ts";
+import type { RequestContext } from "../../../context.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { placeOf } from "../acceptor-set/driving.ts";
 
 /** One step may take half of the calls that are left. The rest serves later steps and the request's other work. */
 const affordable = (context: RequestContext, callsEach: number): number =>

@@ -2,15 +2,15 @@
  * Says whether a namespace has room for new decisions (SPEC O9, O10). Acceptors report their size in their replies. The
  * quota is a key of the store, which the gateway reads only in the background: a decision never waits for a replica.
  */
-import { decisionQuotaIn, quotaKey } from "../../../src/store/settings/records.ts";
-import { sizeText } from "../../../src/store/settings/usage.ts";
-import { limits } from "../../../src/support/limits.ts";
-import type { RequestContext } from "../../context.ts";
-import { actingAs } from "../../http/permissions/permit.ts";
-import { root } from "../../http/permissions/principal.ts";
-import { Problem } from "../../http/responses/problems.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { read } from "../../replica-client/reads.ts";
+import { decisionQuotaIn, quotaKey } from "../../../../src/store/settings/records.ts";
+import { sizeText } from "../../../../src/store/settings/usage.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import type { RequestContext } from "../../../context.ts";
+import { actingAs } from "../../../http/permissions/permit.ts";
+import { root } from "../../../http/permissions/principal.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { read } from "../../../replica-client/reads.ts";
 
 const exceeded = (detail: string): Problem => new Problem("quota-exceeded", detail, { outcome: "not-applied" });
 

@@ -2,14 +2,14 @@
  * Combines the concurrent reads of decisions in this isolate into groups. A read joins a group only before the group's
  * first message leaves, so it sees every value that was chosen before it began (SPEC R16).
  */
-import { decisionSubject } from "../../../src/paxos/messages.ts";
-import { limits } from "../../../src/support/limits.ts";
-import type { RequestContext } from "../../context.ts";
-import { actingAs } from "../../http/permissions/permit.ts";
-import { system } from "../../http/permissions/principal.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { Lane, type SendGroup } from "../../replica-client/stages/lane.ts";
-import { answerAll, inquire, noMajority, type Learned, type Question } from "./decide.ts";
+import { decisionSubject } from "../../../../src/paxos/messages.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import type { RequestContext } from "../../../context.ts";
+import { actingAs } from "../../../http/permissions/permit.ts";
+import { system } from "../../../http/permissions/principal.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { Lane, type SendGroup } from "../../../replica-client/stages/lane.ts";
+import { answerAll, inquire, noMajority, type Learned, type Question } from "../proposing/decide.ts";
 
 /** "none" means that no value was chosen. A lane uses null for a missing result. */
 type Result = Learned | Error | "none";

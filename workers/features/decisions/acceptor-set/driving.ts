@@ -1,17 +1,17 @@
 /** Runs the driver, the state machine that replaces a set of acceptors (`src/paxos/change`), and makes its calls. */
-import { limits } from "../../../src/support/limits.ts";
-import { randomIdentity } from "../../../src/support/random.ts";
-import { pauseAfter } from "../../../src/support/timing/back-off.ts";
-import { positionOf, startCompletion, startHelping, stepDriver } from "../../../src/paxos/change/driver.ts";
-import type { DriverResult, DriverStep, Place } from "../../../src/paxos/change/driver.ts";
-import type { AbandonedPlan } from "../../../src/paxos/change/messages.ts";
-import { hasEarlyValue, stepsIn, type AcceptorReply, type AcceptorRequest } from "../../../src/paxos/messages.ts";
-import { decodeAcceptorReply, encodeAcceptorRequest } from "../../../src/wire/acceptor-codec.ts";
-import { withPlan } from "../../adapters/port.ts";
-import { listsOf } from "../../config.ts";
-import { isSpent, pause, type RequestContext } from "../../context.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { tellReplicas } from "../regions/replicas.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { randomIdentity } from "../../../../src/support/random.ts";
+import { pauseAfter } from "../../../../src/support/timing/back-off.ts";
+import { positionOf, startCompletion, startHelping, stepDriver } from "../../../../src/paxos/change/driver.ts";
+import type { DriverResult, DriverStep, Place } from "../../../../src/paxos/change/driver.ts";
+import type { AbandonedPlan } from "../../../../src/paxos/change/messages.ts";
+import { hasEarlyValue, stepsIn, type AcceptorReply, type AcceptorRequest } from "../../../../src/paxos/messages.ts";
+import { decodeAcceptorReply, encodeAcceptorRequest } from "../../../../src/wire/acceptor-codec.ts";
+import { withPlan } from "../../../adapters/port.ts";
+import { listsOf } from "../../../config.ts";
+import { isSpent, pause, type RequestContext } from "../../../context.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { tellReplicas } from "../../regions/replicas.ts";
 
 export const placeOf = ({ config, namespace }: RequestContext): Place => ({
   cluster: config.cluster,

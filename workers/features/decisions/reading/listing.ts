@@ -1,11 +1,11 @@
 /** Lists decisions (write-once values) for clients (SPEC P12). */
-import { compareSubjects } from "../../../src/paxos/change/pages.ts";
-import { utf8 } from "../../../src/support/bytes.ts";
-import { limits } from "../../../src/support/limits.ts";
-import type { RequestContext } from "../../context.ts";
-import { decisionDeadline } from "./decide.ts";
-import { findOpenSet, requireRestored } from "./restoring.ts";
-import { chosenPage, type ChosenPage } from "./transfer.ts";
+import { compareSubjects } from "../../../../src/paxos/change/pages.ts";
+import { utf8 } from "../../../../src/support/bytes.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import type { RequestContext } from "../../../context.ts";
+import { decisionDeadline } from "../proposing/decide.ts";
+import { findOpenSet, requireRestored } from "../acceptor-set/restoring.ts";
+import { chosenPage, type ChosenPage } from "../acceptor-set/transfer.ts";
 
 /** @param after any text, such as the `next` of the previous page. The list has only greater ids. @throws {Problem} without a majority. */
 export async function listDecisions(

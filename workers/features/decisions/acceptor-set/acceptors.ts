@@ -8,17 +8,17 @@ import {
   startInitialization,
   startUnlistedSearch,
   stepInitialization,
-} from "../../../src/paxos/initialization.ts";
-import type { Initialization, InitializationResult, InitializationStep } from "../../../src/paxos/initialization.ts";
-import { firstSet, isLater, latestOf, setDigest } from "../../../src/paxos/membership.ts";
-import type { AcceptorSet } from "../../../src/paxos/membership.ts";
-import type { AcceptorReply, InitializationRequest, Identity } from "../../../src/paxos/messages.ts";
-import { describeWrongRegions, unlistedTimeoutMs, type WrongRegions } from "../../../src/paxos/unlisted-regions.ts";
-import { limits } from "../../../src/support/limits.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { Problem } from "../../http/responses/problems.ts";
-import { listsOf } from "../../config.ts";
-import type { RequestContext } from "../../context.ts";
+} from "../../../../src/paxos/initialization.ts";
+import type { Initialization, InitializationResult, InitializationStep } from "../../../../src/paxos/initialization.ts";
+import { firstSet, isLater, latestOf, setDigest } from "../../../../src/paxos/membership.ts";
+import type { AcceptorSet } from "../../../../src/paxos/membership.ts";
+import type { AcceptorReply, InitializationRequest, Identity } from "../../../../src/paxos/messages.ts";
+import { describeWrongRegions, unlistedTimeoutMs, type WrongRegions } from "../../../../src/paxos/unlisted-regions.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import { listsOf } from "../../../config.ts";
+import type { RequestContext } from "../../../context.ts";
 import { callAcceptor, heal } from "./driving.ts";
 
 /** By region: the answer to an `identify` that the caller has already sent (F14). Null if none comes in time. */

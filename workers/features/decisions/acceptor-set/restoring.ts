@@ -2,14 +2,14 @@
  * Refuses requests for decisions (write-once values) from a restart after a lost majority until the end of the restore
  * (SPEC Y1). The new acceptors lack the decisions that only the backup has, and could choose other values for them.
  */
-import type { RequestContext } from "../../context.ts";
-import { actingAs } from "../../http/permissions/permit.ts";
-import { system } from "../../http/permissions/principal.ts";
-import { Problem } from "../../http/responses/problems.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
-import { read } from "../../replica-client/reads.ts";
+import type { RequestContext } from "../../../context.ts";
+import { actingAs } from "../../../http/permissions/permit.ts";
+import { system } from "../../../http/permissions/principal.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import { read } from "../../../replica-client/reads.ts";
 import { findSet, type PendingIdentities } from "./acceptors.ts";
-import { recoverCommand } from "../../../src/support/text/phrases.ts";
+import { recoverCommand } from "../../../../src/support/text/phrases.ts";
 
 /** The sets of acceptors that are known not to wait for a restore. Only a new log waits, so one check is enough. */
 const restored = new WeakSet<KnownSet>();

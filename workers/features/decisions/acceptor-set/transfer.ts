@@ -1,17 +1,17 @@
 /** Reads pages of decisions (write-once values) for lists and backups, and writes them in a restore (SPEC M18, Y8). */
-import { limits } from "../../../src/support/limits.ts";
-import type { Ballot } from "../../../src/paxos/ballot.ts";
-import type { ChangeRequest, DecisionsPage, PageBounds } from "../../../src/paxos/change/messages.ts";
-import { fitting, mergeDecisions, settledVote } from "../../../src/paxos/change/pages.ts";
-import type { Chosen } from "../../../src/paxos/learner.ts";
-import { isLater, majorityOf, setDigest, type AcceptorSet } from "../../../src/paxos/membership.ts";
-import { decisionSubject, type AcceptorReply, type Subject } from "../../../src/paxos/messages.ts";
-import { encodeProposal, type Decided } from "../../../src/wire/decision-value.ts";
-import type { RequestContext } from "../../context.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import type { Ballot } from "../../../../src/paxos/ballot.ts";
+import type { ChangeRequest, DecisionsPage, PageBounds } from "../../../../src/paxos/change/messages.ts";
+import { fitting, mergeDecisions, settledVote } from "../../../../src/paxos/change/pages.ts";
+import type { Chosen } from "../../../../src/paxos/learner.ts";
+import { isLater, majorityOf, setDigest, type AcceptorSet } from "../../../../src/paxos/membership.ts";
+import { decisionSubject, type AcceptorReply, type Subject } from "../../../../src/paxos/messages.ts";
+import { encodeProposal, type Decided } from "../../../../src/wire/decision-value.ts";
+import type { RequestContext } from "../../../context.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
 import { askRegionForSet, silentAcceptor } from "./acceptors.ts";
-import { affordableHandovers } from "./call-budget.ts";
-import { decidedBy, decisionDeadline, inquireAll } from "./decide.ts";
+import { affordableHandovers } from "../proposing/call-budget.ts";
+import { decidedBy, decisionDeadline, inquireAll } from "../proposing/decide.ts";
 import { callAcceptor } from "./driving.ts";
 import { askMajority, askMember, pagesIn, shortestPage, type Majority } from "./majority.ts";
 
