@@ -2,13 +2,12 @@
  * Handles one message to an acceptor, the voter of Paxos: checks the acceptor's identity, runs the pure voting logic,
  * stores the result, and answers. It never awaits between reading and writing (D3). Contains no protocol logic.
  */
-import { stepAcceptor, withVote, type AcceptorChange } from "../../src/paxos/acceptor.ts";
+import { shouldDecline, stepAcceptor, withVote } from "../../src/paxos/acceptor.ts";
 import { abandonedPlan, stepChange, stillInheriting } from "../../src/paxos/change/acceptor.ts";
 import { BEFORE_DECISIONS, isComplete, nothingMissing } from "../../src/paxos/change/pages.ts";
 import { stepGroupAcceptor } from "../../src/paxos/group-acceptor.ts";
 import { admit, reportedIdentity, stepIdentity } from "../../src/paxos/identity.ts";
-import { hasEarlyValue } from "../../src/paxos/messages.ts";
-import type { AcceptorReply, AcceptorRequest, GroupRequest, ProtocolRequest } from "../../src/paxos/messages.ts";
+import type { AcceptorReply, AcceptorRequest, GroupRequest } from "../../src/paxos/messages.ts";
 import { unpackPrepares } from "../../src/paxos/piggyback.ts";
 import type { AcceptorStorage } from "./acceptor-storage.ts";
 
@@ -68,10 +67,6 @@ function handleGroup(storage: AcceptorStorage, request: GroupRequest, now: numbe
   if (shouldDecline(request.steps, persist)) return { type: "declined" };
   return withAbandoned(storage, { type: "group", counter: storage.save(persist), replies }, now);
 }
-
-/** P13: only a vote for an early value is worth a commit, which would delay the messages of a rival. */
-const shouldDecline = (steps: readonly ProtocolRequest[], changes: readonly AcceptorChange[]): boolean =>
-  hasEarlyValue(steps) && !changes.some(({ type }) => type === "voted");
 
 /** P10: versions before 0.5.0 kept no record of missed decisions, so the first use after an upgrade compares all. */
 function startComparison(storage: AcceptorStorage): void {
