@@ -81,6 +81,21 @@ const differingTypes: readonly Differing[] = [
 export const differing: readonly Differing[] = [
   ...differingTypes,
   {
+    versions: ["0.8.0", "0.9.0"],
+    file: "test/processes/outgoing-https.test.ts",
+    tests: [
+      "a single server > refuses an expired certificate, and logs why",
+      "a single server > refuses a certificate for another name, and logs why",
+      "a single server > refuses a certificate of another authority, and logs why",
+      "without --checks private > nothing calls 127.0.0.1, although its certificate is trusted",
+      "without --checks private > nothing calls localhost, although its certificate is trusted",
+      "on a system without certificate authorities > the server starts, and still verifies certificates",
+    ],
+    wrong:
+      'A refused connection was reported as "internal error", and only workerd\'s log had the cause. The newer workerd ' +
+      "puts the cause into the error instead. The tests look for it in the log.",
+  },
+  {
     versions: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"],
     file: "test/processes/command/backup.test.ts",
     tests: ["the commands of the manual print what it says"],
