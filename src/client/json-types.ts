@@ -588,6 +588,8 @@ export interface CurrentTokenJson {
   readonly rate: number | null;
   /** The largest request body that the token may send, in bytes. */
   readonly maxBytes: number | null;
+  /** True if the token is shared, so that its holders cannot revoke, rotate or change it. Otherwise absent. */
+  readonly shared?: boolean;
   /** True for the root token, which may do everything and has no rules. */
   readonly root: boolean;
   /** True if this server accepts requests without a token. */
@@ -2462,6 +2464,8 @@ export interface TokenJson {
   readonly rate: number | null;
   /** The largest request body that the token may send, in bytes. */
   readonly maxBytes: number | null;
+  /** True if the token is shared, so that its holders cannot revoke, rotate or change it. Otherwise absent. */
+  readonly shared?: boolean;
   /** A number that identifies the token. The ids of the token's leases contain this number. */
   readonly number: number;
   readonly trust: {

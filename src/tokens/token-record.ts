@@ -32,6 +32,11 @@ export interface TokenSettings {
   readonly maxBytes: number | null;
   /** The JWTs that may be exchanged for this token. A token with a trust has no secrets of its own. */
   readonly trust: Trust | null;
+  /**
+   * True if many holders have the same secret, such as the visitors of a web page. They cannot change any token (SPEC
+   * Z34). Gateways up to 0.9.0 ignore this field, and keep it when they rewrite the record.
+   */
+  readonly shared?: true | undefined;
 }
 
 export interface StoredSecret {

@@ -30,6 +30,8 @@ export const settingFlags = {
   },
   rate: { value: "NUMBER", about: "requests per second in each gateway isolate, or none" },
   "max-bytes": { value: "NUMBER", about: "the largest body of a request, or none" },
+  shared: { about: "for a secret that many hold, as in a web page: they cannot revoke, rotate or change the token" },
+  "no-shared": { about: "the token is not shared, so a holder can revoke it" },
   issuer: { value: "URL", about: "makes it a trust: JWTs of this issuer can be exchanged for it" },
   audience: {
     value: "TEXT",
@@ -123,13 +125,24 @@ function claimsIn(text: string): Readonly<Record<string, readonly string[]>> {
 const defined = <T extends object>(fields: T): Partial<T> =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Partial<T>;
 
+function readShared(switches: ReadonlySet<string>): boolean | undefined {
+  if (!switches.has("no-shared")) return switches.has("shared") ? true : undefined;
+  if (switches.has("shared")) throw new UsageError("give either --shared or --no-shared");
+  return false;
+}
+
 export interface GivenSettings {
   readonly rules?: readonly Rule[];
   readonly trust?: object;
 }
 
 /** @returns the fields of `POST /tokens` that the command line gives. @throws {UsageError} */
-export function settingsOf(ruleTexts: readonly string[], values: Values, now: number, anyOwner = false): GivenSettings {
+export function settingsOf(
+  ruleTexts: readonly string[],
+  values: Values,
+  now: number,
+  switches: ReadonlySet<string> = new Set(),
+): GivenSettings {
   const { expires, addresses, rate, "max-bytes": maxBytes, issuer, audience, claims, "jwks-url": jwksUrl } = values;
   const rules = [...ruleTexts.map(readRule), ...rulesOfFlags(values)];
   const trust = defined({
@@ -137,13 +150,14 @@ export function settingsOf(ruleTexts: readonly string[], values: Values, now: nu
     audience,
     jwksUrl,
     claims: claims === undefined ? undefined : claimsIn(claims),
-    anyOwner: anyOwner || undefined,
+    anyOwner: switches.has("any-owner") || undefined,
   });
   const limits = defined({
     expires: expires === undefined ? undefined : expiryIn(expires.trim(), now),
     addresses: addresses === "any" ? [] : readList("--addresses", addresses),
     rate: rate === "none" ? null : readInteger("--rate", rate, 1),
     maxBytes: maxBytes === "none" ? null : readInteger("--max-bytes", maxBytes, 1),
+    shared: readShared(switches),
   });
   return { ...limits, ...(rules.length > 0 && { rules }), ...(Object.keys(trust).length > 0 && { trust }) };
 }

@@ -132,7 +132,7 @@ function warnOfPrefixes(rules: readonly Rule[] = []): void {
 }
 
 const givenSettings = ({ words, values, switches }: TokenInvocation): GivenSettings =>
-  settingsOf(words.slice(2), values, Date.now(), switches.has("any-owner"));
+  settingsOf(words.slice(2), values, Date.now(), switches);
 
 async function create(transport: Transport, name: string, invocation: TokenInvocation): Promise<number> {
   const settings = givenSettings(invocation);

@@ -58,6 +58,14 @@ it.each([
   expect(() => settingsOf([], values, 0)).toThrow(/--/);
 });
 
+it("sends `shared` only for --shared or --no-shared, because older servers refuse the field", () => {
+  const settingsWith = (...switches: string[]): object => settingsOf([], {}, 0, new Set(switches));
+  expect(settingsWith()).toStrictEqual({});
+  expect(settingsWith("shared")).toEqual({ shared: true });
+  expect(settingsWith("no-shared")).toEqual({ shared: false });
+  expect(() => settingsWith("shared", "no-shared")).toThrow("either --shared or --no-shared");
+});
+
 it("reads durations", () => {
   expect(["0", "30s", "15m", "12H", "7d"].map((text) => readSeconds("--ttl", text))).toEqual([
     0, 30, 900, 43_200, 604_800,

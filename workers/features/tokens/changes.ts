@@ -1,6 +1,6 @@
 /**
  * Creates, changes, rotates and revokes API tokens. Each change is one transaction in the system namespace, which
- * applies only if the records that were read are unchanged. Upholds Z10 and Z16.
+ * applies only if the records that were read are unchanged. Upholds Z10, Z16 and Z34.
  */
 import { largestTokenNumber } from "../../../src/tokens/lease-owners.ts";
 import { drawSecret, drawTokenId, isTokenId, type SecretFormat } from "../../../src/tokens/secrets.ts";
@@ -99,6 +99,8 @@ async function audited(
   const old = before?.value;
   const powers = {
     ...(after !== null && { rules: after.rules, ...(after.trust !== null && { trust: after.trust }) }),
+    ...(after?.shared === true && { shared: true }),
+    ...(old?.shared === true && { sharedBefore: true }),
     ...(old !== undefined && { rulesBefore: old.rules, ...(old.trust !== null && { trustBefore: old.trust }) }),
   };
   const event = { audit: "token", operation, target, targetName, ...(operation !== "rotate" && powers) } as const;
@@ -240,18 +242,20 @@ export const revokeToken = async (context: RequestContext, idOrName: string, con
   }));
 
 /**
- * Revokes the caller's own token, and needs no permission. A caller that got its secret in exchange for a JWT shares
- * the token with others, so only that secret is deleted. @throws {Problem}
+ * Revokes the caller's own token, and needs no permission. If the caller got its secret in exchange for a JWT, others
+ * use the token too, so only that secret is deleted. @throws {Problem}, also if the token is shared.
  */
 export async function revokeSelf(context: RequestContext): Promise<Revision> {
   for (let attempt = 0; attempt < limits.tokens.tokenChangeAttempts; attempt += 1) {
-    const { credential } = await managerOf(context);
+    const { credential, compares: isUnchanged } = await managerOf(context);
     if (credential === null) throw new Problem("token-not-found", "root is not stored: change SYNOD_TOKEN instead");
     const { token, tokenRevision, secret, digest } = credential;
     const before = { key: systemKey("token", token.id), value: token, modRevision: tokenRevision };
     const plan = { before, after: null };
     const [compares, steps] =
-      secret.exchanged === undefined ? await stepsOf(token, plan) : [[], [deleteRecord(systemKey("secret", digest))]];
+      secret.exchanged === undefined
+        ? await stepsOf(token, plan)
+        : [isUnchanged, [deleteRecord(systemKey("secret", digest))]];
     const revision = await audited(context, secret.exchanged ? "logout" : "revoke", token, plan, compares, steps);
     if (revision !== null) return revision;
   }

@@ -1,6 +1,7 @@
 /**
  * What a token with `tokens:read` or `tokens:write` may do with another token. It needs that permission in every
  * namespace of the other's rules. It cannot grant more than its own rules, lifetime, addresses or limits (SPEC Z16).
+ * A shared token changes no token (Z34).
  */
 import { covers, firstRuleBeyond, type Holder } from "../../../src/tokens/coverage.ts";
 import { onAll } from "../../../src/tokens/needs.ts";
@@ -34,7 +35,7 @@ export interface Manager {
 
 /**
  * Reads the caller's token without the cache. Otherwise a token could undo its own recent revocation or restriction.
- * @throws {Problem} if the token is not valid any more.
+ * @throws {Problem} if the token is not valid any more, or is shared.
  */
 export async function managerOf(context: RequestContext): Promise<Manager> {
   const { principal } = context;
@@ -42,6 +43,14 @@ export async function managerOf(context: RequestContext): Promise<Manager> {
   const { credential } = await readCredential(context, principal.credential.digest, principal.id);
   if (credential === null || context.clock() >= endOf(credential)) throw unauthorized("the token was revoked");
   const { token, tokenRevision } = credential;
+  // Z34: it is not enough to protect the token itself. A token that a holder creates could revoke it, or outlive it.
+  if (token.shared === true) {
+    const refused = `the token ${token.name} is shared, so it cannot create, change, rotate or revoke a token, not even itself`;
+    throw auditRefusal(
+      context,
+      new Problem("forbidden", `${refused}. Use the root token, or another with tokens:write`),
+    );
+  }
   const compares = [unchanged(systemKey("token", token.id), tokenRevision)];
   return { holder: { root: false, number: token.number, rules: token.rules }, credential, compares };
 }

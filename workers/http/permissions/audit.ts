@@ -32,11 +32,13 @@ export type AuditEvent =
       readonly target: string;
       readonly targetName: string;
       readonly targetSubject?: string;
-      /** The token's rules, and which JWTs it trusts, after the change and before it. */
+      /** The token's rules, which JWTs it trusts, and whether it is shared, after the change and before it. */
       readonly rules?: readonly Rule[];
       readonly rulesBefore?: readonly Rule[];
       readonly trust?: object;
       readonly trustBefore?: object;
+      readonly shared?: boolean;
+      readonly sharedBefore?: boolean;
       /** `unknown` if no majority of regions answered, so the change may or may not have been applied. */
       readonly outcome: "applied" | "unknown";
     }

@@ -54,7 +54,7 @@ const explainRoute = route(
     responses: {
       200: {
         about:
-          "What the token's rules allow. The token's limits `expires`, `addresses`, `rate` and `maxBytes` are not checked",
+          "What the token's rules allow. The token's limits `expires`, `addresses`, `rate` and `maxBytes` are not checked, and neither is `shared`",
         json: fields({
           allowed: v.boolean(),
           needs: v.array(

@@ -58,7 +58,7 @@ const revokeRoute = route({
   responses: {
     200: {
       about:
-        "The token is deleted. If the request's secret was issued in exchange for a JWT, only that secret is deleted",
+        "The token is deleted. If the request's secret was issued in exchange for a JWT, only that secret is deleted. A shared token gets 403 instead",
       json: revokedSchema,
     },
   },
@@ -131,9 +131,9 @@ function get({ context: { principal, open } }: Call<typeof getRoute>): ResponseO
   const { id, name, root, subject = null } = principal;
   if (!isStored(principal)) return jsonResponse({ id, name, root, open, ...unlimited }, 200, noStore);
   const { token, tokenRevision: revision } = principal.credential;
-  const { rules, addresses, rate, maxBytes } = token;
+  const { rules, addresses, rate, maxBytes, shared } = token;
   const expires = principal.ends === Infinity ? null : principal.ends;
-  const json = { id, name, root, open, rules, expires, addresses, rate, maxBytes, subject, revision };
+  const json = { id, name, root, open, rules, expires, addresses, rate, maxBytes, shared, subject, revision };
   return jsonResponse(json, 200, noStore);
 }
 

@@ -91,6 +91,10 @@ const settingFields = {
       v.strictObject({ ...trustFields, claims: about(claimsAbout, v.optional(v.record(text(256), claimValues))) }),
     ),
   ),
+  shared: about(
+    "Set it to `true` if many holders get the same secret, such as the visitors of a web page. A shared token cannot create, change, rotate or revoke any token, not even itself. A change without this field keeps the mark, and `false` removes it",
+    v.optional(v.boolean("must be true or false")),
+  ),
 };
 
 export const formatField = about(
@@ -128,6 +132,8 @@ export function settingsIn(given: Given, now: number, defaults: TokenLimits): Om
     rate,
     maxBytes,
     trust: given.trust ? trustIn(given.trust) : null,
+    // Older programs change a token without this field, and that must keep the mark. `undefined` removes a stored one.
+    ...(given.shared !== undefined && { shared: given.shared ? true : undefined }),
   };
 }
 
@@ -182,6 +188,10 @@ export const limitFields = {
   addresses: about(limitsAbout.addresses, v.array(v.string())),
   rate: about(limitsAbout.rate, v.nullable(integer)),
   maxBytes: about(limitsAbout.maxBytes, v.nullable(integer)),
+  shared: about(
+    "True if the token is shared, so that its holders cannot revoke, rotate or change it. Otherwise absent",
+    v.optional(v.boolean()),
+  ),
 };
 
 export const tokenFields = {

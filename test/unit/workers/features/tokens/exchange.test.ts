@@ -134,6 +134,13 @@ describe("[Z17] an exchanged secret", () => {
     expect((await synod.as(second.secret)).principal.root).toBe(false);
   });
 
+  it("[Z34] does not revoke itself if its trust is shared", async () => {
+    const { synod, sign, exchange } = await trusting({}, { shared: true });
+    const { secret } = await exchange(await sign());
+    expect(await codeFrom(async () => revokeSelf(await synod.as(secret)))).toBe("forbidden");
+    expect((await synod.as(secret)).principal.subject).toBe("repo:shop");
+  });
+
   it("does not outlive its trust, which then exchanges nothing", async () => {
     const expires = new Deployment().store.now + 1000;
     const { synod, sign, exchange } = await trusting({}, { expires });
