@@ -6,6 +6,7 @@ import type { ClientReply, ClientRequest } from "../src/replica/messages.ts";
 import type { Need } from "../src/tokens/needs.ts";
 import type { Holder } from "../src/tokens/coverage.ts";
 import { limits } from "../src/support/limits.ts";
+import type { MemoryBudget } from "../src/support/memory/memory-budget.ts";
 import type { Random } from "../src/support/random.ts";
 import type { HandlerSource, ObjectAddress, Transport } from "./adapters/port.ts";
 import type { Config, LocationHint } from "./config.ts";
@@ -177,8 +178,8 @@ export const disconnected = async (signal: AbortSignal): Promise<"disconnected">
 
 /** Declares a module's own part of the gateway's memory. @returns a function that creates it at its first use. */
 export const memoryPart =
-  <Part>(create: () => Part) =>
-  ({ memory: { parts } }: Pick<RequestContext, "memory">): Part => {
-    if (!parts.has(create)) parts.set(create, create());
+  <Part>(create: (budget: MemoryBudget) => Part) =>
+  ({ memory: { parts, budget } }: Pick<RequestContext, "memory">): Part => {
+    if (!parts.has(create)) parts.set(create, create(budget));
     return parts.get(create) as Part;
   };

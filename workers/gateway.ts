@@ -36,6 +36,7 @@ export default {
 };
 
 function respond(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> {
+  isolateMemory.budget.sweep(Date.now());
   const bodyContext = (): BodyContext => ({
     namespace: partsOf(request.url).namespace ?? "default",
     traffic: trafficOf(request),

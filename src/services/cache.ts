@@ -5,7 +5,7 @@
  */
 import type { Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
-import { Lru } from "../support/memory/lru.ts";
+import { isolateBudget } from "../support/memory/memory-budget.ts";
 import type { KeyRange } from "../store/shared/transaction.ts";
 import type { InstanceView, NodeView, ServiceName } from "./model.ts";
 import type { StoredInstance } from "./reader.ts";
@@ -33,15 +33,8 @@ interface CachedService {
 }
 
 /** The entries of all stores in this isolate, by replica and service. Their weights are bytes of memory. */
-const entries = new Lru<CachedService>(Infinity);
-let roomBytes: number = limits.memory.isolateBufferBytes;
+const entries = isolateBudget.createCache<CachedService>(Infinity, Infinity, 1);
 let unnamedStores = 0;
-
-/** Makes the cache give way to the buffers of replicas. @param freeBytes what they have left of their budget. */
-export function limitServiceCache(freeBytes: number): void {
-  roomBytes = Math.max(freeBytes, limits.memory.reservedServiceBytes);
-  entries.shrinkTo(roomBytes);
-}
 
 /** One character above U+00FF doubles the memory of a whole text, so each stored byte counts twice. */
 const estimateMemory = ({ found, bytes, nodeBytes }: ServiceSnapshot): number =>
@@ -74,8 +67,8 @@ export class ServiceCache {
     const key = this.#prefix + service;
     const bytes = estimateMemory(snapshot);
     entries.delete(key);
-    if (bytes > roomBytes) return;
-    entries.shrinkTo(Math.min(roomBytes, limits.services.cachedServiceBytes) - bytes);
+    if (bytes > isolateBudget.cacheRoom) return;
+    entries.shrinkTo(limits.services.cachedServiceBytes - bytes);
     entries.set(key, { cache: this, snapshot }, bytes);
   }
 }

@@ -14,6 +14,9 @@ export const asBytes = (held: BytesOrText): Uint8Array => (typeof held === "stri
 
 export const isAscii = (text: string): boolean => !/[^\u0000-\u007f]/.test(text);
 
+/** The memory of a text, in bytes. One character above U+00FF makes all of its characters take two bytes. */
+export const textMemory = (text: string): number => (/[^\u0000-\u00ff]/.test(text) ? 2 * text.length : text.length);
+
 /** The length of the UTF-8 form. For long text the platform's encoder is faster than the test for ASCII. */
 export const utf8Length = (text: string): number =>
   text.length <= 4096 && isAscii(text) ? text.length : utf8(text).length;

@@ -5,7 +5,7 @@
 import * as v from "valibot";
 import { textOf, utf8 } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
-import { Lru } from "../support/memory/lru.ts";
+import { isolateBudget } from "../support/memory/memory-budget.ts";
 import { onceForEach } from "../support/memory/once-for-each.ts";
 import { checkDefinition, checkStatuses, storedDefinition } from "../services/checks/checks.ts";
 import { checkName, instanceName, isServicePrefix, nodeName, serviceName } from "../services/keys.ts";
@@ -194,8 +194,11 @@ const packInstance = (one: InstanceView) => [
 /** A replica returns the same views until their service changes. Its cache holds more views than are kept encoded. */
 const packInstanceOnce = onceForEach(packInstance, { maxWeight: 2 * limits.services.lookupBytes, weightOf: sizeOf });
 
-/** The instances of recent lookups. The key is an instance's whole encoding, so an entry cannot be stale. */
-const decodedInstances = new Lru<InstanceView>(Infinity, limits.services.lookupBytes);
+/**
+ * The instances of recent lookups. The key is an instance's whole encoding, so an entry cannot be stale.
+ * A gateway keeps each as received, decoded and as JSON, with up to two bytes a character.
+ */
+const decodedInstances = isolateBudget.createCache<InstanceView>(Infinity, limits.services.lookupBytes, 3 * 2);
 
 /** Returns the same view for the same encoding, so that the gateway can also keep what it derives from the view. */
 const instanceDecodedOnce = readBy((packed): InstanceView | null => {

@@ -33,7 +33,7 @@ export class Unanswered {
   }
 
   /**
-   * @param size the number of characters of the message.
+   * @param size the memory of the message, in bytes.
    * @returns null when the call fails or times out, and at once when too much is unanswered.
    */
   async call(

@@ -3,6 +3,7 @@
  * Decides the outcome of a timeout (U1). Knows neither Paxos nor the network.
  */
 import type { Brand, Instant, LogTime, RequestId, Revision, Slot } from "../../support/brand.ts";
+import { textMemory } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { unshared, type MemoryShare } from "../../support/memory/memory-budget.ts";
 import {
@@ -119,6 +120,8 @@ export class PendingCommands {
   readonly #pending = new Map<CommandKey, Pending>();
   #order: CommandKey[] = [];
   #bytes = 0;
+  /** Differs from `#bytes`, which counts UTF-8. */
+  #memoryBytes = 0;
   #cost = 0;
   #waiting = 0;
   /** E8: until when the next batch may be delayed, if only lease renewals wait. 0 if another command waits. */
@@ -193,7 +196,7 @@ export class PendingCommands {
     this.#pending.set(key, pending);
     this.#order.push(key);
     this.#bytes += pending.bytes;
-    this.#memory.hold("commands", this.#bytes);
+    this.#addMemory(textMemory(encoded));
     this.#waiting += 1;
     return pending;
   }
@@ -374,10 +377,15 @@ export class PendingCommands {
     }
   }
 
+  #addMemory(bytes: number): void {
+    this.#memoryBytes += bytes;
+    this.#memory.hold("commands", this.#memoryBytes);
+  }
+
   #remove(pending: Pending): void {
     this.#pending.delete(pending.key);
     this.#bytes -= pending.bytes;
-    this.#memory.hold("commands", this.#bytes);
+    this.#addMemory(-textMemory(pending.encoded));
     this.#cost -= pending.cost;
     if (pending.waiting) this.#waiting -= 1;
   }

@@ -4,6 +4,7 @@
  * a peer has received them.
  */
 import type { ByteString, Revision } from "../../support/brand.ts";
+import { textMemory } from "../../support/bytes.ts";
 import { entryOfRow, type JobRow, type JobRows } from "../jobs/storage/rows.ts";
 import { isOfRunOrSchedule } from "../shared/key-space.ts";
 import { encodeRow } from "./snapshot-rows.ts";
@@ -48,7 +49,7 @@ export class SnapshotJobRows {
     if (row.mod > this.#revision || row.key <= this.#dropped.after || row.key >= this.#until) return;
     const encoded = this.#encode(row);
     this.#copies.push({ key: row.key, encoded });
-    this.#bytes += copyBytes + encoded.length;
+    this.#bytes += copyBytes + textMemory(encoded);
   }
 
   /** J91: a backup has runs and schedules as keys, which a store of any semantics can restore. */
@@ -67,7 +68,7 @@ export class SnapshotJobRows {
   drop(sent: RowsSent | null): void {
     const upTo = sent ?? { copies: this.#dropped.copies + this.#copies.length, after: this.#until };
     for (const copy of this.#copies.splice(0, upTo.copies - this.#dropped.copies))
-      this.#bytes -= copyBytes + copy.encoded.length;
+      this.#bytes -= copyBytes + textMemory(copy.encoded);
     this.#dropped = upTo;
   }
 

@@ -2,6 +2,8 @@
  * Copy-on-write for the tables without history: leases, sessions, command outcomes and rate limits. Before such a row
  * changes, each open snapshot keeps its earlier content (SPEC L7). So a snapshot needs memory only for the changes.
  */
+import { textMemory } from "../../support/bytes.ts";
+
 export type RowKind = "lease" | "session" | "outcome" | "rateLimit";
 
 /** Must be called before a row is inserted, replaced or deleted. */
@@ -32,6 +34,6 @@ export class EarlierRows {
   keep(kind: RowKind, id: string, encoded: string | null): void {
     this.#changed.add(`${kind} ${id}`);
     if (encoded !== null) this.#rows.push(encoded);
-    this.#bytes += entryBytes + id.length + (encoded?.length ?? 0);
+    this.#bytes += entryBytes + id.length + textMemory(encoded ?? "");
   }
 }

@@ -1,20 +1,18 @@
-/** Limits of the memory that the replicas (`src/support/memory/memory-budget.ts`) or requests of one isolate share. */
+/** Limits of the memory that the replicas and the gateway of one isolate share (`src/support/memory/memory-budget.ts`). */
 import { KiB, MiB } from "./sizes.ts";
 
 export const memoryLimits = {
   /**
-   * The large buffers of all replicas together: half of the isolate's 128 MB. When these and a replica's reserve are
-   * full, writes get `overloaded`, events of WebSockets arrive later, an object with too many unanswered calls counts
-   * as unreachable, and the readers of a snapshot start again. The cache of services gets only what the buffers leave.
+   * The large buffers and caches of an isolate together: half of its 128 MB. Caches give way first. When the buffers
+   * alone fill this, each gets only its reserve. Then writes get `overloaded`, large responses and events of WebSockets
+   * arrive later, an object with too many unanswered calls counts as unreachable, and a snapshot's readers start again.
    *
-   * Three kinds of memory do not count. They can still exhaust an isolate, whose objects then restart from storage:
-   * - small caches and recent outcomes, which matter with dozens of busy namespaces;
-   * - the second byte of each character in a buffered text that has a character above U+00FF;
-   * - `largeBodiesBytes`, `largeResponsesBytes` and `pipelinesUnreadBytes` of a gateway in the same isolate.
+   * The other half is for the reserves, the small caches, the code, and the copies that one event makes. It also holds
+   * each replica's outcomes of the last 15 s, which are state and cannot give way.
    */
   isolateBufferBytes: 64 * MiB,
 
-  // --- what a replica may hold even if the isolate is short of memory, so that every namespace makes progress ---
+  // --- what each buffer may hold even if the isolate is short of memory, so that every namespace makes progress ---
   /** Waiting commands: room for a few thousand small ones. Below this size, a command of any size is accepted. */
   reservedCommandBytes: 256 * KiB,
   /** Rows of keys whose writing is delayed: enough for several rows to share a page of SQLite. */
@@ -25,8 +23,12 @@ export const memoryLimits = {
   reservedSnapshotBytes: 2 * MiB,
   /** Unacknowledged events of WebSockets: a few clients that do not read must not delay the others. */
   reservedEventBytes: 2 * MiB,
-  /** Cached services, of all replicas together: lookups of a few thousand small instances stay cheap. */
-  reservedServiceBytes: 4 * MiB,
+  /** Request bodies at the gateway. A lane may hold half of this, which is the largest body. */
+  reservedBodyBytes: 8 * MiB,
+  /** Each other buffer of the gateway: decoded bodies, large responses, and the unread messages of WebSockets. */
+  reservedGatewayBytes: 1 * MiB,
+  /** All large caches together: API tokens stay known, and lookups of a few thousand small instances stay cheap. */
+  reservedCacheBytes: 4 * MiB,
 
   // --- large values ---
   /** After reading this many bytes in one event, a replica leaves further reads and watches to a later event. */
@@ -39,6 +41,8 @@ export const memoryLimits = {
   largeResponsesBytes: 32 * MiB,
   /** Decoding and encoding make about this many copies of the bytes that were read for a response. */
   responseCopies: 6,
+  /** The copies of a body under way, or of what was read for a response, that stay in memory between two events. */
+  lastingCopies: 2,
   /** How long a large response waits for memory before each page, in ms. */
   largeResponseWaitMs: 60_000,
   /** While memory is short, a large response that makes no progress for this many ms is cut off. */
@@ -72,6 +76,10 @@ export const memoryLimits = {
   objectTimerMaxMs: 1_000,
   /** How often watches that wait for memory try again, in ms. They poll, as other replicas free memory unannounced. */
   memoryRetryMs: 1_000,
+  /** How often a gateway counts a WebSocket's unread bytes again, in ms. The runtime reports no progress. */
+  unreadLookMs: 250,
+  /** The least time between two sweeps of the budget, in ms. A request without activity between two counts as stalled. */
+  sweepGapMs: 10_000,
   /** A replica without an event for this long, in ms, counts as evicted. The platform evicts after 140 s at most. */
   memoryShareMs: 150_000,
 } as const;

@@ -2,14 +2,21 @@
 export class Lru<Value> {
   readonly #maxEntries: number;
   readonly #maxWeight: number;
+  readonly #onGrowth: () => void;
   readonly #entries = new Map<string, { readonly value: Value; readonly weight: number }>();
   #weight = 0;
   /** The key that was set or read last. */
   #newest: string | null = null;
 
-  constructor(most: number, mostWeight = Infinity) {
+  /** @param onGrowth is called after an entry was stored. It may shrink the cache. */
+  constructor(most: number, mostWeight = Infinity, onGrowth: () => void = () => undefined) {
     this.#maxEntries = most;
     this.#maxWeight = mostWeight;
+    this.#onGrowth = onGrowth;
+  }
+
+  get weight(): number {
+    return this.#weight;
   }
 
   get size(): number {
@@ -34,6 +41,11 @@ export class Lru<Value> {
     this.#entries.set(key, { value, weight });
     this.#newest = key;
     this.#weight += weight;
+    this.#evictExcess();
+    this.#onGrowth();
+  }
+
+  #evictExcess(): void {
     // Return before creating an iterator, which is slow because it first skips all deleted entries of the map.
     if (this.#fits()) return;
     for (const oldest of this.#entries.keys()) {

@@ -3,7 +3,8 @@ import { expect, it, onTestFinished } from "vitest";
 import { ServiceCache, type ServiceSnapshot } from "../../../src/services/cache.ts";
 import type { ServiceName } from "../../../src/services/model.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { isolateBudget } from "../../../workers/objects/replica.ts";
+import { isolateBudget } from "../../../src/support/memory/memory-budget.ts";
+import { isolateMemory } from "../../../workers/replica-client/memory.ts";
 import { freshNamespace, postJson, put } from "../api.ts";
 import { Socket } from "../watching.ts";
 
@@ -28,11 +29,21 @@ it("accepts the largest value, and refuses writes that would wait behind one", a
 
 it("drops a large service from the cache", () => {
   const [cache, web] = [new ServiceCache(null), "web" as ServiceName];
-  const large = { bytes: limits.memory.reservedServiceBytes, nodeBytes: 0, found: { length: 1 } } as ServiceSnapshot;
+  const large = { bytes: limits.memory.reservedCacheBytes, nodeBytes: 0, found: { length: 1 } } as ServiceSnapshot;
   cache.set(web, large);
   expect(cache.get(web)).toBe(large);
   takeAllMemory();
   expect(cache.get(web)).toBeNull();
+});
+
+it("[L45] drops a gateway's large caches", async () => {
+  const ns = freshNamespace();
+  const value = "x".repeat(limits.requests.decisionValueBytes);
+  const count = Math.ceil((1.5 * limits.memory.reservedCacheBytes) / value.length);
+  for (let id = 0; id < count; id += 1) await put(`${ns}/decisions/${id}`, value);
+  expect(isolateMemory.decisions.size).toBeGreaterThanOrEqual(count);
+  takeAllMemory();
+  expect(isolateMemory.decisions.size).toBeLessThan(count);
 });
 
 it("[N1] delays events, and sends them when the memory is free", async () => {

@@ -1,6 +1,6 @@
-/** The buffers of several replicas that share the memory of one isolate. */
+/** The buffers and caches that share the memory of one isolate. */
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { limitServiceCache, ServiceCache, type ServiceSnapshot } from "../../../src/services/cache.ts";
+import { ServiceCache, type ServiceSnapshot } from "../../../src/services/cache.ts";
 import { wholeService } from "../../../src/services/lookup.ts";
 import type { ServiceName } from "../../../src/services/model.ts";
 import { registerAll } from "../../../src/services/register.ts";
@@ -8,11 +8,13 @@ import { commandKey, PendingCommands } from "../../../src/replica/writes/pending
 import { answer } from "../../../src/replica/reads/query.ts";
 import { SnapshotServer } from "../../../src/replica/sync/snapshot-server.ts";
 import { Step } from "../../../src/replica/step.ts";
+import { EarlierRows } from "../../../src/store/tables/earlier-rows.ts";
 import { Store } from "../../../src/store/store.ts";
 import { instant, logTime, requestId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { KiB, MiB } from "../../../src/support/limits/sizes.ts";
-import { MemoryBudget } from "../../../src/support/memory/memory-budget.ts";
+import type { Lru } from "../../../src/support/memory/lru.ts";
+import { isolateBudget, MemoryBudget, type MemoryShare } from "../../../src/support/memory/memory-budget.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import { ObjectTimers } from "../../../workers/adapters/timers.ts";
 import { Unanswered } from "../../../workers/adapters/unanswered.ts";
@@ -110,7 +112,9 @@ describe("the cache of services", () => {
   const [web, other] = ["web" as ServiceName, "other" as ServiceName];
   const snapshotWith = (instances: number, bytes = 0, nodeBytes = 0): ServiceSnapshot =>
     ({ bytes, nodeBytes, found: { length: instances } }) as ServiceSnapshot;
-  afterEach(() => limitServiceCache(limits.memory.isolateBufferBytes));
+  const leaveRoom = (bytes: number): void =>
+    isolateBudget.gateway.hold("responses", limits.memory.isolateBufferBytes - bytes);
+  afterEach(() => leaveRoom(limits.memory.isolateBufferBytes));
 
   it("has one limit for all stores, which share no entries", () => {
     const large = snapshotWith(limits.services.instancesPerService);
@@ -162,15 +166,16 @@ describe("the cache of services", () => {
       const result = answer(driver.store, { type: "instances", lookup: wholeService(web) }, now);
       return result.type === "instances" ? result.instances[0] : expect.unreachable();
     };
-    onTestFinished(lower({ reservedServiceBytes: 0 }));
-    limitServiceCache(3 * output.length);
+    onTestFinished(lower({ reservedCacheBytes: 0 }));
+    leaveRoom(3 * output.length);
     expect(lookUp()).toBe(lookUp());
-    limitServiceCache(2 * output.length);
+    leaveRoom(2 * output.length);
     expect(lookUp()).not.toBe(lookUp());
   });
 
   it("gives way to the buffers of replicas, down to its reserve", () => {
-    const memory = new MemoryBudget(limits.memory.isolateBufferBytes, limitServiceCache).share("a", 0);
+    const memory = isolateBudget.share("a", 0);
+    onTestFinished(() => memory.hold("snapshot", 0));
     const [large, small] = [snapshotWith(limits.services.instancesPerService), snapshotWith(1_000)];
     const cache = new ServiceCache("a");
     const fill = (): void => {
@@ -191,12 +196,90 @@ describe("the cache of services", () => {
   });
 });
 
-// The sum leaves out what `isolateBufferBytes` names as uncounted.
-it("the buffers of replicas and the caches of an isolate leave 16 MiB for the code", () => {
-  const { memory, gateway, tokens, watches, services } = limits;
-  const replicas = memory.isolateBufferBytes + memory.reservedServiceBytes;
-  const values = gateway.cachedDecisionBytes + gateway.cachedEntryBytes + watches.sharedAnswerBytes;
-  // A gateway keeps a lookup's instances as received, decoded and as JSON, with up to two bytes a character.
-  const lookups = 3 * 2 * services.lookupBytes;
-  expect(replicas + values + lookups + tokens.cachedTokenBytes).toBeLessThanOrEqual((128 - 16) * MiB);
+describe("[L45] the caches of a budget", () => {
+  const fill = (cache: Lru<number>, entries: number): void => {
+    for (let entry = 0; entry < entries; entry += 1) cache.set(String(entry), entry, MiB);
+  };
+
+  it("give way to each other by their memory, and the largest loses its oldest entries", () => {
+    const budget = new MemoryBudget(16 * MiB);
+    const small = budget.createCache<number>(Infinity, Infinity, 1);
+    const wide = budget.createCache<number>(Infinity, Infinity, 2);
+    fill(wide, 7);
+    fill(small, 6);
+    expect({ small: small.size, wide: wide.size, oldest: wide.get("1") }).toEqual({ small: 6, wide: 5, oldest: null });
+  });
+
+  it("give way to the buffers of replicas and of the gateway, down to their reserve", () => {
+    const budget = new MemoryBudget(16 * MiB);
+    const small = budget.createCache<number>(Infinity, Infinity, 1);
+    const large = budget.createCache<number>(Infinity, Infinity, 1);
+    fill(small, 1);
+    fill(large, 15);
+    budget.share("replica", now).hold("snapshot", 4 * MiB);
+    expect(budget.cachedBytes).toBe(12 * MiB);
+    budget.gateway.hold("bodies", 100 * MiB);
+    expect(budget.cachedBytes).toBe(limits.memory.reservedCacheBytes);
+    expect(small.size).toBe(1);
+  });
+});
+
+it("[L45] the buffers of the gateway and of replicas limit each other", () => {
+  const budget = new MemoryBudget(64 * MiB);
+  const replica = budget.share("replica", now);
+  replica.hold("commands", 16 * MiB);
+  budget.gateway.hold("responses", 32 * MiB);
+  expect(budget.gateway.roomFor("bodies")).toBe(16 * MiB);
+  expect(replica.isExceeded("commands")).toBe(false);
+  budget.gateway.hold("unreadMessages", 17 * MiB);
+  expect(replica.isExceeded("commands")).toBe(true);
+  expect(budget.gateway.roomFor("bodies")).toBe(limits.memory.reservedBodyBytes);
+});
+
+describe("[L45] a text with a character above U+00FF counts two bytes a character", () => {
+  const characters = 20 * KiB;
+  const measures: Record<string, (text: string, memory: MemoryShare) => void> = {
+    "a waiting command": (encoded, memory) => {
+      const key = commandKey({ id: requestId("c"), deadline: logTime(now) });
+      new PendingCommands(memory).addClient(key, { encoded, semantics: 1 }, now, null);
+    },
+    "a row copied for a snapshot": (text, memory) => {
+      const earlier = new EarlierRows();
+      earlier.keep("session", "id", text);
+      memory.hold("snapshot", earlier.bytes);
+    },
+  };
+
+  it.each(Object.entries(measures))("in %s", (_, hold) => {
+    const bytesWith = (first: string): number => {
+      const budget = new MemoryBudget(Infinity);
+      hold(first.padEnd(characters, "x"), budget.share("replica", now));
+      return budget.bytes;
+    };
+    expect(bytesWith("é")).toBe(bytesWith("x"));
+    expect(bytesWith("–")).toBe(bytesWith("x") + characters);
+  });
+});
+
+it("[L45] all buffers and caches of a gateway and a replica leave 16 MiB of the isolate for the code", () => {
+  const { memory, gateway, tokens, watches, services, rateLimits } = limits;
+  const reserves = {
+    replica:
+      memory.reservedCommandBytes + memory.reservedRowBytes + memory.reservedCallBytes + memory.reservedEventBytes,
+    snapshotsAndBackups: 2 * memory.reservedSnapshotBytes,
+    gateway: memory.reservedBodyBytes + 3 * memory.reservedGatewayBytes,
+    caches: memory.reservedCacheBytes,
+  };
+  // These caches are outside the budget. Each has a fixed limit.
+  const smallEntryBytes = 200;
+  const otherCaches = {
+    encodedInstances: 2 * 2 * services.lookupBytes,
+    waitLists: 2 * MiB,
+    recentKeys: watches.recentKeyBytes,
+    byToken: 5 * tokens.cachedTokens * smallEntryBytes,
+    byRateLimit: 2 * rateLimits.rememberedNames * smallEntryBytes,
+    byClient: 3 * gateway.rememberedObjects * smallEntryBytes,
+  };
+  const parts = [memory.isolateBufferBytes, ...Object.values(reserves), ...Object.values(otherCaches)];
+  expect(parts.reduce((sum, bytes) => sum + bytes)).toBeLessThanOrEqual((128 - 16) * MiB);
 });

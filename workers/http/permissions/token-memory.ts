@@ -3,6 +3,7 @@ import type { Credential } from "../../../src/tokens/token-record.ts";
 import type { Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
+import type { MemoryBudget } from "../../../src/support/memory/memory-budget.ts";
 import { memoryPart, type Principal } from "../../context.ts";
 import { Buckets } from "./rates.ts";
 import type { SharedWork } from "./shared-work.ts";
@@ -29,7 +30,7 @@ export interface KnownSecret {
 }
 
 class TokenMemory {
-  readonly #valid = new Lru<KnownSecret>(limits.tokens.cachedTokens, limits.tokens.cachedTokenBytes);
+  readonly #valid: Lru<KnownSecret>;
   /** Secrets that belong to no token. They have their own cache, so that guesses cannot displace valid secrets. */
   readonly #unknown = new Lru<KnownSecret>(limits.tokens.cachedTokens);
   /** The request rate of each API token, by token id. */
@@ -41,6 +42,11 @@ class TokenMemory {
   readonly reads = new Lru<{ readonly sentAt: number; readonly work: SharedWork<KnownSecret> }>(
     limits.tokens.cachedTokens,
   );
+
+  constructor(budget: MemoryBudget) {
+    // A record weighs its characters, of up to two bytes each.
+    this.#valid = budget.createCache(limits.tokens.cachedTokens, limits.tokens.cachedTokenBytes, 2);
+  }
 
   /** False in a deployment that uses only the root token. */
   get isUsed(): boolean {
@@ -62,4 +68,4 @@ class TokenMemory {
   }
 }
 
-export const tokenMemoryOf = memoryPart(() => new TokenMemory());
+export const tokenMemoryOf = memoryPart((budget) => new TokenMemory(budget));

@@ -24,11 +24,18 @@ export function answerSocket(
 ): Response {
   const [client, server] = Object.values(new WebSocketPair());
   if (client === undefined || server === undefined) throw new Error("a pair of sockets has two");
+  const unread = context.memory.unreadMessages.track(server, context);
   const sink: SocketSink<string | ArrayBufferView<ArrayBuffer>> = {
     get unread() {
       return server.bufferedAmount;
     },
-    send: (message) => server.send(message),
+    get isBehind() {
+      return unread.isBehind();
+    },
+    send: (message) => {
+      server.send(message);
+      unread.count();
+    },
     close: (code, reason) => server.close(code, closeReason(reason)),
   };
   const conversation = converse(sink);
@@ -38,6 +45,7 @@ export function answerSocket(
   let ended = false;
   const leave = (): void => {
     connection.leave();
+    unread.end();
     stopSupervising();
     if (!ended) conversation.end();
     ended = true;

@@ -4,6 +4,7 @@
  * hibernating sockets and answers their pings while the object sleeps. A restarted object finds the sockets with their
  * positions (SPEC N1-N4). Never changes the store.
  */
+import { textMemory } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { MemoryShare } from "../../../src/support/memory/memory-budget.ts";
 import { isTouched, startOf, type EventPosition, type EventQuery } from "../../../src/store/engine/history/events.ts";
@@ -314,7 +315,7 @@ export class WatchSockets {
       if (page === "compacted") return this.#endCompacted(watcher, store);
       if (page.text === null) this.#change(watcher, movedTo(window, page.next));
       else {
-        this.#change(watcher, sent(window, page.next, page.text.length));
+        this.#change(watcher, sent(window, page.next, textMemory(page.text)));
         this.#save(watcher);
         if (!this.#sendText(watcher, page.text)) return;
       }

@@ -15,6 +15,7 @@ import { SteadyTime } from "../../../src/support/timing/steady-time.ts";
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
+import type { MemoryBudget } from "../../../src/support/memory/memory-budget.ts";
 
 type Result = Extract<ClientReply, { type: "result" }>;
 
@@ -39,8 +40,12 @@ interface ReplicaPosition {
 export class EntryCache {
   readonly #time = new SteadyTime();
   #clock = 0;
-  readonly #entries = new Lru<CachedEntry>(limits.gateway.cachedEntries, limits.gateway.cachedEntryBytes);
+  readonly #entries: Lru<CachedEntry>;
   readonly #positions = new Lru<ReplicaPosition>(limits.gateway.rememberedObjects);
+
+  constructor(budget: MemoryBudget) {
+    this.#entries = budget.createCache(limits.gateway.cachedEntries, limits.gateway.cachedEntryBytes, 1);
+  }
 
   /** @param clock this machine's clock. @returns the time to note before a request is sent. */
   now(clock: number): Instant {

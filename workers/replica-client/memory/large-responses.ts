@@ -4,6 +4,7 @@
  * so it depends on no promise of another request.
  */
 import { limits } from "../../../src/support/limits.ts";
+import type { GatewayShare } from "../../../src/support/memory/memory-budget.ts";
 import { Problem } from "../../http/responses/problems.ts";
 
 interface Share {
@@ -11,6 +12,8 @@ interface Share {
   bytes: number;
   /** When the request last read a page, waited for memory, or sent a part of its response. */
   activeAt: number;
+  /** What `activeAt` was at the last sweep of the isolate's budget. */
+  sweptActiveAt: number | null;
   /** The encoded response while it is sent. */
   body: Uint8Array | null;
 }
@@ -25,13 +28,20 @@ interface Context {
 export class LargeResponses {
   /** The memory that each request's response takes, in the order in which the responses became large. */
   readonly #shares = new Map<object, Share>();
+  readonly #memory: GatewayShare;
+
+  constructor(memory: GatewayShare) {
+    this.#memory = memory;
+    memory.onSweep(() => this.#sweep());
+  }
 
   /** Records how many bytes the request has read for its response. @returns whether it must wait to read more. */
   count({ client, now }: Context, readBytes: number): boolean {
     if (client === undefined || readBytes <= limits.memory.largeBodyBytes) return false;
-    const share = this.#shares.get(client) ?? { bytes: 0, activeAt: 0, body: null };
+    const share = this.#shares.get(client) ?? { bytes: 0, activeAt: 0, sweptActiveAt: null, body: null };
     share.bytes = Math.max(share.bytes, readBytes * limits.memory.responseCopies);
     this.#shares.set(client, share);
+    this.#report();
     return this.#mustWait(share, now());
   }
 
@@ -55,7 +65,7 @@ export class LargeResponses {
 
   /** Frees the request's share of the budget, once the request no longer holds the data that it read. */
   release({ client }: Context): void {
-    if (client !== undefined) this.#shares.delete(client);
+    if (client !== undefined && this.#shares.delete(client)) this.#report();
   }
 
   /** @returns the same response, which keeps its share until the client has taken all of it. */
@@ -68,6 +78,7 @@ export class LargeResponses {
     }
     share.body = new Uint8Array(await response.arrayBuffer());
     [share.bytes, share.activeAt] = [share.body.length, context.now()];
+    this.#report();
     return new Response(this.#streamOf(context, share, share.body.length), response);
   }
 
@@ -104,15 +115,38 @@ export class LargeResponses {
       if (share === own) isEarlier = false;
       else if (isEarlier || share.body !== null) bytes += share.bytes;
     }
-    return bytes >= limits.memory.largeResponsesBytes;
+    return bytes >= Math.min(limits.memory.largeResponsesBytes, this.#memory.roomFor("responses"));
   }
 
   /** Cuts off responses without recent activity: a client may stop reading, and a cancelled request never ends. */
   #dropStalled(now: number): void {
     for (const [client, share] of this.#shares) {
-      if (now - share.activeAt < limits.memory.largeResponseStallMs) continue;
-      share.body = null;
-      this.#shares.delete(client);
+      if (now - share.activeAt >= limits.memory.largeResponseStallMs) this.#cutOff(client, share);
     }
+  }
+
+  /** Like `#dropStalled`, for the other buffers of the isolate. A stalled response that is being sent stays if it fits. */
+  #sweep(): void {
+    for (const [client, share] of this.#shares) {
+      const isStalled = share.activeAt === share.sweptActiveAt;
+      share.sweptActiveAt = share.activeAt;
+      if (isStalled && (share.body === null || this.#memory.isExceeded("responses"))) this.#cutOff(client, share);
+    }
+  }
+
+  #cutOff(client: object, share: Share): void {
+    share.body = null;
+    this.#shares.delete(client);
+    this.#report();
+  }
+
+  /** Tells the isolate's budget what stays in memory between events. The other copies last only for one event. */
+  #report(): void {
+    const { lastingCopies, responseCopies } = limits.memory;
+    let lasting = 0;
+    for (const { body, bytes } of this.#shares.values()) {
+      lasting += body?.length ?? Math.ceil((bytes / responseCopies) * lastingCopies);
+    }
+    this.#memory.hold("responses", lasting);
   }
 }

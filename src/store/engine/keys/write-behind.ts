@@ -7,7 +7,7 @@
  * large store gain little.
  */
 import { revision, slot, type ByteString, type Revision, type Slot } from "../../../support/brand.ts";
-import { asBytes, textOf, type BytesOrText } from "../../../support/bytes.ts";
+import { asBytes, textMemory, textOf, type BytesOrText } from "../../../support/bytes.ts";
 import { textIn, type Sql } from "../../../support/storage/sql.ts";
 import type { KeySpan } from "./key-spans.ts";
 import type { KeyRow, StoredRow } from "./row.ts";
@@ -63,7 +63,8 @@ const restingLeast = 1 / 256;
 /** The memory of a delayed row besides its key and value, in bytes: an estimate. */
 const rowBytes = 128;
 
-const sizeOf = ({ key, held }: WaitingRow): number => rowBytes + key.length + held.length;
+const sizeOf = ({ key, held }: WaitingRow): number =>
+  rowBytes + key.length + (typeof held === "string" ? textMemory(held) : held.length);
 
 export class WriteBehind {
   readonly #sql: Sql;

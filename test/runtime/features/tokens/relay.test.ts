@@ -10,6 +10,7 @@ function relayed() {
   const [sent, closed] = [[] as string[], [] as (readonly [number, string])[]];
   const client = {
     unread: 0,
+    isBehind: false,
     send: (message: string): void => void sent.push(message),
     close: (code: number, reason: string): void => void closed.push([code, reason]),
   };
@@ -25,6 +26,14 @@ it("closes both sockets only if the client leaves more than the limit unread", a
   for (const message of ["second", "third"]) replica.socket.send(message);
   expect((await replica.closed)[0]).toBe(1000);
   expect([sent, closed]).toEqual([["first"], [[4408, "messages are not read"]]]);
+});
+
+it("[L45] closes both sockets if the isolate has no room for the client's messages", async () => {
+  const { replica, client, sent, closed } = relayed();
+  client.isBehind = true;
+  replica.socket.send("first");
+  await replica.closed;
+  expect({ sent, closed }).toEqual({ sent: [], closed: [[4408, "messages are not read"]] });
 });
 
 it.each([

@@ -268,3 +268,37 @@ it("[G41] a write has only the time that the wait of its body has left", async (
   await Promise.all([expect(written).rejects.toThrow("no replica answered"), pass(100)]);
   expect(timeoutsMs[0]).toBe(limits.gateway.gatewayMs - 2_000);
 });
+
+describe("[L45] bodies and the isolate's budget", () => {
+  it("count as held, and twice more while they are under way", async () => {
+    const gateway = new Gateway();
+    const { budget } = gateway.context.memory;
+    await gateway.send(3, MiB);
+    expect(budget.bytes).toBe((3 + 2 * 2) * MiB);
+    for (const { response } of gateway.uploads) response.resolve();
+    await pass();
+    expect(budget.bytes).toBe(0);
+  });
+
+  it("leave the budget at a replica's next event if their requests never end", async () => {
+    const gateway = new Gateway();
+    const { budget } = gateway.context.memory;
+    await gateway.send(1, MiB);
+    await pass(largeBodyMs);
+    budget.share("replica", Date.now()).renew(Date.now());
+    expect(budget.bytes).toBe(0);
+  });
+
+  it("get only their reserve while replicas fill the budget, and the largest one still starts", async () => {
+    const gateway = new Gateway();
+    gateway.context.memory.budget.share("replica", 0).hold("snapshot", limits.memory.isolateBufferBytes);
+    await gateway.send(1, limits.requests.keysBodyBytes);
+    await gateway.send(1, 2 * MiB);
+    await gateway.send(1, MiB, { namespace: "other" });
+    await gateway.send(1, limits.memory.uncountedBodyBytes);
+    expect(gateway.states).toEqual(["under way", refused, "waits", "under way"]);
+    gateway.uploads[0]?.response.resolve();
+    await pass();
+    expect(gateway.states[2]).toBe("under way");
+  });
+});

@@ -79,7 +79,12 @@ describe("a write that the first replica refused and the next may have applied",
   it("[U1] is unknown in a pipeline", async () => {
     const { context } = replicas(halfway);
     const frame = await new Promise<string>((resolve) => {
-      const pipeline = new Pipeline(context, { unread: 0, send: resolve, close: (_, reason) => resolve(reason) });
+      const pipeline = new Pipeline(context, {
+        unread: 0,
+        isBehind: false,
+        send: resolve,
+        close: (_, reason) => resolve(reason),
+      });
       pipeline.take(JSON.stringify({ requests: [{ id: 1, put: { key: "a", value: "1" } }] }));
     });
     expect(JSON.parse(frame)).toMatchObject({ results: [{ problem: { code: "no-quorum", outcome: "unknown" } }] });

@@ -187,11 +187,14 @@ export class Pipeline implements Conversation {
   /** @returns true while the client has too many unread answers. Further calls would fill this gateway's memory. */
   #isHeldUp(): boolean {
     if (this.#isStalled) return true;
-    const { unread } = this.#sink;
-    if (unread <= unreadBytes(this.#context)) return false;
+    if (!this.#hasTooMuchUnread()) return false;
     this.#isStalled = true;
-    this.#lookAgain(unread, this.#context.now());
+    this.#lookAgain(this.#sink.unread, this.#context.now());
     return true;
+  }
+
+  #hasTooMuchUnread(): boolean {
+    return this.#sink.unread > unreadBytes(this.#context) || this.#sink.isBehind;
   }
 
   /** Polls a stalled client. @param before its unread bytes at `since`, the time when it last read something. */
@@ -200,7 +203,7 @@ export class Pipeline implements Conversation {
       if (this.#closed) return;
       const now = this.#context.now();
       const { unread } = this.#sink;
-      if (unread <= unreadBytes(this.#context)) {
+      if (!this.#hasTooMuchUnread()) {
         this.#isStalled = false;
         for (const lane of Object.values(this.#lanes)) this.#drive(lane);
       } else if (unread < before) this.#lookAgain(unread, now);

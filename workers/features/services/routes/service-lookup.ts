@@ -6,7 +6,6 @@
 import * as v from "valibot";
 import { regionName, revision, type ByteString, type RegionName } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { Lru } from "../../../../src/support/memory/lru.ts";
 import { onceForEach } from "../../../../src/support/memory/once-for-each.ts";
 import { integerBetween } from "../../../../src/support/random.ts";
 import { byteString, bytesOf, textOf, utf8 } from "../../../../src/support/bytes.ts";
@@ -265,7 +264,9 @@ function cacheControl(lookup: Lookup, consistency: Consistency): string {
 }
 
 /** The digests of recent lookups. Clients repeat a few lookups, and the runtime's hash costs more than finding one here. */
-const digestsOf = memoryPart(() => new Lru<string>(limits.gateway.rememberedObjects, limits.services.lookupBytes));
+const digestsOf = memoryPart((budget) =>
+  budget.createCache<string>(limits.gateway.rememberedObjects, limits.services.lookupBytes, 2),
+);
 
 async function digestOf(context: RequestContext, lookup: Lookup, stale: boolean): Promise<string> {
   const text = JSON.stringify([lookup, stale]);

@@ -28,7 +28,7 @@ export function relay(client: SocketSink, replica: WebSocket): Conversation {
     end();
   };
   replica.addEventListener("message", ({ data }) => {
-    if (client.unread > limits.watches.watchUnreadBytes) close(tooSlow, "messages are not read");
+    if (client.unread > limits.watches.watchUnreadBytes || client.isBehind) close(tooSlow, "messages are not read");
     if (isOpen) quietly(() => client.send(String(data)));
   });
   // The codes 1005 and 1006 mean that no code was received. They cannot be sent, so `reconnect` replaces them.

@@ -38,7 +38,7 @@ class Fixture {
   readonly frames: Json[] = [];
   closed: number | null = null;
   /** `unread`: bytes that it has not read. */
-  readonly client = { unread: 0 };
+  readonly client = { unread: 0, isBehind: false };
   readonly #timers: (() => void)[] = [];
   #now = 0;
   readonly pipeline: Pipeline;
@@ -65,6 +65,9 @@ class Fixture {
     this.pipeline = new Pipeline(patient, {
       get unread() {
         return client.unread;
+      },
+      get isBehind() {
+        return client.isBehind;
       },
       send: (text) => this.frames.push(JSON.parse(String(text)) as Json),
       close: (code) => (this.closed = code),
@@ -300,6 +303,17 @@ describe("a client that does not read its answers", () => {
     await fixture.look(1);
     expect(fixture.calls).toHaveLength(1);
     expect(fixture.closed).toBeNull();
+  });
+
+  it("[L45] is asked nothing for while the isolate has no room for its answers", async () => {
+    const fixture = new Fixture();
+    fixture.client.isBehind = true;
+    await fixture.take(put(1));
+    await fixture.look(1);
+    expect(fixture.calls).toHaveLength(0);
+    fixture.client.isBehind = false;
+    await fixture.look(1);
+    expect(fixture.calls).toHaveLength(1);
   });
 
   it("keeps its connection as long as it reads something", async () => {

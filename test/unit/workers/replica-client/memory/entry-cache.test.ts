@@ -6,6 +6,7 @@ import { userKey } from "../../../../../src/store/shared/key-space.ts";
 import { revision } from "../../../../../src/support/brand.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { limits } from "../../../../../src/support/limits.ts";
+import { MemoryBudget } from "../../../../../src/support/memory/memory-budget.ts";
 import { EntryCache } from "../../../../../workers/replica-client/memory/entry-cache.ts";
 
 const replica = "n/wnam";
@@ -40,7 +41,7 @@ const written = (at: number): ClientReply => ({
 });
 
 describe("a key in the gateway's cache", () => {
-  let cache = new EntryCache();
+  let cache = new EntryCache(new MemoryBudget(Infinity));
   let clock = 1_000;
 
   /** Records a request and its reply after 10 ms. */
@@ -52,7 +53,7 @@ describe("a key in the gateway's cache", () => {
   const readStale = (request: ClientRequest): ClientReply | null => cache.readStale(replica, request, cache.now(clock));
 
   beforeEach(() => {
-    cache = new EntryCache();
+    cache = new EntryCache(new MemoryBudget(Infinity));
     clock = 1_000;
   });
 

@@ -1,6 +1,7 @@
 /** The memory of large responses, with the real routes in front of one store, in virtual time. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { limits } from "../../../../../src/support/limits.ts";
+import { MemoryBudget } from "../../../../../src/support/memory/memory-budget.ts";
 import { LargeResponses } from "../../../../../workers/replica-client/memory/large-responses.ts";
 import { lower } from "../../../../support/lower-limits.ts";
 import { base64, Gateway } from "../../../../support/gateway/permissions.ts";
@@ -13,6 +14,7 @@ const scaled = [
   "largeBodyBytes",
   "largeResponsesBytes",
   "responsePartBytes",
+  "reservedGatewayBytes",
 ] as const;
 let restoreLimits = (): void => undefined;
 const MiB = (1024 * 1024) / scale;
@@ -22,6 +24,7 @@ const keys = 15;
 const gateway = new Gateway();
 /** Disconnects the clients that send requests from now on. */
 let connection = new AbortController();
+let budget: MemoryBudget;
 
 beforeAll(async () => {
   for (let at = 0; at < keys; at += 1) await gateway.root.must(`PUT /kv/big/${at}`, "x".repeat(MiB));
@@ -45,7 +48,8 @@ afterAll(() => restoreLimits());
 
 beforeEach(() => {
   connection = new AbortController();
-  Object.assign(gateway.context.memory, { largeResponses: new LargeResponses() });
+  budget = new MemoryBudget(limits.memory.isolateBufferBytes);
+  Object.assign(gateway.context.memory, { largeResponses: new LargeResponses(budget.gateway) });
   gateway.store.asked.length = 0;
 });
 
@@ -94,6 +98,44 @@ describe("[L17] large responses", () => {
     await list(gateway);
     expect(await (await list(gateway)).text()).toHaveLength(length);
     await expect(stalled.text()).rejects.toThrow("does not read");
+  });
+
+  it("[L45] count in the isolate's budget until they are taken", async () => {
+    const response = await list(gateway);
+    const held = budget.bytes;
+    expect(held).toBe((await response.text()).length);
+    expect(budget.bytes).toBe(0);
+  });
+
+  const sweepTwice = (from: number): void => {
+    for (const sweep of [from, from + 1]) budget.sweep(sweep * limits.memory.sweepGapMs);
+  };
+
+  it("[L45] whose clients read nothing are cut off when replicas need the memory", async () => {
+    const stalled = await list(gateway);
+    sweepTwice(1);
+    expect(budget.bytes).toBeGreaterThan(0);
+    budget.share("replica", 0).hold("snapshot", limits.memory.isolateBufferBytes);
+    sweepTwice(3);
+    await expect(stalled.text()).rejects.toThrow("does not read");
+  });
+
+  it("[L45] leave the budget if their requests are cancelled while they read", () => {
+    const { context } = gateway;
+    context.memory.largeResponses.count(context, 8 * MiB);
+    budget.sweep(limits.memory.sweepGapMs);
+    expect(budget.bytes).toBe(16 * MiB);
+    sweepTwice(2);
+    expect(budget.bytes).toBe(0);
+  });
+
+  it("[L45] go one at a time while replicas fill the isolate's budget", async () => {
+    budget.share("replica", 0).hold("snapshot", limits.memory.isolateBufferBytes);
+    const first = await list(gateway);
+    const waiting = list(gateway);
+    expect(await Promise.race([waiting, gateway.store.pass(1_000)])).toBeUndefined();
+    const whole = await first.text();
+    expect(await (await waiting).text()).toBe(whole);
   });
 
   it("leave their memory to others when their clients disconnect", async () => {
