@@ -16,7 +16,7 @@ import type { TimeSource } from "./time-source.ts";
 import { withResolvers } from "./lifetime/limited.ts";
 import { is, knownOptions, warnOfUnknown } from "./arguments/options.ts";
 import { countArguments, warnOfSurplus } from "./arguments/surplus.ts";
-import { isInWorker, keepRunning } from "./transport/runtime.ts";
+import { isInBrowser, isInWorker, keepRunning } from "./transport/runtime.ts";
 
 export interface SynodClockOptions {
   /**
@@ -44,6 +44,14 @@ export interface SynodClockOptions {
 const recheckMs = 1000;
 /** How often wall clock and monotonic clock are compared when no caller reads the clock. */
 const observeMs = 1000;
+
+/** The defaults that differ in a browser. */
+const browserSettings = ({ baseTickMs }: ClockPlatform): Partial<TimeSettings> => ({
+  // A hidden tab runs its timers once a minute, so a round must send its requests without a timer.
+  spacingMs: 0,
+  // Browsers round `Date.now()` too. Each rounding error above this value would count as a jump, and widen the bounds.
+  wallTickMs: Math.max(50, baseTickMs),
+});
 
 /**
  * A clock that tells you the earliest and the latest that the true time can be. These two times are its bounds. The
@@ -94,7 +102,8 @@ export class SynodClock {
     warnOfUnknown("SynodClock: settings", settings, Object.keys(defaultSettings));
     this.#sources = new Map(sources.map((source) => [source.name, source]));
     if (this.#sources.size !== sources.length) throw new Error("two sources of time have the same name");
-    const all = { ...defaultSettings, ownTickMs: platform.baseTickMs, ...settings };
+    const defaults = { ...defaultSettings, ...(isInBrowser() && browserSettings(platform)) };
+    const all = { ...defaults, ownTickMs: platform.baseTickMs, ...settings };
     this.#timeoutMs = all.timeoutMs;
     this.#platform = platform;
     this.#onRound = onRound;

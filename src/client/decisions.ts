@@ -1,4 +1,5 @@
 /** The decisions of one client. Concurrent proposals share a `POST /decisions`. Upholds G7 and G12. */
+import { toWellFormed } from "../support/text/well-formed.ts";
 import { decisionLimits } from "../support/limits/decisions.ts";
 import { Hash } from "../support/hash.ts";
 import { requestLimits } from "../support/limits/requests.ts";
@@ -13,7 +14,7 @@ import { readPages } from "./transport/reads.ts";
 import { LongPoll, waitInQuery } from "./transport/long-poll.ts";
 import type { AttemptParts } from "./transport/request.ts";
 import { newIdentity } from "./transport/identity.ts";
-import { sendAlone } from "./transport/shared-request.ts";
+import { sendAlone, type Route } from "./transport/shared-request.ts";
 import { Sharing } from "./transport/sharing.ts";
 import { segment, type Transport } from "./transport/transport.ts";
 import { remedies } from "./arguments/mistakes.ts";
@@ -93,11 +94,14 @@ const listRules = { ...callRules, prefix: is.string, after: lenientText("decisio
 export class Decisions {
   readonly #transport: Transport;
   readonly #sharing: Sharing;
+  readonly #route: Route;
   #unsharedUntil = 0;
 
   constructor(transport: Transport) {
     this.#transport = transport;
     this.#sharing = new Sharing(transport, undefined);
+    // A browser keeps the result of a preflight for one URL. `PUT /decisions/{id}` would need a preflight for each id.
+    this.#route = { ...route, listsSingleCall: transport.hasPreflights };
   }
 
   async propose(id: string, value: Bytes, given: DecideOptions | undefined): Promise<Decision> {
@@ -140,7 +144,7 @@ export class Decisions {
     if (began < this.#unsharedUntil) return alone(0);
     const body = JSON.stringify({ id, ...valueFields(value), idempotencyKey });
     try {
-      return await this.#sharing.send(route, { body, signal, resultOf, alone });
+      return await this.#sharing.send(this.#route, { body, signal, resultOf, alone });
     } catch (error) {
       omitQuotaAdvice(error);
       if (wasAlone || !lacksRoute(error)) throw error;
@@ -198,7 +202,7 @@ function sendableKey(key: string): string {
 }
 
 const inQuery = (text: string | undefined): string | undefined =>
-  text ? encodeURIComponent(text.toWellFormed()) : undefined;
+  text ? encodeURIComponent(toWellFormed(text)) : undefined;
 
 /** The usual advice is to delete data, which makes no room for decisions. */
 function omitQuotaAdvice(error: unknown): void {

@@ -5,6 +5,7 @@
 import { newIdentity } from "./transport/identity.ts";
 import { SynodError } from "./error.ts";
 import type { TimeJson } from "./json-types.ts";
+import { TimeNonce } from "./time-nonce.ts";
 import type { Request, Transport } from "./transport/transport.ts";
 
 /** An interval that contains the true time. */
@@ -15,16 +16,26 @@ export interface Interval {
   readonly latest: number;
 }
 
+/**
+ * The nonce of each client's last successful request, in a page of another origin. To use it again saves a preflight.
+ * A request takes the nonce out, because only sequential responses can be checked for replays.
+ */
+const idleNonces = new WeakMap<Transport, TimeNonce>();
+
 export async function timeOf(
   transport: Transport,
   signal: AbortSignal | undefined,
   final: Request["final"] = [],
 ): Promise<Interval> {
-  const nonce = newIdentity();
-  const path = `/time?t1=${nonce}`;
+  const nonce = idleNonces.get(transport) ?? new TimeNonce(newIdentity);
+  idleNonces.delete(transport);
+  const path = `/time?t1=${nonce.value}`;
   const { json, sent } = await transport.send({ method: "GET", path, repeatable: "reads", signal, final });
   const { t1, t2, t3, tick_ms: tick, radius_ms: radius } = json as TimeJson;
-  if (t1 !== nonce) throw new SynodError("not-synod", "the time is the response to another request: check for caches");
+  if (t1 !== nonce.value)
+    throw new SynodError("not-synod", "the time is the response to another request: check for caches");
+  if (nonce.isReplayed(t3)) return timeOf(transport, signal, final);
+  if (transport.hasPreflights) idleNonces.set(transport, nonce);
   // The server read its clock after the request was sent, and before the answer arrived.
   return { earliest: t3 - radius, latest: t2 + tick + radius + (performance.now() - sent.steady) };
 }

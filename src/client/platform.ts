@@ -1,5 +1,7 @@
 /** What the client's clock needs from its platform. An interface, so that tests and the simulator can replace it. */
 import type { Random } from "../support/random.ts";
+import { measureBrowserTickMs } from "./browser-tick.ts";
+import { isInBrowser } from "./transport/runtime.ts";
 
 /** The clocks and timers that a `SynodClock` uses. Tests can replace them. */
 export interface ClockPlatform {
@@ -32,9 +34,10 @@ const longestTimerMs = 2 ** 31 - 1;
 /**
  * Returns the clocks and timers that a `SynodClock` needs in Node, browsers and Workers. They are based on
  * `performance.now()`, `Date.now()` and `setTimeout`.
- * @param baseTickMs The smallest step by which `performance.now()` advances, in milliseconds.
+ * @param baseTickMs The smallest step by which `performance.now()` advances, in milliseconds. Default: 1. In a browser,
+ * which may round that clock, the default is measured.
  */
-export function usualPlatform(baseTickMs = 1): ClockPlatform {
+export function usualPlatform(baseTickMs: number = isInBrowser() ? measureBrowserTickMs() : 1): ClockPlatform {
   return {
     base: () => performance.now(),
     baseTickMs,

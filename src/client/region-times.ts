@@ -5,6 +5,7 @@ import type { ClocksJson } from "./json-types.ts";
 import { pause } from "./lifetime/limited.ts";
 import { TimeNonce } from "./time-nonce.ts";
 import { newIdentity } from "./transport/identity.ts";
+import { isInBrowser } from "./transport/runtime.ts";
 import type { Request, Transport } from "./transport/transport.ts";
 
 export interface RegionTime {
@@ -27,9 +28,11 @@ export class RegionTimes {
   /**
    * Makes an exchange on the connection of the request that has just ended. Node frees that connection only in the next
    * turn of its event loop, and a new one would delay the request by a handshake.
+   *
+   * A browser needs no such pause. In a hidden tab, the pause would last up to a minute.
    */
   async exchangeNext(limits: Limits = {}): Promise<readonly RegionTime[]> {
-    await pause(0, this.#transport.lifetime, limits.signal);
+    if (!isInBrowser()) await pause(0, this.#transport.lifetime, limits.signal);
     return this.exchange(limits);
   }
 

@@ -7,6 +7,7 @@ import type { TimeSettings } from "../time/settings.ts";
 import { SynodClock } from "./clock.ts";
 import { ClockWarnings } from "./clock-warnings.ts";
 import { SynodError } from "./error.ts";
+import { withAdvice } from "./errors/own-advice.ts";
 import type { ClocksJson } from "./json-types.ts";
 import { asyncDispose } from "./lifetime/dispose.ts";
 import { limited, withResolvers } from "./lifetime/limited.ts";
@@ -68,18 +69,27 @@ const settings: Partial<TimeSettings> = {
 export async function startClock(transport: Transport, signal: AbortSignal | undefined): Promise<RunningClock> {
   const times = new RegionTimes(transport);
   const began = performance.now();
+  let wasSlow = false;
   for (let waitedMs = 0; waitedMs < transport.timeoutMs; waitedMs = performance.now() - began) {
-    const first = await times.exchange({ signal, waitedMs, accept: requireMajority });
+    const first = await times.exchange({ signal, waitedMs, accept: requireMajority }).catch((error: unknown) => {
+      // The slow rounds have used up the timeout, so they are the cause.
+      throw wasSlow && SynodError.is(error, "deadline") && error !== signal?.reason ? slowConnection() : error;
+    });
     const clock = await afterFirstRound(times, first, transport, signal);
     const { latest, voidAfter } = clock.now();
     if (voidAfter > latest + untilNextRoundMs) return clock;
     // After round trips of about 2 s, the bounds are so wide that they become unknown before the next round.
     clock.close();
+    wasSlow = true;
   }
-  throw new SynodError("deadline", "each request for the time took too long to synchronise a clock", {
-    retryable: true,
-  });
+  throw slowConnection();
 }
+
+const slowConnection = (): SynodError =>
+  withAdvice(
+    new SynodError("deadline", "each request for the time took too long to synchronise a clock", { retryable: true }),
+    "A clock needs round trips below about 1.9 s, whatever the `timeout`. `synod.now()` also works on a slower connection",
+  );
 
 /** @throws {SynodError} if the regions disagree, or the reason of `signal`. */
 async function afterFirstRound(
@@ -170,7 +180,7 @@ function sourcesOf(
     name: String(at),
     ask: async (_base, signal) => {
       const exchanges = await measureOnce(signal);
-      const [answer] = exchanges.flatMap((regions) => regions[at]?.answer ?? []).toSorted(byDelay);
+      const [answer] = exchanges.flatMap((regions) => regions[at]?.answer ?? []).sort(byDelay);
       return answer === undefined ? { type: "lost" } : { type: "answer", answer };
     },
   }));

@@ -2,6 +2,8 @@
  * The client of Synod: keys, locks, elections, services, decisions (values chosen once) and the time. Uses only web
  * standards, so it runs in Node, Deno, Bun, browsers and Workers. Creating one starts nothing.
  */
+import { toWellFormed } from "../support/text/well-formed.ts";
+import { proposalDoubt } from "./errors/advice.ts";
 import { traceMethods } from "./errors/call-site.ts";
 import { Decisions, type Decision, type DecisionOptions, type ListedDecision } from "./decisions.ts";
 import type { DecideOptions, DecisionListOptions } from "./decisions.ts";
@@ -134,7 +136,11 @@ const bindingUrl = "http://synod";
  */
 export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   static {
-    traceMethods(this.prototype, { limit: { locateInResult: locateInLimit }, close: "internal" });
+    traceMethods(this.prototype, {
+      decide: { doubt: proposalDoubt },
+      limit: { locateInResult: locateInLimit },
+      close: "internal",
+    });
     countArguments("synod", this.prototype, { close: 0 });
   }
 
@@ -366,7 +372,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
     },
   ): AsyncGenerator<LimitPageJson["limits"][number], void> {
     const options = knownOptions("limits", given, { ...readRules, prefix: is.string });
-    const query = { prefix: options.prefix ? encodeURIComponent(options.prefix.toWellFormed()) : undefined };
+    const query = { prefix: options.prefix ? encodeURIComponent(toWellFormed(options.prefix)) : undefined };
     for await (const page of readPages<LimitPageJson>(this.#transport, "/limits", options, query)) yield* page.limits;
   }
 

@@ -1,4 +1,5 @@
 /** Conversions between bytes, text and the two encodings of bytes in JSON. Pure functions. */
+import { isWellFormed } from "./text/well-formed.ts";
 import type { ByteString } from "./brand.ts";
 
 const encoder = new TextEncoder();
@@ -97,7 +98,7 @@ export function packBytes(bytes: Uint8Array): string {
 
 /** @returns null when `packed` was not written by `packBytes`. */
 export function unpackBytes(packed: string): Uint8Array | null {
-  if (packed.startsWith("t")) return packed.isWellFormed() ? utf8(packed.slice(1)) : null;
+  if (packed.startsWith("t")) return isWellFormed(packed) ? utf8(packed.slice(1)) : null;
   return packed.startsWith("b") ? bytesOfBase64(packed.slice(1)) : null;
 }
 

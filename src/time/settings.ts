@@ -62,7 +62,7 @@ export interface TimeSettings extends RateAssumptions {
   readonly firstBurst: number;
   /** The number of requests to each source in the rounds to which `firstBurst` does not apply. Default: 4. */
   readonly burst: number;
-  /** The average pause between two requests to the same source within a round. Default: 100. */
+  /** The average pause between two requests to the same source within a round. Default: 100, and 0 in a browser. */
   readonly spacingMs: number;
   /** How long the clock waits for the response to each request. Default: 4,000. */
   readonly timeoutMs: number;
@@ -77,7 +77,7 @@ export interface TimeSettings extends RateAssumptions {
    * Default: 3,600,000 (1 hour).
    */
   readonly lifeMs: number;
-  /** The resolution of the system clock. Default: 1. */
+  /** The resolution of the system clock. Default: 1, and at least 50 in a browser. */
   readonly wallTickMs: number;
   /**
    * The system clock and the monotonic clock move apart when the machine sleeps, or when the system clock is set. If

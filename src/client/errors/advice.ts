@@ -30,12 +30,19 @@ const adviceByCode: Readonly<Partial<Record<ErrorCode, string>>> = {
   deadline: "Check that Synod runs and can be reached, or raise the client's `timeout`",
 };
 
-/** @returns null if the error's own message is enough. */
-export function adviceFor(error: SynodError): string | null {
+const writeDoubt = "The write may have been applied, or may still be, so a repetition can take effect twice";
+
+export const proposalDoubt =
+  "The proposal may have been chosen, or may still be. Propose again to learn the result, with the same `idempotencyKey` if you need `yours`";
+
+/**
+ * @param doubt what an unknown outcome means for the call.
+ * @returns null if the error's own message is enough.
+ */
+export function adviceFor(error: SynodError, doubt: string = writeDoubt): string | null {
   const own = ownAdviceOf(error);
   const advice = own === undefined ? usualAdvice(error) : own;
   if (error.outcome !== "unknown") return advice;
-  const doubt = "The write may have been applied, or may still be, so a repetition can take effect twice";
   return advice === null ? doubt : `${doubt}. ${advice}`;
 }
 

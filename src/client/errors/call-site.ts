@@ -23,6 +23,8 @@ interface Tracing {
   readonly parameters?: number;
   /** Shows the first argument in messages. Default: `nameText`. */
   readonly argumentText?: (first: unknown) => string;
+  /** Explains an unknown outcome, if a repetition of the call cannot take effect twice. */
+  readonly doubt?: string;
   /** True if concurrent calls fail together. The caller sees the first error, and the others must not end the process. */
   readonly mayBeAbandoned?: boolean;
   /** For a method that returns errors instead of throwing them: passes each error in the result through `locate`. */
@@ -94,7 +96,7 @@ function traced(name: string, method: Method, tracing: Tracing): Method {
     warnOfSurplus(name, args, parameters);
     let site = mayRecord() ? stackBelow(wrapper) : undefined;
     const locate = (top: object, error: SynodError, part = ""): SynodError =>
-      located(originals.get(error) ?? error, callText(this, args[0]) + part, (site ??= stackBelow(top)));
+      located(originals.get(error) ?? error, callText(this, args[0]) + part, (site ??= stackBelow(top)), tracing.doubt);
     const fail: Fail = (error) => {
       if (!SynodError.is(error) || kept.has(error) || args.some((one) => isReasonOf(one, error))) throw error;
       throw locate(fail, error);
@@ -151,9 +153,14 @@ function stackBelow(top: object): { readonly stack?: unknown } {
 const isReasonOf = (options: unknown, error: SynodError): boolean =>
   (options as { readonly signal?: AbortSignal } | null | undefined)?.signal?.reason === error;
 
-function located(error: SynodError, call: string, site: { readonly stack?: unknown }): SynodError {
+function located(
+  error: SynodError,
+  call: string,
+  site: { readonly stack?: unknown },
+  doubt: string | undefined,
+): SynodError {
   const { code, status, retryable, outcome, details, cause } = error;
-  const advice = adviceFor(error);
+  const advice = adviceFor(error, doubt);
   const text = `${withCall(error, call)}${advice === null ? "" : `. ${advice}`}`;
   const message = fixedMessages.has(error) ? error.message : text;
   const copy = new SynodError(code, message, { status, retryable, outcome, details, cause });

@@ -2,6 +2,7 @@
  * Keys and values: bytes, and their forms in JSON. A value stays bytes until the caller asks for text or JSON. The
  * encodings for the API are lossless.
  */
+import { isWellFormed } from "../../support/text/well-formed.ts";
 import { base64Of, bytesOf, isAscii, utf8 } from "../../support/bytes.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { EntryJson } from "../json-types.ts";
@@ -121,7 +122,7 @@ export const decodeValue = (text: string, encoding: string | undefined): Uint8Ar
 export function bytesFrom(value: Bytes, what: string, remedy: Remedy = remedies.key): Uint8Array {
   checkArgument(what, value, is.bytes, remedy);
   if (typeof value !== "string") return value;
-  if (!value.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair: pass bytes`);
+  if (!isWellFormed(value)) throw invalid(`${what} contains half of a surrogate pair: pass bytes`);
   return encoder.encode(value);
 }
 

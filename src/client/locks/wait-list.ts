@@ -5,6 +5,7 @@
  * before 0.5.0 has not kept it, the client starts again at the end of the wait list. A client whose entry was removed
  * by someone else gives up.
  */
+import { toWellFormed } from "../../support/text/well-formed.ts";
 import { newIdentity } from "../transport/identity.ts";
 import { SynodError } from "../error.ts";
 import type { ElectedJson, LockJson, LockTakenJson } from "../json-types.ts";
@@ -78,7 +79,7 @@ export async function takeLock(
 export async function stand(transport: Transport, name: string, given: StandOptions): Promise<Seat> {
   const options = knownOptions("stand", given, { ...holdRules, value: is.bytes, owner: anything }, "value");
   const owner = typeof options.owner === "string" ? options.owner : processName();
-  const headers = { "synod-owner": encodeURIComponent(owner.slice(0, ownerCharacters).toWellFormed()) };
+  const headers = { "synod-owner": encodeURIComponent(toWellFormed(owner.slice(0, ownerCharacters))) };
   const fields = valueFields(options.value);
   return new Seat(transport, await transport.track(acquire(transport, "election", name, fields, options, headers)));
 }

@@ -1,4 +1,5 @@
 /** The names of rate limits. Visitors often choose a part of them, so the library accepts any string. */
+import { isWellFormed, toWellFormed } from "../../support/text/well-formed.ts";
 import { utf8, utf8Length } from "../../support/bytes.ts";
 import { rateLimitLimits } from "../../support/limits/rate-limits.ts";
 import { invalid } from "../error.ts";
@@ -10,13 +11,13 @@ const keptCharacters = 128;
 /** Whether the server accepts the name as it is. @throws {SynodError} `invalid-argument` unless it is a string. */
 export function isPlainName(method: string, name: string): boolean {
   checkArgument(`${method}: the name`, name, is.string);
-  return name !== "" && utf8Length(name) <= rateLimitLimits.nameBytes && !name.includes("\0") && name.isWellFormed();
+  return name !== "" && utf8Length(name) <= rateLimitLimits.nameBytes && !name.includes("\0") && isWellFormed(name);
 }
 
 /** Stands for a name that is not plain: its beginning, and a hash of all of it. */
 export async function hashedName(name: string): Promise<string> {
   const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", Uint8Array.from(utf8(JSON.stringify(name)))));
-  const beginning = name.slice(0, keptCharacters).toWellFormed().replaceAll("\0", "\ufffd");
+  const beginning = toWellFormed(name.slice(0, keptCharacters)).replaceAll("\0", "\ufffd");
   return `${beginning}#${Array.from(hash, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
 }
 

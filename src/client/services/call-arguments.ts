@@ -1,4 +1,5 @@
 /** Turns the arguments of `service.fetch` into a request without a host (SPEC S18). */
+import { parseUrl } from "../transport/address.ts";
 import { callRules, checkArgument, checkedOptions, is, orDigits, type Rule } from "../arguments/options.ts";
 import { invalid } from "../error.ts";
 import { limited, type Lifetime } from "../lifetime/limited.ts";
@@ -54,7 +55,7 @@ const isRequest = (value: unknown): value is Request => "url" in Object(value) &
 /** @returns the path and the query of an HTTP URL or a `Request`, and any other input as it is. */
 export function pathOf(input: unknown): unknown {
   const text = isRequest(input) ? input.url : String(input);
-  if (!/^https?:/i.test(text) || !URL.canParse(text)) return input;
+  if (!/^https?:/i.test(text) || parseUrl(text) === null) return input;
   const { pathname, search } = new URL(text);
   return pathname + search;
 }

@@ -62,7 +62,7 @@ export async function lookUp(transport: Transport, lookup: Lookup, reading: Read
     nearest.push(found.region);
   }
   nearest.push(...left);
-  const instances = all.toSorted(
+  const instances = [...all].sort(
     (a, b) => Number(a.suspect) - Number(b.suspect) || nearest.indexOf(a.region) - nearest.indexOf(b.region),
   );
   return { ...first, instances, more: false };

@@ -85,7 +85,7 @@ export async function keptIfSmall(body: Body, length: number | null, signal: Abo
   } finally {
     cancel();
   }
-  const unsent = reads.toReversed();
+  const unsent = [...reads].reverse();
   return streamOf(source, async () => unsent.pop() ?? source.next());
 }
 

@@ -1,6 +1,16 @@
-/** The address of a route for `synod/time` and `synod/pipeline`. */
+/** Parses and builds addresses. */
+
+/** `URL.parse`, which Safari has only since 18. @returns null if the text is no URL. */
+export function parseUrl(text: string, base?: string): URL | null {
+  try {
+    return new URL(text, base);
+  } catch {
+    return null;
+  }
+}
 
 /**
+ * The address of a route for `synod/time` and `synod/pipeline`.
  * @param url the deployment's address. It may have a path such as `/synod`, and may end with `/time` or `/pipeline`.
  */
 export function routeAt(url: string, path: string): URL {

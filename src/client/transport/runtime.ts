@@ -6,6 +6,17 @@ import { warnOfFailure } from "../errors/warning.ts";
  */
 export const isInWorker = (): boolean => "WebSocketPair" in globalThis;
 
+/** The origin of the web page that runs the library, also in the page's web workers. Null outside a browser. */
+export function pageOrigin(): string | null {
+  const { origin } = globalThis as { readonly origin?: unknown };
+  return typeof origin === "string" && !isInWorker() ? origin : null;
+}
+
+export const isInBrowser = (): boolean => pageOrigin() !== null;
+
+/** Whether a browser applies CORS to the requests for this address. */
+export const isCrossOrigin = (url: string): boolean => isInBrowser() && pageOrigin() !== new URL(url).origin;
+
 export type WaitUntil = (work: Promise<unknown>) => unknown;
 
 interface Platform {

@@ -20,6 +20,8 @@ export interface Route {
   readonly repeatable: Repeatable;
   /** The most calls of one request, if the server takes fewer than `sharingLimits.requestCalls`. */
   readonly mostCalls?: number;
+  /** True if a single call is sent in the list too, and not with `alone`. */
+  readonly listsSingleCall?: boolean;
   /** See `Request.final`. */
   readonly final?: Request["final"];
 }
@@ -96,7 +98,8 @@ export class SharedRequest {
     const [first] = this.#open;
     if (first !== undefined && this.#route.repeatable !== "reads" && !this.#transport.abandoned.isEmpty)
       this.#sendAlone(first);
-    if (this.size > 1) await this.#sendTogether([...this.#open]);
+    const leastCalls = this.#route.listsSingleCall ? 1 : 2;
+    if (this.size >= leastCalls) await this.#sendTogether([...this.#open]);
     for (const open of this.#open) this.#sendAlone(open);
     for (const signal of this.#signals) signal.removeEventListener("abort", this.#endAborted);
     await Promise.all(this.#followers);

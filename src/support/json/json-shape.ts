@@ -2,6 +2,7 @@
  * Small predicates for strict reading of JSON, used by all codecs. They never throw, because they read input from other
  * components. Invalid input becomes a `Malformed` value.
  */
+import { isWellFormed } from "../text/well-formed.ts";
 import { base64Of, packBytes } from "../bytes.ts";
 
 /** Invalid input. `reason` is for operators, not for programs. */
@@ -42,7 +43,7 @@ export const isWhole = (value: unknown, low: number, high: number): value is num
 
 /** Non-empty text without lone surrogates, which would change when the text is encoded as UTF-8. */
 export const isText = (value: unknown, maxCharacters: number): value is string =>
-  typeof value === "string" && value.length > 0 && value.length <= maxCharacters && value.isWellFormed();
+  typeof value === "string" && value.length > 0 && value.length <= maxCharacters && isWellFormed(value);
 
 /** The latest time that a JavaScript date can represent. Sums with all durations in this code stay below 2^53. */
 export const latestTime = 8_640_000_000_000_000;

@@ -73,7 +73,7 @@ export class ClockFilter {
         dispersion: Math.min(this.#maxDispersion, dispersion + frequencyTolerance * (now - at)),
         at,
       }))
-      .toSorted((a, b) => a.delay - b.delay || b.at - a.at);
+      .sort((a, b) => a.delay - b.delay || b.at - a.at);
     const [best] = aged;
     if (best === undefined) return null;
     let dispersion = 0;

@@ -275,7 +275,7 @@ export class Estimator {
         const quality = source.quality(now, this.#slope);
         return word === null || quality === null ? [] : [{ ...word, ...quality, stratum: source.stratum }];
       })
-      .toSorted((a, b) => (a.stratum - b.stratum) * stratumDistance + a.distance - b.distance);
+      .sort((a, b) => (a.stratum - b.stratum) * stratumDistance + a.distance - b.distance);
     const [best, ...others] = cluster(words);
     // No agreeing source has answered in this round, so this uses the middle of the interval from older answers.
     if (best === undefined) {
@@ -343,7 +343,7 @@ export class Estimator {
 
 /** chrony's weights: a sample counts less the larger its uncertainty is, relative to the usual one. */
 function pointsOf(history: readonly Measurement[]): readonly Point[] {
-  const radii = history.map(({ radius }) => radius).toSorted((a, b) => a - b);
+  const radii = history.map(({ radius }) => radius).sort((a, b) => a - b);
   const least = radii[0] ?? 0;
   const usual = Math.max(leastSpread, ((radii[Math.floor(radii.length / 2)] ?? 0) - least) / 0.7);
   return history.map(({ at, offset, radius }) => ({ at, offset, spread: 1 + (radius - least) / usual }));

@@ -53,7 +53,7 @@ function sweep(
       { at: low, begins: true },
       { at: high, begins: false },
     ])
-    .toSorted((a, b) => a.at - b.at || Number(b.begins) - Number(a.begins));
+    .sort((a, b) => a.at - b.at || Number(b.begins) - Number(a.begins));
   let depth = 0;
   let deepest = 0;
   let from: number | null = null;

@@ -184,6 +184,18 @@ describe("synod.clock()", () => {
     expectRight(await started(starting));
   });
 
+  it.each([950, 1000, 1200, 1900, 2500])("advises no longer timeout with %d ms in each direction", async (linkMs) => {
+    const gateway = Object.assign(new TimeGateway(), { linkMs });
+    const { message } = (await within(30_000, ofClient(gateway.fetch))) as Error;
+    expect(message).toContain("needs round trips below");
+    expect(message).not.toContain("raise");
+  });
+
+  it("starts with round trips of 1.8 s", async () => {
+    const gateway = Object.assign(new TimeGateway(), { linkMs: 900 });
+    await expectRightFor(3, [await started(ofClient(gateway.fetch))]);
+  });
+
   it("fails if the regions disagree, and leaves nothing running", async () => {
     const gateway = new TimeGateway();
     Object.assign(gateway.ahead, { enam: 1000, weur: 2000 });

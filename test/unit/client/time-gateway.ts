@@ -8,8 +8,6 @@ import { problemOf } from "./scripted-server.ts";
 const distances: Readonly<Record<string, number>> = { wnam: 1, enam: 35, weur: 75 };
 const hangMs = 1500;
 
-const sleep = async (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
 export class TimeGateway {
   /** How far each clock is ahead, in ms. Null: the region hangs. The gateway has the clock of `wnam`. */
   readonly ahead: Record<string, number | null> = { wnam: 0, enam: 0, weur: 0 };
@@ -21,6 +19,8 @@ export class TimeGateway {
   refusals = 0;
   readonly #counts = new Map<string, number>();
   readonly #buckets = new Lru<Bucket>(10);
+  /** A test may then slow down the timers of its client, without delaying the network. */
+  readonly #setTimeout = setTimeout;
   readonly #countsByMinute: boolean;
 
   /** @param countsByMinute counts as Cloudflare's rate limiter does, and not with the gateway's own buckets. */
@@ -31,9 +31,9 @@ export class TimeGateway {
   /** All clients have the same address. */
   readonly fetch = async (url: string): Promise<Response> => {
     this.requests += 1;
-    await sleep(this.linkMs);
+    await this.#sleep(this.linkMs);
     const response = await this.#respond(new URL(url));
-    await sleep(this.linkMs);
+    await this.#sleep(this.linkMs);
     return response;
   };
 
@@ -42,7 +42,7 @@ export class TimeGateway {
     const allowedUntil = new Map<string, number>();
     return async (url) => {
       if (Date.now() >= (allowedUntil.get(url) ?? 0)) {
-        await sleep(2 * this.linkMs);
+        await this.#sleep(2 * this.linkMs);
         allowedUntil.set(url, Date.now() + 600_000);
       }
       return this.fetch(url);
@@ -90,16 +90,21 @@ export class TimeGateway {
   }
 
   async #read(region: string) {
-    if (this.ahead[region] === null) return sleep(hangMs).then(() => ({ region, reachable: false }));
+    if (this.ahead[region] === null) return this.#sleep(hangMs).then(() => ({ region, reachable: false }));
     const t1 = this.#now("wnam");
-    await sleep(distances[region] ?? 0);
+    await this.#sleep(distances[region] ?? 0);
     const t2 = this.#now(region);
-    await sleep(distances[region] ?? 0);
+    await this.#sleep(distances[region] ?? 0);
     return { region, reachable: true, t1, t2, t3: t2, t4: this.#now("wnam") };
   }
 
+  async #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#setTimeout(resolve, ms));
+  }
+
   #now(region: string): number {
-    const exact = Date.now() + (this.ahead[region] ?? 0);
+    // A test may round `Date.now` for its client.
+    const exact = new Date().getTime() + (this.ahead[region] ?? 0);
     return exact - (exact % this.quality.tick_ms);
   }
 }
