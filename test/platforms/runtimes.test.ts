@@ -1,13 +1,12 @@
-/** The installed client passes `suite/` in each runtime, and the example page works in a browser. */
-import { cpSync, mkdtempSync, writeFileSync } from "node:fs";
+/** The installed client passes `suite/` in each runtime. */
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { expect, it, onTestFinished } from "vitest";
 import { startSingle } from "../../src/launcher/single.ts";
-import { Synod } from "../../src/client/index.ts";
 import { servedSynod } from "../support/served.ts";
 import { browse } from "./browser.ts";
-import { installedProject, root, run, tool } from "./project.ts";
+import { installedProject, run, tool } from "./project.ts";
 import { startFaultControl } from "./fault-control.ts";
 
 const { project } = await installedProject();
@@ -84,26 +83,4 @@ it("Chromium passes the suite from another origin", async () => {
   const { page, origin } = await browse(project);
   await page.goto(`${origin}/suite.html`);
   expectPassed(await page.evaluate(`import("/suite.js").then(({ runSuite }) => ${await suiteCall(withoutCauses)})`));
-});
-
-it("the example page follows a key, shows markup as text, writes, and explains a failure", async () => {
-  cpSync(join(root, "examples/page.html"), join(project, "page.html"));
-  const { page, origin } = await browse(project);
-  const server = await servedSynod({ environment: { SYNOD_ORIGINS: origin } });
-  onTestFinished(server.stop);
-  const synod = new Synod(server.url);
-  const shown = (selector: string) => expect.poll(async () => page.textContent(selector));
-  await page.goto(`${origin}/page.html?synod=${server.url}`);
-  await shown("#state").toBe("The key does not exist.");
-  await synod.put("banner", "Grüße, <b>world</b>");
-  await shown("#banner").toBe("Grüße, <b>world</b>");
-  await page.getByLabel("New text").fill("from the page");
-  await page.getByRole("button", { name: "Publish" }).click();
-  await shown("#banner").toBe("from the page");
-  expect((await synod.get("banner"))?.text()).toBe("from the page");
-  await synod.delete("banner");
-  await shown("#state").toBe("The key does not exist.");
-  await server.stop();
-  await page.reload();
-  await shown("[role=alert]").toContain(`SYNOD_ORIGINS=${origin}`);
 });

@@ -14,7 +14,7 @@ import "./rate-limits.ts";
 import "./tokens.ts";
 import "./every-view.ts";
 import "./cluster.ts";
-import "./example-page.ts";
+import "./example-sale.ts";
 
 // These move much data or wait for real timers. The step `large` of `.ci/full` includes them.
 if (process.env["SYNOD_TESTS"] !== "gate") {
