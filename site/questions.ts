@@ -70,7 +70,7 @@ export const questions: Readonly<Record<string, RegExp>> = {
   "Can I write a worker in Python?": /guides\/(jobs|http)|reference\/jobs/,
   "How do I keep a registration alive?": /guides\/services/,
   "load balancing between instances": /guides\/services/,
-  "use from the browser CORS": /guides\/client/,
+  "use from the browser CORS": /guides\/web-page/,
   "Is there a Go client?": /guides\/http/,
   "OpenAPI spec": /guides\/http/,
   "multi tenant isolation": /getting-started/,
