@@ -44,13 +44,14 @@ export function NewToken(): VNode {
   const [created, setCreated] = useState<WithSecret | null>(null);
   const [isSending, setSending] = useState(false);
 
-  async function create(name: string, days: string): Promise<void> {
+  async function create(name: string, days: string, isShared: boolean): Promise<void> {
     if (isSending) return;
     setSending(true);
     const rules = drafts.map(({ prefix, ...rule }) =>
       prefix === "" || isUnnamed(rule.on) ? rule : { ...rule, prefix },
     );
-    const body = jsonBody({ name, rules, ...(days !== "" && { expires: Date.now() + Number(days) * dayMs }) });
+    const expiry = days !== "" && { expires: Date.now() + Number(days) * dayMs };
+    const body = jsonBody({ name, rules, ...expiry, ...(isShared && { shared: true }) });
     await write<WithSecret>({ method: "POST", path: "/tokens", ...body, isUnkeyed: true }).then(
       setCreated,
       (thrown: unknown) => setError(failureOf(thrown)),
@@ -67,7 +68,7 @@ export function NewToken(): VNode {
     >
       {created !== null && <SecretDialog secret={created.secret} close={() => go(linkTo("tokens", created.name))} />}
       <Panel title="Name and rules">
-        <Form class="form" submit={(field) => void create(field("name"), field("days"))}>
+        <Form class="form" submit={(field) => void create(field("name"), field("days"), field("shared") !== "")}>
           <div class="inputs">
             <label>
               Name
@@ -78,6 +79,10 @@ export function NewToken(): VNode {
               <input name="days" type="number" min="1" placeholder="as your token" />
             </label>
           </div>
+          <label class="check">
+            <input name="shared" type="checkbox" />
+            Shared, as in a web page: its holders cannot revoke, rotate or change it
+          </label>
           {drafts.map((draft, at) => (
             <fieldset class="inputs">
               <legend>Rule {at + 1}</legend>

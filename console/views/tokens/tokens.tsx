@@ -35,6 +35,12 @@ function namesOf({ name, prefix = "" }: TokenRuleJson): VNode {
   );
 }
 
+const nameWithMark = ({ name, shared }: TokenJson): VNode => (
+  <>
+    <Code of={name} href={linkTo("tokens", name)} /> {shared === true && <span class="tag">shared</span>}
+  </>
+);
+
 const rulesOf = ({ rules }: TokenJson): VNode => (
   <ul>
     {rules.slice(0, shownRules).map((rule) => (
@@ -70,7 +76,7 @@ export function Tokens(): VNode {
         idOf={({ id }) => id}
         textOf={({ id, name, rules }) => [id, name, ...rules.map(({ ns, on }) => `${ns} ${on}`)].join(" ")}
         columns={[
-          ["Token", ({ name }) => <Code of={name} href={linkTo("tokens", name)} />],
+          ["Token", nameWithMark],
           ["Rules", rulesOf, "wide"],
           ["Last used", lastUseOf],
           ["Expires", expiryOf],
@@ -120,6 +126,7 @@ export function Token({ name }: { readonly name: Name }): VNode {
                 Created: <Time at={json.created} />,
                 "Created by": <Code of={json.createdBy} />,
                 Expires: expiryOf(json),
+                Shared: json.shared === true && "Its holders cannot revoke, rotate or change it",
                 Addresses: json.addresses.join(", ") || "all",
                 Rate: json.rate === null ? "unlimited" : `${countText(json.rate)} requests a second`,
                 "Largest body": json.maxBytes !== null && bytesText(json.maxBytes),

@@ -159,6 +159,23 @@ it("creates a token, shows its secret once, rotates it and revokes it", async ()
   await expect.poll(async () => statusWith(next, "app/a")).toBe(401);
 });
 
+it("creates a shared token, and marks only that one in the list", async () => {
+  const { url, namespace, page, show, rows, button, sees, ask } = await createFixture();
+  await ask("POST", "/tokens", { name: `${namespace}-own`, rules: [{ ns: namespace, on: "keys", may: ["read"] }] });
+  await show("new-token");
+  await page.getByLabel("Name", { exact: true }).fill(`${namespace}-page`);
+  await page.getByLabel("Shared").check();
+  await button("Create").click();
+  const headers = { authorization: `Bearer ${await page.getByRole("dialog").locator("pre").innerText()}` };
+  await button("Done").click();
+  await sees("SharedIts holders cannot revoke");
+  expect((await fetch(`${url}${guardedPrefix}/tokens/self`, { method: "DELETE", headers })).status).toBe(403);
+  await show("tokens");
+  const textOfRow = async (name: string): Promise<string> => rows.filter({ hasText: name }).innerText();
+  expect(await textOfRow(`${namespace}-page`)).toContain("shared");
+  expect(await textOfRow(`${namespace}-own`)).not.toContain("shared");
+});
+
 it("switches the namespace from a list or by name, and keeps it in links", async () => {
   const { url, namespace, synod, page, sees } = await createFixture();
   await synod.put("here", "");
