@@ -4,12 +4,14 @@
  * before.
  */
 import { implies } from "../../../src/tokens/coverage.ts";
-import type { Need } from "../../../src/tokens/needs.ts";
+import { somewhere, type Need } from "../../../src/tokens/needs.ts";
+import { coversNamespace } from "../../../src/tokens/rules.ts";
 import type { BatchRequest, ClientRequest } from "../../../src/replica/messages.ts";
 import type { Operation } from "../../../src/store/shared/command.ts";
 import type { RequestContext } from "../../context.ts";
 import { demand, refusalOf } from "../../http/permissions/permit.ts";
 import { isOutdated, recheck } from "../../http/permissions/supervision.ts";
+import { isStored } from "../../http/permissions/token-memory.ts";
 import type { Problem } from "../../http/responses/problems.ts";
 import { asEmptyWrite } from "../permissions/empty-writes.ts";
 import { needsOf, needsOfGuard, needsOfOperation } from "../permissions/message-needs.ts";
@@ -67,6 +69,19 @@ export function batchOfAuthorized(requests: BatchRequest["requests"]): BatchRequ
   return batch;
 }
 
+/**
+ * Z35: some writes need no permission, such as the renewal of an own lease, or a cancellation (`empty-writes.ts`). Each
+ * takes a slot of the log and stores an outcome, even if it fails. So a shared token that may only read is
+ * asked for a permission that it lacks.
+ */
+function isSharedReader({ access, namespace }: RequestContext): boolean {
+  const principal = access?.token.principal;
+  if (principal === undefined || !isStored(principal) || principal.credential.token.shared !== true) return false;
+  return principal.rules.every(
+    ({ ns, may }) => !coversNamespace(ns, namespace) || may.every((verb) => verb === "read"),
+  );
+}
+
 /** The message as it will be sent, and the permissions that it needs beyond those that the route has declared. */
 function withNeeds<Request extends ClientRequest>(
   context: RequestContext,
@@ -76,12 +91,14 @@ function withNeeds<Request extends ClientRequest>(
     const unchecked = authorized.has(request) ? [] : request.requests;
     return { request, needs: unchecked.flatMap((one) => withNeeds(context, one).needs) };
   }
+  const ofWriter = request.type === "write" && isSharedReader(context) ? [somewhere("keys:write")] : [];
   if (request.type === "write") {
     const empty = asEmptyWrite(request.operation);
-    if (empty !== null) return { request: { ...request, operation: empty }, needs: needsOfGuard(request.guard) };
+    if (empty !== null)
+      return { request: { ...request, operation: empty }, needs: [...needsOfGuard(request.guard), ...ofWriter] };
   }
   const own = withOwnLeases(context, request);
-  return { request: own, needs: beyondDeclared(context, needsOf(own)) };
+  return { request: own, needs: [...beyondDeclared(context, needsOf(own)), ...ofWriter] };
 }
 
 /** The permissions for one operation on clients' keys or leases. Routes use it to declare their needs. */
