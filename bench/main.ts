@@ -14,6 +14,7 @@ runMenu("bench", {
   bursts: entry("bench/bursts.ts", "many writes at once: beside etcd, and over a slow line"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   start: entry("bench/start.ts", "a cold start"),
+  doctor: entry("bench/doctor.ts", "whether synod doctor --measure finds known delays and a wrong clock"),
   growth: entry("bench/growth.ts", "how latency and size grow with keys, values, watchers and the log"),
   age: entry("bench/age.ts", "rows and calls of a small app at two ages, in virtual time"),
   fleet: entry("bench/fleet.ts", "10,000 service instances, in virtual time"),

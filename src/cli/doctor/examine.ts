@@ -7,6 +7,7 @@ import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { appRegionFinding, checkHandlers } from "./app-checks.ts";
 import { failed, ok, planAdvice, platformAdvice, skipped, warning, type Finding } from "./finding.ts";
+import { checkLookup, checkProposal, checkTime } from "./main-checks.ts";
 import {
   bestOf,
   clockFinding,
@@ -22,7 +23,7 @@ import {
   type TimeSample,
 } from "./overview.ts";
 import { checkAlarms, checkSnapshot } from "./replica-checks.ts";
-import { isLostMajority, leftoverTtl, type DoctorSession } from "./session.ts";
+import { isLostMajority, isUnavailable, leftoverTtl, type DoctorSession, type RunCheck } from "./session.ts";
 import type { ReportedStatus } from "./status.ts";
 import { checkLock, checkStream, checkWriteAndRead } from "./store-checks.ts";
 import { checkHealthCheck, checkPush, type DoctorTarget } from "./target-checks.ts";
@@ -43,7 +44,7 @@ const adviceByCode: Readonly<Record<string, string>> = {
   unauthorized: "Set SYNOD_TOKEN to the API token of the deployment.",
   forbidden: "The checks write to a namespace of their own. Set SYNOD_TOKEN to the root token, or use `synod status`.",
   "token-not-set":
-    "Run `npx wrangler secret put SYNOD_TOKEN`. For `wrangler dev`, write SYNOD_TOKEN=... into .dev.vars.",
+    "Deploy with `--secrets-file`, as the manual's page on deploying shows. For `wrangler dev`, write SYNOD_TOKEN=... into .dev.vars.",
   misconfigured: "Change the Worker or its configuration as the message says, and deploy again.",
   "not-synod": addressAdvice,
   network: "Check the URL, and that Synod runs.",
@@ -80,6 +81,9 @@ export function findingOf(error: unknown, advice: string = platformAdvice): Find
   );
 }
 
+/** What a run does between its first request and its clean-up. @param names the namespaces whose warnings matter. */
+export type Examination = (first: ReportedStatus, run: RunCheck, names: readonly string[]) => Promise<void>;
+
 /**
  * @param namespace the user's namespace. Its warnings are shown beside those of the default one.
  * @returns the error of the first request if that failed. Otherwise null, and the findings tell the result.
@@ -87,10 +91,10 @@ export function findingOf(error: unknown, advice: string = platformAdvice): Find
 export async function examine(
   session: DoctorSession,
   namespace: string,
-  target: DoctorTarget | null,
+  examination: Examination,
   found: OnFinding,
 ): Promise<SynodError | null> {
-  const run: Run = async (check, work) => {
+  const run: RunCheck = async (check, work) => {
     const finding = await work().catch((error: unknown) => (session.signal.aborted ? null : findingOf(error)));
     if (finding !== null && !session.signal.aborted) found(check, finding);
     return finding;
@@ -115,10 +119,10 @@ export async function examine(
     return null;
   }
   try {
-    await runChecks(session, names, first, target, run);
+    await examination(first, run, names);
   } finally {
     const left = await session.cleanUp();
-    const advice = `Keys and instances end by themselves within ${leftoverTtl / 60} minutes. Run synod doctor again for the rest.`;
+    const advice = `Keys, instances and tokens end by themselves within ${leftoverTtl / 60} minutes. Run the same command again for the rest.`;
     found(
       "clean-up",
       left.length === 0
@@ -129,15 +133,26 @@ export async function examine(
   return null;
 }
 
-type Run = (check: string, work: () => Promise<Finding>) => Promise<Finding | null>;
+/** The other checks need no permission on decisions and services, so a token without these skips a check. */
+async function checkMainJobs(session: DoctorSession, run: RunCheck): Promise<void> {
+  for (const [check, work] of Object.entries({ proposal: checkProposal, lookup: checkLookup, time: checkTime })) {
+    await run(check, async () =>
+      work(session).catch((error: unknown) => {
+        if (isUnavailable(error)) return skipped(findingOf(error).detail);
+        throw error;
+      }),
+    );
+  }
+}
 
-async function runChecks(
+export async function runChecks(
   session: DoctorSession,
-  names: readonly string[],
-  first: ReportedStatus,
   target: DoctorTarget | null,
-  run: Run,
+  first: ReportedStatus,
+  run: RunCheck,
+  names: readonly string[],
 ): Promise<void> {
+  await session.outsideTimeout(async () => checkMainJobs(session, run));
   let lease = "";
   const written = await run("write-and-read", async () => {
     lease = await session.grant(leftoverTtl);

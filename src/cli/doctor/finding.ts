@@ -19,5 +19,7 @@ export const regionNames = (parts: readonly { readonly region: string }[]): stri
 export const platformAdvice =
   "Run synod doctor again. If it persists, see `npx wrangler tail` and Cloudflare's status page.";
 
+export const bugAdvice = "This breaks a guarantee of Synod. Do not rely on this deployment, and report it with --json.";
+
 export const planAdvice =
   "See the account's usage in Cloudflare's dashboard, and the limits of each plan in the manual's page on deploying.";

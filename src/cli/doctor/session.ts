@@ -8,31 +8,51 @@ import { Transport, type Request } from "../../client/transport/transport.ts";
 import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { nextPause } from "../../support/timing/back-off.ts";
 import { pages } from "../tokens/requests.ts";
+import type { Finding } from "./finding.ts";
 import { isWrongList } from "./overview.ts";
 import { statusSchema, type ReportedStatus } from "./status.ts";
 import { repeatDeletion } from "../../support/text/deletion.ts";
 import { warningPhrases } from "../../support/text/phrases.ts";
 
-/** The default time for all checks together, in seconds. With the clean-up, a run then ends within two minutes. */
+/** The default time for all checks together, in seconds. With `extraMs` and the clean-up, a run then ends within two minutes. */
 export const defaultTimeout = 100;
 /** The timeout of one request with its retries, in ms. */
 const requestMs = 15_000;
+/** The most time that `outsideTimeout` adds to a run, in ms. */
+const extraMs = 10_000;
 /** The timeout of the whole clean-up, in ms. */
 const cleanUpMs = 10_000;
 /** The ttl of what a run creates, in seconds. If the run is killed, its leftovers expire after this time. */
 export const leftoverTtl = 300;
 
 /**
- * The most log entries in the doctor's namespace. Above that, a run uses a new namespace, because the snapshot check
- * rewrites the whole log. Up to this length, the rewrite costs less than a cent.
+ * The most log entries in the doctor's first namespace. Above that, a run uses the next one, because the snapshot check
+ * rewrites all entries that a compaction has not deleted. Up to this length, the rewrite costs less than a cent.
  */
 const mostSlots = 2_000;
+/**
+ * Runs stay in this namespace however long its log is. A doctor's namespace can never be deleted, so frequent runs would
+ * otherwise pile them up. From 0.7.0 on, the compaction of each clean-up deletes the old entries.
+ */
+const lastGeneration = 2;
+
+/** Whether a request was refused because the API token does not allow it, or because an older gateway lacks its route. */
+export const isUnavailable = (error: unknown): boolean =>
+  SynodError.is(error) && [403, 404, 413].includes(error.status);
+
+/** Runs a check, and reports its finding. An error becomes a failure. @returns null if the run was interrupted. */
+export type RunCheck = (check: string, work: () => Promise<Finding>) => Promise<Finding | null>;
 
 export const isLostMajority = (warning: string): boolean =>
   warning.startsWith(warningPhrases.lostMajority) || warning.startsWith(warningPhrases.closed);
 
 type Method = Request["method"];
-type Options = Partial<Pick<Request, "headers" | "repeatable" | "prepare" | "waitMs" | "timeoutMs" | "final">>;
+type Options = Partial<
+  Pick<Request, "headers" | "repeatable" | "prepare" | "waitMs" | "timeoutMs" | "final" | "signal">
+> & {
+  /** A result of `connect`, to send the request with another token. */
+  readonly through?: Transport | undefined;
+};
 
 export class DoctorSession {
   /** Part of the names of keys, locks and instances, so that a run ignores the leftovers of earlier runs. */
@@ -41,20 +61,23 @@ export class DoctorSession {
   readonly hasToken: boolean;
   transport: Transport;
   generation = 1;
-  readonly #connect: (namespace: string) => Transport;
+  readonly #connect: (namespace: string, secret?: string) => Transport;
   readonly #withoutToken: Transport;
   /** The HTTP requests so far, retries included. */
   requests = 0;
   /** The HTTP status of the last response, or 0. */
   lastStatus = 0;
   readonly #undo = new Map<string, { readonly method: Method; readonly body: unknown }>();
-  /** The factor for the timeout of each step: `--timeout` divided by its default, and at least 1. */
   readonly #patience: number;
   #until: number;
   #signal: AbortSignal;
 
-  /** @param signal ends the checks, but not the clean-up. @throws {SynodError} for a wrong URL or token. */
-  constructor(url: string, token: string | undefined, timeoutMs: number, signal: AbortSignal) {
+  /**
+   * @param signal ends the checks, but not the clean-up.
+   * @param patience the factor for the timeout of each step.
+   * @throws {SynodError} for a wrong URL or token.
+   */
+  constructor(url: string, token: string | undefined, timeoutMs: number, signal: AbortSignal, patience = 1) {
     const counted = async (to: string, init: RequestInit): Promise<Response> => {
       this.requests += 1;
       const response = await fetch(to, init);
@@ -64,9 +87,9 @@ export class DoctorSession {
     this.url = url;
     this.hasToken = token !== undefined;
     this.#withoutToken = new Transport(url, { fetch: counted });
-    this.#connect = (namespace) => new Transport(url, { token, namespace, fetch: counted });
+    this.#connect = (namespace, secret = token) => new Transport(url, { token: secret, namespace, fetch: counted });
     this.transport = this.#connect(doctorNamespace(this.generation));
-    this.#patience = Math.max(1, timeoutMs / (defaultTimeout * 1000));
+    this.#patience = patience;
     this.#until = performance.now() + timeoutMs;
     this.#signal = signal;
   }
@@ -80,10 +103,32 @@ export class DoctorSession {
     return Math.max(0, Math.min(ms * this.#patience, this.#until - performance.now()));
   }
 
+  /** Runs work whose time does not count towards the timeout, so that a `--timeout` that sufficed without it still does. */
+  async outsideTimeout(work: () => Promise<void>): Promise<void> {
+    const startedAt = performance.now();
+    await work();
+    this.#until += Math.min(performance.now() - startedAt, extraMs);
+  }
+
+  /** A transport to the doctor's namespace with another API token. */
+  connect(secret: string): Transport {
+    return this.#connect(doctorNamespace(this.generation), secret);
+  }
+
+  /** Opens a connection for the next request. The gateway calls no Durable Object, because the request has no token. */
+  async openConnection(): Promise<void> {
+    await this.send("GET", "/time", undefined, { through: this.#withoutToken, timeoutMs: 5_000 }).catch(() => null);
+  }
+
   /** @param body text is sent as it is, and other values as JSON. @throws {SynodError} */
-  async send(method: Method, path: string, body?: unknown, options: Options = {}): Promise<unknown> {
+  async send(
+    method: Method,
+    path: string,
+    body?: unknown,
+    { through = this.transport, ...options }: Options = {},
+  ): Promise<unknown> {
     const isJson = body !== undefined && typeof body !== "string";
-    const { json } = await this.transport.send({
+    const { json } = await through.send({
       method,
       path,
       body: isJson ? JSON.stringify(body) : body,
@@ -118,7 +163,8 @@ export class DoctorSession {
   async begin(): Promise<ReportedStatus> {
     for (;;) {
       const status = await this.status();
-      const isShort = status.replicas.every(({ applied = 0 }) => applied <= mostSlots);
+      const isShort =
+        this.generation >= lastGeneration || status.replicas.every(({ applied = 0 }) => applied <= mostSlots);
       const isUsable = isShort && !status.warnings.some((text) => isLostMajority(text) || isWrongList(text));
       if (this.within(1) === 0 || isUsable) return status;
       this.generation += 1;
@@ -181,6 +227,17 @@ export class DoctorSession {
   /** Adds a request to the clean-up. Call this before the write to undo, because that write's response may be lost. */
   undoWith(method: Method, path: string, body?: unknown): void {
     this.#undo.set(path, { method, body });
+  }
+
+  /** Runs a write that the clean-up undoes with `DELETE path`, unless the write was refused as unavailable. */
+  async create<Result>(path: string, write: () => Promise<Result>): Promise<Result> {
+    this.undoWith("DELETE", path);
+    try {
+      return await write();
+    } catch (error) {
+      if (isUnavailable(error)) this.#undo.delete(path);
+      throw error;
+    }
   }
 
   /** Grants a lease that the clean-up revokes. @returns its id. */

@@ -2,7 +2,7 @@
 import * as v from "valibot";
 import { LongPoll } from "../../client/transport/long-poll.ts";
 import { SynodError } from "../../client/error.ts";
-import { failed, milliseconds, ok, platformAdvice, seconds, warning, type Finding } from "./finding.ts";
+import { bugAdvice, failed, milliseconds, ok, platformAdvice, seconds, warning, type Finding } from "./finding.ts";
 import type { DoctorSession } from "./session.ts";
 
 /** The ttls to try, in seconds. A short ttl is quick, but may expire before a slow deployment confirms the lock. */
@@ -15,8 +15,6 @@ const lockSlackMs = 5_000;
 const lockWaitMs = 30_000;
 /** The check fails if the event of a watched key has not arrived after this time. */
 const streamMs = 15_000;
-
-const bugAdvice = "This breaks a guarantee of Synod. Do not rely on this deployment, and report it with --json.";
 
 /** Writes a key and reads it back. @param lease this run's lease, whose end deletes the key. */
 export async function checkWriteAndRead(session: DoctorSession, lease: string): Promise<Finding> {

@@ -39,6 +39,14 @@ function answered(what: string, status: string, message: string): Finding {
   );
 }
 
+/** @param message the error of a pushed job's attempt, without `jobErrorPhrases.push`. */
+export function judgePushError(message: string): Finding {
+  if (message.startsWith(jobErrorPhrases.largeResult))
+    return warning("the target's response is too large for a job's result", "Pass a URL with a short response.");
+  const [, status] = new RegExp(`^${jobErrorPhrases.status}(\\d+)`).exec(message) ?? [];
+  return status === undefined ? unreached(message) : answered("the POST of a job", status, message);
+}
+
 export async function checkPush(session: DoctorSession, { url, headers }: DoctorTarget): Promise<Finding> {
   // Version 0.2.0 cannot delete a queue, so all runs share the same queue.
   const queue = "/queues/doctor";
@@ -68,8 +76,7 @@ export async function checkPush(session: DoctorSession, { url, headers }: Doctor
   const { failure: message } = job;
   if (message === undefined || message.startsWith(jobErrorPhrases.largeResult))
     return ok(`the target accepted a job within ${took}`);
-  const [, status] = new RegExp(`^${jobErrorPhrases.status}(\\d+)`).exec(message) ?? [];
-  return status === undefined ? unreached(message) : answered("the POST of a job", status, message);
+  return judgePushError(message);
 }
 
 export async function checkHealthCheck(session: DoctorSession, { url, headers }: DoctorTarget): Promise<Finding> {

@@ -77,6 +77,7 @@ describe("synod doctor", { concurrent: true, timeout: 400_000 }, () => {
       findings: {
         "data-centres": finding("failed", /wnam, enam share the data centre SJC/),
         "round-trips": finding("warning", /weur \d{3,} ms/),
+        time: finding("warning", /differ by more than 25 ms: enam is \d{5} ± \d+ ms ahead of wnam/),
         clock: finding("failed", /^the clock in enam is (59|60)\.\d s ahead/),
         alarm: finding("warning", /([2-9]|\d\d)\.\d s in weur/),
         push: finding("failed", /error 1042/),
@@ -137,6 +138,9 @@ describe("synod doctor", { concurrent: true, timeout: 400_000 }, () => {
       failed: [],
       findings: {
         versions: finding("warning", /runs 0\.1\.0/),
+        proposal: { result: "ok" },
+        lookup: { result: "ok" },
+        time: { result: "ok" },
         push: finding("skipped", /no jobs/),
         alarm: needsNewer,
       },

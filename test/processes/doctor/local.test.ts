@@ -41,8 +41,12 @@ it("finds nothing wrong, leaves nothing behind, and costs less than a cent", asy
   const counts = difference((await synod.reading()).counts, before);
   expect([failed, code]).toEqual([[], 0]);
   expect(Object.keys(findings).toSorted().join(" ")).toBe(
-    "alarm clean-up clock connection data-centres health-check lock push regions round-trips snapshot stream versions write-and-read",
+    "alarm clean-up clock connection data-centres health-check lock lookup proposal push regions round-trips snapshot stream time versions write-and-read",
   );
+  expect(Object.keys(findings).slice(1, 4)).toEqual(["proposal", "lookup", "time"]);
+  expect(findings["proposal"]?.detail).toMatch(/^two rivals got one value in \d+ ms$/);
+  expect(findings["lookup"]?.detail).toMatch(/^a registered instance was found in \d+ ms$/);
+  expect(findings["time"]?.detail).toMatch(/^the time arrived in \d+ ms; the regions agree within 25 ms/);
   // The other checks have a warning on a slow machine.
   for (const check of ["data-centres", "versions", "snapshot", "stream", "push", "health-check", "clean-up"]) {
     expect(findings[check]).toMatchObject({ result: "ok" });
@@ -91,11 +95,12 @@ it("cleans up when it is interrupted", async () => {
   await expectNothingLeft();
 }, 200_000);
 
-it("moves on to a new namespace when the log of earlier runs is long", async (test) => {
-  // Only the status of the first namespace is altered. A redirection sends all other requests to Synod.
+it("moves on to a new namespace when the log of earlier runs is long, but only once", async (test) => {
+  // Only the status of the doctor's namespaces is altered. A redirection sends all other requests to Synod.
   const altering = await served(
     createServer(({ url = "" }, response) => {
-      if (url !== "/ns/synod-doctor/status") return void response.writeHead(307, { location: synod.url + url }).end();
+      if (!/^\/ns\/synod-doctor(-\d+)?\/status$/.test(url))
+        return void response.writeHead(307, { location: synod.url + url }).end();
       void get(url).then((status) => response.end(JSON.stringify(status).replace(/"applied":\d+/, '"applied":2001')));
     }),
   );

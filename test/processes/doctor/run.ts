@@ -50,7 +50,8 @@ export function useDoctor(): Doctor {
   const start: Doctor["start"] = (args, token = "") => {
     const env = { ...process.env, SYNOD_URL: "", SYNOD_TOKEN: token, SYNOD_NAMESPACE: "mine", NODE_OPTIONS: "" };
     // Longer waits, for a slow machine. A later flag overrides this one.
-    const child = spawn(process.execPath, [command, "doctor", "--timeout", "300", ...args], { env });
+    const timeout = args.includes("--measure") ? [] : ["--timeout", "300"];
+    const child = spawn(process.execPath, [command, "doctor", ...timeout, ...args], { env });
     children.push(child);
     const printed = { stdout: "", stderr: "" };
     child.stdout.on("data", (bytes: Buffer) => (printed.stdout += bytes.toString()));

@@ -1,6 +1,7 @@
 /** The findings of `synod doctor` for states that no test deployment has, and the removal of secrets. */
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { json } from "node:stream/consumers";
+import { json, text } from "node:stream/consumers";
 import { expect, it } from "vitest";
 import {
   bestOf,
@@ -15,6 +16,14 @@ import { Synod } from "../../../src/client/index.ts";
 import { redactor } from "../../../src/cli/doctor/redact.ts";
 import type { ReportedStatus } from "../../../src/cli/doctor/status.ts";
 import { findingOf } from "../../../src/cli/doctor/examine.ts";
+import { simulatedMs } from "../../../src/cli/doctor/figures.ts";
+import {
+  checkLookup,
+  checkProposal,
+  decisionIds,
+  drawDecisionPath,
+  judgeClocks,
+} from "../../../src/cli/doctor/main-checks.ts";
 import { DoctorSession } from "../../../src/cli/doctor/session.ts";
 import { checkLock } from "../../../src/cli/doctor/store-checks.ts";
 import { served } from "../../support/served.ts";
@@ -156,3 +165,49 @@ it("the warnings of other namespaces are shown, unless another finding has them"
 it("a URL with a password is refused with the command's way to pass a token", async () => {
   await expect(invoke(doctor, ["--url", "http://me:hush@127.0.0.1:1"])).rejects.toThrow("no password: set SYNOD_TOKEN");
 });
+
+it.each([
+  { offsetMs: 25, errorMs: 0, result: "ok" },
+  { offsetMs: 26, errorMs: 0, result: "warning" },
+  { offsetMs: -95, errorMs: 70, result: "ok" },
+  { offsetMs: -96, errorMs: 70, result: "warning" },
+])("an offset of $offsetMs ± $errorMs ms is $result", ({ offsetMs, errorMs, result }) => {
+  const regions = [
+    { region: "wnam", delay_ms: 0, offset_ms: 0, error_bound_ms: 0 },
+    { region: "enam" },
+    { region: "weur", delay_ms: 2 * errorMs, offset_ms: offsetMs, error_bound_ms: errorMs },
+  ];
+  expect(judgeClocks({ dataCentre: "SYD", now: 0, assumed_error_ms: 25, regions }).result).toBe(result);
+});
+
+it("a Synod that gives each rival its own value, and forgets an instance, fails the checks", async (test) => {
+  const server = createServer((request, response) => {
+    void text(request).then((value) => {
+      const common = { id: "a", service: "doctor", instance: "a", revision: 1 };
+      response.end(JSON.stringify({ ...common, value, acceptors: [], instances: [] }));
+    });
+  });
+  const { url, stop } = await served(server);
+  test.onTestFinished(stop);
+  const session = new DoctorSession(url, undefined, 100_000, test.signal);
+  expect([await checkProposal(session), await checkLookup(session)]).toMatchObject([
+    { result: "failed", detail: "two rivals got different values for one decision" },
+    { result: "failed", detail: "a lookup did not return the instance that was just registered" },
+  ]);
+});
+
+it("any number of runs leaves a bounded number of decisions", () => {
+  const paths = new Set(Array.from({ length: 2 * decisionIds }, () => drawDecisionPath("check")));
+  expect(paths.size).toBeLessThanOrEqual(decisionIds);
+});
+
+it.each(["proposal", "lookup", "time"] as const)(
+  "the assumed times of a %s are the manual's, within a tenth",
+  (job) => {
+    const page = readFileSync(new URL("../../../docs/operating/performance.md", import.meta.url), "utf8");
+    const [, warm, cold] = new RegExp(`^\\| ${job} \\| (\\d+) \\| \\d+ \\| (\\d+) \\|`, "m").exec(page) ?? [];
+    expect(Math.abs(simulatedMs.warm[job] - Number(warm))).toBeLessThanOrEqual(Number(warm) / 10);
+    expect(Math.abs(simulatedMs.cold[job] - Number(cold))).toBeLessThanOrEqual(Number(cold) / 10);
+    expect(page).toMatch(new RegExp(`an object starts in\\s${simulatedMs.start} ms`));
+  },
+);
