@@ -1,10 +1,12 @@
 /**
  * Builds the deployment, and the example of a user's Worker, like `wrangler deploy`, without uploading them. Warnings
  * count as failures, because wrangler only warns about a misspelt binding and then deploys without it.
- * Arguments name other folders to build instead.
+ * Each build gets its root token by the steps of the manual's page on deploying. Arguments name other folders to build
+ * instead.
  */
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -14,10 +16,27 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const given = process.argv.slice(2);
 for (const folder of given.length > 0 ? given : [root, join(root, "examples/worker")]) build(folder);
 
+/** Runs the page's steps before the upload, twice. @returns the path of the secrets file, and the token in it. */
+function writeSecrets(directory: string): { readonly file: string; readonly token: string } {
+  const page = readFileSync(join(root, "docs/operating/deploying.md"), "utf8");
+  const [, steps, name] = /^npx wrangler login\n([^`]*?)^npm run deploy -- --secrets-file (\S+)$/m.exec(page) ?? [];
+  assert.ok(steps !== undefined && name !== undefined, "the page on deploying has no steps with --secrets-file");
+  const file = join(directory, name);
+  const runSteps = (): string => {
+    execFileSync("sh", ["-ec", steps], { cwd: directory });
+    return (JSON.parse(readFileSync(file, "utf8")) as { readonly SYNOD_TOKEN: string }).SYNOD_TOKEN;
+  };
+  const token = runSteps();
+  assert.match(token, /^[0-9a-f]{64}$/);
+  assert.equal(runSteps(), token, "repeating the steps has replaced the token");
+  return { file, token };
+}
+
 function build(folder: string): void {
   const output = mkdtempSync(join(tmpdir(), "synod-dry-run-"));
   try {
-    const run = spawnSync("wrangler", ["deploy", "--dry-run", "--outdir", output], {
+    const { file, token } = writeSecrets(output);
+    const run = spawnSync("wrangler", ["deploy", "--dry-run", "--outdir", output, "--secrets-file", file], {
       cwd: folder,
       encoding: "utf8",
       stdio: ["ignore", "pipe", "pipe"],
@@ -39,6 +58,9 @@ function build(folder: string): void {
     } else if (/warning/i.test(text)) {
       process.stderr.write("The deployment builds, but with a warning; a warning is a failure here.\n");
       process.exitCode = 1;
+    } else {
+      assert.match(text, /env\.SYNOD_TOKEN /, "the deployment has no root token");
+      assert.ok(!text.includes(token), "wrangler has printed the root token");
     }
   } finally {
     rmSync(output, { recursive: true, force: true });

@@ -12,7 +12,7 @@ import type { Binding, HasHandlers, JobFailure, JobHandlers, ScheduleClient, Ste
  * variables.
  */
 export interface SynodBindings {
-  /** The root token, which is the secret that may do everything. Set it with `npx wrangler secret put SYNOD_TOKEN`. */
+  /** The root token, which is the secret that may do everything. Upload it with `wrangler deploy --secrets-file`. */
   readonly SYNOD_TOKEN?: string;
   /** A second root token. Set it while your clients change from the old root token to a new one, so that both work. */
   readonly SYNOD_TOKEN_NEXT?: string;

@@ -23,7 +23,8 @@ export class EndedToken extends Problem {
 export const tokenNotSet = (): Problem =>
   new Problem(
     "token-not-set",
-    "this deployment has no token: set one with `npx wrangler secret put SYNOD_TOKEN`, or for `wrangler dev` write SYNOD_TOKEN=... into .dev.vars. " +
+    "this deployment has no token: deploy it with `--secrets-file`, or run `npx wrangler secret put SYNOD_TOKEN`. " +
+      "For `wrangler dev`, write SYNOD_TOKEN=... into .dev.vars. " +
       "A project with cloudflare.config.ts must also declare it in env: SYNOD_TOKEN: bindings.secret()",
   );
 
