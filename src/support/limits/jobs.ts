@@ -176,7 +176,7 @@ export const jobLimits = {
   pushConcurrency: 6,
   /**
    * The most open pushes of a replica, of which one queue gets half. Each keeps a job's data, checkpoint and result in
-   * memory. At `jobDataBytes` each, that is 48 MiB of an isolate's 128 MB.
+   * memory. At `jobDataBytes` each, that is 48 MiB. So fewer start while the isolate is short of memory.
    */
   pushesMost: 256,
   /** The pause of a queue whose URL refuses requests, in ms. It doubles. A short maximum finds a repaired URL soon. */

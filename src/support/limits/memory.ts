@@ -4,11 +4,17 @@ import { KiB, MiB } from "./sizes.ts";
 export const memoryLimits = {
   /**
    * The large buffers and caches of an isolate together: half of its 128 MB. Caches give way first. When the buffers
-   * alone fill this, each gets only its reserve. Then writes get `overloaded`, large responses and events of WebSockets
-   * arrive later, an object with too many unanswered calls counts as unreachable, and a snapshot's readers start again.
+   * alone fill this, each gets only its reserve. Then writes get `overloaded`, and an object with too many unanswered
+   * calls counts as unreachable. Large responses, pushed jobs and events of WebSockets arrive later, and the readers of
+   * a snapshot or backup start again.
    *
    * The other half is for the reserves, the small caches, the code, and the copies that one event makes. It also holds
    * each replica's outcomes of the last 15 s, which are state and cannot give way.
+   *
+   * These buffers do not count. Each has its own limit, but many of them can exhaust an isolate:
+   * - what a stream of Server-Sent Events or of etcd's API holds for a slow client (`watchBytes`, `etcdPendingBytes`);
+   * - the values of up to 1 KiB that wait in a pipeline (`pipelineUnanswered`);
+   * - the part that a scheduled backup is writing (`backupPartCharacters`).
    */
   isolateBufferBytes: 64 * MiB,
 
@@ -23,6 +29,8 @@ export const memoryLimits = {
   reservedSnapshotBytes: 2 * MiB,
   /** Unacknowledged events of WebSockets: a few clients that do not read must not delay the others. */
   reservedEventBytes: 2 * MiB,
+  /** The jobs that are being pushed: jobs with little data start as usual. */
+  reservedPushBytes: 256 * KiB,
   /** Request bodies at the gateway. A lane may hold half of this, which is the largest body. */
   reservedBodyBytes: 8 * MiB,
   /** Each other buffer of the gateway: decoded bodies, large responses, and the unread messages of WebSockets. */
@@ -41,7 +49,7 @@ export const memoryLimits = {
   largeResponsesBytes: 32 * MiB,
   /** Decoding and encoding make about this many copies of the bytes that were read for a response. */
   responseCopies: 6,
-  /** The copies of a body under way, or of what was read for a response, that stay in memory between two events. */
+  /** The copies of a body under way, a pushed job, or the data of a response that stay in memory between two events. */
   lastingCopies: 2,
   /** How long a large response waits for memory before each page, in ms. */
   largeResponseWaitMs: 60_000,

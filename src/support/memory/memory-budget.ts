@@ -15,6 +15,7 @@ const reserves = {
   snapshot: "reservedSnapshotBytes",
   backups: "reservedSnapshotBytes",
   events: "reservedEventBytes",
+  pushes: "reservedPushBytes",
   bodies: "reservedBodyBytes",
   decodedBodies: "reservedGatewayBytes",
   responses: "reservedGatewayBytes",

@@ -4,8 +4,11 @@ import { ServiceCache, type ServiceSnapshot } from "../../../src/services/cache.
 import type { ServiceName } from "../../../src/services/model.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { isolateBudget } from "../../../src/support/memory/memory-budget.ts";
+import { ConnectionLimit } from "../../../workers/http/streams/connection-limit.ts";
+import { answerSocket } from "../../../workers/http/streams/server-socket.ts";
 import { isolateMemory } from "../../../workers/replica-client/memory.ts";
 import { freshNamespace, postJson, put } from "../api.ts";
+import { contextWith } from "../contexts.ts";
 import { Socket } from "../watching.ts";
 
 /** @returns a function that frees the memory. */
@@ -44,6 +47,34 @@ it("[L45] drops a gateway's large caches", async () => {
   expect(isolateMemory.decisions.size).toBeGreaterThanOrEqual(count);
   takeAllMemory();
   expect(isolateMemory.decisions.size).toBeLessThan(count);
+});
+
+it("[L45] counts a socket's messages until its client reads them", async () => {
+  const context = contextWith((real) => real);
+  const message = "x".repeat(limits.requests.valueBytes);
+  let send = (): void => undefined;
+  const { webSocket } = answerSocket(context, new Headers(), new ConnectionLimit(), 1, (sink) => {
+    send = () => sink.send(message);
+    return { take: () => undefined, end: () => undefined };
+  });
+  const { budget } = context.memory;
+  send();
+  send();
+  expect(budget.bytes).toBeGreaterThanOrEqual(2 * message.length);
+  webSocket?.accept();
+  await expect.poll(() => budget.bytes).toBe(0);
+  webSocket?.close(1000);
+});
+
+it("[L45] one wide character does not halve what a watch may leave unacknowledged", async () => {
+  const ns = freshNamespace();
+  const value = "–".padEnd(limits.watches.watchUnackedBytes * 0.75, "x");
+  const watch = await Socket.open(ns, "?key=wide");
+  for (const version of [1, 2]) {
+    await put(`${ns}/kv/wide`, value);
+    expect(await watch.next()).toMatchObject({ events: [{ version }] });
+  }
+  watch.socket.close(1000);
 });
 
 it("[N1] delays events, and sends them when the memory is free", async () => {

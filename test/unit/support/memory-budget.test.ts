@@ -26,7 +26,7 @@ const now = instant(1_800_000_000_000);
 
 it("the queues of many replicas share one limit, and each accepts some commands", () => {
   const budget = new MemoryBudget(4 * MiB);
-  const command = { encoded: "x".repeat(64 * KiB), semantics: 1 };
+  const command = { encoded: "–".padEnd(32 * KiB, "x"), semantics: 1 };
   const queues = Array.from({ length: 5 }, (_, n) => new PendingCommands(budget.share(`replica-${n}`, now)));
   for (const queue of queues) {
     for (let n = 0; n < 100; n += 1)
@@ -261,11 +261,12 @@ describe("[L45] a text with a character above U+00FF counts two bytes a characte
   });
 });
 
-it("[L45] all buffers and caches of a gateway and a replica leave 16 MiB of the isolate for the code", () => {
+it("[L45] the budget, its reserves and the small caches leave 16 MiB of the isolate for the code", () => {
   const { memory, gateway, tokens, watches, services, rateLimits } = limits;
   const reserves = {
     replica:
       memory.reservedCommandBytes + memory.reservedRowBytes + memory.reservedCallBytes + memory.reservedEventBytes,
+    pushes: memory.reservedPushBytes,
     snapshotsAndBackups: 2 * memory.reservedSnapshotBytes,
     gateway: memory.reservedBodyBytes + 3 * memory.reservedGatewayBytes,
     caches: memory.reservedCacheBytes,

@@ -3,7 +3,7 @@
 export interface SocketSink<Message = string> {
   /** Bytes that were sent and that the client has not received yet. */
   readonly unread: number;
-  /** True if memory is short, and this client is among those that have left most unread. It must get no more. */
+  /** True if memory is short, and this client is among those that have left most unread. */
   readonly isBehind: boolean;
   readonly send: (message: Message) => void;
   readonly close: (code: number, reason: string) => void;

@@ -8,7 +8,9 @@
  * Handlers stay on the replica's thread. An object for each attempt would avoid that, but is billed while its handler
  * waits.
  */
+import { textMemory } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
+import type { MemoryShare } from "../../../src/support/memory/memory-budget.ts";
 import type { Random } from "../../../src/support/random.ts";
 import type { ClientReply, ClientRequest, Consistency } from "../../../src/replica/messages.ts";
 import type { JobResult, JobCommand } from "../../../src/store/jobs/commands.ts";
@@ -41,6 +43,8 @@ export interface PushPlatform extends Omit<HandlersPlatform, keyof Handlers> {
   readonly handlers?: Handlers | undefined;
   readonly store: NotePlatform["store"] & Pick<Store, "firstTimer" | "dueTimers" | "claimedJobs">;
   readonly random: Random;
+  /** Absent if the replica shares its memory with no other. */
+  readonly memory?: MemoryShare;
   /** True if this replica no longer serves the namespace (SPEC M22). */
   hasLeft(): boolean;
   /** Sends a request to this replica, as a client would. It is handled after the current event. */
@@ -69,6 +73,7 @@ export class Pusher {
   readonly #running = new Set<Attempt>();
   /** J94: the record keys of the jobs whose last call has failed before their handler began. */
   readonly #lost = new Set<string>();
+  #heldBytes = 0;
   #turn: Promise<unknown> = Promise.resolve();
   #renewal: Promise<void> | undefined;
   #beat: { readonly everyMs: number; readonly cancel: () => void } | null = null;
@@ -129,6 +134,7 @@ export class Pusher {
 
   /** J79: takes places for the queue's next jobs. A queue leaves as many free as it has. @returns null at the cap. */
   #reserve(queue: string): Claim | null {
+    if (this.#platform.memory?.isExceeded("pushes") === true) return null;
     let [own, free]: [number, number] = [0, limits.jobs.pushesMost];
     for (const one of [...this.#claims.keys(), ...this.#running]) {
       const places = "max" in one ? one.max : 1;
@@ -272,8 +278,19 @@ export class Pusher {
       attemptLimit: mostAttempts(view, record),
       reported,
     };
-    if (push === null) return this.#deliverToHandler(pushed, signal);
-    return stop.reportOf(await this.#platform.deliver(push, pushed, signal));
+    const bytes = limits.memory.lastingCopies * (textMemory(claimed.data) + textMemory(claimed.checkpoint ?? ""));
+    this.#addMemory(bytes);
+    try {
+      if (push === null) return await this.#deliverToHandler(pushed, signal);
+      return stop.reportOf(await this.#platform.deliver(push, pushed, signal));
+    } finally {
+      this.#addMemory(-bytes);
+    }
+  }
+
+  #addMemory(bytes: number): void {
+    this.#heldBytes += bytes;
+    this.#platform.memory?.hold("pushes", this.#heldBytes);
   }
 
   async #deliverToHandler(job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate> {

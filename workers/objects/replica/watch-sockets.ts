@@ -4,7 +4,7 @@
  * hibernating sockets and answers their pings while the object sleeps. A restarted object finds the sockets with their
  * positions (SPEC N1-N4). Never changes the store.
  */
-import { textMemory } from "../../../src/support/bytes.ts";
+import { utf8Length } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { MemoryShare } from "../../../src/support/memory/memory-budget.ts";
 import { isTouched, startOf, type EventPosition, type EventQuery } from "../../../src/store/engine/history/events.ts";
@@ -51,6 +51,8 @@ const bounds = { events: limits.watches.watchSocketEvents, bytes: limits.watches
 /** Events from one position on. `text` is null if there are none. */
 interface Page {
   readonly text: string | null;
+  /** The size of `text` in UTF-8, in which the runtime keeps a message that was sent. */
+  readonly bytes: number;
   readonly next: EventPosition;
 }
 
@@ -315,7 +317,7 @@ export class WatchSockets {
       if (page === "compacted") return this.#endCompacted(watcher, store);
       if (page.text === null) this.#change(watcher, movedTo(window, page.next));
       else {
-        this.#change(watcher, sent(window, page.next, textMemory(page.text)));
+        this.#change(watcher, sent(window, page.next, page.bytes));
         this.#save(watcher);
         if (!this.#sendText(watcher, page.text)) return;
       }
@@ -412,7 +414,7 @@ function read({ kind, window }: Watcher, round: Pass): Page | "compacted" {
 }
 
 function pageOf({ events, next }: ReturnType<typeof wholeRevisions>, { query }: Window, store: Store): Page {
-  if (events.length === 0) return { text: null, next };
+  if (events.length === 0) return { text: null, bytes: 0, next };
   const timed = (entry: Entry): Entry => {
     const expires = entry.lease === null ? null : store.keyExpiry(entry.lease);
     return expires === null ? entry : { ...entry, expires };
@@ -420,7 +422,8 @@ function pageOf({ events, next }: ReturnType<typeof wholeRevisions>, { query }: 
   const json = events.map((one) =>
     eventJson({ ...one, entry: timed(one.entry), previous: one.previous && timed(one.previous) }, query.previous),
   );
-  return { text: JSON.stringify({ type: "events", events: json, next: encodePosition(next) }), next };
+  const text = JSON.stringify({ type: "events", events: json, next: encodePosition(next) });
+  return { text, bytes: utf8Length(text), next };
 }
 
 function close(socket: WebSocket, code: number, reason: string): void {

@@ -28,12 +28,11 @@ it("closes both sockets only if the client leaves more than the limit unread", a
   expect([sent, closed]).toEqual([["first"], [[4408, "messages are not read"]]]);
 });
 
-it("[L45] closes both sockets if the isolate has no room for the client's messages", async () => {
+it("[L45] forwards a burst while the isolate is short of memory", async () => {
   const { replica, client, sent, closed } = relayed();
-  client.isBehind = true;
+  [client.unread, client.isBehind] = [limits.watches.watchUnackedBytes, true];
   replica.socket.send("first");
-  await replica.closed;
-  expect({ sent, closed }).toEqual({ sent: [], closed: [[4408, "messages are not read"]] });
+  await expect.poll(() => ({ sent, closed })).toEqual({ sent: ["first"], closed: [] });
 });
 
 it.each([

@@ -16,7 +16,10 @@ export const relayWatch = (context: RequestContext, headers: Headers, replica: W
     relay(client, replica),
   );
 
-/** Forwards messages both ways. The replica cannot see what the client leaves unread, so the relay limits that. */
+/**
+ * Forwards messages both ways. The replica cannot see what the client leaves unread, so the relay limits that.
+ * Ignores `isBehind`, because a healthy client also has unread messages in a burst, and closing would not free them.
+ */
 export function relay(client: SocketSink, replica: WebSocket): Conversation {
   let isOpen = true;
   const end = (): void => {
@@ -28,7 +31,7 @@ export function relay(client: SocketSink, replica: WebSocket): Conversation {
     end();
   };
   replica.addEventListener("message", ({ data }) => {
-    if (client.unread > limits.watches.watchUnreadBytes || client.isBehind) close(tooSlow, "messages are not read");
+    if (client.unread > limits.watches.watchUnreadBytes) close(tooSlow, "messages are not read");
     if (isOpen) quietly(() => client.send(String(data)));
   });
   // The codes 1005 and 1006 mean that no code was received. They cannot be sent, so `reconnect` replaces them.

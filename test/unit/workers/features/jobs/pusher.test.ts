@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { QueueSettings } from "../../../../../src/store/jobs/storage/record.ts";
 import type { Operation } from "../../../../../src/store/shared/command.ts";
 import { limits } from "../../../../../src/support/limits.ts";
+import { MemoryBudget, unshared } from "../../../../../src/support/memory/memory-budget.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { requestTimer } from "../../../../../workers/adapters/timers.ts";
 import { PushStop } from "../../../../../workers/objects/replica/push-stop.ts";
@@ -23,7 +24,7 @@ function pushed(settings: Partial<QueueSettings> = {}): Jobs {
 }
 
 /** A replica with its pusher. `faults` says what happens to its next writes. */
-function replicaOf(jobs: Jobs, follows = false) {
+function replicaOf(jobs: Jobs, follows = false, memory = unshared) {
   const open: { readonly job: string; readonly stop: AbortSignal; readonly answer: (update: AttemptUpdate) => void }[] =
     [];
   const faults = { lostAnswers: 0, lateMs: 0, isCutOff: false, hasLeft: false };
@@ -34,6 +35,7 @@ function replicaOf(jobs: Jobs, follows = false) {
     namespace: "default",
     region: follows ? "enam" : "wnam",
     store: jobs.store,
+    memory,
     random: seededRandom(follows ? 1 : 2),
     now: () => Date.now(),
     logNow: () => Date.now(),
@@ -196,6 +198,21 @@ test.each([
   const { open, pass } = replicaOf(jobs);
   await pass(1000);
   expect(open).toHaveLength(running);
+});
+
+test("[L45] large jobs start only while the isolate has room for them", async () => {
+  const jobs = pushed({ concurrency: 100 });
+  const data = "x".repeat(limits.jobs.jobDataBytes - 2);
+  for (let added = 0; added < 60; added += 1) jobs.add({ data });
+  const budget = new MemoryBudget(0);
+  const { open, pass } = replicaOf(jobs, false, budget.share("replica", Date.now()));
+  await pass(1000);
+  expect(open.length).toBeLessThan(30);
+  while (open.length > 0) {
+    for (const { answer } of open.splice(0)) answer(done());
+    await pass(1000);
+  }
+  expect({ waiting: jobs.state.waiting, bytes: budget.bytes }).toEqual({ waiting: 0, bytes: 0 });
 });
 
 test("[J79] a queue is pushed while the requests of another one hang", async () => {
