@@ -91,13 +91,21 @@ describe("a page's messages", () => {
 describe("a page's synod.now()", () => {
   const timeAt = (address: string): Response => {
     const t1 = new URL(address).searchParams.get("t1");
-    return Response.json({ t1, t2: Date.now(), t3: Date.now(), tick_ms: 1, radius_ms: 28 });
+    // A test may round `Date.now` for its client.
+    const exact = new Date().getTime();
+    return Response.json({ t1, t2: exact, t3: exact, tick_ms: 1, radius_ms: 28 });
   };
+
+  async function expectTrueTime(synod: Synod): Promise<void> {
+    const { earliest, latest } = await synod.now();
+    expect(earliest).toBe(Date.now() - 28);
+    expect(latest).toBeGreaterThan(Date.now() + 28);
+  }
 
   async function readThrice(fetch: Send): Promise<void> {
     const synod = new Synod(url, { fetch });
     for (let count = 0; count < 3; count += 1) {
-      expect(await synod.now()).toEqual({ earliest: Date.now() - 28, latest: Date.now() + 29 });
+      await expectTrueTime(synod);
       await vi.advanceTimersByTimeAsync(1000);
     }
   }
@@ -119,6 +127,40 @@ describe("a page's synod.now()", () => {
       cache.set(address, response);
       return response.clone();
     });
+  });
+
+  it.each([
+    { call: "was aborted", abortMs: 500 },
+    { call: "has succeeded with a second attempt", abortMs: 9000 },
+  ])("takes no late response that a cache has kept from a call that $call", async ({ abortMs }) => {
+    const cache = new Map<string, Response>();
+    const fetch = vi.fn<Send>(async (address) => cache.get(address) ?? timeAt(address));
+    const synod = new Synod(url, { fetch, timeout: 3 });
+    await expectTrueTime(synod);
+    fetch.mockImplementationOnce(async (address) => {
+      await new Promise((resolve) => setTimeout(resolve, 1500));
+      cache.set(address, timeAt(address));
+      return timeAt(address);
+    });
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(), abortMs);
+    await within(2000, synod.now({ signal: controller.signal }));
+    await vi.advanceTimersByTimeAsync(60_000);
+    await expectTrueTime(synod);
+  });
+
+  it("contains the true time with clocks rounded to 100 ms", async () => {
+    roundClocks(100);
+    const fetch: Send = async (address) => {
+      const response = timeAt(address);
+      await new Promise((resolve) => setTimeout(resolve, 60));
+      return response;
+    };
+    const synod = new Synod(url, { fetch });
+    for (let count = 0; count < 20; count += 1) {
+      const margin = synod.now().then(({ latest }) => latest - new Date().getTime());
+      expect(await within(333, margin)).toBeGreaterThanOrEqual(0);
+    }
   });
 });
 
