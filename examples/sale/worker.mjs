@@ -15,7 +15,8 @@ const reply = (status, text) => new Response(text, { status });
 
 /** @param {Request} request @param {Env} env */
 async function buy(request, env) {
-  // A real app takes the buyer from its login, and not from the request's body.
+  // A real app takes the buyer's id and name from its login, and not from the request.
+  const buyerId = request.headers.get("buyer-id") ?? undefined;
   const name = (await request.text()).trim();
   if (name === "" || name.length > 40) return reply(400, "Enter a name of 1 to 40 characters.");
 
@@ -25,7 +26,8 @@ async function buy(request, env) {
   if (latest >= env.CLOSES_AT) return reply(403, "Too late: the sale has closed.");
 
   // With the key, a buyer who clicks again after a lost response still gets `yours`.
-  const { yours } = await synod.decide("ticket", name, { idempotencyKey: name });
+  // The name would be a bad key, because two buyers with the same name would both win.
+  const { yours } = await synod.decide("ticket", name, { idempotencyKey: buyerId });
   return yours ? reply(200, "The ticket is yours.") : reply(409, "Someone else was faster.");
 }
 

@@ -123,7 +123,8 @@ it("the sale shows its winner in two tabs, and ten proposals of a page need one 
   const name = "<b>Zoë</b> & <img src=x>";
   await buy(first, name);
   await shown(first, "[role=alert]").toBe("The ticket is yours.");
-  await buy(second, "Ada");
+  // Two buyers can have the same name.
+  await buy(second, name);
   await shown(second, "[role=alert]").toBe("Someone else was faster.");
   for (const tab of [first, second]) {
     await shown(tab, "output").toBe(`${name} has the ticket.`);
