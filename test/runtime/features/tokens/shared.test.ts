@@ -180,6 +180,7 @@ it("[Z35] only a shared token that may only read in the namespace is refused the
   expect({
     reader: await renewWith([reads], {}),
     sharedWriter: await renewWith([{ ...reads, may: ["write"] }], { shared: true }),
+    sharedLocker: await renewWith([{ ns: name, on: "locks", may: ["read", "write"] }], { shared: true }),
     sharedWriterElsewhere: await renewWith([reads, { ns: "elsewhere", on: "keys", may: ["write"] }], { shared: true }),
-  }).toEqual({ reader: 404, sharedWriter: 200, sharedWriterElsewhere: 403 });
+  }).toEqual({ reader: 404, sharedWriter: 200, sharedLocker: 404, sharedWriterElsewhere: 403 });
 });
