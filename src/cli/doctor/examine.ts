@@ -133,7 +133,7 @@ export async function examine(
   return null;
 }
 
-/** The other checks need no permission on decisions and services, so a token without these skips a check. */
+/** The other checks need no decisions and services. So a missing permission or a quota on these only skips a check. */
 async function checkMainJobs(session: DoctorSession, run: RunCheck): Promise<void> {
   for (const [check, work] of Object.entries({ proposal: checkProposal, lookup: checkLookup, time: checkTime })) {
     await run(check, async () =>

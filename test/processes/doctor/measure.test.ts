@@ -189,6 +189,19 @@ describe("synod doctor --measure", { concurrent: true, timeout: 400_000 }, () =>
     await expectNothingLeft(strict);
   });
 
+  it("skips the proposal if the doctor's decisions have reached a quota", async (test) => {
+    const { url } = await deploy(test, { environment: {} });
+    const put = async (path: string, body: string, headers = {}): Promise<number> =>
+      (await fetch(`${url}/ns/synod-doctor/${path}`, { method: "PUT", body, headers })).status;
+    await put("quota", JSON.stringify({ bytes: 1_000_000, decisions: true }), { "content-type": "application/json" });
+    const propose = async (): Promise<number> => put(`decisions/${crypto.randomUUID()}`, "x".repeat(64_000));
+    await expect.poll(propose, patiently).toBe(507);
+    expect(await doctor.report(["--url", url])).toMatchObject({
+      code: 0,
+      findings: { proposal: { result: "skipped", detail: expect.stringContaining("quota-exceeded") as unknown } },
+    });
+  });
+
   it("needs no new permission for the checks, and no tokens:write for a measurement", async (test) => {
     const strict = await deploy(test);
     const createToken = async (name: string, ...kinds: readonly string[]): Promise<string> => {

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { json, text } from "node:stream/consumers";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import {
   bestOf,
   clockFinding,
@@ -184,7 +184,7 @@ it("a Synod that gives each rival its own value, and forgets an instance, fails 
   const server = createServer((request, response) => {
     void text(request).then((value) => {
       const common = { id: "a", service: "doctor", instance: "a", revision: 1 };
-      response.end(JSON.stringify({ ...common, value, acceptors: [], instances: [] }));
+      response.end(JSON.stringify({ ...common, value, acceptors: [], instances: [common] }));
     });
   });
   const { url, stop } = await served(server);
@@ -194,6 +194,17 @@ it("a Synod that gives each rival its own value, and forgets an instance, fails 
     { result: "failed", detail: "two rivals got different values for one decision" },
     { result: "failed", detail: "a lookup did not return the instance that was just registered" },
   ]);
+});
+
+it.for([
+  { workMs: 4_000, leftMs: 20_000 },
+  { workMs: 15_000, leftMs: 15_000 },
+])("after $workMs ms outside a timeout of 20 s, $leftMs ms are left", async ({ workMs, leftMs }, test) => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  test.onTestFinished(() => now.mockRestore());
+  const session = new DoctorSession("http://127.0.0.1:1", undefined, 20_000, test.signal);
+  await session.outsideTimeout(async () => Promise.resolve(void now.mockReturnValue(workMs)));
+  expect(session.within(Infinity)).toBe(leftMs);
 });
 
 it("any number of runs leaves a bounded number of decisions", () => {
