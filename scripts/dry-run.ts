@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -16,7 +16,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const given = process.argv.slice(2);
 for (const folder of given.length > 0 ? given : [root, join(root, "examples/worker")]) build(folder);
 
-/** Runs the page's steps before the upload, twice. @returns the path of the secrets file, and the token in it. */
+/** Runs the page's steps before the upload, repeatedly. @returns the path of the secrets file, and the token in it. */
 function writeSecrets(directory: string): { readonly file: string; readonly token: string } {
   const page = readFileSync(join(root, "docs/operating/deploying.md"), "utf8");
   const [, steps, name] = /^npx wrangler login\n([^`]*?)^npm run deploy -- --secrets-file (\S+)$/m.exec(page) ?? [];
@@ -29,6 +29,8 @@ function writeSecrets(directory: string): { readonly file: string; readonly toke
   const token = runSteps();
   assert.match(token, /^[0-9a-f]{64}$/);
   assert.equal(runSteps(), token, "repeating the steps has replaced the token");
+  writeFileSync(join(directory, "token"), `${token}\r\n\n`);
+  assert.equal(runSteps(), token, "an editor's line ends have changed the token");
   return { file, token };
 }
 

@@ -11,10 +11,11 @@ const git = (...args: string[]): readonly string[] =>
 it("each page that logs in uploads the Worker and its token with one command", () => {
   const pages = git("grep", "-l", "^npx wrangler login", "--", "*.md");
   const steps = pages.map(
-    (page) => /^npx wrangler login\n[^`]*?^npm run deploy.*/m.exec(readFileSync(join(root, page), "utf8"))?.[0],
+    (page) => /^npx wrangler login\n[^`]*?^npm run deploy.*\n.*/m.exec(readFileSync(join(root, page), "utf8"))?.[0],
   );
   expect(pages).toContain("docs/operating/deploying.md");
-  expect([...new Set(steps)]).toEqual([expect.stringMatching(/--secrets-file \.env\.secrets\.json$/)]);
+  // A secrets file that stayed would bring back the old token after a change of the token.
+  expect([...new Set(steps)]).toEqual([expect.stringMatching(/--secrets-file (\.env\.secrets\.json)\nrm \1$/)]);
 });
 
 it("git ignores the files with a root token", () => {
