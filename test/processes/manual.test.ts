@@ -44,6 +44,7 @@ beforeAll(async () => {
       if (script !== undefined) write(`${nameOf(page)}/${script}`, block.text);
     }
   }
+  write("guides-http/synod.py", readFileSync(join(root, "examples/python/synod.py"), "utf8"));
   synod = await launch(root, join(directory, "data"), ["--checks", "private"]);
 });
 

@@ -69,7 +69,7 @@ it("the example prints what the guide shows", () => {
 
 it("the guide to HTTP shows the Python programs as they are", () => {
   const shown = blocksOf("docs/guides/http.md").filter(({ kind }) => kind === "python");
-  const programs = ["propose", "lookup", "offset", "synod"].map((name) => textOf(`examples/python/${name}.py`));
+  const programs = ["propose", "lookup", "offset"].map((name) => textOf(`examples/python/${name}.py`));
   expect(shown.map(({ text }) => text)).toEqual(programs);
 });
 

@@ -123,8 +123,8 @@ describe.skipIf(isMissing(missing("chronyd")))("chronyd", () => {
     expect(Math.abs((offsetMs ?? 0) + 1500)).toBeLessThanOrEqual(claimed);
   });
 
-  it("understands the chrony.conf of docs/guides/time.md", async () => {
-    const text = readFileSync(new URL("../../../docs/guides/time.md", import.meta.url), "utf8");
+  it("understands the chrony.conf of docs/reference/time.md", async () => {
+    const text = readFileSync(new URL("../../../docs/reference/time.md", import.meta.url), "utf8");
     const [, conf = ""] = /```conf\n([^`]*)```/.exec(text) ?? [];
     const directory = mkdtempSync(join(tmpdir(), "synod-chrony-"));
     undo.push(async () => Promise.resolve(rmSync(directory, { recursive: true })));
