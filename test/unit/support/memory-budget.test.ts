@@ -167,6 +167,8 @@ describe("the cache of services", () => {
       return result.type === "instances" ? result.instances[0] : expect.unreachable();
     };
     onTestFinished(lower({ reservedCacheBytes: 0 }));
+    // Other test files may have filled other caches of the isolate.
+    leaveRoom(0);
     leaveRoom(3 * output.length);
     expect(lookUp()).toBe(lookUp());
     leaveRoom(2 * output.length);
