@@ -2,13 +2,13 @@
 import { calls, home, QuietApp, type Call } from "../test/sim/gray/quiet-app.ts";
 import { digestAtOnce } from "../test/support/gateway/http.ts";
 import { median } from "../test/support/measuring/report.ts";
-import { countWorkOfProposals, timeProposalsInCities } from "./cold/cities.ts";
+import { compareRegionSets, countWorkOfProposals, timeProposalsInCities } from "./cold/cities.ts";
 import { measureSales } from "./cold/sales.ts";
 import { runBenchmark, whole, type Report, type Run, type Table } from "./run.ts";
 
 const usualStartMs = 300;
 const usualVisitors = 2_000;
-const parts = ["regions", "cities", "sales"] as const;
+const parts = ["regions", "cities", "sets", "sales"] as const;
 
 /** Brings a deployment into one state. @returns the time of the call in ms. */
 type Situation = (app: QuietApp, call: Call, startMs: number) => Promise<number>;
@@ -74,6 +74,7 @@ async function measure({
     tables["cities"] = await timeProposalsInCities(rounds);
     tables["proposal-work"] = await countWorkOfProposals();
   }
+  if (chosen.includes("sets")) tables["region-sets"] = await compareRegionSets(rounds);
   if (chosen.includes("sales"))
     tables["sales"] = await measureSales(integer("visitors", isQuick ? 200 : usualVisitors), integer("seed", 1));
   return { tables };

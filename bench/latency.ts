@@ -116,12 +116,46 @@ async function measureLookups({ cluster, etcd, timeEtcd }: Both, count: number):
   return rows;
 }
 
+/**
+ * Locks and registrations, which go through the leader of either system. etcd's lock has a lease that already exists,
+ * and its registration is a put without a lease.
+ */
+async function measureWrites({ cluster, etcd, timeEtcd }: Both, count: number): Promise<Table> {
+  const lease = 1;
+  const grant = { method: "POST", path: "/v3/lease/grant", body: JSON.stringify({ ID: lease, TTL: 3_600 }) };
+  const probe = new Probe();
+  await probe.time(questionOf(etcd.url(central), grant)).finally(() => probe.close());
+  const register = (registry: Registry, base: string, instance: string): Question =>
+    questionOf(base, registry.register("api", { instance, address: "127.0.0.1", port: 8080, tags: [], meta: {} }));
+  const rows = [["Caller in", "Lock", "etcd's lock", "Registration", "etcd's put"]];
+  for (const { name, region: from } of callers) {
+    progress(`locks and registrations from ${name}`);
+    // The first writer leads a new namespace. The run is too short for the leadership to move.
+    const base = (region: string): string => `${urlOf(cluster, region)}/ns/writes-${from}`;
+    await medianMs(0, () => put(`${base(central)}/kv/a`));
+    const times = [
+      await medianMs(count, (index) =>
+        questionOf(base(from), { method: "POST", path: `/locks/${index}`, body: '{"ttl":600}' }),
+      ),
+      await timeEtcd(from, count, (url, id) =>
+        questionOf(url, { method: "POST", path: "/v3/lock/lock", body: JSON.stringify({ name: base64(id), lease }) }),
+      ),
+      await medianMs(count, (index) => register(synodRegistry, base(from), `api-${index}`)),
+      await timeEtcd(from, count, (url, id) => register(etcdRegistry, url, id)),
+    ];
+    if ((await leaderAt(base(central))) !== central) throw new Error("Synod's leader has moved");
+    rows.push([name, ...times.map((ms) => whole(ms))]);
+  }
+  return rows;
+}
+
 async function measureThreeRegions(run: Run, count: number): Promise<Report["tables"]> {
   const both = await startBoth(run, defaultRegions, { ...defaultTrips, ...farCaller.trips }, [farCaller.region]);
   const proposals = await measureProposals(both, count);
   const lookups = await measureLookups(both, count);
+  const writes = await measureWrites(both, Math.ceil(count / 3));
   if ((await both.etcd.leader()) !== central) throw new Error("etcd's leader has moved");
-  return { proposals, "distant-lookups": lookups };
+  return { proposals, "distant-lookups": lookups, "distant-writes": writes };
 }
 
 async function measureFiveRegions(run: Run, count: number): Promise<Table> {

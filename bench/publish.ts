@@ -28,8 +28,9 @@ const parts = [
   "limits",
   "backup",
   "fleet",
+  "doctor",
 ];
-/** These flags keep the whole run at about 50 minutes. */
+/** These flags keep the whole run at about an hour. */
 const fullFlags: Readonly<Record<string, readonly string[]>> = {
   outage: ["--rounds", String(outageRounds), "--seconds", "4"],
   growth: ["--keys", "250000"],
@@ -42,7 +43,7 @@ const directory = ".cache/bench";
 
 const help = `Usage: npm run bench -- publish [flags]
 
-Runs the benchmarks of the manual, and rewrites its tables and charts. That takes about 50 minutes on an idle machine.
+Runs the benchmarks of the manual, and rewrites its tables and charts. That takes about an hour on an idle machine.
 Needs the npm registry, and: apt-get install etcd-server etcd-client wrk redis-server golang-go golang-etcd-server-dev
 
 A part whose result is in ${directory}, from the same code and machine, does not run again.

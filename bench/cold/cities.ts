@@ -46,6 +46,32 @@ export async function timeProposalsInCities(rounds: number): Promise<Table> {
   return table;
 }
 
+/** The default regions, one region on each of three continents, and three regions in Asia and Oceania. */
+const regionSets = [
+  ["wnam", "enam", "weur"],
+  ["enam", "weur", "apac-se"],
+  ["apac-se", "apac-ne", "oc"],
+];
+
+/** Each proposal reaches a new gateway through `local`. */
+export async function compareRegionSets(rounds: number): Promise<Table> {
+  const table = [["Proposal from, ms", ...regionSets.map((regions) => `\`${regions.join(",")}\``)]];
+  for (const city of cities) {
+    progress(`sets of regions, from ${city}`);
+    const row: string[] = [city];
+    for (const regions of regionSets) {
+      const measured: number[] = [];
+      for (let seed = 1; seed <= rounds; seed += 1) {
+        const app = await QuietApp.deployed(seed, regions);
+        measured.push(await app.msOf(localProposal, app.newGatewayIn(city)));
+      }
+      row.push(whole(median(measured)));
+    }
+    table.push(row);
+  }
+  return table;
+}
+
 /** Sends `count` proposals for different ids at once. @returns the calls that all objects get, and the rows that they write. */
 async function countWork(prepare: (app: QuietApp) => Promise<GatewayNode>, count: number): Promise<readonly string[]> {
   const app = await QuietApp.deployed(1, "cities");

@@ -143,11 +143,12 @@ export function latencyChart(latencies: readonly Latency[], warning: string): st
   ]);
   const notes = [
     "Round trips of 66, 84 and 140 ms between the regions. etcd's leader is in enam. Shorter is better.",
+    "Sydney is 140, 200 and 256 ms from the regions. The clients of both systems have an open connection.",
     warning,
   ];
   const bottom = Math.max(...regions.map(topOf)) + lineHeight;
   return card(
-    "The time of one call, from each of the three default regions",
+    "The time of one call, from the three default regions and from Sydney",
     notes,
     [...headings, ...labels, ...bars],
     bottom,

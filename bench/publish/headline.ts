@@ -1,7 +1,7 @@
 /** The README's figures of the three main jobs. They repeat cells of the page on performance. Pure. */
 import { CommandError } from "../../src/program/errors.ts";
 import { markdownOf } from "../../test/support/measuring/report.ts";
-import { defaultRegions, places } from "../servers/places.ts";
+import { defaultRegions, farCaller, places } from "../servers/places.ts";
 import type { Latency } from "./charts.ts";
 
 const cellsOf = (line: string): readonly string[] =>
@@ -33,7 +33,7 @@ function medianIn(cell: string): string {
 
 /** @param page the text of the page on performance. */
 export const latenciesIn = (page: string): readonly Latency[] =>
-  defaultRegions.flatMap((region) => {
+  [...defaultRegions, farCaller.name].flatMap((region) => {
     const [, proposal, , create] = rowIn(page, "proposals", region);
     const [lookup, read] = rowIn(page, "distant-lookups", region);
     return [
@@ -49,21 +49,33 @@ function fiveRegionsLine(page: string): string {
     return `${Math.min(...times)} to ${Math.max(...times)} ms`;
   };
   const [decisionColumn, etcdColumn] = [1, 4];
-  return `- **With five regions, proposals lose to etcd.** They take ${rangeOf(decisionColumn)}, and etcd's puts take ${rangeOf(etcdColumn)}.`;
+  return `- **With five regions, proposals lose to etcd.** From those regions, they take ${rangeOf(decisionColumn)}, and etcd's puts take ${rangeOf(etcdColumn)}.`;
+}
+
+function farWritesLine(page: string): string {
+  const [lock, etcdLock, registration, etcdPut] = rowIn(page, "distant-writes", farCaller.name);
+  const times = `a lock takes ${lock} ms (etcd: ${etcdLock}), and a registration ${registration} ms (etcd: ${etcdPut})`;
+  return `- **Locks and registrations lose to etcd, most of all from far away.** From ${farCaller.name}, ${times}.`;
+}
+
+function unseenTokenLine(page: string): string {
+  const [, , withoutToken, withToken] = rowIn(page, "cities", farCaller.name);
+  const times = `a proposal from ${farCaller.name} then takes ${withToken} ms instead of ${withoutToken}`;
+  return `- **A gateway first checks an API token that it has not seen.** In a simulation, ${times}.`;
 }
 
 function hangLine(page: string): string {
   const [proposal = "", etcd = ""] = rowIn(page, "outage", "decision").slice(3);
   const [lookup = ""] = rowIn(page, "outage", "lookup").slice(3);
-  const longest = `the longest proposal takes ${medianIn(proposal)} (etcd: ${medianIn(etcd)})`;
+  const longest = `the longest proposal from another region takes ${medianIn(proposal)} (etcd: ${medianIn(etcd)})`;
   return `- **While the leader's region hangs**, ${longest}, and the longest lookup ${medianIn(lookup)}.`;
 }
 
 function coldLine(page: string): string {
   const [warmProposal, , coldProposal] = rowIn(page, "cold", "proposal");
   const [warmLookup, , coldLookup] = rowIn(page, "cold", "lookup");
-  const times = `a proposal takes ${coldProposal} ms instead of ${warmProposal}, and a lookup ${coldLookup} ms instead of ${warmLookup}`;
-  return `- **A cold request is slower.** In a simulation, ${times}.`;
+  const times = `a cold proposal in a region takes ${coldProposal} ms instead of ${warmProposal}, and a lookup ${coldLookup} ms instead of ${warmLookup}`;
+  return `- **Sleeping objects add to that.** In a simulation, ${times}.`;
 }
 
 function ratesTable(page: string): string {
@@ -84,5 +96,6 @@ function ratesTable(page: string): string {
 /** @param page the text of the page on performance. */
 export function headlineOf(page: string): string {
   const ratesLine = "- **etcd serves more small requests a second**, if the regions have no distance between them:";
-  return [fiveRegionsLine(page), hangLine(page), coldLine(page), ratesLine, "", ratesTable(page)].join("\n");
+  const lines = [hangLine, farWritesLine, fiveRegionsLine, unseenTokenLine, coldLine].map((lineOf) => lineOf(page));
+  return [...lines, ratesLine, "", ratesTable(page)].join("\n");
 }

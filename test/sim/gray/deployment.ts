@@ -19,6 +19,7 @@ import { faultFree } from "../swarm.ts";
 import { World } from "../world.ts";
 
 type RoundTrips = Readonly<Record<string, number>>;
+export type Layout = string | readonly string[];
 export const three = ["wnam", "enam", "weur"];
 
 /** The regions with the round trips of `cities.ts`, so that they agree with those of gateways in cities. */
@@ -68,10 +69,14 @@ export class Deployment {
   /** Receives the pushed jobs. */
   pushTarget: PushTarget = async () => new Promise(() => undefined);
 
-  /** @param confirmMs the mean time until a write is durable. */
-  constructor(layout: string, seed = 1, confirmMs = 0, tuning: Tuning = {}) {
+  /**
+   * @param layout a name of `layouts`, or regions with the round trips of `cities.ts`.
+   * @param confirmMs the mean time until a write is durable.
+   */
+  constructor(layout: Layout, seed = 1, confirmMs = 0, tuning: Tuning = {}) {
     this.world = new World(seed, null);
-    const [regions = three, roundTrips = {}] = layouts[layout] ?? [];
+    const [regions = three, roundTrips = {}] =
+      typeof layout === "string" ? (layouts[layout] ?? []) : amongCities(layout);
     const watchers: Watchers = {
       onAcceptorStep: ({ request }) => {
         this.acceptorCalls += 1;

@@ -8,7 +8,7 @@ import { withToken, type HttpAnswer } from "../../support/gateway/http.ts";
 import { Cluster } from "../cluster.ts";
 import { putToSleep } from "../faults/sleep.ts";
 import type { GatewayNode } from "../nodes/gateway-node.ts";
-import { Deployment } from "./deployment.ts";
+import { Deployment, type Layout } from "./deployment.ts";
 
 export const home = "enam";
 const confirmMs = 20;
@@ -37,17 +37,21 @@ export interface TimedAnswer extends HttpAnswer {
 
 export class QuietApp extends Deployment {
   readonly system: Cluster;
+  /** `home`, or the first region if the deployment lacks that one. */
+  readonly #home: string;
   token = { id: "", secret: "" };
 
-  private constructor(seed: number, layout: string) {
+  private constructor(seed: number, layout: Layout) {
     super(layout, seed, confirmMs);
+    const { regions } = this.cluster;
+    this.#home = regions.includes(home) ? home : (regions[0] ?? home);
     const swarm = { ...this.cluster.swarm, namespace: systemNamespace };
     const watchers = { onAcceptorStep: (): void => undefined, onReplicaStep: (): void => undefined };
     this.system = new Cluster(this.world, swarm, {}, watchers, this.cluster);
   }
 
   /** The namespace has a key and a service, the token has been used, and all objects are awake. */
-  static async deployed(seed = 1, layout = "atlantic"): Promise<QuietApp> {
+  static async deployed(seed = 1, layout: Layout = "atlantic"): Promise<QuietApp> {
     const app = new QuietApp(seed, layout);
     const rules = ["keys", "decisions", "services", "locks"].map((on) => ({
       ns: "default",
@@ -56,8 +60,8 @@ export class QuietApp extends Deployment {
     }));
     const instance = { address: "127.0.0.1", port: 8080, checks: [{ kind: "plain", id: "ready", status: "passing" }] };
     await app.finish(async () => {
-      await app.send(home, "PUT /services/web/a", instance);
-      app.token = await app.send(home, "POST /tokens", { name: "app", rules });
+      await app.send(app.#home, "PUT /services/web/a", instance);
+      app.token = await app.send(app.#home, "POST /tokens", { name: "app", rules });
     });
     if (app.failures > 0) throw new Error("the service or the token was not stored");
     await app.msOf(calls.put);
@@ -79,14 +83,14 @@ export class QuietApp extends Deployment {
     return ended[0].result;
   }
 
-  newGateway(region = home): GatewayNode {
+  newGateway(region = this.#home): GatewayNode {
     const gateway = this.cluster.newGateway(region);
     gateway.listsNamespaces = true;
     return gateway;
   }
 
   newGatewayIn(city: City): GatewayNode {
-    const gateway = this.cluster.newGatewayIn(city, home);
+    const gateway = this.cluster.newGatewayIn(city, this.#home);
     gateway.listsNamespaces = true;
     return gateway;
   }

@@ -18,13 +18,15 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
   ),
 );
 const names =
-  "cities proposal-work sales other-outages library resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
+  "region-sets doctor proposal-work sales other-outages library resident bridge enqueue jobs bursts local-bursts start growth limits backup fleet";
 const rowsOf = (...rows: readonly string[]): readonly (readonly string[])[] =>
   ["Name", ...rows].map((row) => row.split(";"));
 const tables = {
   ...Object.fromEntries(names.split(" ").map((name) => [name, rowsOf(`$& ${name}`)])),
-  proposals: rowsOf("wnam;66;80;1.2;140", "enam;66;81;1.2;70", "weur;84;95;1.1;160"),
-  "distant-lookups": rowsOf("wnam;72;135", "enam;73;68", "weur;90;150"),
+  proposals: rowsOf("wnam;66;80;1.2;140", "enam;66;81;1.2;70", "weur;84;95;1.1;160", "Sydney;200;350;1.8;270"),
+  "distant-lookups": rowsOf("wnam;72;135", "enam;73;68", "weur;90;150", "Sydney;215;271"),
+  "distant-writes": rowsOf("wnam;1;2;3;4", "Sydney;980;278;670;273"),
+  cities: rowsOf("Tokyo;1;2;3;4;5", "Sydney;203;398;395;669;269"),
   latency: rowsOf(
     "Northern California;1;230;1;1;165",
     "Montreal;1;167;1;1;84",
@@ -67,9 +69,11 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
   );
   expect(files.get("docs/operating/performance.md")).toContain("commit abc");
   for (const figures of [
-    "They take 167 to 1364 ms, and etcd's puts take 84 to 292 ms",
-    "the longest proposal takes 0.50 s (etcd: 1.5 s), and the longest lookup 0.12 s",
-    "a proposal takes 860 ms instead of 170, and a lookup 470 ms instead of 90",
+    "they take 167 to 1364 ms, and etcd's puts take 84 to 292 ms",
+    "From Sydney, a lock takes 980 ms (etcd: 278), and a registration 670 ms (etcd: 273)",
+    "a proposal from Sydney then takes 669 ms instead of 395",
+    "the longest proposal from another region takes 0.50 s (etcd: 1.5 s), and the longest lookup 0.12 s",
+    "a cold proposal in a region takes 860 ms instead of 170, and a lookup 470 ms instead of 90",
     "| Proposals | 510 (etcd: 1,100) | 80 (etcd: 280) |",
     "| Lookups of 100 instances | 8 (etcd: 9) | |",
   ]) {
@@ -128,11 +132,11 @@ test("the bars of an outage begin at zero", () => {
   expect(barsOf(outageChart(pauses.slice(1), ""))).toEqual(["blue 105", "grey 315"]);
 });
 
-test("the chart of latency has a proposal and a lookup from each region, with one scale", () => {
+test("the chart of latency has a proposal and a lookup from each region and from Sydney, with one scale", () => {
   const chart = publish().get("docs/images/latency.svg") ?? "";
   const times = [...chart.matchAll(/>(\d+) ms</g)].map(([, ms]) => Number(ms));
-  expect(times).toEqual([80, 140, 72, 135, 81, 70, 73, 68, 95, 160, 90, 150]);
+  expect(times).toEqual([80, 140, 72, 135, 81, 70, 73, 68, 95, 160, 90, 150, 350, 270, 215, 271]);
   expect(barsOf(chart)).toEqual(
-    times.map((ms, at) => `${at % 2 === 0 ? "blue" : "grey"} ${Math.round((220 * ms) / 160)}`),
+    times.map((ms, at) => `${at % 2 === 0 ? "blue" : "grey"} ${Math.round((220 * ms) / 350)}`),
   );
 });
