@@ -79,18 +79,18 @@ it("[Y11] deletes old backups only while a newer one matches its checksums", asy
     { namespace: name, message: "00001.jsonl.gz does not match its checksum" },
   ]);
   expect(await namesOf(name)).toEqual([oldest, damaged]);
-  const statusWith = async (failure: boolean) =>
+  // A run first records a provisional failure, which the status can show until the replica has the last record.
+  const statusWhere = async (isExpected: (warnings: string) => boolean) =>
     until("the record", async () => {
       const status = await (
         await get(`/ns/${name}/status`)
       ).json<{ backup: { failure: unknown } | null; warnings: string[] }>();
-      return status.backup !== null && (status.backup.failure !== null) === failure ? status : null;
+      return status.backup !== null && isExpected(status.warnings.join()) ? status : null;
     });
-  const failing = await statusWith(true);
+  const failing = await statusWhere((warnings) => /the scheduled backup of .* failed: 00001/.test(warnings));
   expect(failing.backup).toMatchObject({ last: { time: start + 7 * day, revision: 3, by: "schedule" } });
-  expect(failing.warnings.join()).toMatch(/the scheduled backup of .* failed: 00001/);
   expect((await runOn(7.2, [name])).written).toEqual([name]);
-  expect((await statusWith(false)).warnings.join()).not.toContain("failed");
+  expect((await statusWhere((warnings) => !warnings.includes("failed"))).backup?.failure).toBeNull();
   expect((await bucket.list({ prefix: `${name}/${oldest}` })).objects).toEqual([]);
   expect(await namesOf(name)).toHaveLength(2);
 });
