@@ -1,4 +1,5 @@
 /** Writes one backup from the pages that a replica returns. Only one part (compressed file) is in memory at a time. */
+import { textMemory } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
 import { version } from "../support/version.ts";
 import { backupName, manifestFile, partFile, type BackupPlace, type WritableArchive } from "./archive.ts";
@@ -27,6 +28,8 @@ export interface BackupSource {
   /** @returns "gone" if the replica no longer has the snapshot from which the earlier pages came. */
   page(cursor: string | null): Promise<FetchedPage | "gone">;
   onProgress?(lines: number): void;
+  /** Gets the bytes that the current part takes in memory. @returns false if the part must end, as memory is short. */
+  mayHold?(bytes: number): boolean;
 }
 
 export interface WrittenBackup {
@@ -51,7 +54,7 @@ export async function writeBackup(
     const place = { namespace: source.namespace, name: backupName(first.time, first.revision) };
     let isGood = false;
     try {
-      const manifest = await writeFiles(source, first, new Parts(archive, place, partCharacters));
+      const manifest = await writeFiles(source, first, new Parts(source, archive, place, partCharacters));
       if (manifest === "gone") continue;
       if (manifest === "empty") return manifest;
       await verifyChecksums(archive, place);
@@ -106,6 +109,7 @@ async function writeFiles(
 }
 
 class Parts {
+  readonly #source: BackupSource;
   readonly #archive: WritableArchive;
   readonly #place: BackupPlace;
   readonly #mostCharacters: number;
@@ -113,8 +117,10 @@ class Parts {
   #texts: string[] = [];
   #lines = 0;
   #characters = 0;
+  #textBytes = 0;
 
-  constructor(archive: WritableArchive, place: BackupPlace, mostCharacters: number) {
+  constructor(source: BackupSource, archive: WritableArchive, place: BackupPlace, mostCharacters: number) {
+    this.#source = source;
     this.#archive = archive;
     this.#place = place;
     this.#mostCharacters = mostCharacters;
@@ -125,7 +131,10 @@ class Parts {
     this.#texts.push(text);
     this.#lines += lines.length;
     this.#characters += text.length;
-    if (this.#characters >= this.#mostCharacters) await this.#write();
+    this.#textBytes += textMemory(text);
+    // While the part is compressed, the joined text is a second copy.
+    const hasRoom = this.#source.mayHold?.(this.#textBytes * limits.memory.lastingCopies) ?? true;
+    if (this.#characters >= this.#mostCharacters || !hasRoom) await this.#write();
   }
 
   async finish(fields: Omit<Manifest, "parts">): Promise<Manifest> {
@@ -140,6 +149,7 @@ class Parts {
     const [bytes, file] = [await gzip(this.#texts.join("")), partFile(this.#written.length)];
     await this.#archive.write(this.#place, file, bytes);
     this.#written.push({ file, lines: this.#lines, bytes: bytes.length, sha256: await sha256(bytes) });
-    [this.#texts, this.#lines, this.#characters] = [[], 0, 0];
+    [this.#texts, this.#lines, this.#characters, this.#textBytes] = [[], 0, 0, 0];
+    this.#source.mayHold?.(0);
   }
 }

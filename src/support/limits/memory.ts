@@ -5,16 +5,11 @@ export const memoryLimits = {
   /**
    * The large buffers and caches of an isolate together: half of its 128 MB. Caches give way first. When the buffers
    * alone fill this, each gets only its reserve. Then writes get `overloaded`, and an object with too many unanswered
-   * calls counts as unreachable. Large responses, pushed jobs and events of WebSockets arrive later, and the readers of
+   * calls counts as unreachable. Large responses, pushed jobs and the events of watches arrive later, and the readers of
    * a snapshot or backup start again.
    *
    * The other half is for the reserves, the small caches, the code, and the copies that one event makes. It also holds
-   * each replica's outcomes of the last 15 s, which are state and cannot give way.
-   *
-   * These buffers do not count. Each has its own limit, but many of them can exhaust an isolate:
-   * - what a stream of Server-Sent Events or of etcd's API holds for a slow client (`watchBytes`, `etcdPendingBytes`);
-   * - the values of up to 1 KiB that wait in a pipeline (`pipelineUnanswered`);
-   * - the part that a scheduled backup is writing (`backupPartCharacters`).
+   * state, which cannot give way: each replica's outcomes of the last 15 s, and what each open connection needs.
    */
   isolateBufferBytes: 64 * MiB,
 
@@ -33,8 +28,10 @@ export const memoryLimits = {
   reservedPushBytes: 256 * KiB,
   /** Request bodies at the gateway. A lane may hold half of this, which is the largest body. */
   reservedBodyBytes: 8 * MiB,
-  /** Each other buffer of the gateway: decoded bodies, large responses, and the unread messages of WebSockets. */
+  /** Decoded bodies, and also large responses. */
   reservedGatewayBytes: 1 * MiB,
+  /** Each kind of backlog at the gateway: room for about 1,000 small requests or messages. */
+  reservedBacklogBytes: 256 * KiB,
   /** All large caches together: API tokens stay known, and lookups of a few thousand small instances stay cheap. */
   reservedCacheBytes: 4 * MiB,
 
@@ -74,6 +71,20 @@ export const memoryLimits = {
   /** A body no longer counts this many ms after it last grew or got its turn. A gateway responds within that time. */
   largeBodyMs: 5_000,
 
+  // --- backlogs of long-lived requests (`src/support/memory/backlogs.ts`) ---
+  /** A backlog up to this size does not count, and is never refused. So small events and a few requests always pass. */
+  uncountedBacklogBytes: 16 * KiB,
+  /** How often a gateway counts a backlog again, in ms. The runtime does not report the progress of a WebSocket. */
+  backlogLookMs: 250,
+  /** A message of an HTTP stream stays in memory as the events that were read, as their JSON form, and encoded. */
+  streamCopies: 3,
+  /** The size of the chunks in which a stream's message is sent. The runtime keeps one for a client that does not read. */
+  streamPartBytes: 16 * KiB,
+  /** While memory is short, a stream with a backlog is cut off if its client reads nothing for this many ms. */
+  streamStallMs: 5_000,
+  /** The memory of a request that waits in a pipeline, without its key and value. */
+  waitingRequestBytes: 256,
+
   // --- waiting ---
   /**
    * A Durable Object splits a long wait into steps, each one timer of the runtime. These are the shortest and the
@@ -84,8 +95,6 @@ export const memoryLimits = {
   objectTimerMaxMs: 1_000,
   /** How often watches that wait for memory try again, in ms. They poll, as other replicas free memory unannounced. */
   memoryRetryMs: 1_000,
-  /** How often a gateway counts a WebSocket's unread bytes again, in ms. The runtime reports no progress. */
-  unreadLookMs: 250,
   /** The least time between two sweeps of the budget, in ms. A request without activity between two counts as stalled. */
   sweepGapMs: 10_000,
   /** A replica without an event for this long, in ms, counts as evicted. The platform evicts after 140 s at most. */

@@ -19,10 +19,13 @@ const reserves = {
   bodies: "reservedBodyBytes",
   decodedBodies: "reservedGatewayBytes",
   responses: "reservedGatewayBytes",
-  unreadMessages: "reservedGatewayBytes",
+  unreadMessages: "reservedBacklogBytes",
+  streams: "reservedBacklogBytes",
+  waitingRequests: "reservedBacklogBytes",
+  backupParts: "reservedBacklogBytes",
 } as const;
 
-type BufferName = keyof typeof reserves;
+export type BufferName = keyof typeof reserves;
 
 /** The buffers of one replica or gateway. It refers to no buffer, so it keeps no evicted object in memory. */
 interface BufferShare {

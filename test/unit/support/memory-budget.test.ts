@@ -270,7 +270,8 @@ it("[L45] the budget, its reserves and the small caches leave 16 MiB of the isol
       memory.reservedCommandBytes + memory.reservedRowBytes + memory.reservedCallBytes + memory.reservedEventBytes,
     pushes: memory.reservedPushBytes,
     snapshotsAndBackups: 2 * memory.reservedSnapshotBytes,
-    gateway: memory.reservedBodyBytes + 3 * memory.reservedGatewayBytes,
+    gateway: memory.reservedBodyBytes + 2 * memory.reservedGatewayBytes,
+    backlogs: 4 * memory.reservedBacklogBytes,
     caches: memory.reservedCacheBytes,
   };
   // These caches are outside the budget. Each has a fixed limit.

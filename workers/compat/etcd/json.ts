@@ -47,6 +47,11 @@ export class Values {
     this.#atMost = atMost;
   }
 
+  /** The bytes of the value that is still incomplete. */
+  get bufferedAmount(): number {
+    return this.#size;
+  }
+
   /**
    * Yields the values that these bytes complete, as text.
    * @throws {EtcdError} if one is too large or begins wrongly.

@@ -143,7 +143,13 @@ export class Turn {
   async #writeNew({ isLarge }: AcceptorReport): Promise<WrittenBackup | "empty"> {
     if (this.#isAlone || isLarge) await this.#beginAttempt();
     const source = sourceOf(this.#context, async () => this.#beginAttempt());
-    const written = await writeBackup(source, this.#run.archive);
+    const part = { bufferedAmount: 0 };
+    const counter = this.#context.memory.backupParts.track(part, this.#context);
+    const mayHold = (bytes: number): boolean => {
+      part.bufferedAmount = bytes;
+      return !counter.isBehind();
+    };
+    const written = await writeBackup({ ...source, mayHold }, this.#run.archive).finally(() => counter.end());
     if (written === "gone")
       throw new Error(`the replica lost the state of the backup ${limits.backup.backupAttempts} times`);
     return written;

@@ -1,16 +1,17 @@
 /**
  * Server-Sent Events (WHATWG HTML, section 9.2). The stream asks its source for the next step (a group of events) only
- * when the client has read the last one. So a slow client slows down only its own stream, and nothing is buffered for
- * it. A stream without events sends comments, so that proxies do not close the connection.
+ * when the client has read the last one. So a slow client slows down only its own stream, and one step at most is
+ * buffered for it. A stream without events sends comments, so that proxies do not close the connection.
  */
 import * as v from "valibot";
 import { integerBetween } from "../../../src/support/random.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { jsonLine } from "../responses/json-line.ts";
 import { problemSchema } from "../responses/problem-schema.ts";
-import { problemDocument, problemOf } from "../responses/problems.ts";
+import { Problem, problemDocument, problemOf } from "../responses/problems.ts";
 import { isSpent, type RequestContext } from "../../context.ts";
 import { about, fields, named } from "../bodies/schemas.ts";
+import { Outbox } from "./outbox.ts";
 import { streamHeaders } from "./stream-headers.ts";
 
 export interface ServerEvent {
@@ -69,6 +70,7 @@ function framed(step: readonly ServerEvent[]): Framed {
   return made;
 }
 
+const nothing = new Uint8Array();
 const returnAtOnce = encoder.encode("retry: 1\n\n");
 const beat = encoder.encode(": still here\n\n");
 
@@ -76,7 +78,8 @@ const beat = encoder.encode(": still here\n\n");
  * @param signal fires when the client has disconnected.
  * @throws {Problem} if the source's first step fails: the response is then an ordinary error. A later failure is sent
  * as an `error` event with the problem and, as `next`, the last event id. Then the stream ends. A stream that the
- * client does not read for a long time ends with a `slow` event that has the same fields.
+ * client does not read for a long time ends with a `slow` event that has the same fields. A large step for which the
+ * isolate has no memory fails with `overloaded`.
  */
 export async function eventStream(
   context: RequestContext,
@@ -84,15 +87,20 @@ export async function eventStream(
   source: EventSource,
 ): Promise<Response> {
   const stream = new EventStream(context, source, await source.next());
-  signal.addEventListener("abort", () => stream.end(), { once: true });
+  signal.addEventListener("abort", () => stream.cancel(), { once: true });
   // The source is not asked for a step before the client can take it.
   const body = new ReadableStream<Uint8Array>(stream, { highWaterMark: 0 });
   return new Response(body, { headers });
 }
 
+const noRoom = (): Problem =>
+  new Problem("overloaded", "Synod is overloaded: the clients of this gateway have left too many events unread");
+
 class EventStream {
   readonly #context: RequestContext;
   readonly #source: EventSource;
+  readonly #outbox: Outbox;
+  #controller: Controller | null = null;
   /** The source's first events, which were read before the response was created. Null once they are sent. */
   #first: Step | null;
   #lastId: string | null = null;
@@ -106,87 +114,105 @@ class EventStream {
     this.#context = context;
     this.#source = source;
     this.#first = first;
+    this.#outbox = new Outbox(context, () => this.#abort());
   }
 
   start(controller: Controller): void {
+    this.#controller = controller;
     const retryMs = integerBetween(this.#context.random, limits.watches.watchRetryMs, 3 * limits.watches.watchRetryMs);
-    this.#sendBytes(controller, encoder.encode(`retry: ${retryMs}\n\n`));
-    this.#watch(controller, limits.watches.watchBeatMs);
+    this.#sendBytes(encoder.encode(`retry: ${retryMs}\n\n`));
+    this.#watch(limits.watches.watchBeatMs);
   }
 
   /** Called when the client can take more. Reads steps until one has events. */
-  async pull(controller: Controller): Promise<void> {
+  async pull(): Promise<void> {
     this.#pulling = true;
     try {
-      for (let hasSent = false; !hasSent;) {
-        if (this.#first === null && isSpent(this.#context)) return this.#renew(controller);
-        const step = this.#first ?? (await this.#source.next());
-        this.#first = null;
-        if (this.#ended) return;
-        if (step.done === true) {
-          this.end();
-          return controller.close();
-        }
-        const { bytes, id } = framed(step.value);
-        this.#lastId = id ?? this.#lastId;
-        hasSent = bytes.length > 0;
-        if (hasSent) this.#sendBytes(controller, bytes);
+      while (this.#outbox.isEmpty && !this.#ended) {
+        // Ends the stream before the request exceeds Cloudflare's limits. The client reconnects at once, and resumes.
+        if (this.#first === null && isSpent(this.#context)) this.#endWith(returnAtOnce);
+        else this.#accept(this.#first ?? (await this.#source.next()));
       }
     } catch (error) {
-      if (this.#ended) return;
-      this.end();
-      this.#endWith(controller, "error", problemDocument(problemOf(error), "GET"));
-    } finally {
-      this.#pulling = false;
+      if (!this.#ended) this.#endWith(this.#lastFrame("error", problemDocument(problemOf(error), "GET")));
     }
+    this.#pulling = false;
+    this.#sendPart();
   }
 
-  #sendBytes(controller: Controller, bytes: Uint8Array): void {
-    controller.enqueue(bytes);
+  /** @throws {Problem} if the isolate has no memory for the step. */
+  #accept(step: Step): void {
+    this.#first = null;
+    if (step.done === true) return this.#endWith(nothing);
+    const { bytes, id } = framed(step.value);
+    if (this.#ended || bytes.length === 0) return;
+    if (!this.#outbox.hasRoomFor(bytes)) throw noRoom();
+    this.#outbox.add(bytes);
+    this.#lastId = id ?? this.#lastId;
+  }
+
+  #sendPart(): void {
+    const part = this.#outbox.takePart();
+    if (part === null) return;
+    if (part.length > 0) this.#sendBytes(part);
+    if (this.#ended && this.#outbox.isEmpty) this.#controller?.close();
+  }
+
+  #sendBytes(bytes: Uint8Array): void {
+    this.#controller?.enqueue(bytes);
     this.#sentAt = this.#context.now();
   }
 
   /** Checks for silent and for stalled streams from time to time. One timer per step would cost as much as the step. */
-  #watch(controller: Controller, afterMs: number): void {
+  #watch(afterMs: number): void {
     this.#stopWatching = this.#context.after(afterMs, () => {
       const silentMs = this.#context.now() - this.#sentAt;
       // The client has not read the last event, or that event is still in transit.
-      const stalls = !this.#pulling || (controller.desiredSize ?? 0) < 0;
-      if (stalls && silentMs >= limits.watches.watchStallMs) return this.#cut(controller);
-      if (!stalls && silentMs >= limits.watches.watchBeatMs) this.#sendBytes(controller, beat);
+      const stalls = !this.#pulling || (this.#controller?.desiredSize ?? 0) < 0;
+      if (stalls && silentMs >= limits.watches.watchStallMs) return this.#endStalled();
+      if (!stalls && silentMs >= limits.watches.watchBeatMs) this.#sendBytes(beat);
       const leftMs = this.#sentAt + limits.watches.watchBeatMs - this.#context.now();
-      this.#watch(controller, leftMs > 0 ? leftMs : limits.watches.watchBeatMs);
+      this.#watch(leftMs > 0 ? leftMs : limits.watches.watchBeatMs);
     });
   }
 
-  /** Ends the stream before the request exceeds Cloudflare's limits. The client reconnects at once, and resumes. */
-  #renew(controller: Controller): void {
-    this.end();
-    controller.enqueue(returnAtOnce);
-    controller.close();
-  }
-
-  /** Ends a stalled stream. If the client reads again, it finds a `slow` event with the position to continue from. */
-  #cut(controller: Controller): void {
-    this.end();
+  /** If the client reads again, it finds the rest of the step, and a `slow` event with the position to continue from. */
+  #endStalled(): void {
+    const isBetweenSteps = this.#outbox.isEmpty;
     const detail = `the client read nothing for ${limits.watches.watchStallMs} ms`;
-    this.#endWith(controller, "slow", { detail });
+    this.#endWith(this.#lastFrame("slow", { detail }));
+    if (isBetweenSteps) this.#sendPart();
   }
 
-  #endWith(controller: Controller, event: string, document: object): void {
+  #lastFrame(event: string, document: object): Uint8Array {
     const data = { ...document, ...(this.#lastId === null ? {} : { next: this.#lastId }) };
-    controller.enqueue(encoder.encode(frame({ event, data })));
-    controller.close();
+    return encoder.encode(frame({ event, data }));
   }
 
+  /** The response is closed when the client has taken these bytes. */
+  #endWith(last: Uint8Array): void {
+    if (this.#ended) return;
+    this.#end();
+    this.#outbox.add(last);
+  }
+
+  /** Breaks the connection, because the client may have received only a part of an event. */
+  #abort(): void {
+    this.#end();
+    this.#controller?.error(new Error("a stream was cut off: its client does not read, and others need the memory"));
+  }
+
+  /** The client has disconnected. */
   cancel(): void {
-    this.end();
+    this.#end();
+    this.#outbox.clear();
   }
 
-  /** The client has disconnected, or the stream is complete. The source is not asked for further steps. */
-  end(): void {
+  /** The source is not asked for further steps. */
+  #end(): void {
     if (this.#ended) return;
     this.#ended = true;
+    this.#first = null;
     this.#stopWatching();
     this.#source.return().catch(() => undefined);
   }

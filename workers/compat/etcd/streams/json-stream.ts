@@ -5,22 +5,18 @@
 import { limits } from "../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../context.ts";
 import { jsonLine } from "../../../http/responses/json-line.ts";
+import { Outbox } from "../../../http/streams/outbox.ts";
 import { streamHeaders } from "../../../http/streams/stream-headers.ts";
 import { streamError } from "../errors.ts";
 import { supervise } from "../../../http/permissions/supervision.ts";
 
 const encoder = new TextEncoder();
 
-interface Line {
-  readonly bytes: Uint8Array;
-  readonly written: () => void;
-}
-
 export class JsonStream {
   readonly #context: RequestContext;
   readonly #gone = new AbortController();
   #controller: ReadableStreamDefaultController<Uint8Array> | null = null;
-  #waiting: Line[] = [];
+  readonly #outbox: Outbox;
   /** Called when there is a line, or when the answer ends. */
   #wake: (() => void) | null = null;
   #closing = false;
@@ -31,6 +27,7 @@ export class JsonStream {
 
   constructor(context: RequestContext, signal: AbortSignal) {
     this.#context = context;
+    this.#outbox = new Outbox(context, () => this.#cut());
     this.#writtenAt = context.now();
     if (signal.aborted) this.#gone.abort();
     signal.addEventListener("abort", () => this.#end(), { once: true });
@@ -78,7 +75,7 @@ export class JsonStream {
     this.#writtenAt = this.#context.now();
     const bytes = encoder.encode(text);
     await new Promise<void>((written) => {
-      this.#waiting.push({ bytes, written });
+      this.#outbox.add(bytes, written);
       this.#wake?.();
     });
   }
@@ -98,27 +95,26 @@ export class JsonStream {
 
   async #pull(): Promise<void> {
     this.#stopStalling();
-    const line = await this.#next();
+    const part = await this.#next();
     if (this.#gone.signal.aborted) return;
-    if (line === null) {
+    if (part === null) {
       this.#controller?.close();
       return this.#end();
     }
-    this.#controller?.enqueue(line.bytes);
-    line.written();
+    this.#controller?.enqueue(part);
     this.#stopStalling = this.#context.after(limits.watches.watchStallMs, () => this.#cut());
   }
 
-  async #next(): Promise<Line | null> {
-    while (this.#waiting.length === 0 && !this.#closing && !this.#gone.signal.aborted) {
+  async #next(): Promise<Uint8Array | null> {
+    while (this.#outbox.isEmpty && !this.#closing && !this.#gone.signal.aborted) {
       await new Promise<void>((wake) => {
         this.#wake = wake;
       });
     }
-    return this.#waiting.shift() ?? null;
+    return this.#outbox.takePart();
   }
 
-  /** Aborts the response, because the client has read nothing for a long time. */
+  /** Aborts the response, because the client has stopped reading. */
   #cut(): void {
     if (this.#gone.signal.aborted) return;
     this.#controller?.error(new Error("the client does not read the answer"));
@@ -130,8 +126,7 @@ export class JsonStream {
     this.#stopStalling();
     this.#stopSupervising();
     this.#gone.abort();
-    for (const { written } of this.#waiting) written();
-    this.#waiting = [];
+    this.#outbox.clear();
     this.#wake?.();
   }
 }

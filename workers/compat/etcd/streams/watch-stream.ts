@@ -18,6 +18,7 @@ import { BufferLimit } from "./buffer-limit.ts";
 import { positionOf, EtcdWatch } from "./watch.ts";
 import { demand, refusalOf } from "../../../http/permissions/permit.ts";
 import { needsOfWatch } from "../../../replica-client/permissions/message-needs.ts";
+import { Problem } from "../../../http/responses/problems.ts";
 import { etcdErrorOf } from "../errors.ts";
 import { readRevision } from "../../../replica-client/reads.ts";
 import { anyRule, type Need } from "../../../../src/tokens/needs.ts";
@@ -117,7 +118,8 @@ class WatchStream {
   async serve(first: WatchRequest, messages: AsyncGenerator<Message, void>): Promise<void> {
     try {
       await this.#answer(first, await this.#now());
-      for await (const together of gathered(understood(this.#call, messages), sizeOf, limits.compat.etcdWaitingBytes)) {
+      const requests = understood(this.#call, messages, (problem) => void this.#lines.fail(problem));
+      for await (const together of gathered(this.#call.context, requests, sizeOf, limits.compat.etcdWaitingBytes)) {
         if (this.#lines.gone.aborted) return;
         // One read of the revision serves all requests that arrived before it began.
         const now = await this.#now();
@@ -255,11 +257,12 @@ class WatchStream {
 async function* understood(
   call: EtcdCall,
   messages: AsyncGenerator<Message, void>,
+  onOverload: (problem: Problem) => void,
 ): AsyncGenerator<WatchRequest, void> {
   try {
     for await (const next of messages) yield readWatchRequest(call, next);
-  } catch {
-    // The stream of messages ends.
+  } catch (error) {
+    if (error instanceof Problem && error.code === "overloaded") onOverload(error);
   }
 }
 

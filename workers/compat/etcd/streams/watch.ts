@@ -1,7 +1,7 @@
 /**
  * One watch of a stream: reads events from its position on and sends them in etcd's format. It splits the events of one
- * revision over several messages only if the client accepts fragments. It never reads ahead. If the stream has no free
- * memory for an answer, the watch drops it and reads it again later (SPEC N1-N4).
+ * revision over several messages only if the client accepts fragments. It never reads ahead. If the stream or the
+ * isolate has no free memory for an answer, the watch drops it and reads it again later (SPEC N1-N4, L45).
  */
 import { assert } from "../../../../src/support/assert.ts";
 import { revision } from "../../../../src/support/brand.ts";
@@ -12,10 +12,11 @@ import { isSpent, pause, type RequestContext } from "../../../context.ts";
 import { namespaceDeleted } from "../../../replica-client/tombstones.ts";
 import { readEvents, readFurtherEvents } from "../../../replica-client/watching/watching.ts";
 import type { WatchFilter, EventPage } from "../../../replica-client/watching/event-page.ts";
+import type { Backlog } from "../../../../src/support/memory/backlogs.ts";
 import { base64OfKey, header, keyValue, message } from "../responses.ts";
 import { etcdErrorOf } from "../errors.ts";
 import type { JsonStream } from "./json-stream.ts";
-import type { BufferLimit } from "./buffer-limit.ts";
+import type { BufferLimit, Taken } from "./buffer-limit.ts";
 
 /** The pause before a retry when no replica has answered. */
 const pauseMs = 1_000;
@@ -45,6 +46,8 @@ export class EtcdWatch {
    * waiting reports every compaction (N6).
    */
   #mayWait: boolean;
+  /** The size of the answer that the watch dropped last, because the isolate had no room for it. */
+  #dropped: Backlog = { bufferedAmount: 0 };
 
   constructor(
     context: RequestContext,
@@ -153,25 +156,49 @@ export class EtcdWatch {
 
   async #step(): Promise<void> {
     await this.#buffer.free();
+    if (!this.#context.memory.streams.hasRoomFor(this.#dropped)) {
+      return pause(this.#context, limits.memory.memoryRetryMs);
+    }
     if (this.#over) return;
+    this.#dropped = { bufferedAmount: 0 };
     const waits = this.#mayWait;
-    let answer = await (waits ? readEvents(this.#context, this.#wanted.followed, this.#from) : this.#readNow());
+    const first = await (waits ? readEvents(this.#context, this.#wanted.followed, this.#from) : this.#readNow());
     this.#mayWait = true;
-    if (answer.events.length === 0) return this.#nothing(answer, waits || this.#wanted.resumes === true);
-    const taken = this.#buffer.take(sizeOf(answer.events));
+    if (first.events.length === 0) return this.#nothing(first, waits || this.#wanted.resumes === true);
+    const taken = this.#buffer.take(sizeOf(first.events));
     if (taken === null) return;
     try {
-      // If the page ends within a revision, the rest of that revision is read before anything is sent.
-      while (!this.#wanted.fragments && answer.next.index > 0 && taken.size < limits.compat.etcdAnswerBytes) {
+      await this.#sendWhole(first, taken);
+    } finally {
+      taken.release();
+    }
+  }
+
+  /** If the page ends within a revision, the rest of that revision is read before anything is sent. */
+  async #sendWhole(first: EventPage, taken: Taken): Promise<void> {
+    const { streams } = this.#context.memory;
+    const backlog = { bufferedAmount: 0 };
+    const counter = streams.track(backlog, this.#context);
+    let answer = first;
+    try {
+      for (;;) {
+        backlog.bufferedAmount = taken.size * limits.memory.streamCopies;
+        if (!streams.hasRoomFor(backlog)) {
+          this.#dropped = backlog;
+          return;
+        }
+        if (this.#wanted.fragments || answer.next.index === 0 || taken.size >= limits.compat.etcdAnswerBytes) break;
+        counter.count();
         const rest = await this.#rest(answer.next);
         if (rest === null) return;
         answer = { ...rest, events: [...answer.events, ...rest.events] };
         taken.add(sizeOf(rest.events));
       }
-      await this.#sendEvents(answer);
     } finally {
-      taken.release();
+      // From here on, the stream's outbox counts the answer.
+      counter.end();
     }
+    await this.#sendEvents(answer);
   }
 
   /** The remaining events of a revision. Waits until the replica has applied it. @returns null if the watch ended. */

@@ -27,6 +27,7 @@ import type { Conversation, SocketSink } from "../../../http/streams/socket-sink
 import { strictJson } from "../../../http/bodies/strict-json.ts";
 import { isSpent, type RequestContext } from "../../../context.ts";
 import { writeRequest } from "../../../replica-client/writes.ts";
+import type { BacklogCounter } from "../../../../src/support/memory/backlogs.ts";
 import { PipelineWindow } from "./pipeline-window.ts";
 
 /** Close codes of RFC 6455, section 7.4.1. */
@@ -85,6 +86,9 @@ export class Pipeline implements Conversation {
   /** The room for the large values of the unanswered requests, within the limit of all bodies in this isolate. */
   readonly #held: Room;
   #heldBytes = 0;
+  /** The memory of the unanswered requests, without their large values. */
+  readonly #backlog = { bufferedAmount: 0 };
+  readonly #backlogCounter: BacklogCounter;
   #calls = 0;
   #bytes = 0;
   /** True while the client has too many unread answers. No calls are sent until it reads them. */
@@ -95,6 +99,7 @@ export class Pipeline implements Conversation {
     this.#context = context;
     this.#sink = sink;
     this.#held = new Room(context);
+    this.#backlogCounter = context.memory.waitingRequests.track(this.#backlog, context);
     const lane = (): Lane => ({ waiting: [], window: new PipelineWindow(context) });
     this.#lanes = { write: lane(), read: lane(), local: lane() };
   }
@@ -103,6 +108,7 @@ export class Pipeline implements Conversation {
   end(): void {
     this.#closed = true;
     this.#held.release();
+    this.#backlogCounter.end();
   }
 
   /** @param frame as received. An invalid frame closes the socket. An invalid request in a valid frame does not. */
@@ -121,17 +127,22 @@ export class Pipeline implements Conversation {
       return this.#close(invalidPayload, mostRequests);
     }
     const refused: object[] = [];
+    const isBehind = this.#backlogCounter.isBehind();
     for (const [index, request] of requests.entries()) {
-      const problem = this.#takeOne(request, `requests.${index}`);
+      const problem = this.#takeOne(request, `requests.${index}`, isBehind);
       if (this.#closed) return;
       if (problem !== null) refused.push(problem);
     }
+    this.#backlogCounter.count();
     this.#sendResults(refused);
     for (const kind of ["write", "read", "local"] as const) this.#drive(this.#lanes[kind]);
   }
 
-  /** @returns the answer to a refused request, or null. */
-  #takeOne(request: unknown, at: string): object | null {
+  /**
+   * @param isBehind true if the isolate has no memory for further requests of this pipeline.
+   * @returns the answer to a refused request, or null.
+   */
+  #takeOne(request: unknown, at: string, isBehind: boolean): object | null {
     const fields = typeof request === "object" && request !== null && !isList(request) ? request : {};
     const { id, idempotencyKey, consistency, ...operation } = fields as Readonly<Record<string, unknown>>;
     const known = v.safeParse(idSchema, id);
@@ -145,9 +156,11 @@ export class Pipeline implements Conversation {
       return null;
     }
     try {
+      if (isBehind) throw new Problem("overloaded", "too many requests wait at this gateway");
       const waiting = this.#read(known.output, operation, idempotencyKey, consistency, at);
       this.#unanswered.add(waiting.id);
       this.#bytes += waiting.size;
+      this.#backlog.bufferedAmount += memoryOf(waiting);
       this.#lanes[waiting.kind].waiting.push(waiting);
       return null;
     } catch (error) {
@@ -252,7 +265,9 @@ export class Pipeline implements Conversation {
       if (again[index] === true) return void this.#lanes[one.kind].waiting.push({ ...one, isLarge: true });
       this.#unanswered.delete(one.id);
       this.#bytes -= one.size;
+      this.#backlog.bufferedAmount -= memoryOf(one);
     });
+    this.#backlogCounter.count();
     if (countedBytes > 0 && !this.#closed) this.#hold(-countedBytes);
     this.#sendResults(results.filter((_, index) => again[index] !== true));
   }
@@ -302,8 +317,12 @@ function fittingOf(waiting: readonly Waiting[], most: number): number {
   return most;
 }
 
-/** As in a request of its own, a small value never waits for room, and is never refused for lack of it (SPEC G41). */
+/** As in a request of its own, a small value does not compete with large bodies for room (SPEC G41). */
 const isCounted = (size: number): boolean => size > limits.memory.uncountedBodyBytes;
+
+/** What a request adds to its pipeline's backlog. A large value counts as a body instead. */
+const memoryOf = ({ parsed, size }: Waiting): number =>
+  limits.memory.waitingRequestBytes + parsed.key.stored.length + (isCounted(size) ? 0 : size);
 
 const isTooLarge = (part: Part | undefined): boolean => part?.type === "problem" && part.problem.code === "too-large";
 

@@ -254,6 +254,20 @@ describe("what waits is bounded", () => {
     expect(second.told).toEqual([[1, 1]]);
   });
 
+  it("[L45] by the isolate's memory, which stops a busy pipeline but not a quiet one", async () => {
+    const memory = new Memory();
+    const [busy, quiet] = [new Fixture(memory), new Fixture(memory)];
+    await busy.take(...Array.from({ length: 400 }, (_, id) => put(id, String(id).padEnd(1_000))));
+    expect(memory.budget.bytes).toBeGreaterThan(400_000);
+    memory.budget.gateway.hold("responses", limits.memory.isolateBufferBytes);
+    await busy.take(put(400));
+    await quiet.take(put(1));
+    await quiet.take(put(2));
+    expect([busy.told, quiet.told]).toEqual([[[400, 503]], []]);
+    await busy.answerAll();
+    expect(memory.budget.bytes).toBe(limits.memory.isolateBufferBytes);
+  });
+
   it("by the values of one call, which must fit a message", async () => {
     vi.spyOn(limits.requests, "valueBytes" as never, "get" as never).mockReturnValue(1_200 as never);
     const fixture = new Fixture();

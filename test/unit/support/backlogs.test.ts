@@ -1,17 +1,17 @@
-/** The unread bytes of a gateway's WebSockets in the isolate's budget, in virtual time. */
+/** The backlogs of a gateway in the isolate's budget, in virtual time. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { limits } from "../../../../src/support/limits.ts";
-import { MiB } from "../../../../src/support/limits/sizes.ts";
-import { MemoryBudget } from "../../../../src/support/memory/memory-budget.ts";
-import { UnreadMessages } from "../../../../workers/http/streams/unread-messages.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { MiB } from "../../../src/support/limits/sizes.ts";
+import { MemoryBudget } from "../../../src/support/memory/memory-budget.ts";
+import { Backlogs } from "../../../src/support/memory/backlogs.ts";
 
 let budget: MemoryBudget;
-let messages: UnreadMessages;
+let messages: Backlogs;
 
 beforeEach(() => {
   vi.useFakeTimers();
   budget = new MemoryBudget(16 * MiB);
-  messages = new UnreadMessages(budget.gateway);
+  messages = new Backlogs(budget.gateway, "unreadMessages");
 });
 afterEach(() => void vi.useRealTimers());
 
@@ -31,7 +31,7 @@ it("[L45] frees what a client reads, although the gateway sends nothing more", (
   const { client } = socketWith(4 * MiB);
   const counted = [3, 0].map((unreadMiB) => {
     client.bufferedAmount = unreadMiB * MiB;
-    vi.advanceTimersByTime(limits.memory.unreadLookMs);
+    vi.advanceTimersByTime(limits.memory.backlogLookMs);
     return budget.bytes / MiB;
   });
   expect({ counted, timers: vi.getTimerCount() }).toEqual({ counted: [3, 0], timers: 0 });

@@ -1,0 +1,112 @@
+/**
+ * Counts the data that long-lived requests hold in one buffer of the isolate's budget (SPEC L45): what a client has not
+ * read yet, or what waits to be processed. A request that the platform cancels never frees its backlog. So each backlog
+ * is counted again by a timer of its request, and a sweep forgets those whose timer has stopped.
+ */
+import { limits } from "../limits.ts";
+import type { BufferName, GatewayShare } from "./memory-budget.ts";
+
+interface Timers {
+  after(ms: number, then: () => void): () => void;
+}
+
+/** A WebSocket, or other data with its size in bytes. Only requests that track it may read its size. */
+export interface Backlog {
+  readonly bufferedAmount: number;
+}
+
+/** One request's view of a backlog. */
+export interface BacklogCounter {
+  /** Must be called whenever the backlog has grown. */
+  count(): void;
+  /** True if the backlogs together exceed their room, and this one has at least their average size. */
+  isBehind(): boolean;
+  /** Must be called when the request no longer holds the data. */
+  end(): void;
+}
+
+interface Entry {
+  bytes: number;
+  /** The requests that track the backlog. */
+  holders: number;
+  /** False if the backlog was not counted since the last sweep of the budget. */
+  isFresh: boolean;
+}
+
+export class Backlogs {
+  readonly #memory: GatewayShare;
+  readonly #buffer: BufferName;
+  readonly #entries = new WeakMap<Backlog, Entry>();
+  /** The entries that count with more than 0 bytes. */
+  readonly #counted = new Set<Entry>();
+  #bytes = 0;
+
+  constructor(memory: GatewayShare, buffer: BufferName) {
+    this.#memory = memory;
+    this.#buffer = buffer;
+    memory.onSweep(() => this.#sweep());
+  }
+
+  /** True if the backlogs fill more than half of their room. */
+  get isCrowded(): boolean {
+    return 2 * this.#bytes > this.#memory.roomFor(this.#buffer);
+  }
+
+  /** True if the backlog is too small to count, or if the other backlogs leave any room. So one of any size proceeds. */
+  hasRoomFor(backlog: Backlog): boolean {
+    const others = this.#bytes - (this.#entries.get(backlog)?.bytes ?? 0);
+    return countedBytes(backlog) === 0 || others < this.#memory.roomFor(this.#buffer);
+  }
+
+  /** Several requests may track the same backlog. It then counts once, until the last of them ends. */
+  track(backlog: Backlog, timers: Timers): BacklogCounter {
+    const entry = this.#entries.get(backlog) ?? { bytes: 0, holders: 0, isFresh: true };
+    this.#entries.set(backlog, entry);
+    entry.holders += 1;
+    let hasEnded = false;
+    let cancelLook: (() => void) | null = null;
+    const count = (): void => {
+      if (hasEnded) return;
+      this.#set(entry, countedBytes(backlog));
+      if (entry.bytes === 0 || cancelLook !== null) return;
+      cancelLook = timers.after(limits.memory.backlogLookMs, () => {
+        cancelLook = null;
+        count();
+      });
+    };
+    return {
+      count,
+      isBehind: () => {
+        count();
+        return this.#memory.isExceeded(this.#buffer) && entry.bytes >= this.#bytes / this.#counted.size;
+      },
+      end: () => {
+        if (hasEnded) return;
+        hasEnded = true;
+        cancelLook?.();
+        entry.holders -= 1;
+        if (entry.holders === 0) this.#set(entry, 0);
+      },
+    };
+  }
+
+  #set(entry: Entry, bytes: number): void {
+    entry.isFresh = true;
+    if (bytes === entry.bytes) return;
+    this.#bytes += bytes - entry.bytes;
+    entry.bytes = bytes;
+    if (bytes > 0) this.#counted.add(entry);
+    else this.#counted.delete(entry);
+    this.#memory.hold(this.#buffer, this.#bytes);
+  }
+
+  #sweep(): void {
+    for (const entry of this.#counted) {
+      if (entry.isFresh) entry.isFresh = false;
+      else this.#set(entry, 0);
+    }
+  }
+}
+
+const countedBytes = ({ bufferedAmount }: Backlog): number =>
+  bufferedAmount > limits.memory.uncountedBacklogBytes ? bufferedAmount : 0;
