@@ -23,7 +23,9 @@ async function buy(request, env) {
   const synod = new Synod(env.SYNOD_URL, { token: env.WORKER_TOKEN });
   // The page's countdown binds nobody, because a visitor can send this request at any time.
   const { latest } = await synod.now();
-  if (latest >= env.CLOSES_AT) return reply(403, "Too late: the sale has closed.");
+  const isLate = latest >= env.CLOSES_AT;
+  // A proposal cannot change a chosen value. So once the ticket is sold, a late click only learns the result.
+  if (isLate && (await synod.decision("ticket")) === null) return reply(403, "Too late: the sale has closed.");
 
   // With the key, a buyer who clicks again after a lost response still gets `yours`.
   // The name would be a bad key, because two buyers with the same name would both win.

@@ -6,6 +6,7 @@ import { createServer, request as sendRequest } from "node:http";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers/promises";
 import type { Page } from "playwright-core";
 import { afterAll, expect } from "vitest";
 import { bundleClient, bundleWorkerModule } from "../../../scripts/package/bundles.ts";
@@ -147,6 +148,15 @@ it("the sale shows its winner in two tabs, and ten proposals of a page need one 
   );
   expect(wins).toBe(10);
   expect(preflights.slice(before)).toEqual(["/decisions"]);
+});
+
+it("a winner of the sale whose reply was lost learns the result after the deadline", async () => {
+  const seconds = 10;
+  const { appUrl } = await startSale(seconds);
+  const click = async (buyerId: string): Promise<string> =>
+    (await fetch(`${appUrl}/buy`, { method: "POST", headers: { "buyer-id": buyerId }, body: "Ada" })).text();
+  await Promise.all([click("ada"), setTimeout(1_000 * seconds)]);
+  expect([await click("ada"), await click("bob")]).toEqual(["The ticket is yours.", "Someone else was faster."]);
 });
 
 it("the sale refuses a late click, and the page's token can neither propose nor revoke itself", async () => {
