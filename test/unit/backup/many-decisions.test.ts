@@ -1,9 +1,11 @@
 /** Scheduled backups and restores of decisions that fill many pages. Times are virtual. */
 import { expect, it } from "vitest";
 import { finishedManifest } from "../../../src/backup/read.ts";
+import { limits } from "../../../src/support/limits.ts";
 import { textIn } from "../../../src/support/storage/sql.ts";
 import { DecisionSize } from "../../../workers/adapters/decision-size.ts";
 import { backUpAll } from "../../../workers/features/backup/schedule.ts";
+import { Memory } from "../../../workers/replica-client/memory.ts";
 import { idAt, MemoryArchive, runSchedule, withDecisions } from "../workers/features/decisions/many.ts";
 import { isOfType, type Deployment } from "../workers/features/regions/deployment.ts";
 import { setUp } from "./operator.ts";
@@ -29,6 +31,21 @@ it("[Y11] a run lists the decisions once in long pages, and not at all if none i
   await runSchedule(deployment, archive);
   expect(listsIn(deployment)).toBe(4);
   expect(await savedDecisions(archive)).toBe(7_001);
+});
+
+it("[L45] a run counts its part, and ends it early only while memory is short", async () => {
+  const deployment = await withDecisions(2_500);
+  const backUpBeside = async (otherBytes: number) => {
+    const archive = new MemoryArchive();
+    const memory = new Memory();
+    memory.budget.gateway.hold("responses", otherBytes);
+    await runSchedule(deployment, archive, memory);
+    const [name = ""] = await archive.names();
+    const { parts, counts } = await finishedManifest(archive, { namespace: "n", name });
+    return { parts: parts.length, decisions: counts["decision"], leftBytes: memory.budget.bytes - otherBytes };
+  };
+  expect(await backUpBeside(0)).toEqual({ parts: 1, decisions: 2_500, leftBytes: 0 });
+  expect(await backUpBeside(limits.memory.isolateBufferBytes)).toEqual({ parts: 2, decisions: 2_500, leftBytes: 0 });
 });
 
 it("[Y11] a run notices a new decision while a region is down", { tags: "long" }, async () => {

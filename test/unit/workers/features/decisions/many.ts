@@ -2,6 +2,7 @@
 import { setTimeout } from "node:timers/promises";
 import type { BackupPlace, WritableArchive } from "../../../../../src/backup/archive.ts";
 import { backUpAll } from "../../../../../workers/features/backup/schedule.ts";
+import type { Memory } from "../../../../../workers/replica-client/memory.ts";
 import { first, initialized, isOfType, load, onFreePlan, Gateway, type Deployment } from "../regions/deployment.ts";
 
 /** As long as a UUID. */
@@ -49,8 +50,8 @@ export class MemoryArchive implements WritableArchive {
 }
 
 /** One cron run in a new gateway, with the default of 1,000 calls. */
-export async function runSchedule(deployment: Deployment, archive: MemoryArchive) {
-  const context = onFreePlan(deployment.gateway("wnam").context);
+export async function runSchedule(deployment: Deployment, archive: MemoryArchive, memory?: Memory) {
+  const context = onFreePlan({ ...deployment.gateway("wnam").context, ...(memory && { memory }) });
   archive.calls = 0;
   const callsLeft = (): number => context.callsLeft() - archive.calls;
   const state = { hasEnded: false };
