@@ -203,6 +203,7 @@ describe("[L45] a stream of etcd's API", () => {
     for await (const list of lists) {
       count += list.length;
       await vi.advanceTimersByTimeAsync(0);
+      expect(list.length * 64 * KiB).toBeLessThanOrEqual(limits.memory.reservedBacklogBytes + 64 * KiB);
       expect(budget.bytes - budgetBytes).toBeLessThanOrEqual(limits.memory.reservedBacklogBytes + 2 * 64 * KiB);
     }
     expect({ count, bytes: budget.bytes }).toEqual({ count: 100, bytes: budgetBytes });

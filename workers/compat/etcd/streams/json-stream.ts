@@ -74,7 +74,8 @@ export class JsonStream {
     if (this.#gone.signal.aborted || this.#closing) return;
     this.#writtenAt = this.#context.now();
     const bytes = encoder.encode(text);
-    await new Promise<void>((written) => {
+    // With `await`, the text would stay in memory while the client reads.
+    return new Promise<void>((written) => {
       this.#outbox.add(bytes, written);
       this.#wake?.();
     });

@@ -5,9 +5,10 @@
  */
 import * as v from "valibot";
 import { revision, type Revision } from "../../../../src/support/brand.ts";
+import { Hash } from "../../../../src/support/hash.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import * as keys from "../../../../src/services/keys.ts";
-import type { InstanceView, ServiceName } from "../../../../src/services/model.ts";
+import type { InstanceView, Lookup, ServiceName } from "../../../../src/services/model.ts";
 import type { Consistency } from "../../../../src/replica/messages.ts";
 import { startOf, type EventPosition, type StoreEvent } from "../../../../src/store/engine/history/events.ts";
 import { covers, type KeyRange } from "../../../../src/store/shared/transaction.ts";
@@ -124,16 +125,25 @@ function seenIn(headers: Headers): Revision | null {
   throw new Problem("invalid-header", "Last-Event-ID must be the id of an event of this stream, unchanged");
 }
 
-/** The state of an instance as it was last sent to the client. */
+/** The state of an instance as it was last sent to the client. It has only hashes, as each stream keeps its own. */
 interface SentInstance {
   readonly location: string;
   readonly health: string;
   readonly suspect: boolean;
 }
 
+type SentInstances = ReadonlyMap<string, SentInstance>;
+
+interface Change {
+  readonly event: "registered" | "changed" | "suspect" | "health";
+  readonly view: InstanceView;
+}
+
 interface ServiceSnapshot {
   readonly service: ServiceName;
-  readonly instances: ReadonlyMap<string, InstanceView>;
+  readonly instances: SentInstances;
+  /** The instances that differ from what the client has. */
+  readonly changes: readonly Change[];
   readonly index: Revision;
   readonly revision: Revision;
   readonly ranges: readonly KeyRange[];
@@ -141,22 +151,30 @@ interface ServiceSnapshot {
 
 const nameOf = ({ node, instance }: InstanceView): string => `${node}\0${instance}`;
 
+/** Keeps only the changes of each page, because all streams of a service read it at the same time (SPEC L45). */
 async function lookAt(
   context: RequestContext,
   service: ServiceName,
   consistency: Consistency,
+  before: SentInstances,
 ): Promise<ServiceSnapshot> {
-  const instances = new Map<string, InstanceView>();
-  let after: ReturnType<typeof wholeService>["after"] = null;
-  for (let level = consistency; ;) {
+  const instances = new Map<string, SentInstance>();
+  const changes: Change[] = [];
+  const readPage = async (level: Consistency, after: Lookup["after"]) => {
     const { result, revision: at } = await lookUp(context, level, { ...wholeService(service), after });
-    for (const one of result.instances) instances.set(nameOf(one), one);
-    after = result.instances.at(-1) ?? null;
-    const look = { service, instances, index: result.index, revision: at, ranges: result.ranges };
-    if (!result.more || after === null) return look;
-    // Later pages may show a newer state than the first. Changes between the pages are sent later, as events.
-    level = { type: "session", atLeast: at };
-  }
+    for (const view of result.instances) {
+      const [name, now] = [nameOf(view), sentFormOf(view)];
+      const event = eventFor(before.get(name), now);
+      instances.set(name, now);
+      if (event !== null) changes.push({ event, view });
+    }
+    const next = result.more ? (result.instances.at(-1) ?? null) : null;
+    return { next, index: result.index, revision: at, ranges: result.ranges };
+  };
+  let page = await readPage(consistency, null);
+  // Later pages may show a newer state than the first. Changes between the pages are sent later, as events.
+  while (page.next !== null) page = await readPage({ type: "session", atLeast: page.revision }, page.next);
+  return { service, instances, changes, index: page.index, revision: page.revision, ranges: page.ranges };
 }
 
 async function servicesIn(
@@ -179,9 +197,11 @@ class Follower {
   readonly #context: RequestContext;
   readonly #scope: Scope;
   /** The last sent state of each service, by instance. */
-  readonly #sentInstances = new Map<ServiceName, ReadonlyMap<string, SentInstance>>();
+  readonly #sentInstances = new Map<ServiceName, SentInstances>();
   readonly #ranges = new Map<ServiceName, readonly KeyRange[]>();
   #instances = 0;
+  /** The first change that the client has not received. */
+  #from: EventPosition = startOf(1);
 
   constructor(context: RequestContext, scope: Scope) {
     this.#context = context;
@@ -189,9 +209,7 @@ class Follower {
   }
 
   /** The whole current state, with one event for each service. */
-  async begin(
-    seen: Revision | null,
-  ): Promise<{ readonly events: readonly ServerEvent[]; readonly from: EventPosition }> {
+  async begin(seen: Revision | null): Promise<readonly ServerEvent[]> {
     const linearizable = { type: "linearizable" } as const;
     // This read only gets the starting revision. Every later change is sent as an event.
     const query = { type: "services", after: null, limit: 1, prefix: this.#prefix } as const;
@@ -199,7 +217,7 @@ class Follower {
     const session = { type: "session", atLeast: at } as const;
     const looks: ServiceSnapshot[] = [];
     for (const service of await servicesIn(this.#context, this.#scope, session)) {
-      const look = await lookAt(this.#context, service, session);
+      const look = await lookAt(this.#context, service, session, new Map());
       this.#remember(look);
       looks.push(look);
     }
@@ -208,7 +226,19 @@ class Follower {
     const toSend = missed.length > 0 || (await this.#wentSince(seen)) ? looks : [];
     const states = toSend.map((look): ServerEvent => ({ event: "state", data: stateOf(look) }));
     const ready = { event: "ready", id: String(at), data: { services: looks.length, revision: at } };
-    return { events: [...states, ready], from: startOf(at + 1) };
+    this.#from = startOf(at + 1);
+    return [...states, ready];
+  }
+
+  /** Waits for changes, and returns them as events. */
+  async next(): Promise<readonly ServerEvent[]> {
+    const answer = await readEvents(this.#context, this.#followed(), this.#from, limits.watches.watchProgressMs);
+    this.#from = answer.next;
+    // The id is the last revision whose changes the client has received, even if that revision had none.
+    const last = answer.next.revision - 1;
+    const events = answer.events.length === 0 ? [] : await this.#look(answer.events, answer.revision);
+    // Only the final event has an id, so a client that is disconnected before it gets the changes again.
+    return [...events, { event: "progress", id: String(Math.max(1, last)), data: { revision: last } }];
   }
 
   async #wentSince(seen: Revision | null): Promise<boolean> {
@@ -229,7 +259,7 @@ class Follower {
   }
 
   /** The keys to watch: those of the services, and the other keys that their last lookups depend on (SPEC S5). */
-  followed() {
+  #followed() {
     const range = this.#range;
     const nodes = this.#scope.type === "prefix" ? [keys.allNodes, keys.allNodeChecks, keys.allNodeStates] : [];
     const isWatched = ({ key }: KeyRange): boolean => [range, ...nodes].some((one) => covers(one, key));
@@ -242,12 +272,13 @@ class Follower {
   }
 
   /** Reads the services that `changes` affect again, and returns the differences as events. */
-  async look(changes: readonly StoreEvent[], atLeast: Revision): Promise<readonly ServerEvent[]> {
+  async #look(changes: readonly StoreEvent[], atLeast: Revision): Promise<readonly ServerEvent[]> {
     const touched = this.#touchedBy(changes);
     const events: ServerEvent[] = [];
     for (const service of touched) {
-      const look = await lookAt(this.#context, service, { type: "session", atLeast });
-      events.push(...changesIn(this.#sentInstances.get(service) ?? new Map<string, SentInstance>(), look));
+      const before = this.#sentInstances.get(service) ?? new Map<string, SentInstance>();
+      const look = await lookAt(this.#context, service, { type: "session", atLeast }, before);
+      events.push(...changesIn(before, look));
       this.#remember(look);
     }
     return events;
@@ -280,38 +311,46 @@ class Follower {
       this.#ranges.delete(service);
       return;
     }
-    this.#sentInstances.set(service, new Map([...instances].map(([name, view]) => [name, sentFormOf(view)])));
+    this.#sentInstances.set(service, instances);
     this.#ranges.set(service, ranges);
   }
 }
 
-const sentFormOf = (view: InstanceView): SentInstance => ({
-  location: JSON.stringify([locatedJson(view), view.createRevision]),
-  health: JSON.stringify([view.status, healthToJson(view).checks, healthToJson(view).nodeChecks]),
-  suspect: view.suspect,
-});
+function hashOf(value: unknown): string {
+  const hash = new Hash();
+  hash.add(JSON.stringify(value));
+  return hash.hex();
+}
 
-const stateOf = ({ service, instances, index, revision: at }: ServiceSnapshot) => ({
+function sentFormOf(view: InstanceView): SentInstance {
+  const { status, checks, nodeChecks, suspect } = healthToJson(view);
+  const location = hashOf([locatedJson(view), view.createRevision]);
+  return { location, health: hashOf([status, checks, nodeChecks]), suspect };
+}
+
+function eventFor(old: SentInstance | undefined, now: SentInstance): Change["event"] | null {
+  if (old === undefined) return "registered";
+  if (old.location !== now.location) return "changed";
+  if (old.suspect !== now.suspect) return "suspect";
+  return old.health === now.health ? null : "health";
+}
+
+/** @param snapshot of a stream's first read, in which every instance is a change. */
+const stateOf = ({ service, changes, index, revision: at }: ServiceSnapshot) => ({
   service,
-  instances: [...instances.values()].map(instanceToJson),
+  instances: changes.map(({ view }) => instanceToJson(view)),
   index,
   revision: at,
 });
 
 function changesIn(
-  before: ReadonlyMap<string, SentInstance>,
-  { service, instances, revision: at }: ServiceSnapshot,
+  before: SentInstances,
+  { service, instances, changes, revision: at }: ServiceSnapshot,
 ): ServerEvent[] {
-  const events: ServerEvent[] = [];
-  for (const [name, view] of instances) {
-    const old = before.get(name);
-    const now = sentFormOf(view);
-    const data = { service, ...instanceToJson(view), revision: at };
-    if (old === undefined) events.push({ event: "registered", data });
-    else if (old.location !== now.location) events.push({ event: "changed", data });
-    else if (old.suspect !== now.suspect) events.push({ event: "suspect", data });
-    else if (old.health !== now.health) events.push({ event: "health", data });
-  }
+  const events = changes.map(({ event, view }): ServerEvent => ({
+    event,
+    data: { service, ...instanceToJson(view), revision: at },
+  }));
   for (const name of before.keys()) {
     if (instances.has(name)) continue;
     const [node = "", instance = ""] = name.split("\0");
@@ -321,17 +360,9 @@ function changesIn(
   return events;
 }
 
+/** Keeps no step in a variable, where it would stay in memory while the stream waits. */
 async function* serviceEvents(context: RequestContext, scope: Scope, seen: Revision | null): EventSource {
   const follower = new Follower(context, scope);
-  const { events: first, from: start } = await follower.begin(seen);
-  yield first;
-  for (let from = start; ;) {
-    const answer = await readEvents(context, follower.followed(), from, limits.watches.watchProgressMs);
-    from = answer.next;
-    // The id is the last revision whose changes the client has received, even if that revision had none.
-    const id = String(Math.max(1, from.revision - 1));
-    const events = answer.events.length === 0 ? [] : await follower.look(answer.events, answer.revision);
-    // Only the final event has an id, so a client that is disconnected before it gets the changes again.
-    yield [...events, { event: "progress", id, data: { revision: from.revision - 1 } }];
-  }
+  yield follower.begin(seen);
+  for (;;) yield follower.next();
 }

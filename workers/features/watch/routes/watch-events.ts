@@ -29,7 +29,10 @@ export async function* watchEvents(
   if (answer.events.length > 0)
     yield withTimes ? await timedChanges(context, answer, followed) : changes(answer, followed);
   let isBehind = marksCatchUp && from.revision <= ready.revision;
-  for (from = onwards(answer); ; from = onwards(answer)) {
+  for (;;) {
+    from = onwards(answer);
+    // The events that were sent count in no budget, so they must not stay in memory while the stream waits (SPEC L45).
+    answer = { ...answer, events: [] };
     if (isBehind && from.revision > ready.revision) {
       isBehind = false;
       yield [progress({ ...answer, next: from })];
