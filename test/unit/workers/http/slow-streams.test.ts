@@ -19,7 +19,7 @@ import { contextWithTimers } from "../../../support/gateway/context.ts";
 
 type Reader = ReadableStreamDefaultReader<Uint8Array>;
 
-const { streamCopies, streamPartBytes, streamStallMs, memoryRetryMs } = limits.memory;
+const { streamCopies, streamPartBytes, streamStallMs, backlogLookMs } = limits.memory;
 const budgetBytes = 4 * MiB;
 const valueBytes = 256 * KiB;
 const messageMemory = streamCopies * valueBytes;
@@ -161,10 +161,10 @@ describe("[L45] a stream of etcd's API", () => {
     const others = await fillWithStalledStreams();
     const before = budget.bytes;
     const { reader, countCalls } = watchRevision(1);
-    await vi.advanceTimersByTimeAsync(3 * memoryRetryMs);
+    await vi.advanceTimersByTimeAsync(3 * backlogLookMs);
     expect({ calls: countCalls(), bytes: budget.bytes }).toEqual({ calls: 1, bytes: before });
     for (const other of others) await other.cancel();
-    await vi.advanceTimersByTimeAsync(memoryRetryMs);
+    await vi.advanceTimersByTimeAsync(backlogLookMs);
     expect(countCalls()).toBe(2);
     expect(await readUntil(reader, "\n")).toContain('"mod_revision":"5"');
     await reader.cancel();

@@ -157,7 +157,7 @@ export class EtcdWatch {
   async #step(): Promise<void> {
     await this.#buffer.free();
     if (!this.#context.memory.streams.hasRoomFor(this.#dropped)) {
-      return pause(this.#context, limits.memory.memoryRetryMs);
+      return pause(this.#context, limits.memory.backlogLookMs);
     }
     if (this.#over) return;
     this.#dropped = { bufferedAmount: 0 };
