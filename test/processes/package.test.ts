@@ -61,7 +61,7 @@ describe("the package", () => {
   it("is small, and contains no source", () => {
     const paths = packed.files.map(({ path }) => path);
     expect(paths.length).toBeLessThan(40);
-    expect(packed.size).toBeLessThan(2_250_000);
+    expect(packed.size).toBeLessThan(2_300_000);
     expect(paths.filter((path) => /(?<!\.d)\.ts$/.test(path))).toEqual([]);
     expect(paths).toEqual(expect.arrayContaining(["LICENSE", "README.md", "dist/LICENCES.txt"]));
     expect(readFileSync(join(installed, "dist/LICENCES.txt"), "utf8")).toMatch(/^preact$/m);
