@@ -195,7 +195,7 @@ describe("synod doctor --measure", { concurrent: true, timeout: 400_000 }, () =>
       (await fetch(`${url}/ns/synod-doctor/${path}`, { method: "PUT", body, headers })).status;
     await put("quota", JSON.stringify({ bytes: 1_000_000, decisions: true }), { "content-type": "application/json" });
     const propose = async (): Promise<number> => put(`decisions/${crypto.randomUUID()}`, "x".repeat(64_000));
-    await expect.poll(propose, patiently).toBe(507);
+    await test.expect.poll(propose, patiently).toBe(507);
     expect(await doctor.report(["--url", url])).toMatchObject({
       code: 0,
       findings: { proposal: { result: "skipped", detail: expect.stringContaining("quota-exceeded") as unknown } },
