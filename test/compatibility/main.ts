@@ -34,8 +34,6 @@ type Checkouts = readonly (readonly [Release, string])[];
 // The servers of the tests would ask for the token of a deployment of the developer.
 delete process.env["SYNOD_TOKEN"];
 delete process.env["SYNOD_TOKEN_NEXT"];
-// No test of a release may fetch a package.
-process.env["npm_config_offline"] = "true";
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "../../node_modules/.cache/compiled");
 keepTemporaryFilesInMemory();
 
@@ -129,6 +127,9 @@ async function main(): Promise<number> {
   const timeoutMs = Number(values.timeout) * 1000;
   if (!(timeoutMs > 0)) throw new RangeError(`--timeout must be a number of seconds, not "${values.timeout}"`);
   const checkouts = await Promise.all(released.map(async (version) => [version, await checkoutOf(version)] as const));
+  // A checkout may have to fetch its packages, but no test of a release may fetch one.
+  process.env["npm_config_offline"] = "true";
+
   const { only, all, list } = values;
   const isGate = !all && only.includes("");
   const roots = [...checkouts.map(([, checkout]) => checkout), join(import.meta.dirname, "../..")];
