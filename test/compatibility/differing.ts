@@ -428,7 +428,7 @@ export const differing: readonly Differing[] = [
     wrong: privateCopy,
   },
   {
-    versions: ["0.7.0", "0.8.0", "0.9.0"],
+    versions: ["0.7.0", "0.8.0", "0.9.0", "0.10.0"],
     file: "types",
     tests: [
       "src/cli/verbs/client.ts:82 TS2741",
@@ -442,12 +442,13 @@ export const differing: readonly Differing[] = [
     wrong: privateCopy,
   },
   {
-    versions: ["0.8.0", "0.9.0"],
+    versions: ["0.8.0", "0.9.0", "0.10.0"],
     file: "types",
     tests: ["test/unit/client/job-namespace.test.ts:18 TS2740", "test/unit/client/job-namespace.test.ts:23 TS2322"],
     wrong: privateCopy,
   },
   { versions: ["0.8.0", "0.9.0"], file: "types", tests: ["docs/guides/client.md.5.ts:1 TS2307"], wrong: foreignImport },
+  { versions: ["0.10.0"], file: "types", tests: ["docs/guides/client.md.4.ts:1 TS2307"], wrong: foreignImport },
   {
     versions: ["0.8.0", "0.9.0"],
     file: "types",
@@ -455,7 +456,7 @@ export const differing: readonly Differing[] = [
     wrong: "The snippet passes `prefixUrl` to ky. The repository has ky 2, which lacks that option.",
   },
   {
-    versions: ["0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"],
+    versions: ["0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0"],
     file: "types",
     tests: ["better-auth.md.1.ts:1", "express-rate-limit.md.1.ts:1", "frameworks.md.2.ts:3"].map(
       (line) => `docs/guides/${line} TS2307`,

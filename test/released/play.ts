@@ -44,7 +44,8 @@ async function play(url: string, groups: readonly Group[], prefixed: boolean): P
       for (const [name, answer] of answered) answers.set(`${group}: ${name}`, answer);
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, worker));
+  // Groups without a namespace of their own would see each other's API tokens.
+  await Promise.all(Array.from({ length: prefixed ? atOnce : 1 }, worker));
   return answers;
 }
 

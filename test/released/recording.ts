@@ -16,12 +16,15 @@ export function recordingOf(runs: readonly ReadonlyMap<string, Json>[]): Recordi
   return new Map(names.map((name) => [name, common(runs.map((run) => plain(name, run.get(name) ?? null)))]));
 }
 
+const ofSharedToken = /^shared token:|: sharedToken,/;
+
 /**
  * The revision of `_system` counts the namespaces and the secrets that were used, so it depends on all other requests.
  * That of an app depends on when its replica stores the declarations.
  */
 function withoutRevisions(request: string, answer: Json): Json {
-  const revisions = request.startsWith("tokens:") ? /"(revision|modRevision)":\d+/g : /"(revision)":\d+/g;
+  const changesTokens = request.startsWith("tokens:") || ofSharedToken.test(request);
+  const revisions = changesTokens ? /"(revision|modRevision)":\d+/g : /"(revision)":\d+/g;
   const text = JSON.stringify(answer)
     .replaceAll(revisions, '"$1":"~number"')
     .replaceAll(/"synod-revision":"\d+"/g, '"synod-revision":"~digits"')
@@ -31,9 +34,9 @@ function withoutRevisions(request: string, answer: Json): Json {
 
 /** Compares only the parts of an error text that clients depend on. */
 function plain(request: string, given: Json): Json {
-  const answer = /(^|[:,] )tokens[:,]|^app[a-z-]*:|: (app|expiring),/.test(request)
-    ? withoutRevisions(request, given)
-    : given;
+  const revisionsVary =
+    /(^|[:,] )tokens[:,]|^app[a-z-]*:|: (app|expiring),/.test(request) || ofSharedToken.test(request);
+  const answer = revisionsVary ? withoutRevisions(request, given) : given;
   const isError = Number(memberOf(answer, "status")) >= 400;
   // The headers of an empty claim depend on how recently the queue had jobs.
   const isEmptyClaim = JSON.stringify(memberOf(answer, "body")).startsWith('{"jobs":[],"lease"');

@@ -25,6 +25,7 @@ import {
   writeSettings,
   writeTokens,
 } from "./stored-operating.ts";
+import { readSharedToken, writeSharedToken } from "./stored-shared.ts";
 import { readWork, workUntilKilled } from "./stored-workers.ts";
 import { includes, type Release } from "./versions.ts";
 
@@ -258,6 +259,16 @@ const lateResult: StoredSet = {
   },
 };
 
+const sharedToken: StoredSet = {
+  shape: "single",
+  write: async (running) => writeSharedToken(withoutNamespace(running)),
+  async read(running, notes) {
+    const client = withoutNamespace(running);
+    await readSharedToken(client, notes);
+    return new Map(plain(client));
+  },
+};
+
 /** Its notes are the files of a backup from before the deletion. */
 const deleted = (...readers: readonly Requests[]): StoredSet => ({
   shape: "single",
@@ -332,6 +343,7 @@ const joinedSets = {
   "all-killed": joined({
     deleted: deleted(readDeleted, writeAfterDeletion),
     operated,
+    sharedToken,
     app,
     kept,
     lateResult,
@@ -341,7 +353,7 @@ const joinedSets = {
     workers: killedWorkers,
   }),
   "all-backup": backupOf(
-    joined({ deleted: deleted(readDeleted), restorable, app, kept, lateResult, expiring }),
+    joined({ deleted: deleted(readDeleted), restorable, sharedToken, app, kept, lateResult, expiring }),
     "parts",
   ),
 } as const;

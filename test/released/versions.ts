@@ -2,7 +2,18 @@
 import { join } from "node:path";
 
 /** Oldest first. */
-export const released = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"] as const;
+export const released = [
+  "0.1.0",
+  "0.2.0",
+  "0.3.0",
+  "0.4.0",
+  "0.5.0",
+  "0.6.0",
+  "0.7.0",
+  "0.8.0",
+  "0.9.0",
+  "0.10.0",
+] as const;
 export type Release = (typeof released)[number];
 
 export const commits: Readonly<Record<Release, string>> = {
@@ -15,6 +26,7 @@ export const commits: Readonly<Record<Release, string>> = {
   "0.7.0": "1d1a0b442a2eb2b8698836599c209673df3df636",
   "0.8.0": "5c9ef1cd05b07eaaa3d3dea1b403966e331e019d",
   "0.9.0": "74b7c928f10ed2e4c74e21ac77f1722fed5c35f6",
+  "0.10.0": "689185b2876d3f2c54d1158f08ba35c11371fed9",
 };
 
 /** Whether `version` has what was new in `since`. */

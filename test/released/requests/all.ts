@@ -6,10 +6,11 @@ import type { Client } from "../client.ts";
 import { namespaceDeletion } from "../stored-deleted.ts";
 import { readKept, writeKept } from "../stored-kept.ts";
 import { readLateResult, writeLateResult } from "../stored-late.ts";
+import { readSharedToken, writeSharedToken } from "../stored-shared.ts";
 import type { Release } from "../versions.ts";
 import { additions } from "./additions.ts";
 import { consulKeys, consulSessions } from "./consul.ts";
-import { consulRegistry } from "./consul-services.ts";
+import { consulLocality, consulRegistry } from "./consul-services.ts";
 import { counters, rateLimits, refunds } from "./counting.ts";
 import { decisions, defaultProposalKey, manyDecisions } from "./decisions.ts";
 import { diagnosis } from "./diagnosis.ts";
@@ -103,6 +104,7 @@ export const requestsSince: GroupsByRelease = {
   "0.7.0": { "default key of proposals": defaultProposalKey },
   "0.8.0": { monitor, "late results": async (client) => readLateResult(client, await writeLateResult(client)) },
   "0.9.0": {},
+  "0.10.0": { "consul locality": consulLocality },
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -116,4 +118,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.7.0": { "namespace deletion": namespaceDeletion },
   "0.8.0": {},
   "0.9.0": {},
+  "0.10.0": { "shared token": async (client) => readSharedToken(client, await writeSharedToken(client)) },
 };

@@ -70,3 +70,14 @@ export async function consulRegistry(client: Client): Promise<void> {
     Check: { Args: ["x"], Interval: "10s" },
   });
 }
+
+/** From 0.10.0 on, an instance may name a location hint where the deployment has no region. */
+export async function consulLocality(client: Client): Promise<void> {
+  const register = "PUT /v1/agent/service/register";
+  const web = { Name: "web", ID: "web-1", Address: "10.0.0.1", Port: 80 };
+  await client.send("register far from all regions", register, { ...web, Locality: { Region: "oc" } });
+  await client.send("register in an unknown region", register, { ...web, Locality: { Region: "moon" } });
+
+  await client.send("agent's service", "GET /v1/agent/service/web-1");
+  await client.send("instances", "GET /services/web");
+}
