@@ -84,6 +84,8 @@ function wordedMembers(value: JsonObject): readonly string[] {
 /** A weak entity tag is opaque. Versions count up, and any replica may lead. */
 function steadyText(text: string): string {
   if (text.startsWith('W/"')) return `${startMark}W/"`;
+  // The serial number of an SOA record is the time in seconds.
+  if (text.startsWith("ns.synod. hostmaster.synod. ")) return "~string";
   return /^\d+\.\d+\.\d+$|^[a-z]+\.local:8300$/.test(text) ? "~string" : text;
 }
 
