@@ -26,6 +26,11 @@ export const corrections: readonly AnyCorrection[] = [
     reason: "a session could be missing although a part of it was written",
   },
   {
+    request: "dns: A of 0a000001.addr.synod",
+    now: { "body.Answer.0.TTL": 86_400 },
+    reason: "resolvers asked every 5 s for each of these names, which never change",
+  },
+  {
     request: "consul sessions: read the key after that",
     now: { "headers.x-consul-index": "7", "body.0.ModifyIndex": 7 },
     reason: "the index of a released key changed with the locks of other keys, and differed between replicas",

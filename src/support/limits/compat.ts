@@ -7,6 +7,8 @@ export const compatLimits = {
   dnsQuestionBytes: 4096,
   /** The instances in one DNS answer: more than any resolver tries, and far below the 64 KiB of a message. */
   dnsInstances: 128,
+  /** The ttl of an `addr` name, in seconds. It never changes, and a resolver asks for that of each instance. */
+  dnsAddressSeconds: 86_400,
 
   // --- the Consul API ---
   /** The length of a filter expression, in characters. */

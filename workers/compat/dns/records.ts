@@ -1,6 +1,6 @@
 /**
- * DNS records from the registry: builds the answers and the additional records. Pure. The ttl of all records is the
- * time for which a lookup may be cached.
+ * DNS records from the registry: builds the answers and the additional records. Pure. The ttl of a record is the
+ * time for which a lookup may be cached, except in the reply for an `addr` name.
  */
 import { byteString, utf8 } from "../../../src/support/bytes.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
@@ -10,15 +10,15 @@ import { addressLabel } from "../../../src/services/dns-names.ts";
 import type { InstanceRecord, InstanceView, NodeView } from "../../../src/services/model.ts";
 import { dnsCodes, dnsTypes } from "../../../src/dns/message.ts";
 import type { DnsCode, DnsData, DnsQuestion, DnsRecord, DnsReply } from "../../../src/dns/message.ts";
-import { parseDnsName, type DnsName } from "../../../src/dns/labels.ts";
+import { foldedLabel, parseDnsName, type DnsName } from "../../../src/dns/labels.ts";
 import { addressBytes } from "./addresses.ts";
 
 const ttl = limits.services.lookupMaxAgeSeconds;
 /** The largest string in a TXT record, in bytes. */
 const stringBytes = 255;
 
-/** The zone of a question, in the letter case of the question. */
-const zoneOf = ({ name }: DnsQuestion): DnsName => name.slice(-1);
+/** The zone of a question, in lower case. Resolvers vary the case of their queries, and clients compare targets as text. */
+const zoneOf = ({ name }: DnsQuestion): DnsName => name.slice(-1).map(foldedLabel);
 
 const record = (name: DnsName, data: DnsData): DnsRecord => ({ name, ttl, data });
 
@@ -28,15 +28,16 @@ const asks = ({ type }: DnsQuestion, ...types: readonly (keyof typeof dnsTypes)[
 /**
  * The zone's SOA record.
  * @param serial the Unix time in seconds. It has no effect, because zone transfers are refused.
+ * @param minimum for how many seconds resolvers may cache the absence of records.
  */
-function soaOf(question: DnsQuestion, serial: number): DnsRecord {
+function soaOf(question: DnsQuestion, serial: number, minimum: number = ttl): DnsRecord {
   const zone = zoneOf(question);
-  const times = { refresh: 3600, retry: 600, expire: 86_400, minimum: ttl };
+  const times = { refresh: 3600, retry: 600, expire: 86_400, minimum };
   const [primary, mailbox] = [
     ["ns", ...zone],
     ["hostmaster", ...zone],
   ];
-  return record(zone, { type: "SOA", primary, mailbox, serial, ...times });
+  return { name: zone, ttl: minimum, data: { type: "SOA", primary, mailbox, serial, ...times } };
 }
 
 /**
@@ -71,7 +72,10 @@ export function apexReply(question: DnsQuestion, serial: number): DnsReply {
 
 /** The reply for a name that encodes an IP address, such as the target of an SRV record. */
 export function addressReply(question: DnsQuestion, serial: number, address: Uint8Array): DnsReply {
-  return replyOf(question, serial, dnsCodes.NOERROR, addressesOf(question, [addressRecord(question.name, address)]));
+  const { dnsAddressSeconds } = limits.compat;
+  const answers = addressesOf(question, [{ ...addressRecord(question.name, address), ttl: dnsAddressSeconds }]);
+  const authorities = answers.length === 0 ? [soaOf(question, serial, dnsAddressSeconds)] : [];
+  return { code: dnsCodes.NOERROR, authoritative: true, answers, authorities, additionals: [] };
 }
 
 const addressRecord = (name: DnsName, address: Uint8Array): DnsRecord =>

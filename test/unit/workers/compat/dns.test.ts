@@ -53,7 +53,7 @@ function said(question: DnsQuestion, reply: DnsReply) {
   };
   const lines = (records: typeof Answer) =>
     (records ?? []).map(({ name, type, TTL, data }) => {
-      expect(TTL).toBe(limits.services.lookupMaxAgeSeconds);
+      expect(TTL).toBe(question.name.at(-2) === "addr" ? 86_400 : limits.services.lookupMaxAgeSeconds);
       return `${String(name)} ${String(type)} ${String(data)}`;
     });
   return { status: Status, answers: lines(Answer), authorities: lines(Authority), additionals: lines(Additional) };
@@ -140,11 +140,11 @@ describe("a service", () => {
     expect(found("A", [])).toEqual({ status: 3, answers: [], authorities: [soa], additionals: [] });
   });
 
-  it("is answered in the question's letter case and zone", () => {
+  it("is answered in the question's zone, with targets in lower case", () => {
     const question = ask("SRV", "wEb.Service.CONSUL");
     const { answers, additionals } = said(question, serviceReply(question, serial, [instance("a")], regions));
-    expect(answers).toEqual(["wEb.Service.CONSUL. 33 1 5 8080 0a000001.addr.CONSUL."]);
-    expect(additionals).toEqual(["0a000001.addr.CONSUL. 1 10.0.0.1"]);
+    expect(answers).toEqual(["wEb.Service.CONSUL. 33 1 5 8080 0a000001.addr.consul."]);
+    expect(additionals).toEqual(["0a000001.addr.consul. 1 10.0.0.1"]);
   });
 });
 
@@ -169,7 +169,7 @@ describe("other names", () => {
     expect(said(other, addressReply(other, serial, address))).toMatchObject({
       status: 0,
       answers: [],
-      authorities: [soa],
+      authorities: [soa.replace(/ 5$/, " 86400")],
     });
   });
 
