@@ -1,10 +1,11 @@
 /**
  * Forwards a DNS answer without decoding its records: replaces the id and the letter case of the question, reduces the
- * ttls by the answer's age, and truncates the answer for UDP. Pure.
+ * ttls by the answer's age, marks it as stale, and truncates the answer for UDP. Pure.
  */
-import { dnsTypes, headerBytes, uint16, uint32 } from "./message.ts";
-import type { AnswerLayout, DnsHeader, RecordPosition } from "./message.ts";
+import { dnsCodes, dnsTypes, emptyReply, headerBytes, uint16, uint32 } from "./message.ts";
+import type { AnswerLayout, DnsHeader, DnsQuery, RecordPosition } from "./message.ts";
 import type { DnsName } from "./labels.ts";
+import { encodeReply } from "./writer.ts";
 
 const isRecord = ({ type }: RecordPosition): boolean => type !== dnsTypes.OPT;
 
@@ -53,6 +54,36 @@ export function adaptAnswer(
     put16(fresh, ttlAt + 2, left % 0x1_0000);
   }
   return fresh;
+}
+
+/**
+ * Turns an old answer into the stale answer to a query, whose flags may differ from those of the first query. If the query
+ * uses EDNS, the answer gets the extended error "Stale Answer" (RFC 8914).
+ */
+export function markStale(
+  bytes: Uint8Array,
+  layout: AnswerLayout,
+  { header, edns }: DnsQuery,
+): { readonly bytes: Uint8Array<ArrayBuffer>; readonly layout: AnswerLayout } {
+  // As in `truncateAnswer`, records after the old OPT record are left out.
+  const start = layout.additionals.find((record) => !isRecord(record))?.start ?? bytes.length;
+  const additionals = layout.additionals.filter((record) => record.start < start);
+
+  // A reply without a question and without records has only its OPT record after the header.
+  const empty = encodeReply(
+    { header, question: null, edns },
+    { ...emptyReply(dnsCodes.NOERROR), extendedError: "stale" },
+  );
+  const opt = empty.subarray(headerBytes);
+  const end = start + opt.length;
+  if (edns !== null) additionals.push({ start, type: dnsTypes.OPT, ttlAt: start + 5, end });
+
+  const stale = new Uint8Array(end);
+  stale.set(bytes.subarray(0, start));
+  stale.set(opt, start);
+  put16(stale, 2, (uint16(bytes, 2) & ~0x0010) | (header.checkingDisabled ? 0x0010 : 0));
+  put16(stale, 10, additionals.length);
+  return { bytes: stale, layout: { ...layout, additionals } };
 }
 
 /**

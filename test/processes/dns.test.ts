@@ -97,6 +97,7 @@ describe("synod dns", () => {
     [["--from", "http://127.0.0.1:1", "--namespace", "A b"], 2, "--namespace must have"],
     [["--from", "http://127.0.0.1:1", "--token-file", "/nowhere"], 1, "cannot be read"],
     [["--from", "http://127.0.0.1:1", "--token-file", "/dev/null"], 1, "must hold the token"],
+    [["--from", "http://127.0.0.1:1", "--serve-stale", "1d"], 2, "durations are in seconds"],
     [["--from", "http://127.0.0.1:1", "--cache", "5"], 2, "(see --help)"],
   ] as const)("%j ends with %i", (args, code, text) => {
     const ran = spawnSync(process.execPath, [join(root, "src/cli/main.ts"), "dns", ...args], { encoding: "utf8" });
@@ -145,6 +146,42 @@ describe("synod dns", () => {
     server.close();
     expect(seen).toEqual(["Bearer of-environment", "Bearer of-file"]);
   });
+
+  it(
+    "[S26] [S27] repeats its last answer while Synod stands still, but not once its token is revoked",
+    { tags: "long" },
+    async () => {
+      const rules = [{ ns: "default", on: "services", may: ["read"] }];
+      const headers = { "content-type": "application/json" };
+      const created = await fetch(`${synod.url}/tokens`, {
+        method: "POST",
+        headers,
+        body: JSON.stringify({ name: "dns", rules }),
+      });
+      const { id, secret } = (await created.json()) as { readonly id: string; readonly secret: string };
+      const keeping = await bridgeTo(["--from", synod.url, "--serve-stale", "3600"], { SYNOD_TOKEN: secret });
+      const addresses = async (): Promise<number | undefined> =>
+        (await ask(keeping.port, "t1.web.service.synod")).answers?.length;
+      await until("an answer", async () => (await addresses()) === 15);
+
+      process.kill(synod.pid, "SIGSTOP");
+      try {
+        await until("the outage", async () => {
+          expect(await addresses()).toBe(15);
+          return keeping.said().includes("does not answer in time");
+        });
+        expect(await addresses()).toBe(15);
+      } finally {
+        process.kill(synod.pid, "SIGCONT");
+      }
+      await until("the end of the outage", () => keeping.said().includes("the outage has ended"));
+
+      expect((await fetch(`${synod.url}/tokens/${id}`, { method: "DELETE" })).ok).toBe(true);
+      await until("the refusal", async () => (await addresses()) === 0);
+      expect(keeping.said()).toContain("answers 401");
+      expect(await ended(keeping)).toBe(0);
+    },
+  );
 
   it("refuses an address where something else listens", () => {
     const args = ["dns", "--from", synod.url, "--listen", `127.0.0.1:${bridge.port}`];

@@ -1,23 +1,15 @@
 /**
- * Answers DNS queries for `synod dns`, over any transport: from its cache, from the deployment, or with SERVFAIL. Opens
- * no sockets. Accepts any bytes.
+ * Answers DNS queries for `synod dns`, over any transport: from its cache, from the deployment, with an expired answer
+ * during an outage (RFC 8767), or with SERVFAIL. Opens no sockets. Accepts any bytes.
  */
-import { dnsCodes, emptyReply, parseQuery } from "../../dns/message.ts";
-import type { AnswerLayout, DnsQuery } from "../../dns/message.ts";
-import { foldedLabel } from "../../dns/labels.ts";
-import { codeOf, truncateAnswer, lifetimeOf, adaptAnswer } from "../../dns/forwarding.ts";
+import { dnsCodes, emptyReply, messageBytes, parseQuery, plainUdpBytes } from "../../dns/message.ts";
+import type { DnsQuery } from "../../dns/message.ts";
+import { adaptAnswer, codeOf, lifetimeOf, markStale, truncateAnswer } from "../../dns/forwarding.ts";
 import { encodeReply } from "../../dns/writer.ts";
-import { plainUdpBytes } from "../../dns/message.ts";
+import { AnswerCache, keyOf, type CachedAnswer } from "./cache.ts";
 import { bridgeLimits } from "./limits.ts";
-import type { AskUpstream } from "./upstream.ts";
-
-interface CachedAnswer {
-  readonly bytes: Uint8Array<ArrayBuffer>;
-  readonly layout: AnswerLayout;
-  /** When the answer was made, and when it expires, in ms of the bridge's clock. */
-  readonly since: number;
-  readonly until: number;
-}
+import { Outage } from "./outage.ts";
+import type { AskUpstream, UpstreamAnswer } from "./upstream.ts";
 
 export interface BridgeOptions {
   readonly ask: AskUpstream;
@@ -25,20 +17,37 @@ export interface BridgeOptions {
   readonly now: () => number;
   /** The largest datagram to send, whatever the client accepts. */
   readonly datagramBytes: number;
+  /** For how long after its expiry an answer may be repeated during an outage. 0: never. */
+  readonly staleMs: number;
+  readonly log: (line: string) => void;
+}
+
+/** A request to the deployments, which equal queries share. */
+interface Request {
+  /** Null: no deployment has sent a DNS message. */
+  readonly answer: Promise<CachedAnswer | null>;
+  /** The same, but also null once the answer is late. */
+  readonly timelyAnswer: Promise<CachedAnswer | null>;
 }
 
 const servfail = { ...emptyReply(dnsCodes.SERVFAIL), extendedError: "noReachableAuthority" } as const;
 
+const isFailure = (answer: Pick<CachedAnswer, "bytes"> | null): boolean =>
+  answer === null || codeOf(answer.bytes) === dnsCodes.SERVFAIL;
+
 export class Bridge {
   readonly #options: BridgeOptions;
-  /** The least recently used answer comes first. */
-  readonly #cache = new Map<string, CachedAnswer>();
-  #cacheBytes = 0;
-  readonly #pending = new Map<string, Promise<CachedAnswer | null>>();
+  readonly #cache = new AnswerCache();
+  readonly #pending = new Map<string, Request>();
+  /** Null if the bridge serves no stale answers. */
+  readonly #outage: Outage | null;
+  #hasNamedFlag = false;
   readonly counts = { answered: 0, fromCache: 0, refused: 0, failed: 0, ignored: 0 };
 
   constructor(options: BridgeOptions) {
+    const { staleMs, now, log } = options;
     this.#options = options;
+    this.#outage = staleMs > 0 ? new Outage({ probe: (query) => void this.#request(query), now, log }) : null;
   }
 
   /** @returns null for messages that get no answer, because they are not queries. */
@@ -52,81 +61,103 @@ export class Bridge {
       this.counts.refused += 1;
       return encodeReply(judged.refusal, emptyReply(judged.refusal.code));
     }
+
     const { query } = judged;
     const kept = await this.#find(query);
     if (kept === null) {
       this.counts.failed += 1;
       return encodeReply(query, servfail);
     }
+
     this.counts.answered += 1;
     const { header, question } = query;
     const age = Math.floor((this.#options.now() - kept.since) / 1000);
     const whole = adaptAnswer(kept.bytes, kept.layout, header, question.name, age);
-    return transport === "tcp" ? whole : truncateAnswer(whole, kept.layout, this.#roomFor(query));
+    return truncateAnswer(whole, kept.layout, transport === "tcp" ? messageBytes : this.#roomFor(query));
   }
 
   #roomFor({ edns }: DnsQuery): number {
     return Math.max(plainUdpBytes, Math.min(edns?.udpBytes ?? 0, this.#options.datagramBytes));
   }
 
-  /** Looks in the cache, joins a request for the same question, or asks the deployment. */
   async #find(query: DnsQuery): Promise<CachedAnswer | null> {
-    const key = keyOf(query);
-    const kept = this.#fresh(key);
-    if (kept !== null) {
+    const cached = this.#cache.get(query);
+    if (cached !== undefined && cached.until > this.#options.now()) {
       this.counts.fromCache += 1;
-      return kept;
+      return cached;
     }
-    const before = this.#pending.get(key);
-    if (before !== undefined) return before;
+
+    const request = this.#request(query);
+    if (request === null) return this.#staleAnswer(query);
+
+    if (this.#outage?.isOngoing !== true) {
+      const timely = await request.timelyAnswer;
+      if (!isFailure(timely)) return timely;
+    }
+    return this.#staleAnswer(query) ?? request.answer;
+  }
+
+  /** The last answer to the question, if it may be repeated. Its ttl begins again, so that resolvers can cache it. */
+  #staleAnswer(query: DnsQuery): CachedAnswer | null {
+    const last = this.#outage === null ? undefined : this.#cache.newest(query.question);
+    const now = this.#options.now();
+    if (last === undefined || now >= last.until + this.#options.staleMs) return null;
+
+    return { ...last, ...markStale(last.bytes, last.layout, query), since: now };
+  }
+
+  /** Joins the request for an equal query, or sends one. @returns null if too many requests are under way. */
+  #request(query: DnsQuery): Request | null {
+    const key = keyOf(query);
+    const pending = this.#pending.get(key);
+    if (pending !== undefined) return pending;
     if (this.#pending.size >= bridgeLimits.questions) return null;
-    const asking = this.#ask(query, key).finally(() => this.#pending.delete(key));
-    this.#pending.set(key, asking);
-    return asking;
+
+    const sentAt = this.#options.now();
+    const answer = this.#ask(query, sentAt).finally(() => this.#pending.delete(key));
+    const timelyAnswer = new Promise<CachedAnswer | null>((resolve) => {
+      const late = setTimeout(() => {
+        this.#outage?.noteFailure(query, sentAt);
+        resolve(null);
+      }, bridgeLimits.lateMs);
+      void answer.then(resolve).finally(() => clearTimeout(late));
+    });
+
+    const request = { answer, timelyAnswer };
+    this.#pending.set(key, request);
+    return request;
   }
 
-  async #ask(query: DnsQuery, key: string): Promise<CachedAnswer | null> {
+  async #ask(query: DnsQuery, sentAt: number): Promise<CachedAnswer | null> {
     const found = await this.#options.ask(query);
-    if (found === null) return null;
-    const { bytes, layout, ageSeconds } = found;
-    const since = this.#options.now() - ageSeconds * 1000;
-    const isCacheable = [dnsCodes.NOERROR, dnsCodes.NXDOMAIN].some((code) => code === codeOf(bytes));
-    const kept = { bytes, layout, since, until: since + (isCacheable ? lifetimeOf(bytes, layout) * 1000 : 0) };
-    if (kept.until > this.#options.now()) this.#keep(key, kept);
-    return kept;
-  }
-
-  #fresh(key: string): CachedAnswer | null {
-    const kept = this.#cache.get(key);
-    if (kept === undefined) return null;
-    this.#remove(key);
-    if (kept.until <= this.#options.now()) return null;
-    this.#keep(key, kept);
-    return kept;
-  }
-
-  #keep(key: string, kept: CachedAnswer): void {
-    this.#remove(key);
-    this.#cache.set(key, kept);
-    this.#cacheBytes += kept.bytes.length;
-    for (const oldest of this.#cache.keys()) {
-      if (this.#cache.size <= bridgeLimits.answers && this.#cacheBytes <= bridgeLimits.answerBytes) return;
-      this.#remove(oldest);
+    if (found === "denied") {
+      this.#cache.clear();
+      this.#outage?.noteAnswer(query);
+      return null;
     }
+
+    if (isFailure(found)) this.#noteFailure(query, sentAt);
+    else this.#outage?.noteAnswer(query);
+    return found === null ? null : this.#keep(query, found);
   }
 
-  #remove(key: string): void {
-    this.#cacheBytes -= this.#cache.get(key)?.bytes.length ?? 0;
-    this.#cache.delete(key);
+  #noteFailure(query: DnsQuery, sentAt: number): void {
+    if (this.#outage !== null) return this.#outage.noteFailure(query, sentAt);
+    if (this.#hasNamedFlag) return;
+
+    this.#hasNamedFlag = true;
+    this.#options.log("no deployment answers, so queries get SERVFAIL. To repeat the last answers, use --serve-stale");
+  }
+
+  /** Updates the cache with what a deployment has sent. */
+  #keep(query: DnsQuery, { bytes, layout, ageSeconds }: UpstreamAnswer): CachedAnswer {
+    const since = this.#options.now() - ageSeconds * 1000;
+    const answer = { bytes, layout, since, until: since + lifetimeOf(bytes, layout) * 1000 };
+
+    const code = codeOf(bytes);
+    if (code === dnsCodes.NOERROR || code === dnsCodes.NXDOMAIN) this.#cache.set(query, answer);
+    // The API token has lost a permission, which may also cover other names in the cache.
+    if (code === dnsCodes.REFUSED && this.#cache.newest(query.question) !== undefined) this.#cache.clear();
+    return answer;
   }
 }
-
-/** The cache key: all fields of a query that its answer may depend on. */
-const keyOf = ({ header, question, edns }: DnsQuery): string =>
-  JSON.stringify([
-    question.name.map(foldedLabel),
-    question.type,
-    question.class,
-    header.checkingDisabled,
-    edns === null ? null : edns.dnssecOk,
-  ]);

@@ -2,7 +2,7 @@
 export const bridgeLimits = {
   /**
    * Concurrent requests to the deployment. Each may need its own connection. Equal questions share a request. Further
-   * questions get SERVFAIL.
+   * questions get a stale answer, or SERVFAIL.
    */
   questions: 256,
   /** Cached answers, and their total size. */
@@ -13,6 +13,13 @@ export const bridgeLimits = {
   /** The timeout for one deployment while a fallback remains, and for how long a failed deployment is tried last. */
   attemptMs: 1_500,
   unreachableMs: 5_000,
+  /**
+   * How long a query waits before it gets a stale answer. Common resolvers give up after 2 seconds (RFC 8767, section 5).
+   * It is above `attemptMs`, so that a second deployment can still answer.
+   */
+  lateMs: 1_800,
+  /** The time between two probes during an outage. A probe that is still unanswered is not repeated. */
+  probeMs: 1_000,
   /** The most deployments in `--from`. */
   upstreams: 8,
   /** Concurrent TCP connections, and unanswered queries on each of them. */

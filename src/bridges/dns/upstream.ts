@@ -21,8 +21,17 @@ export interface UpstreamAnswer {
   readonly ageSeconds: number;
 }
 
-/** @returns the first answer whose code is not in `refusals`, else the first refusal, or null if nobody answered. */
-export type AskUpstream = (query: DnsQuery) => Promise<UpstreamAnswer | null>;
+/**
+ * @returns the first answer whose code is not in `refusals`, else the first refusal, or null if nobody answered. `denied`
+ * is a refusal by one of `deniedStatuses`. SERVFAIL is returned only if there is no other refusal.
+ */
+export type AskUpstream = (query: DnsQuery) => Promise<UpstreamAnswer | "denied" | null>;
+
+interface Failure {
+  /** A short description, for the log. */
+  readonly why: string;
+  readonly isDenied?: boolean;
+}
 
 export interface UpstreamOptions {
   /** The URLs of the DNS routes, in the order of preference. */
@@ -34,6 +43,8 @@ export interface UpstreamOptions {
 
 /** Codes with which a deployment says that it cannot answer. The next deployment is then asked, as resolvers do. */
 const refusals: ReadonlySet<number> = new Set([dnsCodes.SERVFAIL, dnsCodes.NOTIMP, dnsCodes.REFUSED]);
+/** The statuses for a wrong or revoked API token, for a forbidden request, and for a deleted namespace. */
+const deniedStatuses: ReadonlySet<number> = new Set([401, 403, 410]);
 const messageType = "application/dns-message";
 
 export function upstreamOf({ urls, token, log }: UpstreamOptions): AskUpstream {
@@ -47,38 +58,41 @@ export function upstreamOf({ urls, token, log }: UpstreamOptions): AskUpstream {
     // Id 0 makes equal queries equal in bytes, so that HTTP caches can answer them (RFC 8484, section 4.1).
     const body = encodeQuery({ ...query, header: { ...query.header, id: 0 } });
     const order = routes.toSorted((a, b) => Number(hasFailed(a.url)) - Number(hasFailed(b.url)));
-    let refused: UpstreamAnswer | null = null;
+    let refused: UpstreamAnswer | "denied" | null = null;
+    let servfail: UpstreamAnswer | null = null;
     for (const [index, { url, transport }] of order.entries()) {
       const left = started + bridgeLimits.answerMs - performance.now();
-      if (left <= 0) return refused;
+      if (left <= 0) break;
       const isLast = index === order.length - 1;
       const found = await ask(transport, query, body, isLast ? left : Math.min(left, bridgeLimits.attemptMs));
       const before = failed.get(url);
-      const code = typeof found === "string" ? null : codeOf(found.bytes);
-      if (typeof found !== "string" && code !== null && refusals.has(code)) {
-        refused ??= found;
+      if ("why" in found) {
+        if (found.isDenied === true) refused ??= "denied";
+      } else if (codeOf(found.bytes) === dnsCodes.SERVFAIL) {
+        servfail ??= found;
+      } else if (refusals.has(codeOf(found.bytes))) {
         // NOTIMP and REFUSED concern only this question, so the deployment does not count as failed.
-        if (code !== dnsCodes.SERVFAIL) continue;
-      } else if (typeof found !== "string") {
+        if (refused === null || refused === "denied") refused = found;
+        continue;
+      } else {
         if (before !== undefined) log(`${url} answers again`);
         failed.delete(url);
         return found;
       }
-      const why = typeof found === "string" ? found : "answers SERVFAIL";
+      const why = "why" in found ? found.why : "answers SERVFAIL";
       if (why !== before?.why) log(`${url} ${why}`);
       failed.set(url, { until: performance.now() + bridgeLimits.unreachableMs, why });
     }
-    return refused;
+    return refused ?? servfail;
   };
 }
 
-/** @returns the answer, or a short description of the error. */
 async function ask(
   transport: Transport,
   query: DnsQuery,
   body: Uint8Array<ArrayBuffer>,
   timeoutMs: number,
-): Promise<UpstreamAnswer | string> {
+): Promise<UpstreamAnswer | Failure> {
   const headers = { "content-type": messageType, accept: messageType };
   try {
     const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
@@ -86,18 +100,20 @@ async function ask(
     if (response.status !== 200 || response.headers.get("content-type") !== messageType) {
       await response.body?.cancel();
       const redirect = redirectAdvice(response.url, response);
-      if (redirect !== "") return `cannot be reached${redirect}`;
-      return `answers ${response.status} as ${response.headers.get("content-type") ?? "nothing"}, and not a DNS message`;
+      if (redirect !== "") return { why: `cannot be reached${redirect}` };
+      const why = `answers ${response.status} as ${response.headers.get("content-type") ?? "nothing"}, and not a DNS message`;
+      return { why, isDenied: deniedStatuses.has(response.status) };
     }
     const bytes = await bodyWithin(response, messageBytes);
     const layout = bytes === null ? null : parseAnswer(bytes);
-    if (bytes === null || layout === null || !isSame(query, layout)) return "answers another question than was asked";
+    if (bytes === null || layout === null || !isSame(query, layout))
+      return { why: "answers another question than was asked" };
     const age = Number(response.headers.get("age") ?? 0);
     return { bytes, layout, ageSeconds: Number.isFinite(age) && age > 0 ? age : 0 };
   } catch (error) {
     const { cause, message, name } = (SynodError.is(error) ? error.cause : error) as Error;
-    if (name === "TimeoutError") return "does not answer in time";
-    return `cannot be reached: ${cause instanceof Error ? cause.message : message}`;
+    if (name === "TimeoutError") return { why: "does not answer in time" };
+    return { why: `cannot be reached: ${cause instanceof Error ? cause.message : message}` };
   }
 }
 

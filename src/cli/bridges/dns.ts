@@ -2,7 +2,7 @@
 import { ednsUdpBytes, messageBytes } from "../../dns/message.ts";
 import { command, type Invocation } from "../command.ts";
 import { UsageError } from "../../program/errors.ts";
-import { readEndpoint, readNamespace, readUrl, apiTokenOf } from "../flags.ts";
+import { readEndpoint, readNamespace, readNumber, readUrl, apiTokenOf } from "../flags.ts";
 import { apiTokenIn } from "../input.ts";
 import { isLoopback } from "../../program/listening.ts";
 import * as output from "../../program/output.ts";
@@ -20,16 +20,20 @@ const flags = {
   },
   listen: { value: "ADDRESS:PORT", about: "where to answer DNS, over UDP and TCP (127.0.0.1:5300)" },
   namespace: { value: "NAME", about: "the namespace of the registry (default)" },
+  "serve-stale": {
+    value: "SECONDS",
+    about: "while no deployment answers, repeat an answer for up to this long after it has expired (0)",
+  },
   "token-file": { value: "FILE", about: "contains the API token, if the deployment needs one (SYNOD_TOKEN)" },
 };
 
 export const dns = command({
   name: "dns",
   about: "answer DNS clients (dig, resolvers) from Synod's registry",
-  usage: ["--listen 127.0.0.1:5300 --from URL"],
+  usage: ["--listen 127.0.0.1:5300 --from URL --serve-stale 86400"],
   flags,
   notes: `It answers for the zones synod and consul and refuses all others, so configure your resolver to ask it for these only. Answers
-are cached for their ttl. When no deployment answers, the answer is SERVFAIL.`,
+are cached for their ttl. When no deployment answers, the answer is the last one with --serve-stale, and otherwise SERVFAIL.`,
   run,
 });
 
@@ -37,6 +41,7 @@ async function run({ values }: Invocation<keyof typeof flags>): Promise<number> 
   const listen = readEndpoint("--listen", values.listen ?? "127.0.0.1:5300");
   const from = upstreamsIn(values.from);
   const path = values.namespace === undefined ? "" : `/ns/${readNamespace("--namespace", values.namespace)}`;
+  const staleSeconds = readNumber("--serve-stale", values["serve-stale"]) ?? 0;
   const token = apiTokenIn(values["token-file"]) ?? apiTokenOf(process.env);
   const stopped = untilStopSignal();
   const log = (line: string): void => output.log(`synod: ${line}`);
@@ -46,6 +51,8 @@ async function run({ values }: Invocation<keyof typeof flags>): Promise<number> 
     now: () => performance.now(),
     // On loopback an answer may have any size, because datagrams are never fragmented there.
     datagramBytes: isLoopback(listen.address) ? messageBytes : ednsUdpBytes,
+    staleMs: staleSeconds * 1000,
+    log,
   });
   const server = await serveDns(listen, bridge, log);
   const { address, port } = server.endpoint;

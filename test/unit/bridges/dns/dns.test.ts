@@ -20,7 +20,7 @@ afterEach(async () => {
 
 function bridgeOf(ask: AskUpstream, datagramBytes = 65_535) {
   const time = { now: 1_000_000 };
-  return { bridge: new Bridge({ ask, now: () => time.now, datagramBytes }), time };
+  return { bridge: new Bridge({ ask, now: () => time.now, datagramBytes, staleMs: 0, log: () => undefined }), time };
 }
 
 interface QueryOptions {

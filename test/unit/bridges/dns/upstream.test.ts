@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { bridgeLimits } from "../../../../src/bridges/dns/limits.ts";
-import { upstreamOf } from "../../../../src/bridges/dns/upstream.ts";
+import { upstreamOf, type AskUpstream } from "../../../../src/bridges/dns/upstream.ts";
 import { dnsCodes, dnsTypes, parseQuery, type DnsQuery } from "../../../../src/dns/message.ts";
 import { codeOf, replyTo } from "./replies.ts";
 
@@ -42,6 +42,9 @@ const good: Deployment = (_, body, response) => {
   if (judged.type !== "query") throw new Error("not a question");
   response.writeHead(200, { ...dnsMessage, age: "2" }).end(replyTo(judged.query, 1).bytes);
 };
+
+const codeIn = (found: Awaited<ReturnType<AskUpstream>>): number | "denied" | null =>
+  found === null || found === "denied" ? found : codeOf(found.bytes);
 
 describe("upstreamOf", () => {
   it("sends the question with id 0 and the token, and reads the answer and its age", async () => {
@@ -114,7 +117,7 @@ describe("upstreamOf", () => {
     expect(counts).toEqual({ bad: 1, good: 3 });
     expect(lines).toEqual([expect.stringContaining(why)]);
     const alone = upstreamOf({ urls: urls.slice(0, 1), token: undefined, log: () => undefined });
-    expect(await alone(asked)).toBeNull();
+    expect(await alone(asked)).toBe(why === "answers 401" ? "denied" : null);
   });
 
   it.each([dnsCodes.SERVFAIL, dnsCodes.NOTIMP, dnsCodes.REFUSED])(
@@ -125,11 +128,27 @@ describe("upstreamOf", () => {
       );
       const urls = [refusing, await deployment(good)];
       const found = await upstreamOf({ urls, token: undefined, log: () => undefined })(asked);
-      expect(codeOf(found?.bytes ?? null)).toBe(dnsCodes.NOERROR);
+      expect(codeIn(found)).toBe(dnsCodes.NOERROR);
       const alone = await upstreamOf({ urls: [refusing], token: undefined, log: () => undefined })(asked);
-      expect(codeOf(alone?.bytes ?? null)).toBe(code);
+      expect(codeIn(alone)).toBe(code);
     },
   );
+
+  it.each([
+    [401, "denied"],
+    [403, "denied"],
+    [410, "denied"],
+    [429, dnsCodes.SERVFAIL],
+    [503, dnsCodes.SERVFAIL],
+  ])("[S27] the status %i beside another deployment's SERVFAIL gives %s", async (status, expected) => {
+    const urls = [
+      await deployment((_, __, response) =>
+        response.writeHead(200, dnsMessage).end(replyTo(asked, 0, dnsCodes.SERVFAIL).bytes),
+      ),
+      await deployment((_, __, response) => response.writeHead(status).end()),
+    ];
+    expect(codeIn(await upstreamOf({ urls, token: undefined, log: () => undefined })(asked))).toBe(expected);
+  });
 
   it("times out on a silent deployment, sooner if there is another", async () => {
     const silent = await deployment(() => undefined);

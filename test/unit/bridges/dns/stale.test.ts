@@ -1,0 +1,238 @@
+/** What the DNS bridge answers during an outage. Time is virtual. */
+import packet from "dns-packet";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { Bridge } from "../../../../src/bridges/dns/bridge.ts";
+import { bridgeLimits } from "../../../../src/bridges/dns/limits.ts";
+import type { AskUpstream } from "../../../../src/bridges/dns/upstream.ts";
+import { dnsCodes, dnsTypes, messageBytes, type DnsQuery, type Edns } from "../../../../src/dns/message.ts";
+import { encodeQuery } from "../../../../src/dns/writer.ts";
+import { replyTo } from "./replies.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const ttlMs = 5_000;
+const hourMs = 3_600_000;
+const web = "web.service.synod";
+const db = "db.service.synod";
+const edns: Edns = { udpBytes: 1232, version: 0, dnssecOk: false };
+
+const deployments = {
+  working: async (query) => replyTo(query, 1),
+  unreachable: async () => null,
+  failing: async (query) => replyTo(query, 0, dnsCodes.SERVFAIL),
+  silent: async () => new Promise((resolve) => setTimeout(resolve, bridgeLimits.answerMs, null)),
+  denying: async () => "denied",
+  refusing: async (query) => replyTo(query, 0, dnsCodes.REFUSED),
+} as const satisfies Record<string, AskUpstream>;
+
+interface Flags {
+  readonly edns?: Edns | null;
+  readonly checkingDisabled?: boolean;
+  readonly tcp?: boolean;
+}
+
+const queryFor = (name: string, flags: Flags = {}): DnsQuery => ({
+  header: { id: 7, opcode: 0, recursionDesired: true, checkingDisabled: flags.checkingDisabled ?? false },
+  question: { name: name.split("."), type: dnsTypes.A, class: 1 },
+  edns: flags.edns === undefined ? edns : flags.edns,
+});
+
+/** A bridge whose answers for `web` and `db` have just expired. */
+async function bridgeWithExpiredAnswers(staleMs = hourMs, ask: AskUpstream = deployments.working) {
+  const upstream = { ask };
+  const lines: string[] = [];
+  const bridge = new Bridge({
+    ask: async (query) => upstream.ask(query),
+    now: () => Date.now(),
+    datagramBytes: messageBytes,
+    staleMs,
+    log: (line) => lines.push(line),
+  });
+
+  /** Lets time pass until the answer. */
+  async function resolve(name: string, flags: Flags = {}) {
+    const query = queryFor(name, flags);
+    const began = Date.now();
+    const results: (Uint8Array | null)[] = [];
+    void bridge.answer(encodeQuery(query), flags.tcp === true ? "tcp" : "udp").then((bytes) => results.push(bytes));
+    await vi.advanceTimersByTimeAsync(0);
+    while (results.length === 0) await vi.advanceTimersByTimeAsync(100);
+
+    const bytes = Buffer.from(results[0] ?? []);
+    // The option 15 with a length of 2 and the code 3 is the extended error "Stale Answer".
+    const isStale = bytes.toString("hex").endsWith("000f00020003");
+    return { ...packet.decode(bytes), isStale, size: bytes.length, waitedMs: Date.now() - began };
+  }
+
+  await resolve(db);
+  await resolve(web);
+  await vi.advanceTimersByTimeAsync(ttlMs);
+  return { upstream, lines, resolve };
+}
+
+const stale = { rcode: "NOERROR", isStale: true, answers: [{ ttl: 5, data: "10.0.0.0" }] };
+const current = { rcode: "NOERROR", isStale: false };
+const begun = expect.stringContaining("an outage has begun") as string;
+const ended = expect.stringContaining("the outage has ended") as string;
+
+describe("without --serve-stale", () => {
+  it("[S26] an outage gives SERVFAIL, and the log names the flag once", async () => {
+    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers(0);
+    for (const outage of [deployments.unreachable, deployments.silent]) {
+      upstream.ask = outage;
+      expect(await resolve(web)).toMatchObject({ rcode: "SERVFAIL" });
+      upstream.ask = deployments.working;
+      expect(await resolve(db)).toMatchObject(current);
+    }
+    expect(lines).toEqual([expect.stringContaining("--serve-stale")]);
+  });
+
+  it("a refusal does not name the flag", async () => {
+    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers(0);
+    upstream.ask = deployments.denying;
+    await resolve(web);
+    expect(lines).toEqual([]);
+  });
+});
+
+describe("with --serve-stale", () => {
+  it.each(["unreachable", "failing", "silent"] as const)("[S26] repeats answers while Synod is %s", async (kind) => {
+    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers();
+    upstream.ask = deployments[kind];
+    expect(await resolve(web)).toMatchObject({ ...stale, waitedMs: kind === "silent" ? bridgeLimits.lateMs : 0 });
+
+    for (const pauseMs of [0, 3_000, 600_000]) {
+      await vi.advanceTimersByTimeAsync(pauseMs);
+      for (const name of [web, db]) expect(await resolve(name)).toMatchObject({ ...stale, waitedMs: 0 });
+    }
+    expect(await resolve("new.service.synod")).toMatchObject({ rcode: "SERVFAIL" });
+    expect(lines).toEqual([begun]);
+  });
+
+  it("[S26] repeats an answer only for the given time after its expiry", async () => {
+    const { upstream, resolve } = await bridgeWithExpiredAnswers(60_000);
+    upstream.ask = deployments.unreachable;
+    await vi.advanceTimersByTimeAsync(59_999);
+    expect(await resolve(web)).toMatchObject(stale);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(await resolve(web)).toMatchObject({ rcode: "SERVFAIL" });
+  });
+
+  it("notices the end of an outage without a query, and then sends nothing more", async () => {
+    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers();
+    upstream.ask = deployments.silent;
+    await resolve(db);
+    const working = vi.fn<AskUpstream>(deployments.working);
+    upstream.ask = working;
+    await vi.advanceTimersByTimeAsync(60_000);
+
+    // The first request has timed out after the probe's success, and has not begun a second outage.
+    expect(lines).toEqual([begun, ended]);
+    expect(working).toHaveBeenCalledTimes(1);
+    expect(await resolve(db)).toMatchObject(current);
+  });
+
+  it("keeps the answer that arrives late", async () => {
+    const { upstream, resolve } = await bridgeWithExpiredAnswers();
+    upstream.ask = async (query) => new Promise((done) => setTimeout(done, 2_000, replyTo(query, 2)));
+    expect(await resolve(web)).toMatchObject(stale);
+    await vi.advanceTimersByTimeAsync(200);
+    expect(await resolve(web)).toMatchObject({ ...current, answers: [{}, {}], waitedMs: 0 });
+  });
+
+  it.each(["synod", "0a000001.addr.synod", "_tcp.service.synod", "service.weur.synod", "web.service.example"])(
+    "an answer for %s, which needs no region, does not end an outage",
+    async (name) => {
+      const { upstream, lines, resolve } = await bridgeWithExpiredAnswers();
+      upstream.ask = async (query) => (query.question.name.join(".") === name ? replyTo(query, 1) : null);
+      await resolve(web);
+      expect(await resolve(name)).toMatchObject(current);
+      expect(lines).toEqual([begun]);
+    },
+  );
+
+  it("one name that always fails does not keep the others stale", async () => {
+    const { upstream, resolve } = await bridgeWithExpiredAnswers();
+    upstream.ask = async (query) => (query.question.name[0] === "db" ? null : replyTo(query, 1));
+    expect(await resolve(db)).toMatchObject(stale);
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(await resolve(web)).toMatchObject(current);
+  });
+
+  it.each([
+    ["denying", "SERVFAIL"],
+    ["refusing", "REFUSED"],
+  ] as const)("[S27] a deployment that is %s removes all answers, also for a later outage", async (kind, rcode) => {
+    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers();
+    upstream.ask = deployments[kind];
+    expect(await resolve(web)).toMatchObject({ rcode, answers: [] });
+    expect(lines).toEqual([]);
+
+    upstream.ask = deployments.unreachable;
+    for (const name of [web, db]) expect(await resolve(name)).toMatchObject({ rcode: "SERVFAIL" });
+  });
+
+  it("[S27] a token that is revoked during an outage gets no answers after its end", async () => {
+    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers();
+    upstream.ask = deployments.unreachable;
+    await resolve(web);
+    upstream.ask = deployments.denying;
+    await vi.advanceTimersByTimeAsync(bridgeLimits.probeMs);
+    expect(await resolve(db)).toMatchObject({ rcode: "SERVFAIL" });
+    expect(lines).toEqual([begun, ended]);
+  });
+
+  it("the refusal of a name that never had an answer removes nothing", async () => {
+    const { upstream, resolve } = await bridgeWithExpiredAnswers();
+    upstream.ask = deployments.refusing;
+    await resolve("secret.service.synod");
+    upstream.ask = deployments.unreachable;
+    expect(await resolve(web)).toMatchObject(stale);
+  });
+
+  it("[S26] repeats the newest answer, with the flags of the new query", async () => {
+    const { upstream, resolve } = await bridgeWithExpiredAnswers();
+    upstream.ask = async (query) => replyTo(query, 0, dnsCodes.NXDOMAIN);
+    await resolve(web, { edns: null });
+
+    upstream.ask = deployments.unreachable;
+    expect(await resolve(web)).toMatchObject({ rcode: "NXDOMAIN", isStale: true });
+    expect(await resolve(db, { edns: null })).toMatchObject({ ...stale, isStale: false, additionals: [] });
+    expect(
+      await resolve("DB.service.synod", { edns: { ...edns, dnssecOk: true }, checkingDisabled: true }),
+    ).toMatchObject({
+      ...stale,
+      flag_cd: true,
+      questions: [{ name: "DB.service.synod" }],
+      additionals: [{ type: "OPT", flag_do: true }],
+    });
+  });
+
+  it("the extended error fits into the largest answer", async () => {
+    const { upstream, resolve } = await bridgeWithExpiredAnswers(hourMs, async (query) =>
+      replyTo({ ...query, edns: null }, 5_000),
+    );
+    upstream.ask = deployments.unreachable;
+    const [tcp, udp] = [await resolve(web, { tcp: true }), await resolve(web)];
+    expect([tcp, udp]).toMatchObject([{ isStale: true }, { isStale: true, flag_tc: true }]);
+    expect(tcp.size).toBeLessThanOrEqual(messageBytes);
+    expect(udp.size).toBeLessThanOrEqual(edns.udpBytes);
+  });
+
+  it.each([
+    { bound: "number", records: 1, names: bridgeLimits.answers },
+    { bound: "size", records: 4_000, names: Math.ceil(bridgeLimits.answerBytes / 64_000) },
+  ])("expired answers count towards the $bound of all answers", { tags: "long" }, async ({ records, names }) => {
+    const { upstream, resolve } = await bridgeWithExpiredAnswers();
+    const nameAt = (at: number): string => `n${String(at).padStart(4, "0")}.service.synod`;
+    const reply = replyTo(queryFor(nameAt(0)), records);
+    upstream.ask = async () => reply;
+    for (let at = 0; at < names; at += 1) await resolve(nameAt(at));
+
+    await vi.advanceTimersByTimeAsync(ttlMs);
+    upstream.ask = deployments.unreachable;
+    expect(await resolve(web)).toMatchObject({ rcode: "SERVFAIL" });
+    expect(await resolve(nameAt(names - 1))).toMatchObject({ isStale: true });
+  });
+});
