@@ -37,6 +37,10 @@ runMenu("suite", {
   },
   kubernetes: { summary: "Kubernetes' control plane on Synod", command: node("test/interop/kubernetes/main.ts") },
   services: { summary: "real clients of Consul and DNS", command: node("test/interop/services/main.ts") },
+  dns: {
+    summary: "the manual's recipes for resolvers and proxies, while Synod and instances fail",
+    command: node("test/interop/dns/main.ts"),
+  },
   ntp: { summary: "real NTP clients", command: node("test/interop/ntp/main.ts") },
   time: { summary: "the estimator of time in all its simulated scenarios", command: node("test/time/main.ts") },
 });
