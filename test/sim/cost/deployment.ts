@@ -41,7 +41,10 @@ const verbs = {
   store: ["read"],
 };
 
-export type Program = (synod: Synod, process: ClientProcess) => Promise<unknown>;
+/** Sends a request with the program's API token, without the library. */
+export type SendRequest = (path: string, init: RequestInit) => Promise<Response>;
+
+export type Program = (synod: Synod, process: ClientProcess, send: SendRequest) => Promise<unknown>;
 
 /** Whether the programs of a region share its gateway, or each has its own. Only requests at one gateway share calls. */
 export type Gateways = "shared" | "own";
@@ -187,7 +190,12 @@ export class MeteredDeployment {
     const fetch = async (url: string, init: RequestInit): Promise<Response> => this.#fetch(process, gateway, url, init);
     process.receive(afterMs, () => {
       const synod = new Synod("http://127.0.0.1", { fetch, token });
-      main(synod, process).catch((error: unknown) => this.world.fail(error));
+      const send: SendRequest = async (path, init) => {
+        const headers = new Headers(init.headers);
+        headers.set("authorization", `Bearer ${token}`);
+        return fetch(`http://127.0.0.1${path}`, { ...init, headers });
+      };
+      main(synod, process, send).catch((error: unknown) => this.world.fail(error));
     });
   }
 
@@ -204,7 +212,8 @@ export class MeteredDeployment {
     const relay = async (context: RequestContext): Promise<void> => {
       const response = await this.#respond(context, request);
       const { status, headers, body } = response;
-      if (body === null || headers.get("content-type")?.startsWith("text/event-stream") !== true)
+      const isRelayedAsBytes = /^(text\/event-stream|application\/dns-message)/.test(headers.get("content-type") ?? "");
+      if (body === null || !isRelayedAsBytes)
         return exchange.respond(latencyMs, { status, headers }, await response.text());
       exchange.open(latencyMs, { status, headers });
       const reader: ReadableStreamDefaultReader<Uint8Array> = body.getReader();

@@ -1,5 +1,10 @@
 /** The things that users leave running, and what each uses in a month. Used by `npm run cost -- standing` and its test. */
+import { Bridge } from "../../../src/bridges/dns/bridge.ts";
+import type { AskUpstream } from "../../../src/bridges/dns/upstream.ts";
 import type { ServiceOptions } from "../../../src/client/index.ts";
+import { dnsCodes, dnsTypes, ednsUdpBytes, parseAnswer } from "../../../src/dns/message.ts";
+import { codeOf } from "../../../src/dns/forwarding.ts";
+import { encodeQuery } from "../../../src/dns/writer.ts";
 import { assert } from "../../../src/support/assert.ts";
 import { cronRun } from "../../../workers/features/backup/cron-run.ts";
 import { systemContext } from "../../../workers/replica-client/system.ts";
@@ -94,6 +99,43 @@ const fleet = (title: string, callers?: Program): StandingUse => ({
   },
 });
 
+/** A `synod dns` whose clients resolve one name five times a second. They ask for A and AAAA, as `getaddrinfo` does. */
+const dnsBridge: Program = async (_, process, send) => {
+  const ask: AskUpstream = async (query) => {
+    const headers = { "content-type": "application/dns-message" };
+    const response = await send("/dns-query", { method: "POST", headers, body: encodeQuery(query) });
+    const bytes = new Uint8Array(await response.arrayBuffer());
+    const layout = parseAnswer(bytes);
+    assert(layout !== null && codeOf(bytes) === dnsCodes.NOERROR, "the service has an instance");
+    return { bytes, layout, ageSeconds: 0 };
+  };
+  const now = (): number => process.steadyMs;
+  const bridge = new Bridge({ ask, now, datagramBytes: ednsUdpBytes, staleMs: 0, log: () => undefined });
+
+  const header = { id: 1, opcode: 0, recursionDesired: true, checkingDisabled: false };
+  const queries = [dnsTypes.A, dnsTypes.AAAA].map((type) =>
+    encodeQuery({ header, question: { name: ["web", "service", "synod"], type, class: 1 }, edns: null }),
+  );
+  for (;;) {
+    await Promise.all(queries.map(async (query) => bridge.answer(query, "udp")));
+    await process.sleep(200);
+  }
+};
+
+/** The instance has no `ttl`, so that only the lookups cost money. */
+const dnsBridges = (title: string, count: number): StandingUse => ({
+  title,
+  countedMs: 5 * minuteMs,
+  mayShareGateways: count > three.length,
+  async start(deployment) {
+    await deployment.must("PUT /services/web/a", {
+      ...address,
+      checks: [{ id: "up", kind: "plain", status: "passing" }],
+    });
+    startMany(deployment, count, dnsBridge);
+  },
+});
+
 function pollMonitor(deployment: MeteredDeployment): void {
   const { world, apiToken } = deployment;
   world.after(minuteMs, () => {
@@ -179,6 +221,8 @@ export const standingUses = {
     mayShareGateways: true,
     start: (deployment) => startMany(deployment, 1_000, register(30)),
   },
+  dns: dnsBridges("50 hosts that resolve one name, each through its own [`synod dns`](../reference/dns.md)", 50),
+  "shared-dns": dnsBridges("The same, if all hosts share two such bridges", 2),
   backups: {
     title: "Hourly backups of 2,000 idle namespaces, with R2's operations",
     countedMs: hourMs,
