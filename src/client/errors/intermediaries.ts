@@ -27,17 +27,22 @@ export function redirectAdvice(base: string, response: ResponseHead): string {
   return `. ${redirectPhrase} ${shown}. Use an address of Synod that has no redirect and no login page`;
 }
 
-/** The title of a proxy's error page often names the cause. Only short, printable text is quoted. */
+/** Cloudflare's edge sends this text instead of a page to a client that is not a browser. */
+const edgeErrorIn = (body: string): string | undefined => /^\s*(error code: \d{3,5})\s*$/i.exec(body)?.[1];
+
+/** The title or the error code of a proxy's page often names the cause. Only short, printable text is quoted. */
 export function pageTitle(body: string): string {
-  const title = /<title>([ -;=?-~]{1,100})<\/title>/i.exec(body)?.[1];
-  return title === undefined ? "" : ` (its page says ${JSON.stringify(title)})`;
+  const summary = /<title>([ -;=?-~]{1,100})<\/title>/i.exec(body)?.[1] ?? edgeErrorIn(body);
+  return summary === undefined ? "" : ` (its page says ${JSON.stringify(summary)})`;
 }
 
 export const tooLargeStatuses: readonly number[] = [413, 414, 431];
 
 /** @returns the end of the message for a response that is not Synod's. Empty if its status explains nothing. */
-export function proxyAdvice(status: number): string {
+export function proxyAdvice(status: number, body = ""): string {
   if (tooLargeStatuses.includes(status)) return ": the request is too large for a proxy, so raise the proxy's limit";
+  if (edgeErrorIn(body) !== undefined) return ": look this code up in Cloudflare's list of errors";
+
   const isDenied = [401, 403, 407].includes(status);
   return isDenied ? ": check the address, and that no login page or firewall stands before Synod" : "";
 }

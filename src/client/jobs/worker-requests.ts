@@ -123,7 +123,7 @@ export class WorkerRequests {
     // With `once`, the transport makes sure that an unanswered earlier report cannot be applied after this one.
     const repeatable = reports.some(({ isOrdered }) => isOrdered) ? "once" : "same-effect";
     // Renewals must not wait behind results. They need no window, because a worker sends one request at a time.
-    return (await this.#post(reports, "", { repeatable, timeoutMs, isUrgent: true })).results;
+    return (await this.#post(reports, "", { repeatable, timeoutMs, isUrgent: true, isRenewal: true })).results;
   }
 
   async #sendEnds(reports: readonly WorkerReport[]): Promise<readonly Reported[]> {
@@ -149,7 +149,7 @@ export class WorkerRequests {
   async #post(
     reports: readonly WorkerReport[],
     more: string,
-    how: Pick<Request, "repeatable" | "timeoutMs" | "isUrgent">,
+    how: Pick<Request, "repeatable" | "timeoutMs" | "isUrgent" | "isRenewal">,
   ) {
     const { json, sent } = await this.#transport.send({
       ...{ method: "POST", path: "/attempts", headers: reportHeaders, ...how },

@@ -299,3 +299,34 @@ describe("an event stream", () => {
     expect((await client.leader("a").next()).value?.text()).toBe("€\u2028😀");
   });
 });
+
+describe("[G8] an error page of the edge", () => {
+  const page =
+    (status: number, text = "<html>Error</html>") =>
+    (): Response =>
+      new Response(text, { status, headers: { "retry-after": "4" } });
+
+  it.each([
+    [502, 0],
+    [504, 0],
+    [522, 0],
+    [429, 4],
+    [503, 4],
+  ])("with the status %i and Retry-After: 4 delays a call and a watch by %i s", async (status, seconds) => {
+    const writer = scripted(page(status), batchOf(written));
+    const watcher = scripted(page(status), silent);
+    void writer.client.put("a", "1");
+    await within(5_000, watcher.client.watch({ key: "a" }).ready);
+    watcher.client.close();
+
+    const delays = [writer, watcher].map(({ requests }) => Math.floor((requests[1]?.at ?? NaN) / 1000));
+    expect(delays).toEqual([seconds, seconds]);
+  });
+
+  it.each([403, 500, 503])("with the status %i is quoted if it is only an error code", async (status) => {
+    const { client } = new ScriptedServer(page(status, "error code: 1102\n"), { timeout: 1 });
+    const { message } = (await within(1_000, client.get("a"))) as Error;
+    expect(message).toContain(`"error code: 1102"): look this code up in Cloudflare's list of errors`);
+    expect(message).not.toContain("check the address");
+  });
+});

@@ -1,0 +1,141 @@
+/**
+ * The test of connections in Node, whose `fetch` speaks HTTP/2 from version 26 on. It sends a PING on each connection to
+ * Synod's host, and closes those that then receive nothing. The edge answers a PING itself, however slow Synod is.
+ *
+ * Node's diagnostics channel shows the connections, whichever dispatcher has opened them (decision 0093).
+ */
+import { connectionLimits as limits } from "../../../support/limits/connections.ts";
+import type { Tester } from "./tester.ts";
+
+/** The parts of Node's `ClientHttp2Session` that the test uses. */
+export interface Session {
+  readonly destroyed: boolean;
+  readonly socket?: { readonly bytesRead: number; readonly bytesWritten: number };
+  ping(callback: (error: Error | null, durationMs: number) => void): unknown;
+  destroy(error: Error): void;
+  once(event: "close", listener: () => void): unknown;
+}
+
+export interface StreamCreated {
+  readonly stream: { readonly session?: Session; once(event: "finish" | "response", listener: () => void): unknown };
+  readonly headers: Readonly<Record<string, unknown>>;
+}
+
+interface Channels {
+  subscribe(name: string, listener: (message: StreamCreated) => void): void;
+}
+
+interface Platform {
+  readonly process?: {
+    readonly versions?: { readonly undici?: string };
+    readonly getBuiltinModule?: (name: string) => Channels | undefined;
+  };
+}
+
+/** A PING costs nothing, so it leaves early, and has most of the time. */
+const overdueSteps = 1;
+const pingSteps = 3;
+
+/** @returns null outside Node. */
+export function nodeTester({ host }: URL): Tester | null {
+  // An import of the module would break bundlers for other platforms.
+  const { process } = globalThis as Platform;
+  const channels = process?.versions?.undici ? process.getBuiltinModule?.("node:diagnostics_channel") : undefined;
+  if (channels === undefined) return null;
+
+  const connections = new Map<Session, Connection>();
+  channels.subscribe("http2.client.stream.created", ({ stream, headers }) => {
+    const { session } = stream;
+    if (session === undefined || headers[":authority"] !== host) return;
+
+    if (!connections.has(session)) {
+      connections.set(session, new Connection(session));
+      session.once("close", () => connections.delete(session));
+    }
+    connections.get(session)?.follow(stream);
+  });
+
+  return {
+    overdueSteps,
+    test(stepMs: number): void {
+      // The connections share one line, so a PING can wait behind the upload of any of them.
+      const all = [...connections.values()];
+      const uploadMs = all.reduce((sum, one) => sum + one.unconfirmedBytes, 0) / limits.slowBytesPerMs;
+      for (const connection of all) connection.test(pingSteps * stepMs, uploadMs);
+    },
+  };
+}
+
+class Connection {
+  readonly #session: Session;
+  #roundTripMs = Infinity;
+  /** A response has shown that this many bytes have arrived. */
+  #confirmedBytes = 0;
+  /** How long the running test still waits for a byte, in ms. Null without a test. */
+  #leftMs: number | null = null;
+
+  constructor(session: Session) {
+    this.#session = session;
+    this.#ping();
+  }
+
+  /** The bytes that may still be on their way to the server. */
+  get unconfirmedBytes(): number {
+    return Math.max(0, this.#writtenBytes - this.#confirmedBytes);
+  }
+
+  /** A response confirms its request, and so all bytes before the end of that request. */
+  follow(stream: StreamCreated["stream"]): void {
+    let end = this.#writtenBytes;
+    stream.once("finish", () => (end = this.#writtenBytes));
+    stream.once("response", () => this.#confirm(end));
+  }
+
+  /** Closes the connection unless it receives a byte in time. A call during a test can only shorten that test. */
+  test(pingMs: number, uploadMs: number): void {
+    const roundTripsMs = Math.min(2 * this.#roundTripMs, limits.mostRoundTripsMs);
+    const ms = Math.max(pingMs, roundTripsMs, limits.leastPingMs) + uploadMs;
+    const isRunning = this.#leftMs !== null;
+    this.#leftMs = Math.min(this.#leftMs ?? Infinity, ms);
+    if (isRunning) return;
+
+    this.#ping();
+    this.#lookLater(this.#session.socket?.bytesRead);
+  }
+
+  /**
+   * Counts looks instead of reading a clock. A process that is blocked or frozen reads no bytes, so that time must not
+   * count as silence.
+   */
+  #lookLater(bytesRead: number | undefined): void {
+    const look = (): void => {
+      if (this.#session.destroyed || this.#session.socket?.bytesRead !== bytesRead) {
+        this.#leftMs = null;
+        return;
+      }
+
+      this.#leftMs = (this.#leftMs ?? 0) - limits.lookMs;
+      if (this.#leftMs > 0) this.#lookLater(bytesRead);
+      else this.#session.destroy(new Error("the connection was closed, because it did not answer a PING"));
+    };
+    (setTimeout(look, limits.lookMs) as unknown as { unref?: () => void }).unref?.();
+  }
+
+  #ping(): void {
+    if (this.#session.destroyed) return;
+    const end = this.#writtenBytes;
+    this.#session.ping((error, durationMs) => {
+      if (error !== null) return;
+      this.#roundTripMs = durationMs;
+      this.#confirm(end);
+    });
+  }
+
+  #confirm(bytes: number): void {
+    this.#confirmedBytes = Math.max(this.#confirmedBytes, bytes);
+  }
+
+  get #writtenBytes(): number {
+    return this.#session.socket?.bytesWritten ?? 0;
+  }
+}

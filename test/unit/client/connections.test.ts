@@ -1,0 +1,241 @@
+/** When the library gives up a connection, on virtual time. The suite `proxy` shows the same with real connections. */
+import { channel } from "node:diagnostics_channel";
+import { EventEmitter } from "node:events";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import { Synod, type SynodOptions } from "../../../src/client/index.ts";
+import { useVirtualTime, within } from "./scripted-server.ts";
+import { spyOnWarnings } from "./warnings.ts";
+
+useVirtualTime();
+afterEach(() => void vi.unstubAllGlobals());
+
+const pass = async (ms: number): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
+const granted = (): Response => Response.json({ name: "a", token: 2, revision: 2 });
+
+/** The library remembers each host for the life of the process, so each test has its own. */
+let ports = 0;
+const newHost = (): string => `127.0.0.1:${(ports += 1)}`;
+
+const untilAborted = async (signal: AbortSignal | null | undefined): Promise<never> =>
+  new Promise((_, reject) => signal?.addEventListener("abort", () => reject(signal.reason as Error)));
+
+/** What Node shows of an HTTP/2 connection. */
+class Session extends EventEmitter {
+  destroyed = false;
+  readonly socket = { bytesRead: 0, bytesWritten: 0 };
+  pings = 0;
+  roundTripMs = 10;
+  readonly host: string;
+
+  constructor(host: string) {
+    super();
+    this.host = host;
+  }
+
+  /** Sends a request. @returns its stream. */
+  send(bytes = 0): EventEmitter {
+    const stream = Object.assign(new EventEmitter(), { session: this });
+    channel("http2.client.stream.created").publish({ stream, headers: { ":authority": this.host } });
+    this.socket.bytesWritten += bytes;
+    stream.emit("finish");
+    return stream;
+  }
+
+  ping(callback: (error: null, durationMs: number) => void): void {
+    const { roundTripMs } = this;
+    this.pings += 1;
+    if (roundTripMs === Infinity) return;
+    setTimeout(() => {
+      this.socket.bytesRead += 17;
+      callback(null, roundTripMs);
+    }, roundTripMs);
+  }
+
+  die(): void {
+    this.roundTripMs = Infinity;
+  }
+
+  destroy(): void {
+    this.destroyed = true;
+    this.emit("close");
+  }
+}
+
+/** A client with one connection, whose round trip is known. Synod grants locks, and leaves all else unanswered. */
+async function connected(roundTripMs = 10, options: SynodOptions = {}) {
+  const host = newHost();
+  const client = new Synod(`https://${host}`, {
+    ...options,
+    fetch: async (url, { method, signal }) =>
+      method === "POST" && url.endsWith("/locks/a") ? granted() : untilAborted(signal),
+  });
+
+  const session = Object.assign(new Session(host), { roundTripMs });
+  session.send();
+  await pass(roundTripMs);
+  spyOnWarnings();
+  return { client, session, host };
+}
+
+/** @returns the seconds until the session is closed, or null if it stays open for 30 s. */
+async function secondsUntilClosed(session: Session): Promise<number | null> {
+  for (let ms = 0; ms < 30_000; ms += 100) {
+    if (session.destroyed) return ms / 1000;
+    await pass(100);
+  }
+  return null;
+}
+
+const begin = (call: Promise<unknown>): void => void call.catch(() => undefined);
+
+describe("[G53] in Node", () => {
+  it("a dead connection is closed before the second attempt of a call", async () => {
+    const { client, session } = await connected();
+    session.die();
+    begin(client.get("a"));
+    expect(await secondsUntilClosed(session)).toBe(5.6);
+  });
+
+  it.each([
+    [15, 9],
+    [5, 3.1],
+  ])("the renewal of a lock with a ttl of %i s closes it after %s s", async (ttl, seconds) => {
+    const { client, session } = await connected();
+    await client.lock("a", { ttl });
+    session.die();
+    expect(await secondsUntilClosed(session)).toBeCloseTo(seconds, 0);
+  });
+
+  it("a renewal shortens the test that a call has begun", async () => {
+    const { client, session } = await connected();
+    await client.lock("a", { ttl: 5 });
+    session.die();
+    begin(client.get("a"));
+    expect(await secondsUntilClosed(session)).toBeLessThan(3.2);
+  });
+
+  it("all dead connections to Synod are closed together, and no other", async () => {
+    const { client, session, host } = await connected();
+    const [dead, living, foreign] = [new Session(host), new Session(host), new Session(newHost())] as const;
+    for (const one of [dead, living, foreign]) one.send();
+    await pass(10);
+    for (const one of [session, dead, foreign]) one.die();
+
+    await within(6_000, client.get("a"));
+    expect([session, dead, living, foreign].map(({ destroyed }) => destroyed)).toEqual([true, true, false, false]);
+    expect(foreign.pings).toBe(0);
+  });
+
+  it("a call that is aborted before it is overdue starts a test", async () => {
+    const { client, session } = await connected();
+    const aborted = new AbortController();
+    session.die();
+    await within(500, client.get("a", { signal: aborted.signal }));
+    aborted.abort();
+    expect(await secondsUntilClosed(session)).toBe(4.2);
+  });
+
+  it("a call that waits on purpose is overdue only after its wait", async () => {
+    const { client, session } = await connected();
+    session.die();
+    begin(client.decision("a", { wait: 20 }));
+    expect(await secondsUntilClosed(session)).toBe(25.6);
+  });
+
+  it("a response in time costs no PING, and leaves no timer", async () => {
+    const { client, session } = await connected();
+    await client.lock("a");
+    client.close();
+    expect({ pings: session.pings, timers: vi.getTimerCount() }).toEqual({ pings: 1, timers: 0 });
+  });
+
+  it.each([10, 2_500])("a connection with round trips of %i ms stays open while Synod hangs", async (ms) => {
+    const { client, session } = await connected(ms);
+    await client.lock("a", { ttl: 5 });
+    begin(client.get("a"));
+    expect(await secondsUntilClosed(session)).toBeNull();
+  });
+
+  it("a release does not close a connection whose round trips have grown to 2.5 s", async () => {
+    const { client, session } = await connected();
+    const lock = await client.lock("a");
+    session.roundTripMs = 2_500;
+    begin(lock.release());
+    expect(await secondsUntilClosed(session)).toBeNull();
+  });
+
+  it("a PING gets a second, however short the timeout is", async () => {
+    const { client, session } = await connected(10, { timeout: 0.7 });
+    session.roundTripMs = 900;
+    begin(client.get("a"));
+    expect(await secondsUntilClosed(session)).toBeNull();
+  });
+
+  it("a download keeps its connection, although the PING's answer waits behind it", async () => {
+    const { client, session } = await connected();
+    session.die();
+    setInterval(() => (session.socket.bytesRead += 16_384), 500);
+    begin(client.get("a"));
+    expect(await secondsUntilClosed(session)).toBeNull();
+  });
+
+  it.each([
+    ["is on its way", false, 15.6],
+    ["has its response", true, 5.6],
+  ])("an upload of 300 kB that %s", async (_, isAnswered, seconds) => {
+    const { client, session } = await connected();
+    const upload = session.send(300_000);
+    if (isAnswered) upload.emit("response");
+    session.die();
+    begin(client.get("a"));
+    expect(await secondsUntilClosed(session)).toBeCloseTo(seconds, 0);
+  });
+});
+
+describe("[G53] in Deno", () => {
+  /** The default client's requests hang if `isDead`. Synod's routes hang if `isSlow`. */
+  function deno({ isDead = false, isSlow = false }) {
+    const requests: string[] = [];
+    const createHttpClient = vi.fn<() => object>(() => ({ close: () => undefined }));
+    vi.stubGlobal("Deno", { createHttpClient });
+    vi.stubGlobal("fetch", async (url: string, { signal, headers, client }: RequestInit & { client?: object }) => {
+      const { pathname } = new URL(url);
+      requests.push(`${pathname}${new Headers(headers).has("authorization") ? " with token" : ""}`);
+      const hangs = (isDead && client === undefined) || (isSlow && pathname !== "/livez");
+      return hangs ? untilAborted(signal) : granted();
+    });
+    return { requests, createHttpClient, url: `https://${newHost()}` };
+  }
+
+  it("the second attempt gets a new connection, and so do the other clients of the process", async () => {
+    const { requests, url } = deno({ isDead: true });
+    const [first, second] = [new Synod(url, { token: "t" }), new Synod(url)];
+
+    expect(await within(6_100, first.lock("a", { ttl: 60 }))).toMatchObject({ token: 2 });
+    expect(await within(0, second.lock("a"))).toMatchObject({ token: 2 });
+    expect(requests).toEqual(["/locks/a with token", "/livez", "/locks/a with token", "/locks/a"]);
+    for (const client of [first, second]) client.close();
+  });
+
+  it("a slow Synod keeps its connection", async () => {
+    const { requests, createHttpClient, url } = deno({ isSlow: true });
+    await within(15_000, new Synod(url).get("a"));
+    expect(requests).toContain("/livez");
+    expect(createHttpClient).not.toHaveBeenCalled();
+  });
+
+  it("a program's own fetch is not bypassed", async () => {
+    const { requests, url } = deno({ isDead: true });
+    await within(15_000, new Synod(url, { fetch: async (_, { signal }) => untilAborted(signal) }).get("a"));
+    expect(requests).toEqual([]);
+  });
+
+  it("a closed client sends no test", async () => {
+    const { requests, url } = deno({ isDead: true });
+    const client = new Synod(url);
+    await within(100, client.get("a"));
+    client.close();
+    await pass(15_000);
+    expect(requests).toHaveLength(1);
+  });
+});
