@@ -5,10 +5,11 @@
 import { SynodError } from "../error.ts";
 import { warnOfFailure } from "../errors/warning.ts";
 import type { InstanceJson, LookupJson } from "../json-types.ts";
-import { after, Lifetime, limited, withResolvers } from "../lifetime/limited.ts";
+import { after, Lifetime, limited, moment, msSince, withResolvers, type Moment } from "../lifetime/limited.ts";
 import { hasNextFetch } from "../transport/next-js.ts";
 import { canKeepRunning, isInWorker, keepRunning } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
+import { frozenMs, LateTimer } from "./late-timer.ts";
 import { lookUp, withParameters, type Lookup, type Reading } from "./lookup.ts";
 
 type Instances = readonly InstanceJson[];
@@ -44,8 +45,8 @@ export interface Renewal {
 
 interface Refresh {
   readonly transport: Transport;
-  /** When its request was sent. Infinity until then. */
-  sentAt: number;
+  /** When its request was sent. Null until then. */
+  sent: Moment | null;
   /** False if the platform may stop the refresh with the request that began it. */
   outlastsRequest: boolean;
   /** Settles when the refresh has ended, or when it is late and there is an earlier list. */
@@ -83,6 +84,7 @@ export class InstanceList {
   /** Until then, callers do not wait for a refresh. */
   #slowUntil = -Infinity;
   #refresh: Refresh | null = null;
+  #lastCall = moment();
 
   constructor(name: string, lookup: Lookup, maxAgeMs: number) {
     this.key = JSON.stringify([lookup, maxAgeMs]);
@@ -99,6 +101,7 @@ export class InstanceList {
   async current(transport: Transport, signal: AbortSignal | undefined): Promise<Instances> {
     const { lifetime } = transport;
     const known = this.#known?.instances ?? [];
+    this.#expireAfterSleep();
     const freshness = this.#freshness();
     if (freshness === "fresh" || (freshness === "expiring" && !this.#mayRefreshEarly(transport))) return known;
     signal?.throwIfAborted();
@@ -180,6 +183,19 @@ export class InstanceList {
     });
   }
 
+  /** The monotonic clock may stop while the machine sleeps. Only the wall clock then shows that the list is old. */
+  #expireAfterSleep(): void {
+    const [before, now] = [this.#lastCall, moment()];
+    this.#lastCall = now;
+    if (now.wall - before.wall > now.steady - before.steady + frozenMs) this.#expire();
+  }
+
+  /** The next caller waits for a refresh. */
+  #expire(): void {
+    this.#slowUntil = -Infinity;
+    this.#dueAt = -Infinity;
+  }
+
   #freshness(): Freshness {
     const now = performance.now();
     if (this.#known === null) return "expired";
@@ -195,7 +211,9 @@ export class InstanceList {
   #joinOrBegin(transport: Transport, freshness: Freshness): Refresh {
     const now = performance.now();
     const running = this.#refresh;
-    if (running?.transport === transport && now - running.sentAt < this.#joinableMs()) return running;
+    const mayJoin =
+      running?.transport === transport && (running.sent === null || msSince(running.sent) < this.#joinableMs());
+    if (mayJoin) return running;
     // With a short `maxAge`, each request of a Worker would otherwise leave its own retries behind.
     if (freshness === "tolerated") this.#dueAt = now + Math.max(this.#maxAgeMs, lateMs);
     // Synod may have recovered while nobody has asked.
@@ -218,7 +236,7 @@ export class InstanceList {
     const ended: Promise<void> = Promise.resolve()
       .then(async () => this.#run(refresh, resolve))
       .catch(reject);
-    const refresh: Refresh = { transport, sentAt: Infinity, outlastsRequest: false, result, ended };
+    const refresh: Refresh = { transport, sent: null, outlastsRequest: false, result, ended };
     this.#refresh = refresh;
     this.#expiringAt = Infinity;
     // This comes last, because workerd runs the pending microtasks when it first loads its `waitUntil`.
@@ -229,7 +247,8 @@ export class InstanceList {
   /** @param give ends the callers' wait. Only its first call counts. */
   async #run(refresh: Refresh, give: (instances: Instances) => void): Promise<void> {
     const { transport } = refresh;
-    refresh.sentAt = performance.now();
+    const sent = moment();
+    refresh.sent = sent;
     const giveKnown = (cause: unknown): void => {
       if (this.#known === null) return;
       this.warn(cause);
@@ -237,32 +256,39 @@ export class InstanceList {
     };
     // If a Worker stops a late refresh, the next one gets more time. Otherwise the list would never change.
     const waitMs = this.#standing !== "confirmed" && !refresh.outlastsRequest ? 2 * lateMs : lateMs;
-    const cancel = after(waitMs, () => {
+    const timer = new LateTimer(waitMs, () => {
       this.#slowUntil = performance.now() + transport.timeoutMs;
       if (this.#standing !== "unreachable") this.#standing = "late";
       giveKnown(transport.late(waitMs));
     });
+
     // A Worker may close its client after each request, but later requests need this refresh.
     const lifetime = this.isShared && isInWorker() ? new Lifetime() : transport.lifetime;
     try {
       give((await this.read(transport, { lifetime })).instances);
-      if (performance.now() - refresh.sentAt >= lateMs) this.#tolerate();
+      if (timer.wasFrozen) this.#expire();
+      else if (performance.now() - sent.steady >= lateMs) this.#tolerate();
       else this.#slowUntil = -Infinity;
     } catch (error) {
       // Otherwise a later outage would bring the deleted instances back.
       if (SynodError.is(error, "namespace-deleted")) this.#known = null;
       if (this.#known === null || !isOutage(error)) {
-        this.#slowUntil = -Infinity;
-        this.#dueAt = -Infinity;
+        this.#expire();
         throw error;
       }
+      // A timeout that has passed in a freeze says nothing about Synod.
+      if (timer.wasFrozen) {
+        timer.cancel();
+        return await this.#run(refresh, give);
+      }
+
       // Synod may have recovered since an overtaken refresh began, so its failure does not delay the next one.
       if (this.#refresh === refresh) this.#dueAt = performance.now() + this.#maxAgeMs;
       this.#standing = "unreachable";
       this.#tolerate();
       giveKnown(error);
     } finally {
-      cancel();
+      timer.cancel();
       if (this.#refresh === refresh) this.#refresh = null;
     }
   }

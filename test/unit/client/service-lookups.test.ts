@@ -11,6 +11,7 @@ import type {
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { deployment, pause, type Network } from "./deployment.ts";
 import { problemOf, scripted, useVirtualTime, within } from "./scripted-server.ts";
+import { spyOnWarnings } from "./warnings.ts";
 
 useVirtualTime();
 afterAll(digestAtOnce());
@@ -565,4 +566,67 @@ it("a failure does not count against another address with the same port", async 
   const service = synod.service("web");
   service.avoid({ address: "127.0.0.1", port: 1 });
   expect(await picked(service)).toEqual(["other"]);
+});
+
+describe("[S16] after a freeze of the process", () => {
+  /** Both clocks jump, but no timer fires. */
+  function freeze(ms: number): void {
+    const now = performance.now.bind(performance);
+    vi.spyOn(performance, "now").mockImplementation(() => now() + ms);
+    vi.setSystemTime(Date.now() + ms);
+  }
+
+  /** Only the wall clock notices. */
+  const sleep = (ms: number): void => void vi.setSystemTime(Date.now() + ms);
+
+  it("a list has expired, also if only the wall clock shows it", async () => {
+    const { owner, web } = await withCaller();
+    await web.instances();
+    await add(owner, 2);
+    sleep(20_000);
+    expect(idsOf(await within(0, web.instances()))).toEqual(["web-1", "web-2"]);
+  });
+
+  describe.each([
+    ["freeze", freeze],
+    ["sleep", sleep],
+  ])("a refresh from before a %s", (_, stop) => {
+    it.each([
+      ["is answered at once", 100, 0],
+      ["is answered after its timer", 1_500, 0],
+      ["was late already", 1_500, 1_100],
+      ["fails", Infinity, 0],
+    ])("does not count if it %s", async (_how, answerMs, beforeMs) => {
+      const { owner, link, web } = await withCaller({}, { timeout: 2 });
+      await web.instances();
+      await pass(2_000);
+      link.network = async (_request, send) => {
+        const response = await send();
+        await (answerMs === Infinity ? never() : pause(answerMs));
+        return response;
+      };
+      await within(beforeMs, web.instances());
+
+      await add(owner, 2);
+      stop(20_000);
+      if (answerMs !== Infinity) link.network = async (_request, send) => send();
+      await pass(Math.min(answerMs, 1_999) - beforeMs);
+      link.network = async (_request, send) => send();
+      await pass(1);
+      expect(idsOf(await within(0, web.instances()))).toEqual(["web-1", "web-2"]);
+    });
+  });
+
+  it("its timers give no warning", async () => {
+    const { link, web } = await withCaller();
+    await web.instances();
+    await pass(2_000);
+    link.network = async (_request, send) => pause(1_500).then(send);
+    await within(0, web.instances());
+
+    const warnings = spyOnWarnings();
+    freeze(20_000);
+    await pass(1_500);
+    expect(warnings()).toEqual([]);
+  });
 });
