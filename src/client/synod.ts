@@ -48,6 +48,7 @@ import type {
   RefundLimitOptions,
 } from "./rate-limits/options.ts";
 import { read, readPages, readRules, type ReadOptions } from "./transport/reads.ts";
+import type { Lifetime } from "./lifetime/limited.ts";
 import { startClock, type RunningClock } from "./running-clock.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
@@ -507,22 +508,27 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   /**
    * Closes the client. Pending calls fail with `closed`, and watches, workers, clocks and renewals stop. Closing does
    * not release locks, leases or registrations of services. Release them first, or they remain until their `ttl` has
-   * passed.
+   * passed. A release that has failed is no longer repeated in the background.
    */
   close(): void {
-    this.#transport.lifetime.close("the client was closed", "Await all calls before `close`");
+    closeLifetime(this.#transport.lifetime);
+    closeLifetime(this.#transport.cleanUps);
   }
 
   /**
    * Closes the client at the end of an `await using` block. If a call of `lock` or `stand` is still waiting, this
    * method also waits while the library withdraws that request from Synod. Otherwise Synod could grant the lock to the
-   * closed client, and other clients would have to wait.
+   * closed client, and other clients would have to wait. It also waits for a release that is repeated in the background.
    */
   async [asyncDispose](): Promise<void> {
-    this.close();
+    closeLifetime(this.#transport.lifetime);
     await this.#transport.idle();
+    this.close();
   }
 }
+
+const closeLifetime = (lifetime: Lifetime): void =>
+  lifetime.close("the client was closed", "Await all calls before `close`");
 
 const leasePath = (id: string): string => `/leases/${segment(id, "the lease", remedies.id)}`;
 

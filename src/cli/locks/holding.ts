@@ -83,7 +83,7 @@ export async function runHolding<Kind extends HeldEntry>(
     const wasHeld = held?.signal.aborted === false;
     // The release fails if another client has removed the lock by force. This may be the first sign of that loss.
     if ((await held?.release()) === false && wasHeld)
-      log("synod: the release failed: it was lost already, or ends after its ttl");
+      log("synod: the release failed: it was lost already, or the release is repeated now");
     stopListening();
   }
 }

@@ -12,7 +12,10 @@ export function warnOnce(message: string, subject = message): void {
 }
 
 /** For tests, which share their process. */
-export const forgetWarnings = (): void => printed.clear();
+export function forgetWarnings(): void {
+  printed.clear();
+  warnedAt.clear();
+}
 
 const quietMs = 60_000;
 /** When each subject was last warned of, by `Date.now()`. */

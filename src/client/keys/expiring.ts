@@ -1,7 +1,7 @@
 /** Writes a key that expires. A server before 0.5.0 refuses the field `ttl`, and gets a lease and a put instead. */
 import { isUnknownTtl, SynodError } from "../error.ts";
 import type { LeaseGrantedJson } from "../json-types.ts";
-import { releaseMs } from "../locks/hold.ts";
+import { releaseMs } from "../locks/giving-up.ts";
 import { exchange } from "../transport/resource.ts";
 import type { Request, Transport } from "../transport/transport.ts";
 

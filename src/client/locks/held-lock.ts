@@ -62,7 +62,8 @@ class HeldLock<Jobs> extends JobsClient<Jobs> {
   /**
    * Releases the lock or the leadership. The call never rejects.
    * @returns True if this client was still the holder, and Synod has confirmed the release. False if the lock was
-   * already lost, or if the request failed. After a failed request, the lock expires when its `ttl` has passed.
+   * already lost, or if Synod has not responded within 2 s. The library then keeps trying in the background for the
+   * client's `timeout`. If that fails too, it prints a warning, and the lock expires when its `ttl` has passed.
    */
   async release(): Promise<boolean> {
     return this.#hold.release();

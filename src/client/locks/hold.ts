@@ -8,6 +8,7 @@ import { msSince, type Moment } from "../lifetime/limited.ts";
 import { Renewal } from "../lifetime/renewal.ts";
 import type { Request, Transport } from "../transport/transport.ts";
 import { warnOfFailure } from "../errors/warning.ts";
+import { giveUp } from "./giving-up.ts";
 
 export interface Grant {
   /** For messages, such as `the lock deploy`. */
@@ -20,9 +21,6 @@ export interface Grant {
   /** The send time of the request that created or last renewed the grant. */
   readonly sent: Moment;
 }
-
-/** The timeout of a release, in ms. It can be short, because whatever is not released expires after its ttl. */
-export const releaseMs = 2_000;
 
 /**
  * The signal aborts a fifth of the ttl before the expiry, so that the holder's work can stop. A short ttl gets a larger
@@ -98,6 +96,7 @@ export class Hold {
       method: "PUT",
       path: this.#grant.path,
       repeatable: "same-effect",
+      isRenewal: true,
       timeoutMs: this.#renewal.leftMs,
       fence: { headers: this.#renewal.headers, onError: this.onError },
       ...more,
@@ -119,13 +118,15 @@ export class Hold {
 
   async #release(): Promise<boolean> {
     if (this.#renewal.signal.aborted) return false;
-    const { title, path } = this.#grant;
+    const { title, path, ttlMs } = this.#grant;
     this.#renewal.end(new SynodError("closed", `${title} was released`));
+
+    // The idempotency key gives a retry the result of the first attempt. A delayed duplicate is harmless.
+    const headers = { "idempotency-key": newIdentity() };
     try {
-      // The idempotency key gives a retry the result of the first attempt. A delayed duplicate is harmless.
-      const headers = { "idempotency-key": newIdentity() };
-      const request = { method: "DELETE", path, headers, repeatable: "same-effect", timeoutMs: releaseMs } as const;
-      const { json } = await this.#transport.send(request);
+      const { json } = await giveUp(this.#transport, { title, retryMs: ttlMs }, async (limits) =>
+        this.#transport.send({ method: "DELETE", path, headers, repeatable: "same-effect", ...limits }),
+      );
       const { released, resigned, revoked } = json as Readonly<Record<string, unknown>>;
       return (released ?? resigned ?? revoked) === true;
     } catch {

@@ -19,8 +19,8 @@ export interface Lease {
   readonly deadline: number;
   /**
    * Revokes the lease, and deletes the keys that are attached to the lease. The call never rejects.
-   * @returns True if Synod has revoked the lease. False if the lease was already lost, or if the request failed. After
-   * a failed request, the lease expires when its `ttl` has passed.
+   * @returns True if Synod has revoked the lease. False if the lease was already lost, or if Synod has not responded
+   * within 2 s. The library then keeps trying in the background, as it does for a lock.
    */
   release(): Promise<boolean>;
   /** Calls `release` at the end of an `await using` block. */

@@ -10,14 +10,15 @@ import { newIdentity } from "../transport/identity.ts";
 import { SynodError } from "../error.ts";
 import type { ElectedJson, LockJson, LockTakenJson } from "../json-types.ts";
 import { valueFields, type Bytes } from "../keys/value.ts";
-import { Lifetime, moment, msSince, pause, type Moment } from "../lifetime/limited.ts";
+import { moment, msSince, pause, type Moment } from "../lifetime/limited.ts";
 import { callRules, is, knownOptions, orDigits, ttlRule, type Rule } from "../arguments/options.ts";
 import { LongPoll } from "../transport/long-poll.ts";
 import { processName } from "../transport/process-name.ts";
 import { jsonBody } from "../transport/request.ts";
 import { backOff, segment, type Request, type Transport } from "../transport/transport.ts";
 import { Lock, Seat, type Held, type Kind } from "./held-lock.ts";
-import { Hold, refreshed, releaseMs } from "./hold.ts";
+import { giveUp, type Limits } from "./giving-up.ts";
+import { Hold, refreshed } from "./hold.ts";
 import { remedies } from "../arguments/mistakes.ts";
 
 export interface HoldOptions {
@@ -31,7 +32,10 @@ export interface HoldOptions {
    * for `lock`, and `Infinity` for `stand`.
    */
   readonly wait?: number | undefined;
-  /** Aborts the wait. The signal has no effect after the call has returned. */
+  /**
+   * Aborts the wait. The call first leaves the wait list, so it rejects one round trip later, or after at most 2 s. The
+   * signal has no effect after the call has returned.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 export interface LockOptions extends HoldOptions {
@@ -60,20 +64,10 @@ const holdRules = { ...callRules, ttl: ttlRule, wait: orDigits(is.number(0)) };
 export const waitListPath = (kind: Kind, name: string): string =>
   `/${kind}s/${segment(name, `the ${kind}'s name`, remedies.name)}`;
 
-/**
- * @param awaitsWithdrawal a call that fails ends only after its first try to leave the wait list. A Worker would cancel
- * that request with its response.
- */
-export async function takeLock(
-  transport: Transport,
-  name: string,
-  given: LockOptions | undefined,
-  awaitsWithdrawal = false,
-): Promise<Lock> {
+export async function takeLock(transport: Transport, name: string, given: LockOptions | undefined): Promise<Lock> {
   const options = knownOptions("lock", given, { ...holdRules, owner: is.either(is.string, is.number(0)) });
   const owner = `${options.owner ?? processName()} ${newIdentity().slice(-8)}`;
-  const acquiring = acquire(transport, "lock", name, { owner }, options, {}, awaitsWithdrawal);
-  return new Lock(transport, await transport.track(acquiring));
+  return new Lock(transport, await transport.track(acquire(transport, "lock", name, { owner }, options)));
 }
 
 export async function stand(transport: Transport, name: string, given: StandOptions): Promise<Seat> {
@@ -98,7 +92,6 @@ async function acquire(
   fields: Readonly<Record<string, string>>,
   { ttl = defaultTtl, wait = kind === "lock" ? 0 : Infinity, signal }: HoldOptions,
   headers: Request["headers"] = {},
-  awaitsWithdrawal = false,
 ): Promise<Held> {
   const path = waitListPath(kind, name);
   const poll = new LongPoll(wait, transport.timeoutMs);
@@ -141,7 +134,10 @@ async function acquire(
       const hasNoEntry = hasEnded || (wasRefused && (kept === null || isOver)) || SynodError.is(error, "not-synod");
       if (signal?.aborted === true || !hasNoEntry) {
         const withdrawal = withdraw(transport, path, token ?? `requests/${request.idempotencyKey}`, fields["owner"]);
-        if (awaitsWithdrawal) await withdrawal;
+        // A Worker or a frozen function may send nothing after this call. But a call that has found Synod unreachable
+        // has used up its time, and `close` ends a call at once.
+        const isUnreachable = transport.mayRetry(error) && signal?.aborted !== true;
+        if (!isUnreachable && !transport.lifetime.isClosed) await withdrawal;
       }
       signal?.throwIfAborted();
       if (hasEnded && wasRemoved(error, ttl, kept?.renewed ?? began)) throw error;
@@ -164,8 +160,7 @@ function wasRemoved({ details: { removed } }: SynodError, ttl: number, began: Mo
 }
 
 /**
- * Removes the entry of a request in the background, because the entry outlives the connection and would get the lock.
- * Continues for a moment after the client is closed.
+ * Removes the entry of a request, because the entry outlives the connection and would get the lock.
  * @param own the fencing token, or the path of the request.
  * @returns the end of the first try. Never rejects.
  */
@@ -175,7 +170,7 @@ async function withdraw(
   own: number | string,
   owner: string | undefined,
 ): Promise<void> {
-  const leave = async (limits: Pick<Request, "lifetime" | "timeoutMs">): Promise<unknown> => {
+  const leave = async (limits: Limits): Promise<unknown> => {
     const remove = async (rest: number | string): Promise<unknown> =>
       transport.send({ method: "DELETE", path: `${path}/${rest}`, repeatable: "same-effect", ...limits });
     try {
@@ -189,7 +184,6 @@ async function withdraw(
     const entry = [holder, ...waiting].find((one) => one?.owner === owner);
     return entry && remove(entry.token);
   };
-  const first = leave({ lifetime: new Lifetime(), timeoutMs: releaseMs });
-  void transport.track(first.catch(async (error: unknown) => transport.mayRetry(error) && leave({})));
-  await first.catch(() => undefined);
+
+  await giveUp(transport, { title: null, retryMs: Infinity }, leave).catch(() => undefined);
 }

@@ -237,7 +237,7 @@ export class Once {
     const began = performance.now();
     for (let wait = options.signal ? listedSeconds : Infinity; ; wait = 0) {
       try {
-        return await takeLock(this.#transport, `${key}:once`, { ttl: options.lockTtl, wait, signal }, true);
+        return await takeLock(this.#transport, `${key}:once`, { ttl: options.lockTtl, wait, signal });
       } catch (error) {
         if (!SynodError.is(error, "lock-held") && !this.#transport.mayRetry(error)) throw error;
       }

@@ -1,0 +1,113 @@
+/** Releases and withdrawals, when the network fails or the caller ends. */
+import { describe, expect, it, vi } from "vitest";
+import type { Synod } from "../../../src/client/index.ts";
+import { broken, refuse, scripted, silent, slow, useVirtualTime, within, type Script } from "./scripted-server.ts";
+import { spyOnWarnings } from "./warnings.ts";
+
+useVirtualTime();
+
+const pass = async (ms: number): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
+const instance = { instance: "a", address: "127.0.0.1", port: 80 };
+const granted: Script = () => ({ name: "a", token: 2, id: "7", revision: 2, owner: "me", ...instance });
+const withdrawn: Script = () => ({ name: "a", withdrawn: true });
+
+interface Releasable {
+  release(): Promise<boolean>;
+}
+
+describe.each<[string, (client: Synod) => Promise<Releasable>]>([
+  ["a lock", async (client) => client.lock("a", { ttl: 600 })],
+  ["a leadership", async (client) => client.stand("a", { value: "", ttl: 600 })],
+  ["a lease", async (client) => client.lease({ ttl: 600 })],
+  ["a registration", async (client) => client.register("web", { ...instance, ttl: 600 })],
+])("[G54] the release of %s", (_, take) => {
+  /** Releases during a fault, and waits for the result. `confirmed` gets the requests after the fault. */
+  async function releasedInFault() {
+    const warnings = spyOnWarnings();
+    const server = scripted(granted, broken);
+    const held = await take(server.client);
+    expect(await within(2_000, held.release())).toBe(false);
+
+    const confirmed: string[] = [];
+    const endFault = (): void => {
+      server.script = (request, count) => (confirmed.push(request.line), granted(request, count));
+    };
+    return { server, warnings, confirmed, endFault };
+  }
+
+  it("survives a fault of 3 s", async () => {
+    const { warnings, confirmed, endFault } = await releasedInFault();
+    await pass(1_000);
+    endFault();
+    await pass(30_000);
+    expect({ confirmed, warnings: warnings() }).toEqual({
+      confirmed: [expect.stringMatching(/^DELETE/)],
+      warnings: [],
+    });
+  });
+
+  it("survives it at the end of `await using` of its client", async () => {
+    const { server, confirmed, endFault } = await releasedInFault();
+    const disposed = server.client[Symbol.asyncDispose]();
+    expect(await within(1_000, disposed)).toBe("pending");
+    endFault();
+    expect(await within(2_000, disposed)).toBeUndefined();
+    expect(confirmed).toEqual([expect.stringMatching(/^DELETE/)]);
+  });
+
+  it("warns after a longer fault, and stops", async () => {
+    const { warnings } = await releasedInFault();
+    await pass(15_000);
+    expect(warnings()).toEqual([expect.stringMatching(/may stay until its ttl ends.*synod.test/)]);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it("warns and stops when the client is closed", async () => {
+    const { server, warnings } = await releasedInFault();
+    server.client.close();
+    await pass(0);
+    expect({ warnings: warnings().length, timers: vi.getTimerCount() }).toEqual({ warnings: 1, timers: 0 });
+  });
+
+  it.each([
+    [404, "lease-not-found", 0],
+    [401, "unauthorized", 1],
+  ])("is not repeated after %i %s, and gives %i warnings", async (status, code, count) => {
+    const warnings = spyOnWarnings();
+    const server = scripted(granted, refuse(status, code));
+    await within(30_000, (await take(server.client)).release());
+    expect({ requests: server.requests.length, warnings: warnings().length }).toEqual({ requests: 2, warnings: count });
+  });
+});
+
+it("[G54] a removal is not repeated at a server that knows no owners of instances", async () => {
+  spyOnWarnings();
+  const server = scripted(() => ({ revision: 2, ...instance }), broken);
+  await within(2_000, (await server.client.register("web", instance)).release());
+  const sent = server.requests.length;
+  await pass(30_000);
+  expect(server.requests).toHaveLength(sent);
+});
+
+describe.each<[string, (client: Synod, signal: AbortSignal) => Promise<unknown>]>([
+  ["lock", async (client, signal) => client.lock("a", { wait: 60, signal })],
+  ["stand", async (client, signal) => client.stand("a", { value: "", signal })],
+])("[G54] %s", (_, wait) => {
+  it.each([
+    ["its withdrawal is confirmed", slow(300, withdrawn), 300],
+    ["2 s have passed", silent, 2_000],
+  ])("rejects after an abort only when %s", async (_when, response, ms) => {
+    const aborted = new AbortController();
+    const waiting = wait(scripted(silent, response).client, aborted.signal);
+    await within(1_000, waiting);
+    aborted.abort("enough");
+    expect([await within(ms - 1, waiting), await within(1, waiting)]).toEqual(["pending", "enough"]);
+  });
+
+  it("gives the lock back before it throws the refusal of its first renewal", async () => {
+    const server = scripted(slow(6_000, granted), refuse(403, "forbidden"), slow(300, granted));
+    const waiting = wait(server.client, new AbortController().signal);
+    expect([await within(6_299, waiting), await within(1, waiting)]).toMatchObject(["pending", { code: "forbidden" }]);
+    expect(server.lines.at(-1)).toMatch(/^DELETE .*\/a\/2$/);
+  });
+});
