@@ -1,26 +1,41 @@
 /**
- * `npm run suite -- proxy`: uses the installed package on Node 20 through Debian's nginx, with TLS and an API token. Needs the
- * npm registry. `--only TEXT` runs the scenarios whose name contains the text. `--tarball FILE` tests that package instead.
+ * `npm run suite -- proxy`: uses the installed package on Node 20 through Debian's nginx, with TLS and an API token. The
+ * faults of the network run on the repository's Node. Needs the npm registry.
+ *
+ *   --faults        runs the long scenarios with faults instead, on Node and Deno
+ *   --only TEXT     runs the scenarios whose name contains the text
+ *   --node VERSION  runs the faults on that version of Node, such as `latest`
+ *   --tarball FILE  tests that package instead
  */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { run as runCommand } from "../../scripts/package/new-project.ts";
 import { pack } from "../../scripts/package/pack.ts";
-import { install, withServer } from "../installed/installation.ts";
+import { install, withServer, type Shell } from "../installed/installation.ts";
+import platforms from "../platforms/package.json" with { type: "json" };
 import { certificateAuthority } from "../support/certificates.ts";
 import { isInstalled } from "../support/missing.ts";
+import { longFaults, shortFaults } from "./faults.ts";
 import { nginxProgram, startNginx } from "./nginx.ts";
 import { recipePackages, writePrograms } from "./project.ts";
 import { waiting, withApiToken, working, type Scenarios, type Setting } from "./scenarios.ts";
 
 type Named = readonly [name: string, scenario: Scenarios[string]];
 
-const { values } = parseArgs({ options: { only: { type: "string", default: "" }, tarball: { type: "string" } } });
+const { values } = parseArgs({
+  options: {
+    faults: { type: "boolean", default: false },
+    only: { type: "string", default: "" },
+    node: { type: "string" },
+    tarball: { type: "string" },
+  },
+});
 const chosen = (scenarios: Scenarios): readonly Named[] =>
   Object.entries(scenarios).filter(([name]) => name.includes(values.only));
-if (chosen({ ...waiting, ...working }).length === 0)
-  throw new RangeError(`no scenario has "${values.only}" in its name`);
+const groups = values.faults ? longFaults : [waiting, shortFaults, working];
+if (groups.flatMap(chosen).length === 0) throw new RangeError(`no scenario has "${values.only}" in its name`);
 if (!isInstalled(existsSync(nginxProgram), "nginx")) process.exit();
 
 const scratch = mkdtempSync(join(tmpdir(), "synod-proxy-"));
@@ -40,8 +55,20 @@ async function run([name, scenario]: Named, setting: Setting): Promise<void> {
   }
 }
 
+/** Installs the runtimes of the faults in a folder of their own. @returns a PATH that finds them first. */
+function pathWithRuntimes({ env }: Shell): string {
+  const folder = join(scratch, "runtimes");
+  mkdirSync(folder);
+  writeFileSync(join(folder, "package.json"), JSON.stringify({ allowScripts: { deno: true, node: true } }));
+
+  if (values.faults) runCommand(folder, env, "npm", "install", `deno@${platforms.devDependencies.deno}`);
+  if (values.node !== undefined) runCommand(folder, env, "npm", "install", "--prefer-online", `node@${values.node}`);
+  return [join(folder, "node_modules/.bin"), dirname(process.execPath), env["PATH"]].join(delimiter);
+}
+
 const project = await install(scratch, resolve(values.tarball ?? (await pack(scratch)).tarball), recipePackages);
 writePrograms(project);
+const PATH = pathWithRuntimes(project);
 await withServer(project, "", async (direct) => {
   const authority = certificateAuthority(scratch);
   const site = { directory: scratch, certificate: authority.issue(), upstream: direct.env["SYNOD_URL"] ?? "" };
@@ -53,11 +80,20 @@ await withServer(project, "", async (direct) => {
     CURL_CA_BUNDLE: authority.certFile,
     no_proxy: "*",
   });
-  const setting = { shell: await withApiToken(operator), operator, site };
+  const current = operator.with({ PATH, DENO_CERT: authority.certFile, DENO_DIR: scratch, DENO_NO_UPDATE_CHECK: "1" });
+  const setting = { shell: await withApiToken(operator), operator, current, site };
+  console.log(`The faults run on Node ${await current.run("node --version")}.`);
 
-  const background = chosen(waiting).map(async (scenario) => run(scenario, setting));
+  const runTogether = async (scenarios: Scenarios): Promise<unknown> =>
+    Promise.all(chosen(scenarios).map(async (scenario) => run(scenario, setting)));
+  if (values.faults) {
+    for (const group of longFaults) await runTogether(group);
+    return;
+  }
+
+  const background = runTogether({ ...waiting, ...shortFaults });
   for (const scenario of chosen(working)) await run(scenario, setting);
-  await Promise.all(background);
+  await background;
 });
 // A scenario that has failed may have left programs running.
 process.exit();

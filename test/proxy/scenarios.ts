@@ -5,23 +5,25 @@ import { limits } from "../../src/support/limits.ts";
 import type { Shell } from "../installed/installation.ts";
 import { examplesOf, patternOf } from "../processes/support/manual-page.ts";
 import { EtcdCalls } from "../support/etcd-calls.ts";
-import { atDistance } from "./distance.ts";
 import { manualConfiguration, startNginx, type Site } from "./nginx.ts";
+import { Relay } from "./relay.ts";
 
 export interface Setting {
   /** Has an API token, and the address of the shared nginx. */
   readonly shell: Shell;
   /** The same with the root token. */
   readonly operator: Shell;
+  /** As `operator`, but its `node` is a current one, which speaks HTTP/2 by default. */
+  readonly current: Shell;
   /** For a scenario that needs its own nginx. */
   readonly site: Site;
 }
 
 export type Scenarios = Readonly<Record<string, (setting: Setting) => Promise<void>>>;
 
-const curl = 'curl --silent --show-error -H "Authorization: Bearer $SYNOD_TOKEN"';
+export const curl = 'curl --silent --show-error -H "Authorization: Bearer $SYNOD_TOKEN"';
 
-const urlOf = (shell: Shell): string => shell.env["SYNOD_URL"] ?? "";
+export const urlOf = (shell: Shell): string => shell.env["SYNOD_URL"] ?? "";
 const inNamespace = (shell: Shell, name: string): Shell => shell.with({ SYNOD_URL: `${urlOf(shell)}/ns/${name}` });
 
 const namespaces = "default,plain,http2,waits-plain,waits-http2,consul,guide,keys,streams,burst";
@@ -109,7 +111,7 @@ export const working: Scenarios = {
   },
 
   async "Python's offset at a round trip of 40 ms"({ shell }) {
-    await using distant = await atDistance(urlOf(shell), 40);
+    await using distant = await Relay.to(urlOf(shell), { roundTripMs: 40 });
     // Both clocks are this machine's. Load can spoil some runs, but a measured handshake would spoil all.
     const offsets: number[] = [];
     while (!offsets.some((offset) => Math.abs(offset) <= 5)) {
