@@ -124,10 +124,10 @@ export class Hold {
     // The idempotency key gives a retry the result of the first attempt. A delayed duplicate is harmless.
     const headers = { "idempotency-key": newIdentity() };
     try {
-      const { json } = await giveUp(this.#transport, { title, retryMs: ttlMs }, async (limits) =>
+      const response = await giveUp(this.#transport, { title, mostMs: ttlMs }, async (limits) =>
         this.#transport.send({ method: "DELETE", path, headers, repeatable: "same-effect", ...limits }),
       );
-      const { released, resigned, revoked } = json as Readonly<Record<string, unknown>>;
+      const { released, resigned, revoked } = (response?.json ?? {}) as Readonly<Record<string, unknown>>;
       return (released ?? resigned ?? revoked) === true;
     } catch {
       return false;

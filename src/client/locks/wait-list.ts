@@ -162,7 +162,7 @@ function wasRemoved({ details: { removed } }: SynodError, ttl: number, began: Mo
 /**
  * Removes the entry of a request, because the entry outlives the connection and would get the lock.
  * @param own the fencing token, or the path of the request.
- * @returns the end of the first try. Never rejects.
+ * @returns when Synod has confirmed that, or after 2 s. Never rejects.
  */
 async function withdraw(
   transport: Transport,
@@ -185,5 +185,5 @@ async function withdraw(
     return entry && remove(entry.token);
   };
 
-  await giveUp(transport, { title: null, retryMs: Infinity }, leave).catch(() => undefined);
+  await giveUp(transport, { title: null, mostMs: Infinity }, leave).catch(() => undefined);
 }

@@ -55,6 +55,15 @@ describe.each<[string, (client: Synod) => Promise<Releasable>]>([
     expect(confirmed).toEqual([expect.stringMatching(/^DELETE/)]);
   });
 
+  it("overlaps its attempts only while the caller waits", async () => {
+    spyOnWarnings();
+    vi.spyOn(Math, "random").mockReturnValue(0);
+    const server = scripted(granted, silent);
+    await within(15_000, (await take(server.client)).release());
+    const seconds = server.requests.slice(1).map(({ at }) => Math.floor(at / 1000));
+    expect(seconds).toEqual([0, 0, 1, 7, 13]);
+  });
+
   it("warns after a longer fault, and stops", async () => {
     const { warnings } = await releasedInFault();
     await pass(15_000);

@@ -70,7 +70,7 @@ export const libraryModes: readonly Twin[] = [
     rule: "G7",
     wrong: "The library reports a removal that it has not requested.",
     file: "src/client/services/registration.ts",
-    find: 'exchange(this.#transport, "DELETE", path, undefined, { ...limits, repeatable, headers, isUrgent: true })',
+    find: 'exchange(this.#transport, "DELETE", path, undefined, { ...limits, headers, isUrgent: true })',
     replace: "Promise.resolve()",
     check: "library simulation",
     only: "registrations",
