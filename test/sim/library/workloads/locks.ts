@@ -99,7 +99,9 @@ class Contest implements Workload {
       const isRemoved =
         SynodError.is(held, "lock-lost") &&
         this.#stage.truth.changes.some((one) => one.mark === mark && this.#broken.has(tokenOf(one)));
-      if (isRemoved) continue;
+      // The fault `full-store` makes Synod refuse new entries, and the library must report that (O3).
+      const wasFull = this.#stage.cluster.firstFullAt.exceeded <= this.#stage.world.now;
+      if (isRemoved || (wasFull && SynodError.is(held, "quota-exceeded"))) continue;
       if (held instanceof Error) violated("G4", `${program.process.name} gave up waiting: ${held.message}`);
       await this.#hold(program, held, ttl, program.rng.pick([2_000, 8_000, 20_000]));
     }
