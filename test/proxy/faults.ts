@@ -1,6 +1,7 @@
 /** What programs survive of the network between them and Synod. These scenarios need a runtime that speaks HTTP/2. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { Resolver } from "node:dns/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../scripts/package/new-project.ts";
 import type { Program, Shell } from "../installed/installation.ts";
@@ -124,6 +125,20 @@ async function keepCommands(setting: Setting): Promise<void> {
   for (const program of [checker, worker, watcher]) await program.stop();
 }
 
+/** Queries keep the connection in use. Each has a new name, so that the bridge's cache does not answer it. */
+async function keepResolving(setting: Setting): Promise<void> {
+  await using relay = await Relay.to(urlOf(setting.operator));
+  const bridge = setting.current.start(`synod dns --listen 127.0.0.1:0 --from ${relay.url}`);
+  const resolver = new Resolver({ timeout: 5_000, tries: 1 });
+  resolver.setServers([await bridge.prints(/ on \S*(127\.0\.0\.1:\d+)/)]);
+
+  for (let query = 0; query < 10; query += 1) {
+    if (query === 5) relay.silence();
+    await assert.rejects(resolver.resolve4(`web-${query}.service.synod`), { code: "ENOTFOUND" });
+  }
+  await bridge.stop();
+}
+
 async function backUp(setting: Setting): Promise<void> {
   await using edge = await Relay.to(setting.site.upstream);
   await using nginx = await startNginx({ ...setting.site, upstream: edge.url });
@@ -157,6 +172,7 @@ export const longFaults: readonly Scenarios[] = [
     "all that Deno holds after a reset": async (setting) => survive(setting, "Deno", "holdings.js", "reset"),
   },
   { "the commands after a silent death": keepCommands },
+  { "the DNS bridge after a silent death": keepResolving },
   {
     "error pages in Node": async (setting) => surviveErrorPages(setting, "Node"),
     "error pages in Deno": async (setting) => surviveErrorPages(setting, "Deno"),

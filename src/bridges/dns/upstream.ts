@@ -31,6 +31,8 @@ interface Failure {
   /** A short description, for the log. */
   readonly why: string;
   readonly isDenied?: boolean;
+  /** True after a broken connection or an error page of the edge, which may concern only this request. */
+  readonly isTransient?: boolean;
 }
 
 export interface UpstreamOptions {
@@ -45,6 +47,7 @@ export interface UpstreamOptions {
 const refusals: ReadonlySet<number> = new Set([dnsCodes.SERVFAIL, dnsCodes.NOTIMP, dnsCodes.REFUSED]);
 /** The statuses for a wrong or revoked API token, for a forbidden request, and for a deleted namespace. */
 const deniedStatuses: ReadonlySet<number> = new Set([401, 403, 410]);
+const isEdgeError = (status: number): boolean => status === 502 || status === 504 || (status >= 520 && status < 530);
 const messageType = "application/dns-message";
 
 export function upstreamOf({ urls, token, log }: UpstreamOptions): AskUpstream {
@@ -64,7 +67,9 @@ export function upstreamOf({ urls, token, log }: UpstreamOptions): AskUpstream {
       const left = started + bridgeLimits.answerMs - performance.now();
       if (left <= 0) break;
       const isLast = index === order.length - 1;
-      const found = await ask(transport, query, body, isLast ? left : Math.min(left, bridgeLimits.attemptMs));
+      const found = await (isLast
+        ? askTwice(transport, query, body, left)
+        : ask(transport, query, body, Math.min(left, bridgeLimits.attemptMs)));
       const before = failed.get(url);
       if ("why" in found) {
         if (found.isDenied === true) refused ??= "denied";
@@ -87,6 +92,21 @@ export function upstreamOf({ urls, token, log }: UpstreamOptions): AskUpstream {
   };
 }
 
+/** For the last deployment, because no other one can make up for a transient failure. */
+async function askTwice(
+  transport: Transport,
+  query: DnsQuery,
+  body: Uint8Array<ArrayBuffer>,
+  timeoutMs: number,
+): Promise<UpstreamAnswer | Failure> {
+  const until = performance.now() + timeoutMs;
+  const first = await ask(transport, query, body, timeoutMs);
+
+  const leftMs = until - performance.now();
+  const mayRepeat = "why" in first && first.isTransient === true && leftMs > 0;
+  return mayRepeat ? ask(transport, query, body, leftMs) : first;
+}
+
 async function ask(
   transport: Transport,
   query: DnsQuery,
@@ -96,13 +116,19 @@ async function ask(
   const headers = { "content-type": messageType, accept: messageType };
   try {
     const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
-    const response = await transport.open("", { method: "POST", headers, body, signal, redirect: "manual" });
+    // A dead connection must be found while the query still has time for a second request.
+    const expectation = { timeoutMs: bridgeLimits.answerMs, waitMs: 0 };
+    const response = await transport.open(
+      "",
+      { method: "POST", headers, body, signal, redirect: "manual" },
+      expectation,
+    );
     if (response.status !== 200 || response.headers.get("content-type") !== messageType) {
       await response.body?.cancel();
       const redirect = redirectAdvice(response.url, response);
       if (redirect !== "") return { why: `cannot be reached${redirect}` };
       const why = `answers ${response.status} as ${response.headers.get("content-type") ?? "nothing"}, and not a DNS message`;
-      return { why, isDenied: deniedStatuses.has(response.status) };
+      return { why, isDenied: deniedStatuses.has(response.status), isTransient: isEdgeError(response.status) };
     }
     const bytes = await bodyWithin(response, messageBytes);
     const layout = bytes === null ? null : parseAnswer(bytes);
@@ -113,7 +139,7 @@ async function ask(
   } catch (error) {
     const { cause, message, name } = (SynodError.is(error) ? error.cause : error) as Error;
     if (name === "TimeoutError") return { why: "does not answer in time" };
-    return { why: `cannot be reached: ${cause instanceof Error ? cause.message : message}` };
+    return { why: `cannot be reached: ${cause instanceof Error ? cause.message : message}`, isTransient: true };
   }
 }
 

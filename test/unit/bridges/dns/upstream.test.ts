@@ -64,6 +64,17 @@ describe("upstreamOf", () => {
     expect(found).toMatchObject({ ageSeconds: 2, layout: { question: asked.question } });
   });
 
+  it.each<[string, number, Deployment]>([
+    ["a broken connection", 2, (request) => request.socket.destroy()],
+    ["a 502 of the edge", 2, (_, __, response) => response.writeHead(502, { "retry-after": "60" }).end()],
+    ["a 503", 1, (_, __, response) => response.writeHead(503).end()],
+  ])("after %s sends %i requests to its last deployment", async (_name, count, failing) => {
+    let requests = 0;
+    const url = await deployment((...exchange) => ((requests += 1) === 1 ? failing : good)(...exchange));
+    const found = await upstreamOf({ urls: [url], token: undefined, log: () => undefined })(asked);
+    expect({ requests, code: codeIn(found) }).toEqual({ requests: count, code: count === 2 ? dnsCodes.NOERROR : null });
+  });
+
   it.each<[string, Deployment, string]>([
     [
       "a problem",
