@@ -179,6 +179,16 @@ export const differing: readonly Differing[] = [
       "`service.fetch` warned of the options that HTTP libraries add. The test also resets warnings through a private module.",
   },
   {
+    versions: ["0.8.0", "0.9.0", "0.10.0"],
+    file: "test/unit/client/options.test.ts",
+    tests: [
+      "every method > sends the same request with further fields in its options, and warns of them and of a further argument",
+    ],
+    wrong:
+      "No result differs. The test resets warnings through a private module, which does not reach the package. So it " +
+      "misses each warning that the package has printed before.",
+  },
+  {
     versions: ["0.4.0", "0.5.0", "0.6.0"],
     file: "test/unit/client/call-site.test.ts",
     tests: ["a common mistake > that may be meant gets only the warning: did you mean ttl?"],
