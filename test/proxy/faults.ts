@@ -1,7 +1,6 @@
 /** What programs survive of the network between them and Synod. These scenarios need a runtime that speaks HTTP/2. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { Resolver } from "node:dns/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../scripts/package/new-project.ts";
 import type { Program, Shell } from "../installed/installation.ts";
@@ -129,12 +128,11 @@ async function keepCommands(setting: Setting): Promise<void> {
 async function keepResolving(setting: Setting): Promise<void> {
   await using relay = await Relay.to(urlOf(setting.operator));
   const bridge = setting.current.start(`synod dns --listen 127.0.0.1:0 --from ${relay.url}`);
-  const resolver = new Resolver({ timeout: 5_000, tries: 1 });
-  resolver.setServers([await bridge.prints(/ on \S*(127\.0\.0\.1:\d+)/)]);
+  const port = await bridge.prints(/ on \S*127\.0\.0\.1:(\d+)/);
 
   for (let query = 0; query < 10; query += 1) {
     if (query === 5) relay.silence();
-    await assert.rejects(resolver.resolve4(`web-${query}.service.synod`), { code: "ENOTFOUND" });
+    await setting.current.run(`dig @127.0.0.1 -p ${port} +tries=1 web-${query}.service.synod`, /status: NXDOMAIN/);
   }
   await bridge.stop();
 }

@@ -20,15 +20,18 @@ const untilAborted = async (signal: AbortSignal | null | undefined): Promise<nev
   new Promise((_, reject) => signal?.addEventListener("abort", () => reject(signal.reason as Error)));
 
 /** What Node shows of an HTTP/2 connection. */
-class Session extends EventEmitter {
+class Session {
   destroyed = false;
-  readonly socket = { bytesRead: 0, bytesWritten: 0 };
+  readonly socket = Object.assign(new EventEmitter(), {
+    bytesRead: 0,
+    bytesWritten: 0,
+    destroy: () => this.#destroy(),
+  });
   pings = 0;
   roundTripMs = 10;
   readonly host: string;
 
   constructor(host: string) {
-    super();
     this.host = host;
   }
 
@@ -55,9 +58,9 @@ class Session extends EventEmitter {
     this.roundTripMs = Infinity;
   }
 
-  destroy(): void {
+  #destroy(): void {
     this.destroyed = true;
-    this.emit("close");
+    this.socket.emit("close");
   }
 }
 

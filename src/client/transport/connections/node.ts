@@ -7,16 +7,21 @@
 import { connectionLimits as limits } from "../../../support/limits/connections.ts";
 import type { Tester } from "./tester.ts";
 
-/** The parts of Node's `ClientHttp2Session` that the test uses. */
-export interface Session {
-  readonly destroyed: boolean;
-  readonly socket?: { readonly bytesRead: number; readonly bytesWritten: number };
-  ping(callback: (error: Error | null, durationMs: number) => void): unknown;
+interface Socket {
+  readonly bytesRead: number;
+  readonly bytesWritten: number;
+  once(event: "close", listener: () => void): Socket;
   destroy(error: Error): void;
-  once(event: "close", listener: () => void): unknown;
 }
 
-export interface StreamCreated {
+/** The parts of Node's `ClientHttp2Session` that the test uses. */
+interface Session {
+  readonly destroyed: boolean;
+  readonly socket?: Socket;
+  ping(callback: (error: Error | null, durationMs: number) => void): unknown;
+}
+
+interface StreamCreated {
   readonly stream: { readonly session?: Session; once(event: "finish" | "response", listener: () => void): unknown };
   readonly headers: Readonly<Record<string, unknown>>;
 }
@@ -36,6 +41,10 @@ interface Platform {
 const overdueSteps = 1;
 const pingSteps = 3;
 
+/** With this code, `fetch` moves the requests that it has not sent yet to a new connection, instead of failing them. */
+const silence = (): Error =>
+  Object.assign(new Error("the connection was closed, because it did not answer a PING"), { code: "UND_ERR_SOCKET" });
+
 /** @returns null outside Node. */
 export function nodeTester({ host }: URL): Tester | null {
   // An import of the module would break bundlers for other platforms.
@@ -46,11 +55,13 @@ export function nodeTester({ host }: URL): Tester | null {
   const connections = new Map<Session, Connection>();
   channels.subscribe("http2.client.stream.created", ({ stream, headers }) => {
     const { session } = stream;
-    if (session === undefined || headers[":authority"] !== host) return;
+    if (session?.socket === undefined || headers[":authority"] !== host) return;
 
     if (!connections.has(session)) {
-      connections.set(session, new Connection(session));
-      session.once("close", () => connections.delete(session));
+      // `session.socket` is a proxy, and `once` returns the socket behind it. The proxy's `destroy` would first wait for
+      // pending writes, which never end on a dead connection.
+      const socket = session.socket.once("close", () => connections.delete(session));
+      connections.set(session, new Connection(session, socket));
     }
     connections.get(session)?.follow(stream);
   });
@@ -68,26 +79,28 @@ export function nodeTester({ host }: URL): Tester | null {
 
 class Connection {
   readonly #session: Session;
+  readonly #socket: Socket;
   #roundTripMs = Infinity;
   /** A response has shown that this many bytes have arrived. */
   #confirmedBytes = 0;
   /** How long the running test still waits for a byte, in ms. Null without a test. */
   #leftMs: number | null = null;
 
-  constructor(session: Session) {
+  constructor(session: Session, socket: Socket) {
     this.#session = session;
+    this.#socket = socket;
     this.#ping();
   }
 
   /** The bytes that may still be on their way to the server. */
   get unconfirmedBytes(): number {
-    return Math.max(0, this.#writtenBytes - this.#confirmedBytes);
+    return Math.max(0, this.#socket.bytesWritten - this.#confirmedBytes);
   }
 
   /** A response confirms its request, and so all bytes before the end of that request. */
   follow(stream: StreamCreated["stream"]): void {
-    let end = this.#writtenBytes;
-    stream.once("finish", () => (end = this.#writtenBytes));
+    let end = this.#socket.bytesWritten;
+    stream.once("finish", () => (end = this.#socket.bytesWritten));
     stream.once("response", () => this.#confirm(end));
   }
 
@@ -100,30 +113,30 @@ class Connection {
     if (isRunning) return;
 
     this.#ping();
-    this.#lookLater(this.#session.socket?.bytesRead);
+    this.#lookLater(this.#socket.bytesRead);
   }
 
   /**
    * Counts looks instead of reading a clock. A process that is blocked or frozen reads no bytes, so that time must not
    * count as silence.
    */
-  #lookLater(bytesRead: number | undefined): void {
+  #lookLater(bytesRead: number): void {
     const look = (): void => {
-      if (this.#session.destroyed || this.#session.socket?.bytesRead !== bytesRead) {
+      if (this.#session.destroyed || this.#socket.bytesRead !== bytesRead) {
         this.#leftMs = null;
         return;
       }
 
       this.#leftMs = (this.#leftMs ?? 0) - limits.lookMs;
       if (this.#leftMs > 0) this.#lookLater(bytesRead);
-      else this.#session.destroy(new Error("the connection was closed, because it did not answer a PING"));
+      else this.#socket.destroy(silence());
     };
     (setTimeout(look, limits.lookMs) as unknown as { unref?: () => void }).unref?.();
   }
 
   #ping(): void {
     if (this.#session.destroyed) return;
-    const end = this.#writtenBytes;
+    const end = this.#socket.bytesWritten;
     this.#session.ping((error, durationMs) => {
       if (error !== null) return;
       this.#roundTripMs = durationMs;
@@ -133,9 +146,5 @@ class Connection {
 
   #confirm(bytes: number): void {
     this.#confirmedBytes = Math.max(this.#confirmedBytes, bytes);
-  }
-
-  get #writtenBytes(): number {
-    return this.#session.socket?.bytesWritten ?? 0;
   }
 }
