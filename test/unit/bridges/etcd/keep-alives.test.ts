@@ -26,6 +26,7 @@ function bridge(renew: (id: string, position: number, renewsNow: boolean) => Pro
       requests.push({ ids, token });
       return { responses: responses(ids, renewsNow) as AsyncIterable<T> };
     },
+    closeIdleConnections: () => undefined,
   });
   const open = (ids: readonly (number | string)[], token?: string) =>
     new ClientStream<{ ID?: string }, LeaseResponse>(async (stream) => keepAlives.serve(stream), token).write(
