@@ -82,6 +82,7 @@ function sendTimeout(response: Response): void {
 
 function send(response: Response, status: number, body: string | object): void {
   const isText = typeof body === "string";
-  response.writeHead(status, { "content-type": isText ? "text/plain; charset=utf-8" : "application/json" });
+  const type = isText ? "text/plain; charset=utf-8" : "application/json";
+  response.writeHead(status, { "content-type": type, "cache-control": "no-store" });
   response.end(isText ? body : JSON.stringify(body));
 }

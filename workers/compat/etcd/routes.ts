@@ -93,6 +93,9 @@ const streaming: Readonly<Record<StreamName, Streaming>> = {
 /** Headers that each call must refuse. */
 const refused = new Map([...Object.keys(unary), ...Object.keys(streaming)].map((name) => [name, refusedBy(name)]));
 
+/** Without this header, the Workers cache may keep a probe's response for hours. */
+const noStore = { "cache-control": "no-store" };
+
 type Probe = (c: RouteContext) => Promise<Response> | Response;
 
 const live: Probe = () => text(200, "ok");
@@ -105,10 +108,10 @@ const readyLocally: Probe = async ({ var: variables }) => {
 };
 
 const probes: Readonly<Record<ProbePath, Probe>> = {
-  "/version": () => Response.json(versions),
+  "/version": () => Response.json(versions, { headers: noStore }),
   "/health": async ({ var: variables }) => {
     const healthy = await isHealthy(variables);
-    return Response.json({ health: String(healthy) }, { status: healthy ? 200 : 503 });
+    return Response.json({ health: String(healthy) }, { status: healthy ? 200 : 503, headers: noStore });
   },
   "/livez": live,
   "/livez/serializable_read": live,
@@ -158,7 +161,7 @@ const own = <T>(table: Readonly<Record<string, T>>, name: string): T | null =>
   Object.hasOwn(table, name) ? (table[name] ?? null) : null;
 
 const text = (code: number, line: string): Response =>
-  new Response(`${line}\n`, { status: code, headers: { "content-type": "text/plain; charset=utf-8" } });
+  new Response(`${line}\n`, { status: code, headers: { "content-type": "text/plain; charset=utf-8", ...noStore } });
 
 const notAllowed = (): Response => text(405, "Method Not Allowed");
 
@@ -191,5 +194,5 @@ async function answerOnce(c: RouteContext, name: string, handler: Unary): Promis
   const request = new Message(value);
   const call = callOf(c, name, utf8(text));
   const answer = await handler(call.context.access === null ? call : await permitted(call, request), request);
-  return answer instanceof Response ? answer : Response.json(answer, { headers: { "cache-control": "no-store" } });
+  return answer instanceof Response ? answer : Response.json(answer, { headers: noStore });
 }

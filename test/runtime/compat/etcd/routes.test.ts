@@ -193,6 +193,14 @@ describe("authentication", () => {
     expect((await at(closed, asked, `/ns/other${path}`)).status).toBe(isStored ? 401 : 200);
   });
 
+  it.each(["/version", "/health", "/livez", "/readyz", "/readyz/serializable_read", "/v3/unknown", "/v3/kv/range"])(
+    "gets no response to GET %s that a cache may keep",
+    async (path) => {
+      const response = await at({}, { method: "GET", body: null }, path);
+      expect(response.headers.get("cache-control")).toBe("no-store");
+    },
+  );
+
   it("is no page of another origin, where there is no token", async () => {
     const stranger = { headers: { origin: "http://elsewhere.test" } };
     expect((await etcdError(await at({}, stranger))).slice(0, 2)).toEqual([403, 7]);

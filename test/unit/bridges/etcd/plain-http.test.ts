@@ -10,6 +10,11 @@ async function ask(url: string, init?: RequestInit): Promise<string> {
   return `${response.status} ${(await response.text()).trim()}`;
 }
 
+it.each(["/version", "/health", "/livez", "/readyz"])("no cache may keep the response to %s", async (path) => {
+  const { bridge } = await bridged();
+  expect((await fetch(bridge.url + path)).headers.get("cache-control")).toBe("no-store");
+});
+
 it("the probes show whether Synod has a majority, also without an API token", async () => {
   let status = 200;
   const { bridge, synod } = await bridged((response, path) =>
