@@ -46,7 +46,9 @@ func sendOnce(method, path, key string, body []byte, result any) (retry bool, er
 	}
 	problem := struct{ Retryable bool }{response.StatusCode >= 500 || response.StatusCode == 429}
 	_ = json.Unmarshal(text, &problem) // a proxy's error is not JSON, so its status decides
-	if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil && problem.Retryable {
+	// With 502, 504 or 52x, Cloudflare asks for minutes, although the next request may succeed.
+	mustWait := problem.Retryable && (response.StatusCode < 500 || response.StatusCode == 503)
+	if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil && mustWait {
 		time.Sleep(time.Duration(seconds) * time.Second)
 	}
 	return problem.Retryable, fmt.Errorf("%s %s%s", response.Status, response.Header.Get("Location"), text)

@@ -2,7 +2,7 @@
 import json, sys, urllib.parse
 from synod import send
 
-status, text = send("PUT", "/decisions/" + urllib.parse.quote(sys.argv[1]), sys.argv[2])
+status, text = send("PUT", "/decisions/" + urllib.parse.quote(sys.argv[1], safe=""), sys.argv[2])
 if status not in (200, 201):
     raise SystemExit(text)
 decision = json.loads(text)

@@ -77,6 +77,31 @@ describe.skipIf(!hasProgram("go", "golang-go") || !hasProgram("python3"))("the G
     expect(Math.abs(offset - leadMs)).toBeLessThanOrEqual(error);
   });
 
+  /** Runs the example against a server whose first response is an error. @returns the requests of the proposal. */
+  async function proposeAfterError(status: number, retryAfter: number) {
+    const requests: { readonly path: string | undefined; readonly at: number }[] = [];
+    const server = await served(
+      createServer(({ url: path }, response) => {
+        const isFirst = requests.push({ path, at: performance.now() }) === 1;
+        if (isFirst) response.writeHead(status, { "retry-after": String(retryAfter) }).end("<h1>Error</h1>");
+        else response.end("{}");
+      }),
+    );
+    onTestFinished(server.stop);
+    await go(server.url, ["rides//1", "value", "api"]);
+    return requests.slice(0, 2);
+  }
+
+  it.each([502, 522])("ignores a Retry-After of an hour with %i, and escapes the slashes of its id", async (status) => {
+    const requests = await proposeAfterError(status, 3600);
+    expect(requests.map(({ path }) => path)).toEqual(["/decisions/rides%2F%2F1", "/decisions/rides%2F%2F1"]);
+  });
+
+  it.each([429, 503])("waits for the Retry-After of %i", async (status) => {
+    const [refused, repeated] = await proposeAfterError(status, 1);
+    expect(Number(repeated?.at) - Number(refused?.at)).toBeGreaterThan(1000);
+  });
+
   it("ends with the cause if its token is wrong", async () => {
     await expect(go(synod.url, ["id", "value", "api"], "wrong")).rejects.toThrow('"code":"unauthorized"');
   });

@@ -86,12 +86,27 @@ describe.skipIf(!hasProgram("python3")).concurrent("send", () => {
     await expect(python(url, ...virtualTime, "send('PUT', '/locks/a/2')")).rejects.toThrow(/SynodError.*Maintenance/);
   });
 
-  it("waits for the seconds of Retry-After", async () => {
-    const statuses = [429, 200];
+  it.each([
+    [429, 30.5],
+    [503, 30.5],
+    [502, 0.5],
+    [522, 0.5],
+  ])("after %i with a Retry-After of 30 s, waits for %d s", async (status, seconds) => {
+    const statuses = [status, 200];
     const url = await serve((_request, response) => {
       response.writeHead(statuses.shift() ?? 500, { "retry-after": "30" }).end();
     });
-    expect(await python(url, ...virtualTime, "print(send('GET', '/kv/a')[0], waits)")).toBe("200 [30.5]\n");
+    expect(await python(url, ...virtualTime, "print(send('GET', '/kv/a')[0], waits)")).toBe(`200 [${seconds}]\n`);
+  });
+
+  it("gets an id from propose.py in which no proxy can merge slashes", async () => {
+    const paths: unknown[] = [];
+    const url = await serve(({ url: path }, response) => {
+      paths.push(path);
+      response.end('{"yours":true,"value":"x"}');
+    });
+    await python(url, "sys.argv[1:] = ['rides//1', 'x']", "import propose");
+    expect(paths).toEqual(["/decisions/rides%2F%2F1"]);
   });
 
   it("gives its last attempt only the rest of the timeout", async () => {
