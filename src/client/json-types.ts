@@ -1575,7 +1575,7 @@ export interface PushJson {
   readonly secrets?: number;
   /** If true, only a response with the header `Synod-Outcome` can end a job. `serve` sets that header from version 0.5.0 on. After any other response, such as a proxy's page, the queue backs off. By default `false`. */
   readonly strict?: boolean;
-  /** The time in seconds that the URL has to respond, up to 600. By default `60`. */
+  /** The time in seconds that the URL has to respond, up to 600. By default `60`. On Cloudflare, keep it at 120 or less, because a longer request can end with 524. */
   readonly timeout?: number;
 }
 

@@ -49,7 +49,7 @@ export const pushSchema = named(
     ),
     timeout: about(
       `The time in seconds that the URL has to respond, up to ${limits.jobs.pushSecondsMax}. By default ` +
-        `\`${limits.jobs.pushSeconds}\``,
+        `\`${limits.jobs.pushSeconds}\`. On Cloudflare, keep it at 120 or less, because a longer request can end with 524`,
       v.optional(secondsSchema(1, limits.jobs.pushSecondsMax)),
     ),
   }),
