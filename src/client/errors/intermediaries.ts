@@ -31,7 +31,7 @@ export function redirectAdvice(base: string, response: ResponseHead): string {
 const edgeErrorIn = (body: string): string | undefined => /^\s*(error code: \d{3,5})\s*$/i.exec(body)?.[1];
 
 /** The title or the error code of a proxy's page often names the cause. Only short, printable text is quoted. */
-export function pageTitle(body: string): string {
+export function pageSummary(body: string): string {
   const summary = /<title>([ -;=?-~]{1,100})<\/title>/i.exec(body)?.[1] ?? edgeErrorIn(body);
   return summary === undefined ? "" : ` (its page says ${JSON.stringify(summary)})`;
 }
