@@ -47,7 +47,8 @@ export async function* resumedEvents(
           break;
         }
         secretEnded = null;
-        failures = 0;
+        // A gateway that is short of memory refuses a watch right after `ready`.
+        if (one.event !== "ready") failures = 0;
         yield one;
       }
     } catch (error) {

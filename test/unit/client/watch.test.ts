@@ -158,6 +158,27 @@ describe("`ready` of a watch", () => {
   });
 });
 
+describe("[G5] a watch that is refused right after `ready`", () => {
+  const refusedWith = (more: object): Script =>
+    events(ready(1, 2), eventText("error", problemOf(429, "overloaded", { retryable: true, next: "2", ...more })));
+
+  it("backs off, and warns", async () => {
+    const warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
+    const server = scripted(refusedWith({}));
+    await within(60_000, server.client.watch({ prefix: "refused/" }).next());
+    expect(server.requests.length).toBeLessThan(120);
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining("is interrupted, and keeps trying"));
+    warn.mockRestore();
+  });
+
+  it("waits for `retryAfter`", async () => {
+    const server = scripted(refusedWith({ retryAfter: 2.5 }), events(ready(2, 2), changed(2)));
+    const next = server.client.watch(all).next();
+    expect(await within(2_400, next)).toBe("pending");
+    expect(await within(200, next)).toMatchObject({ value: { revision: 2 } });
+  });
+});
+
 describe("a watch whose secret ends", () => {
   const ended = eventText("error", problemOf(401, "unauthorized", { next: "2" }));
 
