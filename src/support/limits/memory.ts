@@ -50,8 +50,8 @@ export const memoryLimits = {
   lastingCopies: 2,
   /** How long a large response waits for memory before each page, in ms. */
   largeResponseWaitMs: 60_000,
-  /** While memory is short, a large response that makes no progress for this many ms is cut off. */
-  largeResponseStallMs: 10_000,
+  /** While memory is short, a large response or a stream whose client takes nothing for this many ms is cut off. */
+  readerStallMs: 10_000,
   /** The size of the chunks in which a large response is sent. */
   responsePartBytes: 64 * KiB,
 
@@ -74,14 +74,12 @@ export const memoryLimits = {
   // --- backlogs of long-lived requests (`src/support/memory/backlogs.ts`) ---
   /** A backlog up to this size does not count, and is never refused. So small events and a few requests always pass. */
   uncountedBacklogBytes: 16 * KiB,
+  /** A larger backlog leaves a quarter of the room to others. A full page of a watch's events is larger. */
+  largeBacklogBytes: 512 * KiB,
   /** How often a gateway counts a backlog again, in ms. The runtime does not report the progress of a WebSocket. */
   backlogLookMs: 250,
-  /** A message of an HTTP stream stays in memory as the events that were read, as their JSON form, and encoded. */
-  streamCopies: 3,
   /** The size of the chunks in which a stream's message is sent. The runtime keeps one for a client that does not read. */
   streamPartBytes: 16 * KiB,
-  /** While memory is short, a stream with a backlog is cut off if its client reads nothing for this many ms. */
-  streamStallMs: 5_000,
   /** The memory of a request that waits in a pipeline, without its key and value. */
   waitingRequestBytes: 256,
 

@@ -19,8 +19,8 @@ export interface Backlog {
 export interface BacklogCounter {
   /** Must be called whenever the backlog has grown. */
   count(): void;
-  /** True if the backlogs together exceed their room, and this one has at least their average size. */
-  isBehind(): boolean;
+  /** True if this backlog is large enough to count, and the backlogs together exceed their room. */
+  lacksRoom(): boolean;
   /** Must be called when the request no longer holds the data. */
   end(): void;
 }
@@ -40,6 +40,7 @@ export class Backlogs {
   /** The entries that count with more than 0 bytes. */
   readonly #counted = new Set<Entry>();
   #bytes = 0;
+  #timesFull = 0;
 
   constructor(memory: GatewayShare, buffer: BufferName) {
     this.#memory = memory;
@@ -47,15 +48,15 @@ export class Backlogs {
     memory.onSweep(() => this.#sweep());
   }
 
-  /** True if the backlogs fill more than half of their room. */
-  get isCrowded(): boolean {
-    return 2 * this.#bytes > this.#memory.roomFor(this.#buffer);
+  /** Increases whenever the backlogs are counted and leave no room for a large one. */
+  get timesFull(): number {
+    return this.#timesFull;
   }
 
   /** True if the backlog is too small to count, or if the other backlogs leave any room. So one of any size proceeds. */
   hasRoomFor(backlog: Backlog): boolean {
     const others = this.#bytes - (this.#entries.get(backlog)?.bytes ?? 0);
-    return countedBytes(backlog) === 0 || others < this.#memory.roomFor(this.#buffer);
+    return countedBytes(backlog) === 0 || others < this.#roomFor(backlog.bufferedAmount);
   }
 
   /** Several requests may track the same backlog. It then counts once, until the last of them ends. */
@@ -68,6 +69,7 @@ export class Backlogs {
     const count = (): void => {
       if (hasEnded) return;
       this.#set(entry, countedBytes(backlog));
+      if (this.#bytes >= this.#roomFor(Infinity)) this.#timesFull += 1;
       if (entry.bytes === 0 || cancelLook !== null) return;
       cancelLook = timers.after(limits.memory.backlogLookMs, () => {
         cancelLook = null;
@@ -76,9 +78,9 @@ export class Backlogs {
     };
     return {
       count,
-      isBehind: () => {
+      lacksRoom: () => {
         count();
-        return this.#memory.isExceeded(this.#buffer) && entry.bytes >= this.#bytes / this.#counted.size;
+        return entry.bytes > 0 && this.#memory.isExceeded(this.#buffer);
       },
       end: () => {
         if (hasEnded) return;
@@ -88,6 +90,11 @@ export class Backlogs {
         if (entry.holders === 0) this.#set(entry, 0);
       },
     };
+  }
+
+  /** Watchers that catch up have large backlogs, and must leave room for those that follow single changes. */
+  #roomFor(bytes: number): number {
+    return this.#memory.roomFor(this.#buffer) * (bytes > limits.memory.largeBacklogBytes ? 3 / 4 : 1);
   }
 
   #set(entry: Entry, bytes: number): void {

@@ -77,10 +77,10 @@ interface Cache {
 const cacheBytes = ({ entries, bytesPerWeight }: Cache): number => entries.weight * bytesPerWeight;
 
 /**
- * Rows whose writing was delayed are flushed when this fraction of the budget is used. That is before the other buffers
- * reach their limit, because no client notices a flush.
+ * These buffers grow only until this fraction of the budget is used, so they never take the room of requests. No client
+ * notices that delayed rows are flushed, and the slow clients of streams would fill any room.
  */
-const delayedRowsPart = 3 / 4;
+const budgetParts: Partial<Record<BufferName, number>> = { delayedRows: 3 / 4, streams: 3 / 4 };
 
 export class MemoryBudget {
   readonly #limitBytes: number;
@@ -144,7 +144,7 @@ export class MemoryBudget {
     const held = new Map<BufferName, number>();
     const heldBy = (buffer: BufferName): number => held.get(buffer) ?? 0;
     const roomFor = (buffer: BufferName): number => {
-      const limit = this.#limitBytes * (buffer === "delayedRows" ? delayedRowsPart : 1);
+      const limit = this.#limitBytes * (budgetParts[buffer] ?? 1);
       const others = this.#bytes - heldBy(buffer);
       return Math.max(limit - others, limits.memory[reserves[buffer]]);
     };

@@ -44,13 +44,13 @@ it("[L45] frees the bytes and the timer of a socket that has closed", () => {
   expect({ bytes: budget.bytes, timers: vi.getTimerCount() }).toEqual({ bytes: 0, timers: 0 });
 });
 
-it("[L45] only clients with much unread are behind, and only while memory is short", () => {
+it("[L45] only backlogs that count lack room, and only while memory is short", () => {
   socketWith(MiB).counter.end();
   const sockets = [0, 100, 4 * MiB, 8 * MiB].map(socketWith);
-  const findBehind = (): boolean[] => sockets.map(({ counter }) => counter.isBehind());
-  expect(findBehind()).toEqual([false, false, false, false]);
+  const findLacking = (): boolean[] => sockets.map(({ counter }) => counter.lacksRoom());
+  expect(findLacking()).toEqual([false, false, false, false]);
   budget.share("replica", 0).hold("snapshot", 8 * MiB);
-  expect(findBehind()).toEqual([false, false, false, true]);
+  expect(findLacking()).toEqual([false, false, true, true]);
 });
 
 it("[L45] frees the bytes of a socket whose request was cancelled", () => {

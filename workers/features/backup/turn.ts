@@ -147,7 +147,7 @@ export class Turn {
     const counter = this.#context.memory.backupParts.track(part, this.#context);
     const mayHold = (bytes: number): boolean => {
       part.bufferedAmount = bytes;
-      return !counter.isBehind();
+      return !counter.lacksRoom();
     };
     const written = await writeBackup({ ...source, mayHold }, this.#run.archive).finally(() => counter.end());
     if (written === "gone")

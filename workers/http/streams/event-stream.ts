@@ -32,9 +32,11 @@ const next = about(
   v.optional(v.string()),
 );
 
+const retryAfter = about("With `overloaded`: the seconds to wait before you reconnect", v.optional(v.number()));
+
 /** The events with which any stream can end, for the declarations of routes. */
 export const closingEvents = {
-  error: named("ErrorEvent", fields({ ...problemSchema.entries, next })),
+  error: named("ErrorEvent", fields({ ...problemSchema.entries, next, retryAfter })),
   slow: named("SlowEvent", fields({ detail: v.string(), next })),
 };
 
@@ -78,7 +80,7 @@ const beat = encoder.encode(": still here\n\n");
  * @param signal fires when the client has disconnected.
  * @throws {Problem} if the source's first step fails: the response is then an ordinary error. A later failure is sent
  * as an `error` event with the problem and, as `next`, the last event id. Then the stream ends. A stream that the
- * client does not read for a long time ends with a `slow` event that has the same fields. A large step for which the
+ * client does not read for a long time ends with a `slow` event that has the same fields. A later step for which the
  * isolate has no memory fails with `overloaded`.
  */
 export async function eventStream(
@@ -93,13 +95,15 @@ export async function eventStream(
   return new Response(body, { headers });
 }
 
-const noRoom = (): Problem =>
+export const noRoom = (): Problem =>
   new Problem("overloaded", "Synod is overloaded: the clients of this gateway have left too many events unread");
 
 class EventStream {
   readonly #context: RequestContext;
   readonly #source: EventSource;
   readonly #outbox: Outbox;
+  /** The client's pause before it reconnects. It is random, so that a crowd does not return at once. */
+  readonly #retryMs: number;
   #controller: Controller | null = null;
   /** The source's first events, which were read before the response was created. Null once they are sent. */
   #first: Step | null;
@@ -115,12 +119,12 @@ class EventStream {
     this.#source = source;
     this.#first = first;
     this.#outbox = new Outbox(context, () => this.#abort());
+    this.#retryMs = integerBetween(context.random, limits.watches.watchRetryMs, 3 * limits.watches.watchRetryMs);
   }
 
   start(controller: Controller): void {
     this.#controller = controller;
-    const retryMs = integerBetween(this.#context.random, limits.watches.watchRetryMs, 3 * limits.watches.watchRetryMs);
-    this.#sendBytes(encoder.encode(`retry: ${retryMs}\n\n`));
+    this.#sendBytes(encoder.encode(`retry: ${this.#retryMs}\n\n`));
     this.#watch(limits.watches.watchBeatMs);
   }
 
@@ -134,7 +138,7 @@ class EventStream {
         else this.#accept(this.#first ?? (await this.#source.next()));
       }
     } catch (error) {
-      if (!this.#ended) this.#endWith(this.#lastFrame("error", problemDocument(problemOf(error), "GET")));
+      if (!this.#ended) this.#fail(problemOf(error));
     }
     this.#pulling = false;
     this.#sendPart();
@@ -142,13 +146,20 @@ class EventStream {
 
   /** @throws {Problem} if the isolate has no memory for the step. */
   #accept(step: Step): void {
+    // The first step is never refused, because its client would only ask for all of that work again.
+    const mayRefuse = this.#first === null;
     this.#first = null;
     if (step.done === true) return this.#endWith(nothing);
     const { bytes, id } = framed(step.value);
     if (this.#ended || bytes.length === 0) return;
-    if (!this.#outbox.hasRoomFor(bytes)) throw noRoom();
+    if (mayRefuse && !this.#outbox.hasRoomFor(bytes)) throw noRoom();
     this.#outbox.add(bytes);
     this.#lastId = id ?? this.#lastId;
+  }
+
+  #fail(problem: Problem): void {
+    const pause = problem.code === "overloaded" ? { retryAfter: this.#retryMs / 1000 } : {};
+    this.#endWith(this.#lastFrame("error", { ...problemDocument(problem, "GET"), ...pause }));
   }
 
   #sendPart(): void {

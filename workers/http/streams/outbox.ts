@@ -1,14 +1,14 @@
 /**
  * The encoded messages of one HTTP stream that its client has not taken yet. They count in the isolate's budget (SPEC
  * L45). The runtime keeps each chunk until the client reads it or disconnects. So it gets only small parts, and the
- * rest of a message can be dropped.
+ * rest of a message can be dropped. Only the encoded bytes count, so a sender must keep no other form of the message.
  */
 import { limits } from "../../../src/support/limits.ts";
 import { onceForEach } from "../../../src/support/memory/once-for-each.ts";
 import type { RequestContext } from "../../context.ts";
 import type { Backlog, BacklogCounter } from "../../../src/support/memory/backlogs.ts";
 
-type OutboxContext = Pick<RequestContext, "memory" | "after">;
+type OutboxContext = Pick<RequestContext, "memory" | "now" | "after">;
 
 interface Message {
   readonly bytes: Uint8Array;
@@ -18,12 +18,9 @@ interface Message {
 }
 
 /** Streams that send the same bytes share one backlog. */
-const backlogOf = onceForEach((bytes: Uint8Array): Backlog => ({
-  bufferedAmount: bytes.length * limits.memory.streamCopies,
-}));
+const backlogOf = onceForEach((bytes: Uint8Array): Backlog => ({ bufferedAmount: bytes.length }));
 
-const isSmall = (bytes: Uint8Array): boolean =>
-  bytes.length * limits.memory.streamCopies <= limits.memory.uncountedBacklogBytes;
+const isSmall = (bytes: Uint8Array): boolean => bytes.length <= limits.memory.uncountedBacklogBytes;
 
 export class Outbox {
   readonly #context: OutboxContext;
@@ -31,7 +28,8 @@ export class Outbox {
   readonly #messages: Message[] = [];
   /** The bytes of the first message that the client has taken. */
   #takenBytes = 0;
-  #hasProgressed = false;
+  /** When the client last took a part, and what `timesFull` of the streams was then. */
+  #lastRead = { at: 0, timesFull: 0 };
   #cancelLook: (() => void) | null = null;
 
   /** @param cutOff must abort the response. It is called if the client reads nothing while memory is short. */
@@ -52,9 +50,10 @@ export class Outbox {
   add(bytes: Uint8Array, onEnd?: () => void): void {
     const counter = isSmall(bytes) ? null : this.#context.memory.streams.track(backlogOf(bytes), this.#context);
     this.#messages.push({ bytes, counter, onEnd });
-    if (counter === null) return;
-    counter.count();
-    if (this.#cancelLook === null) this.#watchProgress();
+    counter?.count();
+    if (counter === null || this.#cancelLook !== null) return;
+    this.#noteRead();
+    this.#watchProgress();
   }
 
   /** @returns the next bytes for the client, or null if there are none. */
@@ -64,7 +63,7 @@ export class Outbox {
     const { bytes } = message;
     const from = this.#takenBytes;
     this.#takenBytes += limits.memory.streamPartBytes;
-    this.#hasProgressed = true;
+    if (this.#cancelLook !== null) this.#noteRead();
     // `slice` copies. A view would keep the whole message in memory.
     const part = bytes.length <= limits.memory.streamPartBytes ? bytes : bytes.slice(from, this.#takenBytes);
     if (this.#takenBytes >= bytes.length) this.#removeFirst();
@@ -85,10 +84,15 @@ export class Outbox {
     this.#cancelLook = null;
   }
 
+  #noteRead(): void {
+    this.#lastRead = { at: this.#context.now(), timesFull: this.#context.memory.streams.timesFull };
+  }
+
   #watchProgress(): void {
-    this.#hasProgressed = false;
-    this.#cancelLook = this.#context.after(limits.memory.streamStallMs, () => {
-      if (this.#hasProgressed || !this.#context.memory.streams.isCrowded) return this.#watchProgress();
+    this.#cancelLook = this.#context.after(limits.memory.memoryRetryMs, () => {
+      const isStalled = this.#context.now() - this.#lastRead.at >= limits.memory.readerStallMs;
+      const wasFull = this.#context.memory.streams.timesFull > this.#lastRead.timesFull;
+      if (!isStalled || !wasFull) return this.#watchProgress();
       this.#cutOff();
       this.clear();
     });

@@ -29,8 +29,8 @@ export function answerSocket(
     get unread() {
       return server.bufferedAmount;
     },
-    get isBehind() {
-      return unread.isBehind();
+    get lacksRoom() {
+      return unread.lacksRoom();
     },
     send: (message) => {
       server.send(message);

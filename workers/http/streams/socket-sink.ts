@@ -3,8 +3,8 @@
 export interface SocketSink<Message = string> {
   /** Bytes that were sent and that the client has not received yet. */
   readonly unread: number;
-  /** True if memory is short, and this client is among those that have left most unread. */
-  readonly isBehind: boolean;
+  /** True if memory is short, and this client has left enough unread to count. */
+  readonly lacksRoom: boolean;
   readonly send: (message: Message) => void;
   readonly close: (code: number, reason: string) => void;
 }

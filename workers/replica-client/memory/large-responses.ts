@@ -12,8 +12,6 @@ interface Share {
   bytes: number;
   /** When the request last read a page, waited for memory, or sent a part of its response. */
   activeAt: number;
-  /** What `activeAt` was at the last sweep of the isolate's budget. */
-  sweptActiveAt: number | null;
   /** The encoded response while it is sent. */
   body: Uint8Array | null;
 }
@@ -25,6 +23,8 @@ interface Context {
   readonly after: (ms: number, then: () => void) => unknown;
 }
 
+const isStalled = ({ activeAt }: Share, now: number): boolean => now - activeAt >= limits.memory.readerStallMs;
+
 export class LargeResponses {
   /** The memory that each request's response takes, in the order in which the responses became large. */
   readonly #shares = new Map<object, Share>();
@@ -32,13 +32,13 @@ export class LargeResponses {
 
   constructor(memory: GatewayShare) {
     this.#memory = memory;
-    memory.onSweep(() => this.#sweep());
+    memory.onSweep((now) => this.#dropCancelled(now));
   }
 
   /** Records how many bytes the request has read for its response. @returns whether it must wait to read more. */
   count({ client, now }: Context, readBytes: number): boolean {
     if (client === undefined || readBytes <= limits.memory.largeBodyBytes) return false;
-    const share = this.#shares.get(client) ?? { bytes: 0, activeAt: 0, sweptActiveAt: null, body: null };
+    const share = this.#shares.get(client) ?? { bytes: 0, activeAt: 0, body: null };
     share.bytes = Math.max(share.bytes, readBytes * limits.memory.responseCopies);
     this.#shares.set(client, share);
     this.#report();
@@ -121,16 +121,14 @@ export class LargeResponses {
   /** Cuts off responses without recent activity: a client may stop reading, and a cancelled request never ends. */
   #dropStalled(now: number): void {
     for (const [client, share] of this.#shares) {
-      if (now - share.activeAt >= limits.memory.largeResponseStallMs) this.#cutOff(client, share);
+      if (isStalled(share, now)) this.#cutOff(client, share);
     }
   }
 
-  /** Like `#dropStalled`, for the other buffers of the isolate. A stalled response that is being sent stays if it fits. */
-  #sweep(): void {
+  /** A request that the platform has cancelled before its response must not take the room of other buffers. */
+  #dropCancelled(now: number): void {
     for (const [client, share] of this.#shares) {
-      const isStalled = share.activeAt === share.sweptActiveAt;
-      share.sweptActiveAt = share.activeAt;
-      if (isStalled && (share.body === null || this.#memory.isExceeded("responses"))) this.#cutOff(client, share);
+      if (share.body === null && isStalled(share, now)) this.#cutOff(client, share);
     }
   }
 

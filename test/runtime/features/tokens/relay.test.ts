@@ -10,7 +10,7 @@ function relayed() {
   const [sent, closed] = [[] as string[], [] as (readonly [number, string])[]];
   const client = {
     unread: 0,
-    isBehind: false,
+    lacksRoom: false,
     send: (message: string): void => void sent.push(message),
     close: (code: number, reason: string): void => void closed.push([code, reason]),
   };
@@ -30,7 +30,7 @@ it("closes both sockets only if the client leaves more than the limit unread", a
 
 it("[L45] forwards a burst while the isolate is short of memory", async () => {
   const { replica, client, sent, closed } = relayed();
-  [client.unread, client.isBehind] = [limits.watches.watchUnackedBytes, true];
+  [client.unread, client.lacksRoom] = [limits.watches.watchUnackedBytes, true];
   replica.socket.send("first");
   await expect.poll(() => ({ sent, closed })).toEqual({ sent: ["first"], closed: [] });
 });

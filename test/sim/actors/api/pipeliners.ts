@@ -86,7 +86,7 @@ export class ApiPipeliners {
           async (context) => {
             const sink = {
               unread: 0,
-              isBehind: false,
+              lacksRoom: false,
               send: (message: string) => answered(tell, message),
               close: (code: number, reason: string) => driver.world.fail(new Error(`closed by ${code}: ${reason}`)),
             };

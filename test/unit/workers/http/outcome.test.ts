@@ -81,7 +81,7 @@ describe("a write that the first replica refused and the next may have applied",
     const frame = await new Promise<string>((resolve) => {
       const pipeline = new Pipeline(context, {
         unread: 0,
-        isBehind: false,
+        lacksRoom: false,
         send: resolve,
         close: (_, reason) => resolve(reason),
       });

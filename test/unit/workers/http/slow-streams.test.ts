@@ -19,10 +19,12 @@ import { contextWithTimers } from "../../../support/gateway/context.ts";
 
 type Reader = ReadableStreamDefaultReader<Uint8Array>;
 
-const { streamCopies, streamPartBytes, streamStallMs, backlogLookMs } = limits.memory;
-const budgetBytes = 4 * MiB;
-const valueBytes = 256 * KiB;
-const messageMemory = streamCopies * valueBytes;
+const { streamPartBytes, readerStallMs, memoryRetryMs, backlogLookMs } = limits.memory;
+const budgetBytes = 8 * MiB;
+const valueBytes = 512 * KiB;
+/** The room for large messages. */
+const largeRoomBytes = budgetBytes * (3 / 4) * (3 / 4);
+const cutOffMs = readerStallMs + memoryRetryMs;
 const alive = new AbortController().signal;
 
 let budget: MemoryBudget;
@@ -35,7 +37,9 @@ beforeEach(() => {
 });
 afterEach(() => void vi.useRealTimers());
 
-const largeStep = (): readonly ServerEvent[] => [{ event: "large", id: "2", data: "x".repeat(valueBytes) }];
+const largeStep = (bytes = valueBytes): readonly ServerEvent[] => [
+  { event: "large", id: "2", data: "x".repeat(bytes) },
+];
 
 /** Opens a stream of a small event and `step`. Its client has read the small event. */
 async function open(step: readonly ServerEvent[]): Promise<Reader> {
@@ -71,7 +75,7 @@ const readEvent = async (reader: Reader): Promise<string> => readUntil(reader, "
 
 async function fillWithStalledStreams(): Promise<Reader[]> {
   const readers: Reader[] = [];
-  for (let held = 0; held < budgetBytes; held += messageMemory) readers.push(await openStalled());
+  for (let held = 0; held < largeRoomBytes; held += valueBytes) readers.push(await openStalled());
   return readers;
 }
 
@@ -80,7 +84,7 @@ describe("[L45] Server-Sent Events", () => {
     const reader = await open(largeStep());
     const { value } = await reader.read();
     expect(value?.buffer.byteLength).toBe(streamPartBytes);
-    expect(Math.round(budget.bytes / messageMemory)).toBe(1);
+    expect(Math.round(budget.bytes / valueBytes)).toBe(1);
     const text = new TextDecoder().decode(value) + (await readEvent(reader));
     expect(text).toBe(`id: 2\nevent: large\ndata: "${"x".repeat(valueBytes)}"\n\n`);
     expect(budget.bytes).toBe(0);
@@ -91,27 +95,45 @@ describe("[L45] Server-Sent Events", () => {
     const readers = await Promise.all(Array.from({ length: 50 }, async () => openStalled(step)));
     const last = readers.pop();
     for (const reader of readers) await reader.cancel();
-    expect(Math.round(budget.bytes / messageMemory)).toBe(1);
+    expect(Math.round(budget.bytes / valueBytes)).toBe(1);
     await last?.cancel();
     expect({ bytes: budget.bytes, timers: vi.getTimerCount() }).toEqual({ bytes: 0, timers: 0 });
   });
 
-  it("end with overloaded and the last position if a large event finds no room", async () => {
+  it("end with overloaded, the last position and a pause if a large event finds no room", async () => {
     await fillWithStalledStreams();
     const reader = await open(largeStep());
-    expect(await readEvent(reader)).toMatch(/^event: error\n.*"code":"overloaded".*"next":"1"/);
+    expect(await readEvent(reader)).toMatch(/^event: error\n.*"code":"overloaded".*"retryAfter":[123].*"next":"1"/);
     expect((await reader.read()).done).toBe(true);
-    expect(budget.bytes).toBeLessThan(budgetBytes + messageMemory);
+    expect(budget.bytes).toBeLessThan(largeRoomBytes + valueBytes);
   });
 
-  it("of stalled clients give up half of the room, while a slow client keeps its stream", async () => {
+  it("of medium size find room beside large ones, and leave a quarter of the budget", async () => {
+    await fillWithStalledStreams();
+    const mediumBytes = 400 * KiB;
+    expect(await readEvent(await open(largeStep(mediumBytes)))).toContain("event: large");
+
+    for (let held = 0; held < budgetBytes; held += mediumBytes) await openStalled(largeStep(mediumBytes));
+    expect(budget.bytes).toBeLessThan((3 / 4) * budgetBytes + mediumBytes);
+  });
+
+  it("are never refused in a stream's first step", async () => {
+    await fillWithStalledStreams();
+    async function* source(): EventSource {
+      yield largeStep();
+    }
+    const response = await eventStream(context, alive, source());
+    expect(await response.text()).toContain("event: large");
+  });
+
+  it("of stalled clients give up their room when it is full, while a slow client keeps its stream", async () => {
     const slow = await openStalled();
     const [stalled] = await fillWithStalledStreams();
     for (let reads = 0; reads < 3; reads += 1) {
       await slow.read();
-      await vi.advanceTimersByTimeAsync(streamStallMs);
+      await vi.advanceTimersByTimeAsync(readerStallMs / 2);
     }
-    expect(budget.bytes).toBeLessThanOrEqual(budgetBytes / 2);
+    expect(Math.round(budget.bytes / valueBytes)).toBe(1);
     await expect(stalled?.read()).rejects.toThrow("cut off");
     expect(await readEvent(slow)).toMatch(/x"\n\n$/);
     expect(await readEvent(await open(largeStep()))).toContain("event: large");
@@ -120,7 +142,7 @@ describe("[L45] Server-Sent Events", () => {
   it("wait whole for a stalled client while memory is not short, and are followed by slow", async () => {
     const reader = await openStalled();
     await vi.advanceTimersByTimeAsync(2 * limits.watches.watchStallMs);
-    expect(budget.bytes).toBeGreaterThan(messageMemory);
+    expect(budget.bytes).toBeGreaterThan(valueBytes);
     expect(await readEvent(reader)).toMatch(/^x+"\n\n$/);
     expect(await readEvent(reader)).toMatch(/^event: slow\n.*"next":"2"/);
     expect((await reader.read()).done).toBe(true);
@@ -171,11 +193,11 @@ describe("[L45] a stream of etcd's API", () => {
   });
 
   it("sends a revision that is larger than the budget, and is cut off if its client stalls", async () => {
-    const { reader, countCalls } = watchRevision(8);
+    const { reader, countCalls } = watchRevision(16);
     await reader.read();
-    expect(countCalls()).toBe(8);
+    expect(countCalls()).toBe(16);
     expect(budget.bytes).toBeGreaterThan(budgetBytes);
-    await vi.advanceTimersByTimeAsync(2 * streamStallMs);
+    await vi.advanceTimersByTimeAsync(cutOffMs);
     await expect(reader.read()).rejects.toThrow("does not read");
     expect(budget.bytes).toBe(0);
   });
@@ -186,10 +208,9 @@ describe("[L45] a stream of etcd's API", () => {
         controller.enqueue(utf8('{"a":"'.padEnd(bytes, "x")));
       return incoming(context, new ReadableStream({ start })).next();
     };
-    void startMessage(2 * MiB);
-    void startMessage(2 * MiB);
+    for (let count = 0; count < 3; count += 1) void startMessage(2 * MiB);
     await vi.advanceTimersByTimeAsync(0);
-    expect(budget.bytes).toBe(4 * MiB);
+    expect(budget.bytes).toBe(6 * MiB);
     await expect(startMessage(MiB)).rejects.toMatchObject({ code: "overloaded" });
   });
 

@@ -1,4 +1,4 @@
-/** A stream that waits for its next events keeps no copy of what it has sent. Measures the heap. */
+/** A stream that waits keeps no copy of what it has sent, and only the encoded form of what it sends. Measures the heap. */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
@@ -59,4 +59,29 @@ it("[L45] watches keep no events that their clients have read", async () => {
   for (let index = 0; index <= streams; index += 1) await gateway.root.must(`PUT /kv/${index}`, "x".repeat(valueBytes));
   const bytes = await measureStream(gateway, (index) => `GET /watch?key=${index}&revision=1`, '"more":false');
   expect(bytes).toBeLessThan(valueBytes / 2);
+});
+
+const range = { key: btoa("key"), start_revision: 1 };
+
+it.for([
+  ["GET /watch?key=key&revision=1", undefined],
+  ["POST /v3/watch", { create_request: range }],
+] as const)("[L45] %s keeps for a stalled client only what the budget counts", async ([line, body]) => {
+  const { root, context } = new Gateway();
+  await root.must("PUT /kv/key", "x".repeat(valueBytes));
+  const readers: ReadableStreamDefaultReader<Uint8Array>[] = [];
+  const stall = async (): Promise<void> => {
+    const reader = ((await root.open(line, body && { body })).body as ReadableStream<Uint8Array>).getReader();
+    readers.push(reader);
+    for (let bytes = 0; bytes < 1000;) bytes += (await reader.read()).value?.length ?? Infinity;
+  };
+  const measureUncounted = (): number => measureLiveBytes() - context.memory.budget.bytes;
+
+  // The first stream also compiles code and fills caches.
+  await stall();
+  const before = measureUncounted();
+  for (let count = 0; count < streams; count += 1) await stall();
+  expect(context.memory.budget.bytes).toBeGreaterThan(streams * valueBytes);
+  expect((measureUncounted() - before) / streams).toBeLessThan(valueBytes / 2);
+  for (const reader of readers) await reader.cancel();
 });

@@ -99,7 +99,7 @@ export async function* gathered<T>(
       size += sizeOf(one);
       backlog.bufferedAmount = takenSize + size;
       change();
-      while (size > 0 && (counter.isBehind() || size >= most)) await changed.promise;
+      while (size > 0 && (counter.lacksRoom() || size >= most)) await changed.promise;
     }
     isOver = true;
     change();

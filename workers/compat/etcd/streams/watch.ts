@@ -115,21 +115,21 @@ export class EtcdWatch {
    */
   async runOnce(): Promise<object | null> {
     try {
-      for (let isLast = false; !isLast && !this.#over;) {
-        const from = this.#from;
-        const answer = await this.#readNow();
-        // Stops after a complete revision, or if the position has not moved, as happens on a replica that is behind.
-        isLast = answer.next.revision > from.revision || answer.next.index === from.index;
-        if (answer.events.length > 0) await this.#sendEvents(answer);
-        else if (isLast) await this.#sendProgress(answer);
-        this.#from = answer.next;
-      }
+      for (let isLast = false; !isLast && !this.#over;) isLast = await this.#sendPage();
       return null;
     } catch (error) {
       const end = this.#endOf(error);
       if (end === null) throw error;
       return end;
     }
+  }
+
+  /** @returns true after a complete revision, or if the position has not moved, as on a replica that is behind. */
+  async #sendPage(): Promise<boolean> {
+    const answer = await this.#readNow();
+    const isLast = answer.next.revision > this.#from.revision || answer.next.index === this.#from.index;
+    const sent = answer.events.length > 0 ? this.#sendEvents(answer) : this.#nothing(answer, isLast);
+    return sent.then(() => isLast);
   }
 
   /** The message that cancels the watch after an error. @returns null if the watch should try again. */
@@ -164,14 +164,12 @@ export class EtcdWatch {
     const waits = this.#mayWait;
     const first = await (waits ? readEvents(this.#context, this.#wanted.followed, this.#from) : this.#readNow());
     this.#mayWait = true;
-    if (first.events.length === 0) return this.#nothing(first, waits || this.#wanted.resumes === true);
+    const mayReport = waits || this.#wanted.resumes === true;
+    const reports = mayReport && (this.#wanted.progress || this.#lines.tooSilent);
+    if (first.events.length === 0) return this.#nothing(first, reports);
     const taken = this.#buffer.take(sizeOf(first.events));
     if (taken === null) return;
-    try {
-      await this.#sendWhole(first, taken);
-    } finally {
-      taken.release();
-    }
+    return this.#sendWhole(first, taken).finally(() => taken.release());
   }
 
   /** If the page ends within a revision, the rest of that revision is read before anything is sent. */
@@ -182,7 +180,7 @@ export class EtcdWatch {
     let answer = first;
     try {
       for (;;) {
-        backlog.bufferedAmount = taken.size * limits.memory.streamCopies;
+        backlog.bufferedAmount = taken.size;
         if (!streams.hasRoomFor(backlog)) {
           this.#dropped = backlog;
           return;
@@ -198,7 +196,7 @@ export class EtcdWatch {
       // From here on, the stream's outbox counts the answer.
       counter.end();
     }
-    await this.#sendEvents(answer);
+    return this.#sendEvents(answer);
   }
 
   /** The remaining events of a revision. Waits until the replica has applied it. @returns null if the watch ended. */
@@ -212,6 +210,7 @@ export class EtcdWatch {
     return null;
   }
 
+  /** No function that has the events may await the client, because the isolate's budget counts only the encoded line. */
   async #sendEvents({ events, next, revision: at }: EventPage): Promise<void> {
     if (this.#over) return;
     const whole = next.index === 0;
@@ -227,13 +226,12 @@ export class EtcdWatch {
       fragment: !whole,
       events: events.map(eventToJson),
     });
-    await this.#lines.write({ result: response });
-    this.#from = next;
+    return this.#lines.write({ result: response }).then(() => void (this.#from = next));
   }
 
-  async #nothing(answer: EventPage, mayReport: boolean): Promise<void> {
+  async #nothing(answer: EventPage, reports: boolean): Promise<void> {
     this.#from = answer.next;
-    if (mayReport && !this.#over && (this.#wanted.progress || this.#lines.tooSilent)) await this.#sendProgress(answer);
+    if (reports && !this.#over) await this.#sendProgress(answer);
   }
 
   async #sendProgress({ next, revision: at }: EventPage): Promise<void> {

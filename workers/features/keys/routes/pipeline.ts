@@ -127,9 +127,9 @@ export class Pipeline implements Conversation {
       return this.#close(invalidPayload, mostRequests);
     }
     const refused: object[] = [];
-    const isBehind = this.#backlogCounter.isBehind();
+    const lacksRoom = this.#backlogCounter.lacksRoom();
     for (const [index, request] of requests.entries()) {
-      const problem = this.#takeOne(request, `requests.${index}`, isBehind);
+      const problem = this.#takeOne(request, `requests.${index}`, lacksRoom);
       if (this.#closed) return;
       if (problem !== null) refused.push(problem);
     }
@@ -139,10 +139,10 @@ export class Pipeline implements Conversation {
   }
 
   /**
-   * @param isBehind true if the isolate has no memory for further requests of this pipeline.
+   * @param lacksRoom true if the isolate has no memory for further requests of this pipeline.
    * @returns the answer to a refused request, or null.
    */
-  #takeOne(request: unknown, at: string, isBehind: boolean): object | null {
+  #takeOne(request: unknown, at: string, lacksRoom: boolean): object | null {
     const fields = typeof request === "object" && request !== null && !isList(request) ? request : {};
     const { id, idempotencyKey, consistency, ...operation } = fields as Readonly<Record<string, unknown>>;
     const known = v.safeParse(idSchema, id);
@@ -156,7 +156,7 @@ export class Pipeline implements Conversation {
       return null;
     }
     try {
-      if (isBehind) throw new Problem("overloaded", "too many requests wait at this gateway");
+      if (lacksRoom) throw new Problem("overloaded", "too many requests wait at this gateway");
       const waiting = this.#read(known.output, operation, idempotencyKey, consistency, at);
       this.#unanswered.add(waiting.id);
       this.#bytes += waiting.size;
@@ -207,7 +207,7 @@ export class Pipeline implements Conversation {
   }
 
   #hasTooMuchUnread(): boolean {
-    return this.#sink.unread > unreadBytes(this.#context) || this.#sink.isBehind;
+    return this.#sink.unread > unreadBytes(this.#context) || this.#sink.lacksRoom;
   }
 
   /** Polls a stalled client. @param before its unread bytes at `since`, the time when it last read something. */

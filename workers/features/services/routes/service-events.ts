@@ -13,7 +13,13 @@ import type { Consistency } from "../../../../src/replica/messages.ts";
 import { startOf, type EventPosition, type StoreEvent } from "../../../../src/store/engine/history/events.ts";
 import { covers, type KeyRange } from "../../../../src/store/shared/transaction.ts";
 import { fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
-import { closingEvents, eventStream, type EventSource, type ServerEvent } from "../../../http/streams/event-stream.ts";
+import {
+  closingEvents,
+  eventStream,
+  noRoom,
+  type EventSource,
+  type ServerEvent,
+} from "../../../http/streams/event-stream.ts";
 import { invalidQuery, parsedParameter, textParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
@@ -212,8 +218,7 @@ class Follower {
   async begin(seen: Revision | null): Promise<readonly ServerEvent[]> {
     const linearizable = { type: "linearizable" } as const;
     // This read only gets the starting revision. Every later change is sent as an event.
-    const query = { type: "services", after: null, limit: 1, prefix: this.#prefix } as const;
-    const { revision: at } = await read(this.#context, linearizable, query, "services");
+    const { revision: at } = await read(this.#context, linearizable, { type: "position" }, "position");
     const session = { type: "session", atLeast: at } as const;
     const looks: ServiceSnapshot[] = [];
     for (const service of await servicesIn(this.#context, this.#scope, session)) {
@@ -246,10 +251,6 @@ class Follower {
     const query = { type: "last-changes", ranges: [this.#range] } as const;
     const { result } = await read(this.#context, { type: "linearizable" }, query, "last-changes");
     return result.revisions.some((one) => one > seen);
-  }
-
-  get #prefix(): string {
-    return this.#scope.type === "prefix" ? this.#scope.prefix : this.#scope.service;
   }
 
   get #range(): KeyRange {
@@ -362,6 +363,12 @@ function changesIn(
 
 /** Keeps no step in a variable, where it would stay in memory while the stream waits. */
 async function* serviceEvents(context: RequestContext, scope: Scope, seen: Revision | null): EventSource {
+  // A first step is never refused, so the refusal comes before the work. An `EventSource` would give up after a 429.
+  if (!context.memory.streams.hasRoomFor({ bufferedAmount: limits.memory.largeBacklogBytes })) {
+    yield [];
+    throw noRoom();
+  }
+
   const follower = new Follower(context, scope);
   yield follower.begin(seen);
   for (;;) yield follower.next();

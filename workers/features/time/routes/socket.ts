@@ -135,7 +135,7 @@ class TimeSocket implements Conversation {
   #send({ data, t2 }: Outgoing): void {
     if (this.#closed) return;
     // A client that does not read its answers gets no more of them.
-    if (this.#sink.unread > limits.time.timeUnreadBytes || this.#sink.isBehind)
+    if (this.#sink.unread > limits.time.timeUnreadBytes || this.#sink.lacksRoom)
       return this.#close(policyViolation, "the client does not read its answers");
     const ready = data instanceof Uint8Array ? data : JSON.stringify(data);
     // Read the clock as late as possible, but before sending. A later time would make the delay look too short.

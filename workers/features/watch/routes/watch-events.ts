@@ -25,17 +25,21 @@ export async function* watchEvents(
   // The history is read before the response begins, so that a compacted revision gives an HTTP error.
   let answer = await readEvents(context, followed, from, 0);
   const ready = { revision: answer.revision, next: encodePosition(from) };
+  /** Forgets the events, because the isolate's budget counts only their encoded form (SPEC L45). */
+  const takeChanges = async (): Promise<readonly ServerEvent[]> => {
+    const page = answer;
+    answer = { ...page, events: [], next: onwards(page) };
+    return withTimes ? timedChanges(context, page, followed) : changes(page, followed);
+  };
+
   yield [{ event: "ready", id: ready.next, data: ready }];
-  if (answer.events.length > 0)
-    yield withTimes ? await timedChanges(context, answer, followed) : changes(answer, followed);
+  if (answer.events.length > 0) yield takeChanges();
   let isBehind = marksCatchUp && from.revision <= ready.revision;
   for (;;) {
-    from = onwards(answer);
-    // The events that were sent count in no budget, so they must not stay in memory while the stream waits (SPEC L45).
-    answer = { ...answer, events: [] };
+    from = answer.next;
     if (isBehind && from.revision > ready.revision) {
       isBehind = false;
-      yield [progress({ ...answer, next: from })];
+      yield [progress(answer)];
     }
     try {
       answer = await readEvents(context, followed, from, isBehind ? 0 : limits.watches.watchProgressMs);
@@ -44,8 +48,7 @@ export async function* watchEvents(
       yield [{ event: "compacted", data: { detail: error.message, ...error.options.extra } }];
       return;
     }
-    if (answer.events.length === 0) yield [progress(answer)];
-    else yield withTimes ? await timedChanges(context, answer, followed) : changes(answer, followed);
+    yield answer.events.length === 0 ? [progress(answer)] : takeChanges();
   }
 }
 

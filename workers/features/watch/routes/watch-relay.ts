@@ -18,7 +18,7 @@ export const relayWatch = (context: RequestContext, headers: Headers, replica: W
 
 /**
  * Forwards messages both ways. The replica cannot see what the client leaves unread, so the relay limits that.
- * Ignores `isBehind`, because a healthy client also has unread messages in a burst, and closing would not free them.
+ * Ignores `lacksRoom`, because a healthy client also has unread messages in a burst, and closing would not free them.
  */
 export function relay(client: SocketSink, replica: WebSocket): Conversation {
   let isOpen = true;

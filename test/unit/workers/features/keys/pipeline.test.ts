@@ -38,7 +38,7 @@ class Fixture {
   readonly frames: Json[] = [];
   closed: number | null = null;
   /** `unread`: bytes that it has not read. */
-  readonly client = { unread: 0, isBehind: false };
+  readonly client = { unread: 0, lacksRoom: false };
   readonly #timers: (() => void)[] = [];
   #now = 0;
   readonly pipeline: Pipeline;
@@ -66,8 +66,8 @@ class Fixture {
       get unread() {
         return client.unread;
       },
-      get isBehind() {
-        return client.isBehind;
+      get lacksRoom() {
+        return client.lacksRoom;
       },
       send: (text) => this.frames.push(JSON.parse(String(text)) as Json),
       close: (code) => (this.closed = code),
@@ -321,11 +321,11 @@ describe("a client that does not read its answers", () => {
 
   it("[L45] is asked nothing for while the isolate has no room for its answers", async () => {
     const fixture = new Fixture();
-    fixture.client.isBehind = true;
+    fixture.client.lacksRoom = true;
     await fixture.take(put(1));
     await fixture.look(1);
     expect(fixture.calls).toHaveLength(0);
-    fixture.client.isBehind = false;
+    fixture.client.lacksRoom = false;
     await fixture.look(1);
     expect(fixture.calls).toHaveLength(1);
   });

@@ -39,7 +39,7 @@ describe("[G42] without a majority", () => {
     const { deployment, gateway } = await initialized();
     damage(deployment);
     const frame = new Promise((send) => {
-      const pipeline = new Pipeline(gateway.context, { unread: 0, isBehind: false, send, close: () => undefined });
+      const pipeline = new Pipeline(gateway.context, { unread: 0, lacksRoom: false, send, close: () => undefined });
       pipeline.take(JSON.stringify({ requests: [{ id: 1, ...puts.operations[0] }] }));
     });
     for (const text of [await deployment.until(frame), ...(await responsesOf(gateway))]) {

@@ -79,7 +79,7 @@ describe("[L17] large responses", () => {
         await takes.promise;
         return (await response.text()) === whole;
       });
-      await gateway.store.pass(limits.memory.largeResponseStallMs / 2);
+      await gateway.store.pass(limits.memory.readerStallMs / 2);
       expect(begun).toBe(2);
       expect(pagesRead(gateway)).toBeLessThan(4 * pagesOfOne);
       expect((await gateway.root.send("GET /v1/kv/big/1")).status).toBe(200);
@@ -92,7 +92,7 @@ describe("[L17] large responses", () => {
 
   it("whose clients read nothing are cut off only when others need the memory", async () => {
     const slow = await list(gateway);
-    await gateway.store.pass(2 * limits.memory.largeResponseStallMs);
+    await gateway.store.pass(2 * limits.memory.readerStallMs);
     const stalled = await list(gateway);
     const { length } = await slow.text();
     await list(gateway);
@@ -107,25 +107,20 @@ describe("[L17] large responses", () => {
     expect(budget.bytes).toBe(0);
   });
 
-  const sweepTwice = (from: number): void => {
-    for (const sweep of [from, from + 1]) budget.sweep(sweep * limits.memory.sweepGapMs);
-  };
-
-  it("[L45] whose clients read nothing are cut off when replicas need the memory", async () => {
-    const stalled = await list(gateway);
-    sweepTwice(1);
-    expect(budget.bytes).toBeGreaterThan(0);
-    budget.share("replica", 0).hold("snapshot", limits.memory.isolateBufferBytes);
-    sweepTwice(3);
-    await expect(stalled.text()).rejects.toThrow("does not read");
+  it("[L45] whose clients pause are not cut off for other buffers", async () => {
+    const whole = await (await list(gateway)).text();
+    const paused = await list(gateway);
+    budget.share("replica", gateway.store.now).hold("snapshot", limits.memory.isolateBufferBytes);
+    for (const sweep of [1, 2, 3]) budget.sweep(gateway.store.now + sweep * limits.memory.sweepGapMs);
+    expect(await paused.text()).toBe(whole);
   });
 
   it("[L45] leave the budget if their requests are cancelled while they read", () => {
     const { context } = gateway;
     context.memory.largeResponses.count(context, 8 * MiB);
-    budget.sweep(limits.memory.sweepGapMs);
+    budget.sweep(context.now());
     expect(budget.bytes).toBe(16 * MiB);
-    sweepTwice(2);
+    budget.sweep(context.now() + limits.memory.readerStallMs);
     expect(budget.bytes).toBe(0);
   });
 
@@ -191,9 +186,9 @@ describe("[L17] large responses", () => {
   it("whose clients read slowly are not cut off, and others get overloaded after their wait", async () => {
     const readers = [await list(gateway), await list(gateway)].map(({ body }) => body?.getReader());
     const waiting = list(gateway);
-    for (let ms = 0; ms <= limits.memory.largeResponseWaitMs; ms += limits.memory.largeResponseStallMs / 2) {
+    for (let ms = 0; ms <= limits.memory.largeResponseWaitMs; ms += limits.memory.readerStallMs / 2) {
       for (const reader of readers) expect((await reader?.read())?.done).toBe(false);
-      await gateway.store.pass(limits.memory.largeResponseStallMs / 2);
+      await gateway.store.pass(limits.memory.readerStallMs / 2);
     }
     expect((await waiting).status).toBe(429);
   });
