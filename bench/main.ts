@@ -25,6 +25,7 @@ runMenu("bench", {
     "scheduled backups of many small or large namespaces, in virtual time",
   ),
   limits: entry("--max-old-space-size=96 bench/limits.ts", "the processor time of requests at their limits"),
+  readers: entry("bench/readers.ts", "what slow and stalled readers do to other clients, in virtual time"),
   memory: entry("bench/memory.ts", "the memory of a store with a million keys"),
   publish: entry("bench/publish.ts", "runs what the manual shows, and writes its tables and charts"),
 });

@@ -66,6 +66,7 @@ const gate = [
   ...filesOf("{linearizability,model,property,time}", ["*"]),
   ...filesOf("sim", [
     "backups/scheduled",
+    "bench/readers",
     "cost/{awake,strangers}",
     "drills/drills",
     "gray/{far-leader,sale}",

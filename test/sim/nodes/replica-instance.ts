@@ -8,6 +8,7 @@ import type { ComparisonPace, Trimming } from "../../../src/replica/start.ts";
 import type { ExpiryGuard } from "../../../src/store/shared/command.ts";
 import { Store } from "../../../src/store/store.ts";
 import type { StoreLimits } from "../../../src/store/shared/store-limits.ts";
+import type { MemoryShare } from "../../../src/support/memory/memory-budget.ts";
 import { decodePeerReply } from "../../../src/wire/peer-codec.ts";
 import type { Pusher } from "../../../workers/objects/replica/pusher.ts";
 import type { ReplicaExecutor, ReplicaPlatform, Running } from "../../../workers/objects/replica/replica-executor.ts";
@@ -46,6 +47,8 @@ export interface Tuning {
   readonly placement?: PlacementRule;
   /** Replaces the short time after which a simulated store counts as idle. */
   readonly restMs?: number;
+  /** A share of a budget. It suits only a cluster of one region, because each replica needs its own. */
+  readonly memory?: MemoryShare;
   /** If absent, no job is pushed. */
   readonly pushTarget?: PushTarget;
 }
