@@ -113,6 +113,16 @@ async function checkRecordsThroughUnbound(): Promise<void> {
   assert.match(await srv("named.service.synod"), / 80 localhost\.$/m);
 }
 
+/** unbound shares the SOA record among negative answers. Its ttl tells further caches how long a service is absent. */
+async function checkAbsenceThroughUnbound(): Promise<void> {
+  const authority = async (name: string): Promise<string> =>
+    (await run("dig", [`@${unbound}`, name, "AAAA", "+noall", "+authority"])).stdout;
+
+  await authority("absent.service.synod");
+  await authority("7f000001.addr.synod");
+  assert.match(await authority("absent.service.synod"), /^synod\.\s+[0-5]\s+IN\s+SOA/m);
+}
+
 for (let count = 0; count < 3; count += 1) await startInstance();
 const bridge = await startBridge();
 startNginx(ports.nginx, bridge.usedBy(manual.nginx));
@@ -141,6 +151,7 @@ const all = [
 ];
 const control = startCaller("nginx without --serve-stale", `http://127.0.0.1:${ports.withoutFlag}/`);
 
+await checkAbsenceThroughUnbound();
 await scenario("Nothing fails", all, checkRecordsThroughUnbound);
 await scenario("A rolling deployment", all, rollingDeployment);
 await scenario("The nearest region hangs", all, async () => hang(synod.regions.slice(0, 1), 15_000));

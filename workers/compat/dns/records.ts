@@ -1,6 +1,6 @@
 /**
  * DNS records from the registry: builds the answers and the additional records. Pure. The ttl of a record is the
- * time for which a lookup may be cached, except in the reply for an `addr` name.
+ * time for which a lookup may be cached, except for the address in the reply for an `addr` name.
  */
 import { byteString, utf8 } from "../../../src/support/bytes.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
@@ -26,18 +26,18 @@ const asks = ({ type }: DnsQuestion, ...types: readonly (keyof typeof dnsTypes)[
   type === dnsTypes.ANY || types.some((one) => dnsTypes[one] === type);
 
 /**
- * The zone's SOA record.
+ * The zone's SOA record. Its times must be the same in all replies, because unbound caches one SOA record for the zone,
+ * and puts it into each negative answer.
  * @param serial the Unix time in seconds. It has no effect, because zone transfers are refused.
- * @param minimum for how many seconds resolvers may cache the absence of records.
  */
-function soaOf(question: DnsQuestion, serial: number, minimum: number = ttl): DnsRecord {
+function soaOf(question: DnsQuestion, serial: number): DnsRecord {
   const zone = zoneOf(question);
-  const times = { refresh: 3600, retry: 600, expire: 86_400, minimum };
+  const times = { refresh: 3600, retry: 600, expire: 86_400, minimum: ttl };
   const [primary, mailbox] = [
     ["ns", ...zone],
     ["hostmaster", ...zone],
   ];
-  return { name: zone, ttl: minimum, data: { type: "SOA", primary, mailbox, serial, ...times } };
+  return record(zone, { type: "SOA", primary, mailbox, serial, ...times });
 }
 
 /**
@@ -72,10 +72,8 @@ export function apexReply(question: DnsQuestion, serial: number): DnsReply {
 
 /** The reply for a name that encodes an IP address, such as the target of an SRV record. */
 export function addressReply(question: DnsQuestion, serial: number, address: Uint8Array): DnsReply {
-  const { dnsAddressSeconds } = limits.compat;
-  const answers = addressesOf(question, [{ ...addressRecord(question.name, address), ttl: dnsAddressSeconds }]);
-  const authorities = answers.length === 0 ? [soaOf(question, serial, dnsAddressSeconds)] : [];
-  return { code: dnsCodes.NOERROR, authoritative: true, answers, authorities, additionals: [] };
+  const lasting = { ...addressRecord(question.name, address), ttl: limits.compat.dnsAddressSeconds };
+  return replyOf(question, serial, dnsCodes.NOERROR, addressesOf(question, [lasting]));
 }
 
 const addressRecord = (name: DnsName, address: Uint8Array): DnsRecord =>

@@ -53,7 +53,8 @@ function said(question: DnsQuestion, reply: DnsReply) {
   };
   const lines = (records: typeof Answer) =>
     (records ?? []).map(({ name, type, TTL, data }) => {
-      expect(TTL).toBe(question.name.at(-2) === "addr" ? 86_400 : limits.services.lookupMaxAgeSeconds);
+      const isLasting = question.name.at(-2) === "addr" && type !== dnsTypes.SOA;
+      expect(TTL).toBe(isLasting ? 86_400 : limits.services.lookupMaxAgeSeconds);
       return `${String(name)} ${String(type)} ${String(data)}`;
     });
   return { status: Status, answers: lines(Answer), authorities: lines(Authority), additionals: lines(Additional) };
@@ -169,7 +170,7 @@ describe("other names", () => {
     expect(said(other, addressReply(other, serial, address))).toMatchObject({
       status: 0,
       answers: [],
-      authorities: [soa.replace(/ 5$/, " 86400")],
+      authorities: [soa],
     });
   });
 
