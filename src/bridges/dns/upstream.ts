@@ -23,7 +23,7 @@ export interface UpstreamAnswer {
 
 /**
  * @returns the first answer whose code is not in `refusals`, else the first refusal, or null if nobody answered. `denied`
- * is a refusal by one of `deniedStatuses`. SERVFAIL is returned only if there is no other refusal.
+ * is a refusal for which `isDenial` holds. SERVFAIL is returned only if there is no other refusal.
  */
 export type AskUpstream = (query: DnsQuery) => Promise<UpstreamAnswer | "denied" | null>;
 
@@ -47,6 +47,9 @@ export interface UpstreamOptions {
 const refusals: ReadonlySet<number> = new Set([dnsCodes.SERVFAIL, dnsCodes.NOTIMP, dnsCodes.REFUSED]);
 /** The statuses for a wrong or revoked API token, for a forbidden request, and for a deleted namespace. */
 const deniedStatuses: ReadonlySet<number> = new Set([401, 403, 410]);
+/** A firewall in front of Synod also sends 401 and 403, but as a page. That is an outage. */
+const isDenial = ({ status, headers }: Response): boolean =>
+  deniedStatuses.has(status) && headers.get("content-type") === "application/problem+json";
 const isEdgeError = (status: number): boolean => status === 502 || status === 504 || (status >= 520 && status < 530);
 const messageType = "application/dns-message";
 
@@ -128,7 +131,7 @@ async function ask(
       const redirect = redirectAdvice(response.url, response);
       if (redirect !== "") return { why: `cannot be reached${redirect}` };
       const why = `answers ${response.status} as ${response.headers.get("content-type") ?? "nothing"}, and not a DNS message`;
-      return { why, isDenied: deniedStatuses.has(response.status), isTransient: isEdgeError(response.status) };
+      return { why, isDenied: isDenial(response), isTransient: isEdgeError(response.status) };
     }
     const bytes = await bodyWithin(response, messageBytes);
     const layout = bytes === null ? null : parseAnswer(bytes);

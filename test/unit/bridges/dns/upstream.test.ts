@@ -32,6 +32,7 @@ async function deployment(answer: Deployment): Promise<string> {
 }
 
 const dnsMessage = { "content-type": "application/dns-message" };
+const problem = { "content-type": "application/problem+json" };
 const asked: DnsQuery = {
   header: { id: 5, opcode: 0, recursionDesired: true, checkingDisabled: false },
   question: { name: ["web", "service", "synod"], type: dnsTypes.A, class: 1 },
@@ -76,11 +77,7 @@ describe("upstreamOf", () => {
   });
 
   it.each<[string, Deployment, string]>([
-    [
-      "a problem",
-      (_, __, response) => response.writeHead(401, { "content-type": "application/problem+json" }).end("{}"),
-      "answers 401",
-    ],
+    ["a problem", (_, __, response) => response.writeHead(401, problem).end("{}"), "answers 401"],
     [
       "a page",
       (_, __, response) => response.writeHead(200, { "content-type": "text/html" }).end("<p>"),
@@ -156,9 +153,16 @@ describe("upstreamOf", () => {
       await deployment((_, __, response) =>
         response.writeHead(200, dnsMessage).end(replyTo(asked, 0, dnsCodes.SERVFAIL).bytes),
       ),
-      await deployment((_, __, response) => response.writeHead(status).end()),
+      await deployment((_, __, response) => response.writeHead(status, problem).end()),
     ];
     expect(codeIn(await upstreamOf({ urls, token: undefined, log: () => undefined })(asked))).toBe(expected);
+  });
+
+  it.each([401, 403, 410])("[S27] a firewall's page with the status %i is no refusal", async (status) => {
+    const url = await deployment((_, __, response) =>
+      response.writeHead(status, { "content-type": "text/html" }).end(),
+    );
+    expect(await upstreamOf({ urls: [url], token: undefined, log: () => undefined })(asked)).toBeNull();
   });
 
   it("times out on a silent deployment, sooner if there is another", async () => {
