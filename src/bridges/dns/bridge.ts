@@ -37,7 +37,8 @@ const isFailure = (answer: Pick<CachedAnswer, "bytes"> | null): boolean =>
 
 export class Bridge {
   readonly #options: BridgeOptions;
-  readonly #cache = new AnswerCache();
+  /** A refusal replaces the cache. Requests that are under way then put their answers into the old one (S27). */
+  #cache = new AnswerCache();
   readonly #pending = new Map<string, Request>();
   /** Null if the bridge serves no stale answers. */
   readonly #outage: Outage | null;
@@ -129,16 +130,17 @@ export class Bridge {
   }
 
   async #ask(query: DnsQuery, sentAt: number): Promise<CachedAnswer | null> {
+    const cache = this.#cache;
     const found = await this.#options.ask(query);
     if (found === "denied") {
-      this.#cache.clear();
+      this.#cache = new AnswerCache();
       this.#outage?.noteAnswer(query);
       return null;
     }
 
     if (isFailure(found)) this.#noteFailure(query, sentAt);
     else this.#outage?.noteAnswer(query);
-    return found === null ? null : this.#keep(query, found);
+    return found === null ? null : this.#keep(cache, query, found);
   }
 
   #noteFailure(query: DnsQuery, sentAt: number): void {
@@ -150,14 +152,14 @@ export class Bridge {
   }
 
   /** Updates the cache with what a deployment has sent. */
-  #keep(query: DnsQuery, { bytes, layout, ageSeconds }: UpstreamAnswer): CachedAnswer {
+  #keep(cache: AnswerCache, query: DnsQuery, { bytes, layout, ageSeconds }: UpstreamAnswer): CachedAnswer {
     const since = this.#options.now() - ageSeconds * 1000;
     const answer = { bytes, layout, since, until: since + lifetimeOf(bytes, layout) * 1000 };
 
     const code = codeOf(bytes);
-    if (code === dnsCodes.NOERROR || code === dnsCodes.NXDOMAIN) this.#cache.set(query, answer);
+    if (code === dnsCodes.NOERROR || code === dnsCodes.NXDOMAIN) cache.set(query, answer);
     // The API token has lost a permission, which may also cover other names in the cache.
-    if (code === dnsCodes.REFUSED && this.#cache.newest(query.question) !== undefined) this.#cache.clear();
+    if (code === dnsCodes.REFUSED && cache.newest(query.question) !== undefined) this.#cache = new AnswerCache();
     return answer;
   }
 }

@@ -40,11 +40,6 @@ export class AnswerCache {
     }
   }
 
-  clear(): void {
-    this.#answers.clear();
-    this.#bytes = 0;
-  }
-
   #use(key: string): CachedAnswer | undefined {
     const answer = this.#answers.get(key);
     if (answer === undefined) return undefined;

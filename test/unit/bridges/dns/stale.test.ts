@@ -183,6 +183,21 @@ describe("with --serve-stale", () => {
     expect(lines).toEqual([begun, ended]);
   });
 
+  it.each(["denying", "refusing"] as const)(
+    "[S27] an answer that is under way while a deployment is %s is not repeated",
+    async (kind) => {
+      const { upstream, resolve } = await bridgeWithExpiredAnswers();
+      upstream.ask = async (query) => new Promise((done) => setTimeout(done, 3_000, replyTo(query, 1)));
+      await resolve(web);
+      upstream.ask = deployments[kind];
+      await resolve(db);
+
+      upstream.ask = deployments.unreachable;
+      await vi.advanceTimersByTimeAsync(60_000);
+      expect(await resolve(web)).toMatchObject({ rcode: "SERVFAIL" });
+    },
+  );
+
   it("the refusal of a name that never had an answer removes nothing", async () => {
     const { upstream, resolve } = await bridgeWithExpiredAnswers();
     upstream.ask = deployments.refusing;
