@@ -183,6 +183,20 @@ describe("synod dns", () => {
     },
   );
 
+  it.each([
+    ["web.service.synod", true],
+    ["absent.node.synod", true],
+    ["web.service.dc2.consul", false],
+    ["0a000001.addr.synod", false],
+  ])("[S26] the answer for %s comes from a region: %s", async (name, isFromRegion) => {
+    const response = await fetch(`${synod.url}/dns-query`, {
+      method: "POST",
+      headers: { "content-type": "application/dns-message" },
+      body: Uint8Array.from(packet.encode({ type: "query", questions: [{ type: "A", name }] })),
+    });
+    expect(response.headers.has("synod-region")).toBe(isFromRegion);
+  });
+
   it("refuses an address where something else listens", () => {
     const args = ["dns", "--from", synod.url, "--listen", `127.0.0.1:${bridge.port}`];
     const ran = spawnSync(process.execPath, [join(root, "src/cli/main.ts"), ...args], { encoding: "utf8" });

@@ -134,12 +134,12 @@ export class Bridge {
     const found = await this.#options.ask(query);
     if (found === "denied") {
       this.#cache = new AnswerCache();
-      this.#outage?.noteAnswer(query);
+      this.#outage?.noteAnswer(query, { isFromRegion: false });
       return null;
     }
 
-    if (isFailure(found)) this.#noteFailure(query, sentAt);
-    else this.#outage?.noteAnswer(query);
+    if (found === null || isFailure(found)) this.#noteFailure(query, sentAt);
+    else this.#outage?.noteAnswer(query, found);
     return found === null ? null : this.#keep(cache, query, found);
   }
 

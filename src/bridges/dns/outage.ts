@@ -1,9 +1,11 @@
 /**
  * Tracks whether the deployments of `synod dns --serve-stale` answer. An outage begins when a query fails or is late, and
- * ends with the next answer or refusal. Meanwhile a probe repeats a query, so that an idle bridge notices the end too.
+ * ends with the next answer from a region. Other answers say nothing, because a gateway sends them even while all regions
+ * hang. Meanwhile a probe repeats a query, so that an idle bridge notices the end too. Any answer to the probe, or its
+ * refusal, also ends the outage.
  */
-import { foldedLabel } from "../../dns/labels.ts";
 import type { DnsQuery } from "../../dns/message.ts";
+import { keyOf } from "./cache.ts";
 import { bridgeLimits } from "./limits.ts";
 
 export interface OutageOptions {
@@ -15,7 +17,7 @@ export interface OutageOptions {
 
 export class Outage {
   readonly #options: OutageOptions;
-  #current: { readonly since: number; readonly probes: NodeJS.Timeout } | null = null;
+  #current: { readonly since: number; readonly probed: DnsQuery; readonly probes: NodeJS.Timeout } | null = null;
   #lastAnswered: { readonly query: DnsQuery; readonly at: number } | null = null;
 
   constructor(options: OutageOptions) {
@@ -30,34 +32,25 @@ export class Outage {
     const { probe, now, log } = this.#options;
     const last = this.#lastAnswered;
     const hasAnsweredSince = last !== null && last.at > sentAt;
-    if (this.#current !== null || hasAnsweredSince || !readsRegistry(query)) return;
+    if (this.#current !== null || hasAnsweredSince) return;
 
     // The probe prefers a query that has worked, because the failed one may be the only one that fails.
-    const probes = setInterval(probe, bridgeLimits.probeMs, last?.query ?? query).unref();
-    this.#current = { since: now(), probes };
+    const probed = last?.query ?? query;
+    const probes = setInterval(probe, bridgeLimits.probeMs, probed).unref();
+    this.#current = { since: now(), probed, probes };
     log("an outage has begun: no deployment answers, so queries get their last answer");
   }
 
-  noteAnswer(query: DnsQuery): void {
+  noteAnswer(query: DnsQuery, { isFromRegion }: { readonly isFromRegion: boolean }): void {
     const { now, log } = this.#options;
-    if (!readsRegistry(query)) return;
-
-    this.#lastAnswered = { query, at: now() };
+    if (isFromRegion) this.#lastAnswered = { query, at: now() };
     if (this.#current === null) return;
+
+    const isProbe = keyOf(query) === keyOf(this.#current.probed);
+    if (!isFromRegion && !isProbe) return;
 
     clearInterval(this.#current.probes);
     log(`the outage has ended after ${Math.round((now() - this.#current.since) / 1000)} s`);
     this.#current = null;
   }
-}
-
-/**
- * Whether the query names a service or a node. A gateway answers other names even while all regions hang, so they say
- * nothing about an outage. One of them is `_tcp.service.synod`, which resolvers ask for on their way to a longer name.
- */
-function readsRegistry({ question }: DnsQuery): boolean {
-  const name = question.name.map(foldedLabel).join(".");
-  const isServiceOrNode = /\.(service|node)\.([^.]+\.)?(synod|consul)$/.test(name);
-  const isOnlyProtocol = /^_[^.]*\.service\./.test(name);
-  return isServiceOrNode && !isOnlyProtocol;
 }

@@ -19,6 +19,8 @@ export interface UpstreamAnswer {
   readonly layout: AnswerLayout;
   /** How long the answer was in an HTTP cache. */
   readonly ageSeconds: number;
+  /** False if a gateway has answered alone, as for an `addr` name, an unknown region or a forbidden service. */
+  readonly isFromRegion: boolean;
 }
 
 /**
@@ -138,7 +140,8 @@ async function ask(
     if (bytes === null || layout === null || !isSame(query, layout))
       return { why: "answers another question than was asked" };
     const age = Number(response.headers.get("age") ?? 0);
-    return { bytes, layout, ageSeconds: Number.isFinite(age) && age > 0 ? age : 0 };
+    const ageSeconds = Number.isFinite(age) && age > 0 ? age : 0;
+    return { bytes, layout, ageSeconds, isFromRegion: response.headers.has("synod-region") };
   } catch (error) {
     const { cause, message, name } = (SynodError.is(error) ? error.cause : error) as Error;
     if (name === "TimeoutError") return { why: "does not answer in time" };

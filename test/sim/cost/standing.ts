@@ -107,7 +107,7 @@ const dnsBridge: Program = async (_, process, send) => {
     const bytes = new Uint8Array(await response.arrayBuffer());
     const layout = parseAnswer(bytes);
     assert(layout !== null && codeOf(bytes) === dnsCodes.NOERROR, "the service has an instance");
-    return { bytes, layout, ageSeconds: 0 };
+    return { bytes, layout, ageSeconds: 0, isFromRegion: true };
   };
   const now = (): number => process.steadyMs;
   const bridge = new Bridge({ ask, now, datagramBytes: ednsUdpBytes, staleMs: 0, log: () => undefined });

@@ -13,7 +13,7 @@ export function replyTo(query: DnsQuery, count: number, code: DnsCode = dnsCodes
   const bytes = encodeReply(query, { ...emptyReply(code), answers });
   const layout = parseAnswer(bytes);
   if (layout === null) throw new Error("unreachable");
-  return { bytes, layout, ageSeconds: 0 };
+  return { bytes, layout, ageSeconds: 0, isFromRegion: code === dnsCodes.NOERROR || code === dnsCodes.NXDOMAIN };
 }
 
 export const codeOf = (bytes: Uint8Array | null): number => (bytes?.[3] ?? 255) & 15;

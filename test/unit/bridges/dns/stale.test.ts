@@ -4,7 +4,14 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Bridge } from "../../../../src/bridges/dns/bridge.ts";
 import { bridgeLimits } from "../../../../src/bridges/dns/limits.ts";
 import type { AskUpstream } from "../../../../src/bridges/dns/upstream.ts";
-import { dnsCodes, dnsTypes, messageBytes, type DnsQuery, type Edns } from "../../../../src/dns/message.ts";
+import {
+  dnsCodes,
+  dnsTypes,
+  messageBytes,
+  type DnsCode,
+  type DnsQuery,
+  type Edns,
+} from "../../../../src/dns/message.ts";
 import { encodeQuery } from "../../../../src/dns/writer.ts";
 import { replyTo } from "./replies.ts";
 
@@ -25,6 +32,12 @@ const deployments = {
   denying: async () => "denied",
   refusing: async (query) => replyTo(query, 0, dnsCodes.REFUSED),
 } as const satisfies Record<string, AskUpstream>;
+
+/** The gateway answers names that begin with `other` alone. */
+const hangingRegions =
+  (code: DnsCode): AskUpstream =>
+  async (query) =>
+    query.question.name[0] === "other" ? { ...replyTo(query, 0, code), isFromRegion: false } : deployments.silent();
 
 interface Flags {
   readonly edns?: Edns | null;
@@ -141,13 +154,17 @@ describe("with --serve-stale", () => {
     expect(await resolve(web)).toMatchObject({ ...current, answers: [{}, {}], waitedMs: 0 });
   });
 
-  it.each(["synod", "0a000001.addr.synod", "_tcp.service.synod", "service.weur.synod", "web.service.example"])(
-    "an answer for %s, which needs no region, does not end an outage",
-    async (name) => {
+  it.each([dnsCodes.NOERROR, dnsCodes.NXDOMAIN, dnsCodes.REFUSED])(
+    "[S26] a gateway's own answer with the code %i neither ends an outage nor becomes its probe",
+    async (code) => {
       const { upstream, lines, resolve } = await bridgeWithExpiredAnswers();
-      upstream.ask = async (query) => (query.question.name.join(".") === name ? replyTo(query, 1) : null);
+      upstream.ask = hangingRegions(code);
+      await resolve("other.service.dc2.consul");
       await resolve(web);
-      expect(await resolve(name)).toMatchObject(current);
+      await resolve("other.service.dc3.consul");
+
+      await vi.advanceTimersByTimeAsync(60_000);
+      expect(await resolve(web)).toMatchObject({ ...stale, waitedMs: 0 });
       expect(lines).toEqual([begun]);
     },
   );

@@ -65,6 +65,18 @@ describe("upstreamOf", () => {
     expect(found).toMatchObject({ ageSeconds: 2, layout: { question: asked.question } });
   });
 
+  it.each([
+    { headers: { "synod-region": "weur" }, isFromRegion: true },
+    { headers: {}, isFromRegion: false },
+  ])("[S26] an answer with the headers $headers is from a region: $isFromRegion", async ({ headers, isFromRegion }) => {
+    const url = await deployment((_, __, response) =>
+      response.writeHead(200, { ...dnsMessage, ...headers }).end(replyTo(asked, 1).bytes),
+    );
+    expect(await upstreamOf({ urls: [url], token: undefined, log: () => undefined })(asked)).toMatchObject({
+      isFromRegion,
+    });
+  });
+
   it.each<[string, number, Deployment]>([
     ["a broken connection", 2, (request) => request.socket.destroy()],
     ["a 502 of the edge", 2, (_, __, response) => response.writeHead(502, { "retry-after": "60" }).end()],
