@@ -157,7 +157,10 @@ export class Bridge {
     const answer = { bytes, layout, since, until: since + lifetimeOf(bytes, layout) * 1000 };
 
     const code = codeOf(bytes);
-    if (code === dnsCodes.NOERROR || code === dnsCodes.NXDOMAIN) cache.set(query, answer);
+    const isCacheable = code === dnsCodes.NOERROR || code === dnsCodes.NXDOMAIN;
+    // During an outage, a gateway still answers unknown names. They must not displace answers that nobody can renew.
+    if (isCacheable && this.#outage?.isOngoing !== true) cache.set(query, answer);
+
     // The API token has lost a permission, which may also cover other names in the cache.
     if (code === dnsCodes.REFUSED && cache.newest(query.question) !== undefined) this.#cache = new AnswerCache();
     return answer;

@@ -169,6 +169,14 @@ describe("with --serve-stale", () => {
     },
   );
 
+  it("[S26] other names do not displace the last answers during an outage", { tags: "long" }, async () => {
+    const { upstream, resolve } = await bridgeWithExpiredAnswers();
+    upstream.ask = hangingRegions(dnsCodes.NXDOMAIN);
+    await resolve(web);
+    for (let at = 0; at < bridgeLimits.answers; at += 1) await resolve(`other.n${at}.synod`);
+    expect(await resolve(db)).toMatchObject(stale);
+  });
+
   it("one name that always fails does not keep the others stale", async () => {
     const { upstream, resolve } = await bridgeWithExpiredAnswers();
     upstream.ask = async (query) => (query.question.name[0] === "db" ? null : replyTo(query, 1));
