@@ -21,6 +21,7 @@ const untilAborted = async (signal: AbortSignal | null | undefined): Promise<nev
 
 /** What Node shows of an HTTP/2 connection. */
 class Session {
+  closed = false;
   destroyed = false;
   readonly socket = Object.assign(new EventEmitter(), {
     bytesRead: 0,
@@ -47,7 +48,7 @@ class Session {
   ping(callback: (error: null, durationMs: number) => void): void {
     const { roundTripMs } = this;
     this.pings += 1;
-    if (roundTripMs === Infinity) return;
+    if (roundTripMs === Infinity || this.closed) return;
     setTimeout(() => {
       this.socket.bytesRead += 17;
       callback(null, roundTripMs);
@@ -170,6 +171,13 @@ describe("[G53] in Node", () => {
   it("a PING gets a second, however short the timeout is", async () => {
     const { client, session } = await connected(10, { timeout: 0.7 });
     session.roundTripMs = 900;
+    begin(client.get("a"));
+    expect(await secondsUntilClosed(session)).toBeNull();
+  });
+
+  it("a connection that drains after a GOAWAY stays open, although Node sends no PING on it", async () => {
+    const { client, session } = await connected();
+    session.closed = true;
     begin(client.get("a"));
     expect(await secondsUntilClosed(session)).toBeNull();
   });

@@ -16,6 +16,8 @@ interface Socket {
 
 /** The parts of Node's `ClientHttp2Session` that the test uses. */
 interface Session {
+  /** True after a GOAWAY. The open streams go on, but no new one begins. */
+  readonly closed: boolean;
   readonly destroyed: boolean;
   readonly socket?: Socket;
   ping(callback: (error: Error | null, durationMs: number) => void): unknown;
@@ -106,6 +108,9 @@ class Connection {
 
   /** Closes the connection unless it receives a byte in time. A call during a test can only shorten that test. */
   test(pingMs: number, uploadMs: number): void {
+    // Node sends no PING after a GOAWAY, so silence would prove nothing. No retry takes this connection anyway.
+    if (this.#session.closed) return;
+
     const roundTripsMs = Math.min(2 * this.#roundTripMs, limits.mostRoundTripsMs);
     const ms = Math.max(pingMs, roundTripsMs, limits.leastPingMs) + uploadMs;
     const isRunning = this.#leftMs !== null;
