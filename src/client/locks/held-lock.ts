@@ -107,7 +107,13 @@ export class Seat<Jobs = Unchecked> extends HeldLock<Jobs> {
    */
   async proclaim(value: Bytes, given?: CallOptions): Promise<void> {
     const options = knownOptions("proclaim", given, callRules);
-    const timeoutMs = this.#timeoutMs;
-    await this.#hold.renew({ ...jsonBody(valueFields(value)), repeatable: "once", timeoutMs, signal: options.signal });
+    await this.#hold.renew({
+      ...jsonBody(valueFields(value)),
+      repeatable: "once",
+      // The timeout is the client's, and tells nothing about the leadership's expiry.
+      isRenewal: false,
+      timeoutMs: this.#timeoutMs,
+      signal: options.signal,
+    });
   }
 }

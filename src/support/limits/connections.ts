@@ -8,6 +8,11 @@ export const connectionLimits = {
   stepShare: 1 / 7,
   /** The longest step, in ms. Four steps end before `attemptMs`, so the retry of a lost request gets a new connection. */
   longestStepMs: 1_400,
+  /**
+   * A call tests as if its timeout were at least this long, in ms. The renewal of a default lock has the same time. All
+   * clients share their connections, so a shorter test could cost another client its lock during a stall.
+   */
+  leastTimeoutMs: 7_000,
   /** A PING gets at least this long, in ms, because TCP may need that time to repeat a lost packet. */
   leastPingMs: 1_000,
   /**

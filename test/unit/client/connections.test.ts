@@ -12,6 +12,11 @@ afterEach(() => void vi.unstubAllGlobals());
 const pass = async (ms: number): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
 const granted = (): Response => Response.json({ name: "a", token: 2, revision: 2 });
 
+const grants: Readonly<Record<string, () => Response>> = {
+  "/locks/a": granted,
+  "/elections/a": granted,
+};
+
 /** The library remembers each host for the life of the process, so each test has its own. */
 let ports = 0;
 const newHost = (): string => `127.0.0.1:${(ports += 1)}`;
@@ -65,13 +70,13 @@ class Session {
   }
 }
 
-/** A client with one connection, whose round trip is known. Synod grants locks, and leaves all else unanswered. */
+/** A client with one connection, whose round trip is known. Synod sends the `grants`, and leaves all else unanswered. */
 async function connected(roundTripMs = 10, options: SynodOptions = {}) {
   const host = newHost();
   const client = new Synod(`https://${host}`, {
     ...options,
     fetch: async (url, { method, signal }) =>
-      method === "POST" && url.endsWith("/locks/a") ? granted() : untilAborted(signal),
+      (method === "POST" ? grants[new URL(url).pathname]?.() : undefined) ?? untilAborted(signal),
   });
 
   const session = Object.assign(new Session(host), { roundTripMs });
@@ -168,10 +173,21 @@ describe("[G53] in Node", () => {
     expect(await secondsUntilClosed(session)).toBeNull();
   });
 
-  it("a PING gets a second, however short the timeout is", async () => {
-    const { client, session } = await connected(10, { timeout: 0.7 });
+  it.each<[string, (client: Synod) => Promise<unknown>]>([
+    ["a call", async (client) => client.get("a")],
+    ["a default lock", async (client) => client.lock("a")],
+    ["a proclamation", async (client) => (await client.stand("a", { value: "" })).proclaim("b")],
+  ])("%s of a client with a short timeout keeps a connection whose round trips grow to 2.5 s", async (_, call) => {
+    const { client, session } = await connected(10, { timeout: 2 });
+    session.roundTripMs = 2_500;
+    begin(call(client));
+    expect(await secondsUntilClosed(session)).toBeNull();
+  });
+
+  it("a PING gets a second, however short the ttl is", async () => {
+    const { client, session } = await connected();
     session.roundTripMs = 900;
-    begin(client.get("a"));
+    await client.lock("a", { ttl: 2 });
     expect(await secondsUntilClosed(session)).toBeNull();
   });
 
