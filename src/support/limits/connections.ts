@@ -16,6 +16,11 @@ export const connectionLimits = {
   /** A PING gets at least this long, in ms, because TCP may need that time to repeat a lost packet. */
   leastPingMs: 1_000,
   /**
+   * Deno's request gets at least this long, in ms. Its verdict fails no request, and so cannot cause a retry. With a ttl
+   * of 5 s, it must therefore come before the renewal's last attempt.
+   */
+  leastLivezMs: 700,
+  /**
    * A PING gets twice the round trip that was last measured, but for that reason at most this long, in ms. A busy process
    * measures too much, and the renewal of a default lock has only 7 s.
    */

@@ -222,16 +222,17 @@ describe("[G53] in Node", () => {
 describe("[G53] in Deno", () => {
   /** The default client's requests hang if `isDead`. Synod's routes hang if `isSlow`. */
   function deno({ isDead = false, isSlow = false }) {
+    const network = { isDead };
     const requests: string[] = [];
     const createHttpClient = vi.fn<() => object>(() => ({ close: () => undefined }));
     vi.stubGlobal("Deno", { createHttpClient });
     vi.stubGlobal("fetch", async (url: string, { signal, headers, client }: RequestInit & { client?: object }) => {
       const { pathname } = new URL(url);
       requests.push(`${pathname}${new Headers(headers).has("authorization") ? " with token" : ""}`);
-      const hangs = (isDead && client === undefined) || (isSlow && pathname !== "/livez");
+      const hangs = (network.isDead && client === undefined) || (isSlow && pathname !== "/livez");
       return hangs ? untilAborted(signal) : granted();
     });
-    return { requests, createHttpClient, url: `https://${newHost()}` };
+    return { network, requests, createHttpClient, url: `https://${newHost()}` };
   }
 
   it("the second attempt gets a new connection, and so do the other clients of the process", async () => {
@@ -242,6 +243,29 @@ describe("[G53] in Deno", () => {
     expect(await within(0, second.lock("a"))).toMatchObject({ token: 2 });
     expect(requests).toEqual(["/locks/a with token", "/livez", "/locks/a with token", "/locks/a"]);
     for (const client of [first, second]) client.close();
+  });
+
+  it("a lock with a ttl of 5 s outlasts the death of its connection", async () => {
+    const { network, url } = deno({});
+    const client = new Synod(url);
+    const lock = await client.lock("a", { ttl: 5 });
+    network.isDead = true;
+
+    await pass(15_000);
+    expect(lock.signal.aborted).toBe(false);
+    client.close();
+  });
+
+  it("any response ends a test", async () => {
+    const { network, createHttpClient, url } = deno({ isDead: true });
+    const client = new Synod(url);
+    await within(3_000, client.get("a"));
+    network.isDead = false;
+    await client.lock("a");
+
+    await pass(3_000);
+    expect(createHttpClient).not.toHaveBeenCalled();
+    client.close();
   });
 
   it("a slow Synod keeps its connection", async () => {

@@ -41,7 +41,7 @@ class DenoTester implements Tester {
     const request = this.#request ?? this.#send();
 
     // Each overdue response sets its own deadline, so a renewal does not wait for the longer test of another call.
-    const cancel = after(Math.max(testSteps * stepMs, limits.leastPingMs), () => {
+    const cancel = after(Math.max(testSteps * stepMs, limits.leastLivezMs), () => {
       this.#endTest();
       this.init.client?.close();
       this.init = { client: this.#createClient() };
