@@ -15,6 +15,7 @@ const granted = (): Response => Response.json({ name: "a", token: 2, revision: 2
 const grants: Readonly<Record<string, () => Response>> = {
   "/locks/a": granted,
   "/elections/a": granted,
+  "/queues/a/claims": () => Response.json({ jobs: [{ id: "a:1-0", token: 7, attempt: 1, data: 1 }], lease: 5 }),
 };
 
 /** The library remembers each host for the life of the process, so each test has its own. */
@@ -113,6 +114,16 @@ describe("[G53] in Node", () => {
     await client.lock("a", { ttl });
     session.die();
     expect(await secondsUntilClosed(session)).toBeCloseTo(seconds, 0);
+  });
+
+  it("the renewal of a job closes it before a lease of 5 s ends", async () => {
+    const { client, session } = await connected();
+    session.die();
+    client.work("a", { concurrency: 1, sigterm: false, onError: () => undefined }, async ({ signal }) =>
+      untilAborted(signal),
+    );
+    expect(await secondsUntilClosed(session)).toBeLessThan(4);
+    client.close();
   });
 
   it("a renewal shortens the test that a call has begun", async () => {

@@ -1,7 +1,17 @@
 /** Releases and withdrawals, when the network fails or the caller ends. */
 import { describe, expect, it, vi } from "vitest";
 import type { Synod } from "../../../src/client/index.ts";
-import { broken, refuse, scripted, silent, slow, useVirtualTime, within, type Script } from "./scripted-server.ts";
+import {
+  broken,
+  refuse,
+  scripted,
+  ScriptedServer,
+  silent,
+  slow,
+  useVirtualTime,
+  within,
+  type Script,
+} from "./scripted-server.ts";
 import { spyOnWarnings } from "./warnings.ts";
 
 useVirtualTime();
@@ -53,6 +63,18 @@ describe.each<[string, (client: Synod) => Promise<Releasable>]>([
     endFault();
     expect(await within(2_000, disposed)).toBeUndefined();
     expect(confirmed).toEqual([expect.stringMatching(/^DELETE/)]);
+  });
+
+  it("keeps a Worker running until it has succeeded", async () => {
+    const kept: Promise<unknown>[] = [];
+    const server = new ScriptedServer(granted, { waitUntil: (work) => kept.push(work) });
+    const held = await take(server.client);
+    server.script = broken;
+    await within(2_000, held.release());
+
+    expect(await within(1_000, Promise.all(kept))).toBe("pending");
+    server.script = granted;
+    expect(await within(2_000, Promise.all(kept))).not.toBe("pending");
   });
 
   it("overlaps its attempts only while the caller waits", async () => {
