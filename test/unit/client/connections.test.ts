@@ -3,6 +3,7 @@ import { channel } from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { Synod, type SynodOptions } from "../../../src/client/index.ts";
+import { sleep } from "./scripted-queue.ts";
 import { useVirtualTime, within } from "./scripted-server.ts";
 import { spyOnWarnings } from "./warnings.ts";
 
@@ -233,7 +234,7 @@ describe("[G53] in Node", () => {
 describe("[G53] in Deno", () => {
   /** The default client's requests hang if `isDead`. Synod's routes hang if `isSlow`. */
   function deno({ isDead = false, isSlow = false }) {
-    const network = { isDead };
+    const network = { isDead, roundTripMs: 0 };
     const requests: string[] = [];
     const createHttpClient = vi.fn<() => object>(() => ({ close: () => undefined }));
     vi.stubGlobal("Deno", { createHttpClient });
@@ -241,6 +242,7 @@ describe("[G53] in Deno", () => {
       const { pathname } = new URL(url);
       requests.push(`${pathname}${new Headers(headers).has("authorization") ? " with token" : ""}`);
       const hangs = (network.isDead && client === undefined) || (isSlow && pathname !== "/livez");
+      if (network.roundTripMs > 0) await Promise.race([sleep(network.roundTripMs), untilAborted(signal)]);
       return hangs ? untilAborted(signal) : granted();
     });
     return { network, requests, createHttpClient, url: `https://${newHost()}` };
@@ -264,6 +266,17 @@ describe("[G53] in Deno", () => {
 
     await pass(15_000);
     expect(lock.signal.aborted).toBe(false);
+    client.close();
+  });
+
+  it("the overlapping renewals of a default lock keep a connection with round trips of 2.5 s", async () => {
+    const { network, createHttpClient, url } = deno({});
+    const client = new Synod(url);
+    await client.lock("a");
+    network.roundTripMs = 2_500;
+
+    await pass(30_000);
+    expect(createHttpClient).not.toHaveBeenCalled();
     client.close();
   });
 

@@ -57,7 +57,8 @@ export async function expectResponse(
     tester.noteResponse?.();
     return received;
   } catch (error) {
-    if (!isTested && waitMs === 0 && isAbandoned()) tester.test(stepMs);
+    // Nobody waits for this request any more, so its test need not hurry.
+    if (!isTested && waitMs === 0 && isAbandoned()) tester.test(limits.longestStepMs);
     throw error;
   } finally {
     cancel();
