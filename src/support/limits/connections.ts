@@ -15,10 +15,7 @@ export const connectionLimits = {
   leastTimeoutMs: 7_000,
   /** A PING gets at least this long, in ms, because TCP may need that time to repeat a lost packet. */
   leastPingMs: 1_000,
-  /**
-   * Deno's request gets at least this long, in ms. Its verdict fails no request, and so cannot cause a retry. With a ttl
-   * of 5 s, it must therefore come before the renewal's last attempt.
-   */
+  /** Deno opens a spare connection no earlier in a test, in ms. That is before the last attempt to renew a ttl of 5 s. */
   leastLivezMs: 700,
   /**
    * A PING gets twice the round trip that was last measured, but for that reason at most this long, in ms. A busy process

@@ -242,7 +242,9 @@ describe("[G53] in Deno", () => {
       const { pathname } = new URL(url);
       requests.push(`${pathname}${new Headers(headers).has("authorization") ? " with token" : ""}`);
       const hangs = (network.isDead && client === undefined) || (isSlow && pathname !== "/livez");
-      if (network.roundTripMs > 0) await Promise.race([sleep(network.roundTripMs), untilAborted(signal)]);
+      // A new client first needs its handshakes.
+      const ms = (client === undefined ? 1 : 3) * network.roundTripMs;
+      if (ms > 0) await Promise.race([sleep(ms), untilAborted(signal)]);
       return hangs ? untilAborted(signal) : granted();
     });
     return { network, requests, createHttpClient, url: `https://${newHost()}` };
@@ -280,7 +282,19 @@ describe("[G53] in Deno", () => {
     client.close();
   });
 
-  it("any response ends a test", async () => {
+  it("a lock with a ttl of 8 s returns to a connection with round trips of 2.5 s", async () => {
+    const { network, createHttpClient, url } = deno({});
+    const client = new Synod(url);
+    const lock = await client.lock("a", { ttl: 8 });
+    network.roundTripMs = 2_500;
+
+    await pass(30_000);
+    expect(createHttpClient).toHaveBeenCalled();
+    expect(lock.signal.aborted).toBe(false);
+    client.close();
+  });
+
+  it("any response on the tested connection ends its test", async () => {
     const { network, createHttpClient, url } = deno({ isDead: true });
     const client = new Synod(url);
     await within(3_000, client.get("a"));

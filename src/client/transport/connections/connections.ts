@@ -52,9 +52,10 @@ export async function expectResponse(
     tester.test(stepMs);
   });
 
+  const { init } = tester;
   try {
     const received = await response;
-    tester.noteResponse?.();
+    tester.noteResponse?.(init);
     return received;
   } catch (error) {
     // Nobody waits for this request any more, so its test need not hurry.

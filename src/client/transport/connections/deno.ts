@@ -11,6 +11,10 @@ interface HttpClient {
   close(): void;
 }
 
+interface Init {
+  readonly client?: HttpClient;
+}
+
 interface Platform {
   readonly Deno?: { readonly createHttpClient?: (options: object) => HttpClient };
 }
@@ -26,9 +30,12 @@ export function denoTester(base: URL): Tester | null {
 
 class DenoTester implements Tester {
   readonly overdueSteps = overdueSteps;
-  init: { readonly client?: HttpClient } = {};
   readonly #url: string;
   readonly #createClient: () => HttpClient;
+  /** Undefined stands for Deno's own client. */
+  #client: HttpClient | undefined;
+  /** Serves the requests that cannot wait for the end of the running test. */
+  #spareClient: HttpClient | undefined;
   /** The request of the running test. */
   #request: AbortController | null = null;
 
@@ -37,25 +44,31 @@ class DenoTester implements Tester {
     this.#createClient = createClient;
   }
 
+  get init(): Init {
+    const client = this.#spareClient ?? this.#client;
+    return client === undefined ? {} : { client };
+  }
+
+  /** A short step cannot replace the client for good. On a slow line, a new connection needs three round trips. */
   test(stepMs: number): void {
     const request = this.#request ?? this.#send();
 
-    // Each overdue response sets its own deadline, so a renewal does not wait for the longer test of another call.
     const cancel = after(Math.max(testSteps * stepMs, limits.leastLivezMs), () => {
-      this.#endTest();
-      this.init.client?.close();
-      this.init = { client: this.#createClient() };
+      this.#spareClient ??= this.#createClient();
     });
     request.signal.addEventListener("abort", cancel);
   }
 
-  noteResponse(): void {
-    this.#endTest();
+  noteResponse({ client }: Init = {}): void {
+    if (client === this.#client) this.#endTest();
   }
 
   #send(): AbortController {
     const request = new AbortController();
     this.#request = request;
+
+    const cancel = after(testSteps * limits.longestStepMs, () => this.#replaceClient());
+    request.signal.addEventListener("abort", cancel);
 
     // A failure ends the test too, because Deno itself drops a connection that has failed.
     const end = (): void => {
@@ -65,8 +78,18 @@ class DenoTester implements Tester {
     return request;
   }
 
+  #replaceClient(): void {
+    this.#client?.close();
+    this.#client = this.#spareClient ?? this.#createClient();
+    this.#spareClient = undefined;
+    this.#endTest();
+  }
+
   #endTest(): void {
     this.#request?.abort();
     this.#request = null;
+
+    this.#spareClient?.close();
+    this.#spareClient = undefined;
   }
 }

@@ -6,6 +6,6 @@ export interface Tester {
   readonly init?: object;
   /** Starts a test in the background. Later requests avoid a connection that fails it. */
   test(stepMs: number): void;
-  /** Called when the head of a response has arrived. */
-  noteResponse?(): void;
+  /** Called when the head of a response has arrived. @param init the options with which its request was sent. */
+  noteResponse?(init: object | undefined): void;
 }
