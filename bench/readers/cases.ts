@@ -36,7 +36,7 @@ async function storeHistory(site: Site, values: number): Promise<void> {
 }
 
 /** Stores 10 MB, and starts watchers that catch up on them, one every 20 ms. */
-async function startCrowd(site: Site, count: number, pace: Pace, api: Api = "synod"): Promise<void> {
+export async function startCrowd(site: Site, count: number, pace: Pace, api: Api = "synod"): Promise<void> {
   await storeHistory(site, 100);
   await site.beginSampling();
 
@@ -205,6 +205,11 @@ export async function busyPipeline(site: Site): Promise<number> {
 async function returningWatchers(site: Site, watchers: number, missed: number): Promise<number> {
   await storeHistory(site, missed);
   await site.beginSampling();
+  return catchUp(site, watchers, missed);
+}
+
+/** Watchers of the library read the first values below `old/`. */
+export async function catchUp(site: Site, watchers: number, missed: number): Promise<number> {
   return timeAll(site, watchers, async () => {
     const changes = site.library({ tally: site.observed, pace: fast }).watch({ prefix: "old/" }, { after: 1 });
     for await (const change of changes) if (change.type === "put" && change.key === `old/${missed - 1}`) return;

@@ -74,7 +74,7 @@ export const memoryLimits = {
   // --- backlogs of long-lived requests (`src/support/memory/backlogs.ts`) ---
   /** A backlog up to this size does not count, and is never refused. So small events and a few requests always pass. */
   uncountedBacklogBytes: 16 * KiB,
-  /** A larger backlog leaves a quarter of the room to others. A full page of a watch's events is larger. */
+  /** A larger backlog leaves a part of the room to smaller ones. A full page of a watch's events is larger. */
   largeBacklogBytes: 512 * KiB,
   /** How often a gateway counts a backlog again, in ms. The runtime does not report the progress of a WebSocket. */
   backlogLookMs: 250,

@@ -48,15 +48,25 @@ export class Backlogs {
     memory.onSweep(() => this.#sweep());
   }
 
-  /** Increases whenever the backlogs are counted and leave no room for a large one. */
+  /** True if a large backlog finds no room. */
+  get isFull(): boolean {
+    return !this.hasRoomFor({ bufferedAmount: Infinity });
+  }
+
+  /** Increases whenever the backlogs are counted while `isFull` is true. */
   get timesFull(): number {
     return this.#timesFull;
   }
 
-  /** True if the backlog is too small to count, or if the other backlogs leave any room. So one of any size proceeds. */
-  hasRoomFor(backlog: Backlog): boolean {
+  /**
+   * True if the backlog is too small to count, or if the other backlogs leave any room. So one of any size proceeds.
+   * @param isLatest true for the latest changes of a watch, for which watchers that are behind must leave room.
+   */
+  hasRoomFor(backlog: Backlog, isLatest = false): boolean {
     const others = this.#bytes - (this.#entries.get(backlog)?.bytes ?? 0);
-    return countedBytes(backlog) === 0 || others < this.#roomFor(backlog.bufferedAmount);
+    const largePart = isLatest ? 7 / 8 : 3 / 4;
+    const part = backlog.bufferedAmount > limits.memory.largeBacklogBytes ? largePart : 1;
+    return countedBytes(backlog) === 0 || others < part * this.#memory.roomFor(this.#buffer);
   }
 
   /** Several requests may track the same backlog. It then counts once, until the last of them ends. */
@@ -69,7 +79,7 @@ export class Backlogs {
     const count = (): void => {
       if (hasEnded) return;
       this.#set(entry, countedBytes(backlog));
-      if (this.#bytes >= this.#roomFor(Infinity)) this.#timesFull += 1;
+      if (this.isFull) this.#timesFull += 1;
       if (entry.bytes === 0 || cancelLook !== null) return;
       cancelLook = timers.after(limits.memory.backlogLookMs, () => {
         cancelLook = null;
@@ -90,11 +100,6 @@ export class Backlogs {
         if (entry.holders === 0) this.#set(entry, 0);
       },
     };
-  }
-
-  /** Watchers that catch up have large backlogs, and must leave room for those that follow single changes. */
-  #roomFor(bytes: number): number {
-    return this.#memory.roomFor(this.#buffer) * (bytes > limits.memory.largeBacklogBytes ? 3 / 4 : 1);
   }
 
   #set(entry: Entry, bytes: number): void {

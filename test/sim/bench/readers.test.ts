@@ -1,7 +1,7 @@
 /** The cases of `npm run bench -- readers`, with a budget and crowds of their real size. All times are virtual. */
 import { expect, it } from "vitest";
 import * as cases from "../../../bench/readers/cases.ts";
-import { followEvents, slow, stalled } from "../../../bench/readers/clients.ts";
+import { fast, followEvents, slow, stalled } from "../../../bench/readers/clients.ts";
 import { Site } from "../../../bench/readers/site.ts";
 import { limits } from "../../../src/support/limits.ts";
 
@@ -24,13 +24,38 @@ it.for(["synod", "etcd"] as const)("[L45] slow watchers do not delay a fast one 
   expect(site.observed).toEqual({ ...untroubled, connections: 1 });
 });
 
+it.for(["synod", "etcd"] as const)(
+  "[L45] stalled watchers of %s's API leave room for a new large change",
+  async (api) => {
+    const site = new Site();
+    const beside = { watchers: 40, pace: stalled, api, kB: 600 };
+    expect(await site.run(async () => cases.watcherBeside(site, beside))).toBeLessThan(500);
+    expect(site.observed).toEqual({ ...untroubled, connections: 1 });
+  },
+);
+
 it("[L45] a refused watcher of the library pauses, and gets the room of stalled ones", async () => {
   const site = new Site();
-  const beside = { watchers: 40, pace: stalled, api: "synod", kB: 600 } as const;
-  const delayMs = await site.run(async () => cases.watcherBeside(site, beside));
+  const delayMs = await site.run(async () => {
+    await cases.startCrowd(site, 40, stalled);
+    return cases.catchUp(site, 1, 20);
+  });
   expect(delayMs).toBeLessThan(2 * limits.memory.readerStallMs);
   expect(site.observed.refusals).toBeGreaterThan(0);
   expect(site.observed.refusals).toBeLessThanOrEqual((delayMs ?? 0) / 1000);
+});
+
+it("[L45] a follower of a small service is served while the streams have no room", async () => {
+  const site = new Site();
+  await site.run(async () => {
+    await cases.register(site, 10);
+    await cases.startCrowd(site, 1, stalled);
+    site.budget.gateway.hold("decodedBodies", limits.memory.isolateBufferBytes);
+    await followEvents(site, { tally: site.observed, pace: fast }, "/services/web/events", (text) =>
+      /ready|error/.test(text),
+    );
+  });
+  expect(site.observed).toEqual({ ...untroubled, connections: 1 });
 });
 
 /** With it, the state of 100 instances has 1 MB. */

@@ -19,6 +19,8 @@ export interface ServerEvent {
   readonly data: unknown;
   /** The client sends this id as `Last-Event-ID` when it reconnects. One line of text. */
   readonly id?: string;
+  /** True for the latest changes of a watch. They get more room in the isolate's budget (SPEC L45). */
+  readonly isLatest?: boolean;
 }
 
 /**
@@ -80,7 +82,7 @@ const beat = encoder.encode(": still here\n\n");
  * @param signal fires when the client has disconnected.
  * @throws {Problem} if the source's first step fails: the response is then an ordinary error. A later failure is sent
  * as an `error` event with the problem and, as `next`, the last event id. Then the stream ends. A stream that the
- * client does not read for a long time ends with a `slow` event that has the same fields. A later step for which the
+ * client does not read for a long time ends with a `slow` event that has the same fields. A large step for which the
  * isolate has no memory fails with `overloaded`.
  */
 export async function eventStream(
@@ -88,14 +90,15 @@ export async function eventStream(
   signal: AbortSignal,
   source: EventSource,
 ): Promise<Response> {
-  const stream = new EventStream(context, source, await source.next());
+  const hadRoom = !context.memory.streams.isFull;
+  const stream = new EventStream(context, source, await source.next(), hadRoom);
   signal.addEventListener("abort", () => stream.cancel(), { once: true });
   // The source is not asked for a step before the client can take it.
   const body = new ReadableStream<Uint8Array>(stream, { highWaterMark: 0 });
   return new Response(body, { headers });
 }
 
-export const noRoom = (): Problem =>
+const noRoom = (): Problem =>
   new Problem("overloaded", "Synod is overloaded: the clients of this gateway have left too many events unread");
 
 class EventStream {
@@ -104,6 +107,8 @@ class EventStream {
   readonly #outbox: Outbox;
   /** The client's pause before it reconnects. It is random, so that a crowd does not return at once. */
   readonly #retryMs: number;
+  /** True if the streams had room before the first step was read. */
+  readonly #hadRoom: boolean;
   #controller: Controller | null = null;
   /** The source's first events, which were read before the response was created. Null once they are sent. */
   #first: Step | null;
@@ -114,10 +119,11 @@ class EventStream {
   #sentAt = 0;
   #stopWatching = (): void => undefined;
 
-  constructor(context: RequestContext, source: EventSource, first: Step) {
+  constructor(context: RequestContext, source: EventSource, first: Step, hadRoom: boolean) {
     this.#context = context;
     this.#source = source;
     this.#first = first;
+    this.#hadRoom = hadRoom;
     this.#outbox = new Outbox(context, () => this.#abort());
     this.#retryMs = integerBetween(context.random, limits.watches.watchRetryMs, 3 * limits.watches.watchRetryMs);
   }
@@ -146,13 +152,15 @@ class EventStream {
 
   /** @throws {Problem} if the isolate has no memory for the step. */
   #accept(step: Step): void {
-    // The first step is never refused, because its client would only ask for all of that work again.
-    const mayRefuse = this.#first === null;
+    // A crowd that connects at once keeps its first steps, because it would only ask for all of that work again.
+    const mayRefuse = this.#first === null || !this.#hadRoom;
     this.#first = null;
     if (step.done === true) return this.#endWith(nothing);
     const { bytes, id } = framed(step.value);
     if (this.#ended || bytes.length === 0) return;
-    if (mayRefuse && !this.#outbox.hasRoomFor(bytes)) throw noRoom();
+
+    const isLatest = step.value.at(-1)?.isLatest === true;
+    if (mayRefuse && !this.#outbox.hasRoomFor(bytes, isLatest)) throw noRoom();
     this.#outbox.add(bytes);
     this.#lastId = id ?? this.#lastId;
   }

@@ -42,8 +42,8 @@ export class Outbox {
     return this.#messages.length === 0;
   }
 
-  hasRoomFor(bytes: Uint8Array): boolean {
-    return isSmall(bytes) || this.#context.memory.streams.hasRoomFor(backlogOf(bytes));
+  hasRoomFor(bytes: Uint8Array, isLatest: boolean): boolean {
+    return isSmall(bytes) || this.#context.memory.streams.hasRoomFor(backlogOf(bytes), isLatest);
   }
 
   /** @param onEnd is called when the client has taken the whole message, or the message is dropped. */

@@ -16,6 +16,9 @@ export interface EventPage {
 /** Asks a replica for events. Without `maxBytes`, the size limit of the calling watch applies. */
 export type Ask = (followed: WatchFilter, from: EventPosition, waitMs: number, maxBytes?: number) => Promise<EventPage>;
 
+/** True if the replica had no later changes. */
+export const isLatest = ({ next, revision }: EventPage): boolean => next.revision > revision;
+
 /** The approximate size in memory. */
 export const sizeOf = ({ events }: EventPage): number =>
   events.reduce((sum, { entry, previous }) => {

@@ -103,7 +103,7 @@ describe("[L45] Server-Sent Events", () => {
   it("end with overloaded, the last position and a pause if a large event finds no room", async () => {
     await fillWithStalledStreams();
     const reader = await open(largeStep());
-    expect(await readEvent(reader)).toMatch(/^event: error\n.*"code":"overloaded".*"retryAfter":[123].*"next":"1"/);
+    expect(await readEvent(reader)).toMatch(/^event: error\n.*"code":"overloaded".*"retryAfter":[123][.,].*"next":"1"/);
     expect((await reader.read()).done).toBe(true);
     expect(budget.bytes).toBeLessThan(largeRoomBytes + valueBytes);
   });
@@ -117,13 +117,25 @@ describe("[L45] Server-Sent Events", () => {
     expect(budget.bytes).toBeLessThan((3 / 4) * budgetBytes + mediumBytes);
   });
 
-  it("are never refused in a stream's first step", async () => {
+  it("with the latest changes find room beside other large ones, and leave room for those of medium size", async () => {
+    const latestStep = (): readonly ServerEvent[] => largeStep().map((event) => ({ ...event, isLatest: true }));
     await fillWithStalledStreams();
+    expect(await readEvent(await open(latestStep()))).toContain("event: large");
+
+    for (let held = 0; held < budgetBytes; held += valueBytes) await openStalled(latestStep());
+    expect(await readEvent(await open(largeStep(400 * KiB)))).toContain("event: large");
+  });
+
+  it("are refused in a stream's first step only if the room was full before that step was read", async () => {
     async function* source(): EventSource {
+      await fillWithStalledStreams();
       yield largeStep();
     }
-    const response = await eventStream(context, alive, source());
-    expect(await response.text()).toContain("event: large");
+    const early = await eventStream(context, alive, source());
+    expect((await early.text()).slice(0, 100)).toContain("event: large");
+
+    const late = await eventStream(context, alive, source());
+    expect((await late.text()).slice(0, 100)).toContain("event: error");
   });
 
   it("of stalled clients give up their room when it is full, while a slow client keeps its stream", async () => {
@@ -161,7 +173,7 @@ describe("[L45] a stream of etcd's API", () => {
     lease: null,
   };
 
-  /** Runs a watch of one revision with `pages` large events. */
+  /** Runs a watch of one past revision with `pages` large events. */
   function watchRevision(pages: number): { reader: Reader; countCalls: () => number } {
     let calls = 0;
     const { transport } = contextWithTimers(async () => {
@@ -169,7 +181,7 @@ describe("[L45] a stream of etcd's API", () => {
       const index = calls % pages;
       const next = { revision: index === 0 ? revision(6) : at, index };
       const result: QueryResult = { type: "events", events: [{ type: "put", entry, previous: null }], next };
-      return encodeClientReply({ type: "result", result, revision: at, ageMs: 0 });
+      return encodeClientReply({ type: "result", result, revision: revision(9), ageMs: 0 });
     });
     const own = { ...context, transport, coalesces: false };
     const lines = new JsonStream(own, alive);
@@ -200,6 +212,17 @@ describe("[L45] a stream of etcd's API", () => {
     await vi.advanceTimersByTimeAsync(cutOffMs);
     await expect(reader.read()).rejects.toThrow("does not read");
     expect(budget.bytes).toBe(0);
+  });
+
+  it("gives its client the whole time for the first part of a line", async () => {
+    await fillWithStalledStreams();
+    const lines = new JsonStream(context, alive);
+    const response = lines.response();
+    void lines.write({ value: "x".repeat(valueBytes) });
+    await vi.advanceTimersByTimeAsync(readerStallMs / 2);
+
+    lines.close();
+    expect((await response.text()).length).toBeGreaterThan(valueBytes);
   });
 
   it("counts an incomplete message, and refuses one that finds no room", async () => {

@@ -11,7 +11,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { isSpent, pause, type RequestContext } from "../../../context.ts";
 import { namespaceDeleted } from "../../../replica-client/tombstones.ts";
 import { readEvents, readFurtherEvents } from "../../../replica-client/watching/watching.ts";
-import type { WatchFilter, EventPage } from "../../../replica-client/watching/event-page.ts";
+import { isLatest, type WatchFilter, type EventPage } from "../../../replica-client/watching/event-page.ts";
 import type { Backlog } from "../../../../src/support/memory/backlogs.ts";
 import { base64OfKey, header, keyValue, message } from "../responses.ts";
 import { etcdErrorOf } from "../errors.ts";
@@ -181,7 +181,7 @@ export class EtcdWatch {
     try {
       for (;;) {
         backlog.bufferedAmount = taken.size;
-        if (!streams.hasRoomFor(backlog)) {
+        if (!streams.hasRoomFor(backlog, isLatest(answer))) {
           this.#dropped = backlog;
           return;
         }

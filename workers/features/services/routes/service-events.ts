@@ -13,18 +13,12 @@ import type { Consistency } from "../../../../src/replica/messages.ts";
 import { startOf, type EventPosition, type StoreEvent } from "../../../../src/store/engine/history/events.ts";
 import { covers, type KeyRange } from "../../../../src/store/shared/transaction.ts";
 import { fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
-import {
-  closingEvents,
-  eventStream,
-  noRoom,
-  type EventSource,
-  type ServerEvent,
-} from "../../../http/streams/event-stream.ts";
+import { closingEvents, eventStream, type EventSource, type ServerEvent } from "../../../http/streams/event-stream.ts";
 import { invalidQuery, parsedParameter, textParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { read } from "../../../replica-client/reads.ts";
+import { read, readRevision } from "../../../replica-client/reads.ts";
 import { lookUp } from "../services.ts";
 import { wholeService } from "../../../../src/services/lookup.ts";
 import { readCodes } from "../../../replica-client/route-parts.ts";
@@ -216,9 +210,8 @@ class Follower {
 
   /** The whole current state, with one event for each service. */
   async begin(seen: Revision | null): Promise<readonly ServerEvent[]> {
-    const linearizable = { type: "linearizable" } as const;
     // This read only gets the starting revision. Every later change is sent as an event.
-    const { revision: at } = await read(this.#context, linearizable, { type: "position" }, "position");
+    const { revision: at } = await readRevision(this.#context, { type: "linearizable" });
     const session = { type: "session", atLeast: at } as const;
     const looks: ServiceSnapshot[] = [];
     for (const service of await servicesIn(this.#context, this.#scope, session)) {
@@ -363,12 +356,6 @@ function changesIn(
 
 /** Keeps no step in a variable, where it would stay in memory while the stream waits. */
 async function* serviceEvents(context: RequestContext, scope: Scope, seen: Revision | null): EventSource {
-  // A first step is never refused, so the refusal comes before the work. An `EventSource` would give up after a 429.
-  if (!context.memory.streams.hasRoomFor({ bufferedAmount: limits.memory.largeBacklogBytes })) {
-    yield [];
-    throw noRoom();
-  }
-
   const follower = new Follower(context, scope);
   yield follower.begin(seen);
   for (;;) yield follower.next();

@@ -7,7 +7,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import type { RequestContext } from "../../../context.ts";
 import { readIfPossible } from "../../../replica-client/reads.ts";
 import { fromNow, readEvents } from "../../../replica-client/watching/watching.ts";
-import type { WatchFilter, EventPage } from "../../../replica-client/watching/event-page.ts";
+import { isLatest, type WatchFilter, type EventPage } from "../../../replica-client/watching/event-page.ts";
 
 /**
  * Yields `ready` with the starting position, then the changes, and `progress` whenever there were none for a while.
@@ -64,7 +64,7 @@ function changes(answer: EventPage, { previous }: WatchFilter): readonly ServerE
   const encoded = byRevision(wholeRevisions(answer)).map(({ revision, events, more, next }) => {
     const id = encodePosition(next);
     const data = { revision, events: events.map((one) => eventJson(one, previous)), more, next: id };
-    return { event: "changes", id, data };
+    return { event: "changes", id, data, isLatest: isLatest(answer) };
   });
   json.set(answer, encoded);
   return encoded;
