@@ -3,7 +3,7 @@
  * from its storage. Never used for input from outside, which is rejected with a typed value.
  */
 
-/** A bug in Synod: its own state contradicts a rule of SPEC.md. */
+/** A bug in Synod: its own state contradicts a rule of SPEC. */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";
 }

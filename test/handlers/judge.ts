@@ -12,7 +12,7 @@ import { happenings, type Handler, type Happening, type Observation, type Stored
 import { cleanUpStep, limitsByQueue } from "./setup.ts";
 
 export interface Verdict {
-  /** Of SPEC.md. */
+  /** Of SPEC. */
   readonly rule: string;
   readonly check: string;
   /** The number of cases. With none, the check proves nothing. */

@@ -1,4 +1,4 @@
-/** Reports a broken rule of SPEC.md. */
+/** Reports a broken rule of SPEC. */
 
 /** @throws {Error} whose message names the broken rule first. */
 export function violated(rule: string, what: string): never {

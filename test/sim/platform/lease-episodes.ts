@@ -1,6 +1,6 @@
 /**
  * E4, E6: episodes in which holders die while alarms are late or given up, or live while Synod is down. The times are those
- * of SPEC.md, not Synod's limits.
+ * of SPEC, not Synod's limits.
  */
 import { violated } from "../violated.ts";
 import type { Cluster } from "../cluster.ts";

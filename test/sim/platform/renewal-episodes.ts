@@ -1,4 +1,4 @@
-/** E7-E10, E14: episodes with renewals that wait at the leader. The times are those of SPEC.md, not Synod's limits. */
+/** E7-E10, E14: episodes with renewals that wait at the leader. The times are those of SPEC, not Synod's limits. */
 import { leaseId } from "../../../src/support/brand.ts";
 import { violated } from "../violated.ts";
 import { acquire, kindsFor, type Owner } from "./owners.ts";

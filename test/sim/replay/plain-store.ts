@@ -1,5 +1,5 @@
 /**
- * The reference model of the store, written from SPEC.md: one map of keys for each revision and one map of leases. It
+ * The reference model of the store, written from SPEC: one map of keys for each revision and one map of leases. It
  * has no rows and no cleanup, and shares no code with the store under test.
  */
 import type {

@@ -1,6 +1,6 @@
 /**
  * The ground truth of which instances are healthy at each moment, taken from the scripts of instances and problems. It
- * checks answers against SPEC S11. It never reads Synod's state or limits: the numbers here come from SPEC.md.
+ * checks answers against SPEC S11. It never reads Synod's state or limits: the numbers here come from SPEC.
  */
 import { violated } from "../violated.ts";
 import type { World } from "../world.ts";
