@@ -57,11 +57,17 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
+/**
+ * About twice the package's size. The limit is no budget for features: it finds a mistake of the build, such as a
+ * bundled wrangler or a file of test data.
+ */
+const largestSize = 5_000_000;
+
 describe("the package", () => {
   it("is small, and contains no source", () => {
     const paths = packed.files.map(({ path }) => path);
     expect(paths.length).toBeLessThan(40);
-    expect(packed.size).toBeLessThan(2_300_000);
+    expect(packed.size).toBeLessThan(largestSize);
     expect(paths.filter((path) => /(?<!\.d)\.ts$/.test(path))).toEqual([]);
     expect(paths).toEqual(expect.arrayContaining(["LICENSE", "README.md", "dist/LICENCES.txt"]));
     expect(readFileSync(join(installed, "dist/LICENCES.txt"), "utf8")).toMatch(/^preact$/m);
