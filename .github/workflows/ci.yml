@@ -16,9 +16,19 @@ env:
   WRANGLER_SEND_METRICS: "false"
 
 jobs:
-  checks:
+  gate:
+    strategy:
+      fail-fast: false
+      matrix:
+        # Together, these are the steps of `.ci/run`. A test checks that.
+        steps:
+          - code first-steps package deployment starter
+          - quick
+          - processes
+          - simulations recovery
+          - installed proxy releases upgrades
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 45
     # `.ci/run` installs Debian's packages as root. The tests kill processes, and `--init` reaps their children.
     container:
       image: node:24-bookworm
@@ -31,7 +41,7 @@ jobs:
           persist-credentials: false
       # Git refuses a checkout that belongs to another user.
       - run: chown -R root:root .
-      - run: .ci/run
+      - run: .ci/run install clients ${{ matrix.steps }}
 
   first-steps:
     strategy:
