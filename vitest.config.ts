@@ -18,7 +18,10 @@ import { LongestFirst } from "./test/support/longest-first.ts";
 const suite = process.env["SYNOD_TESTS"];
 const isLongSuite = ["long", "gate", "rest"].includes(suite ?? "");
 
-const tags = [{ name: "long", description: "Too slow for `npm test`.", ...(suite === "quick" && { skip: true }) }];
+const tags = [
+  { name: "long", description: "Too slow for `npm test`.", ...(suite === "quick" && { skip: true }) },
+  { name: "repeat", description: "Repeats a check of the gate.", ...(suite === "gate" && { skip: true }) },
+];
 
 /** With these options, the long suite does not repeat the quick tests of the files that it shares with `npm test`. */
 const withoutRepeats = (setupFiles: readonly string[]) => ({
@@ -126,6 +129,7 @@ export default defineConfig({
           ...native,
           name: "simulation",
           include: includedIn("simulation", suite),
+          tags,
           // How long they compute is the machine's business.
           testTimeout: 3_600_000,
           hookTimeout: 3_600_000,

@@ -24,12 +24,15 @@ chosen=""
 failed=""
 times=""
 
-# Usage: run_step NAME COMMAND... A failure does not stop the later steps, unless the script sets `stop_at_failure`.
+# A failure does not stop the later steps, unless the script sets `stop_at_failure`.
+is_stopped() { [[ -n $failed && -n ${stop_at_failure:-} ]]; }
+
+# Usage: run_step NAME COMMAND...
 run_step() {
   local name=$1 began=$SECONDS result=passed
   shift
   if [[ -n $chosen && " $chosen " != *" $name "* ]]; then return; fi
-  if [[ -n $failed && -n ${stop_at_failure:-} ]]; then return; fi
+  if is_stopped; then return; fi
   echo "== $name: $*"
   if ! "$@"; then
     result=FAILED
@@ -41,12 +44,14 @@ run_step() {
 # Usage: run_together FIRST SECOND. Runs two functions that call `step` at the same time. The steps of SECOND have a lower
 # priority, and their output appears at the end.
 run_together() {
+  if is_stopped; then return; fi
+
   local results
   results=$(mktemp -d)
   # Unlike a background job, a pipeline ends with Ctrl-C. With `lastpipe`, FIRST runs in this shell.
   shopt -s lastpipe
   {
-    renice -n 5 -p "$BASHPID" > /dev/null || true
+    renice -n 10 -p "$BASHPID" > /dev/null || true
     failed="" times=""
     "$2"
     echo "$failed" > "$results/failed"

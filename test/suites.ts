@@ -3,10 +3,14 @@
  *
  * - `quick`: `npm test`.
  * - `long`: `npm run test:long`. It consists of `gate`, which `.ci/run` runs, and `rest`, which `.ci/full` runs.
+ * - `repeats`: the files that have tests with the tag `repeat`.
  * - `seeded`: the files that `SYNOD_SEED` changes. `.ci/search` repeats them with a fresh seed.
  *
  * A slow file is listed here. A slow test in a quick file has `{ tags: "long" }`: `npm test` skips it, and the long
  * suites skip the other tests of its file.
+ *
+ * A test that repeats a check of the gate, as with another seed or an older release, has `{ tags: "repeat" }`. The gate
+ * skips it, and `.ci/full` runs it.
  */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -28,6 +32,7 @@ const slowUnit = filesOf("unit", [
   "cli/child",
   "paxos/change/handover",
   "released/compare",
+  "scripts/ci",
   "services/checks/check-cost",
   "store/{log,memory,rules,tables/space}",
   "store/engine/keys/{current-page,held-rows,write-behind}",
@@ -66,7 +71,6 @@ const gate = [
   ...filesOf("{linearizability,model,property,time}", ["*"]),
   ...filesOf("sim", [
     "backups/scheduled",
-    "bench/readers",
     "cost/{awake,strangers}",
     "drills/drills",
     "gray/{far-leader,sale}",
@@ -111,7 +115,8 @@ type Project = keyof typeof projects;
 export const projectNames = Object.keys(projects) as readonly Project[];
 
 const textOf = (file: string): string => readFileSync(join(root, file), "utf8");
-const hasLongTest = (file: string): boolean => /\btags: [^}]*"long"/.test(textOf(file));
+const hasTag = (file: string, tag: string): boolean => new RegExp(`\\btags: [^}]*"${tag}"`).test(textOf(file));
+const hasLongTest = (file: string): boolean => hasTag(file, "long");
 const isSeeded = (file: string): boolean => /from "fast-check"|\bfirstSeed\b/.test(textOf(file));
 
 /** @param suite without it, every file can be run. */
@@ -124,6 +129,7 @@ export function includedIn(project: Project, suite: string | undefined): string[
     long: isLong,
     gate: (file) => gate.includes(file),
     rest: (file) => isLong(file) && !gate.includes(file),
+    repeats: (file) => hasTag(file, "repeat"),
     seeded: isSeeded,
   };
   const belongs = suites[suite];

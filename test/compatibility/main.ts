@@ -5,8 +5,8 @@
  * back up the current server (`backups.ts`). The releases come from the git history.
  * `--only TEXT`, also repeated, chooses by name, such as `0.2.0`, `0.3.0/test/unit` or `0.3.0/types`. `--list` prints the
  * test files, and why some are left out. `--timeout SECONDS` limits a test.
- * Without `--all` and `--only`, it runs the part of the gate: no test that a later version repeats (`repeats.ts`), and the
- * workers and the backups of only the oldest and the latest release.
+ * Without `--all` and `--only`, it skips each test that a later version repeats (`repeats.ts`), and runs the workers and
+ * the backups of only the oldest and the latest release. `--gate` checks only the latest release.
  * Exit code 0: all is as promised. 1: it is not. 2: a wrong flag, or a build failed.
  * 3: git does not have the releases, as in a shallow clone.
  */
@@ -56,18 +56,20 @@ interface Choice {
   readonly postponed: readonly string[];
   /** The code of the tests that are left to later versions. */
   readonly laterTests: (version: Release) => ReadonlySet<string>;
-  readonly isGate: boolean;
+  readonly skipsRepeats: boolean;
   readonly timeoutMs: number;
 }
 
 async function check(checkouts: Checkouts, choice: Choice): Promise<number> {
-  const { only, files, postponed, laterTests, isGate, timeoutMs } = choice;
+  const { only, files, postponed, laterTests, skipsRepeats, timeoutMs } = choice;
   const isChosen = ({ version, file }: Pick<Result, "version" | "file">): boolean =>
-    only.some((text) => `${version}/${file}`.includes(text)) && !postponed.includes(`${version}/${file}`);
+    checkouts.some(([checked]) => checked === version) &&
+    only.some((text) => `${version}/${file}`.includes(text)) &&
+    !postponed.includes(`${version}/${file}`);
   const chosenFor = (file: string, since: Release = "0.1.0"): Checkouts =>
     checkouts.filter(([version]) => includes(version, since) && isChosen({ version, file }));
   const [withTypes, withExports] = [chosenFor(typesFile), chosenFor(exportsFile)];
-  const reduced = (all: Checkouts): Checkouts => (isGate ? oldestAndLatest(all) : all);
+  const reduced = (all: Checkouts): Checkouts => (skipsRepeats ? oldestAndLatest(all) : all);
   const withWorkers = reduced(chosenFor(workersFile, "0.2.0"));
   const withBackups = reduced(chosenFor(backupsFile, "0.3.0"));
   if ([files, withTypes, withExports, withWorkers, withBackups].flat().length === 0) {
@@ -121,21 +123,23 @@ async function main(): Promise<number> {
       only: { type: "string", multiple: true, default: [""] },
       list: { type: "boolean", default: false },
       all: { type: "boolean", default: false },
+      gate: { type: "boolean", default: false },
       timeout: { type: "string", default: "180" },
     },
   });
   const timeoutMs = Number(values.timeout) * 1000;
   if (!(timeoutMs > 0)) throw new RangeError(`--timeout must be a number of seconds, not "${values.timeout}"`);
-  const checkouts = await Promise.all(released.map(async (version) => [version, await checkoutOf(version)] as const));
+  const versions = values.gate ? released.slice(-1) : released;
+  const checkouts = await Promise.all(versions.map(async (version) => [version, await checkoutOf(version)] as const));
   // A checkout may have to fetch its packages, but no test of a release may fetch one.
   process.env["npm_config_offline"] = "true";
 
   const { only, all, list } = values;
-  const isGate = !all && only.includes("");
+  const skipsRepeats = !all && only.includes("");
   const roots = [...checkouts.map(([, checkout]) => checkout), join(import.meta.dirname, "../..")];
-  const testCode = isGate ? roots.map(testCodeOf) : [];
+  const testCode = skipsRepeats ? roots.map(testCodeOf) : [];
   const laterTests = (version: Release): ReadonlySet<string> =>
-    new Set(testCode.slice(released.indexOf(version) + 1).flat());
+    new Set(testCode.slice(versions.indexOf(version) + 1).flat());
   const found = checkouts
     .flatMap(([version, checkout]) =>
       testFilesOf(checkout).map(({ path, leftOut }) => ({
@@ -155,7 +159,7 @@ async function main(): Promise<number> {
   const promised = found.filter(({ leftOut }) => leftOut === null);
   const postponed = promised.filter(({ isPostponed }) => isPostponed).map(({ name }) => name);
   const files = promised.map(({ name }) => name).filter((name) => !postponed.includes(name));
-  return check(checkouts, { only, files, postponed, laterTests, isGate, timeoutMs });
+  return check(checkouts, { only, files, postponed, laterTests, skipsRepeats, timeoutMs });
 }
 
 process.exitCode = await main().catch((error: unknown) => {

@@ -1,5 +1,5 @@
 /**
- * Finds the tests of a release that a later version has too, so that the gate runs each of them once. Two tests are
+ * Finds the tests of a release that a later version has too, so that each of them runs once. Two tests are
  * the same if their code and their table of cases are, apart from title, comments and layout. Their helpers may differ,
  * which only `--all` would notice.
  */

@@ -8,7 +8,7 @@ import { open } from "../released/opened.ts";
 import { readRecording } from "../released/recording.ts";
 import { reportOn } from "../released/report.ts";
 import { readSet, serveChecked, setOf, setsOf } from "../released/stored-sets.ts";
-import { released } from "../released/versions.ts";
+import { oldestAndLatest, released } from "../released/versions.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 let stopServing: () => Promise<void> = async () => undefined;
@@ -19,7 +19,9 @@ beforeAll(async () => {
 afterAll(async () => stopServing());
 
 describe.each(released)("what %s stored", (version) => {
-  it.each(setsOf(version))("is read in full: %s", async (name) => {
+  const options = { tags: oldestAndLatest(released).includes(version) ? [] : "repeat" };
+
+  it.each(setsOf(version))("is read in full: %s", options, async (name) => {
     const archive = readArchive(version, name);
     const synod = await open(root, setOf(name).shape, archive);
     try {

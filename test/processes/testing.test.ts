@@ -382,7 +382,8 @@ it("passes the guide's test of an outage", { tags: "long" }, async () => {
   expect(await node("outage.mjs")).toMatch(/pass 1\b/);
 });
 
-it("passes the tests of the starter and of the guide in a Worker", { timeout: 600_000 }, async () => {
+// The step `starter` of the gate runs the starter's tests in a Worker too.
+it("passes the tests of the starter and of the guide in a Worker", { tags: "repeat", timeout: 600_000 }, async () => {
   for (const name of ["src", "test", "vitest.config.ts", "wrangler.jsonc"])
     cpSync(join(root, "examples/worker", name), join(project, name), { recursive: true });
   const ofDate = `it("refuses a fake Date, and then moves new Date()", async () => {
@@ -430,7 +431,7 @@ it("passes the tests of the starter and of the guide in a Worker", { timeout: 60
   expect(printed).not.toMatch(/exception|error/i);
 });
 
-it("says that a hang in a Worker needs the class Clock", { tags: "long", timeout: 600_000 }, async () => {
+it("says that a hang in a Worker needs the class Clock", { tags: "repeat", timeout: 600_000 }, async () => {
   const app = mkdtempSync(join(project, "app-"));
   onTestFinished(() => rmSync(app, { recursive: true }));
   for (const name of ["src", "vitest.config.ts"])

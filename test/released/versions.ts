@@ -35,6 +35,6 @@ export const includes = (version: Release, since: Release): boolean =>
 
 export const folderOf = (version: string): string => join(import.meta.dirname, version);
 
-/** The gate runs its slowest checks only with these two of a list of releases. */
+/** The slowest checks run only with these two of a list of releases. */
 export const oldestAndLatest = <Item>(all: readonly Item[]): readonly Item[] =>
   all.filter((_, at) => at === 0 || at === all.length - 1);

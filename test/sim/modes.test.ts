@@ -1,5 +1,5 @@
 /**
- * Runs a few seeds of each kind of simulation. The checkers judge the rules, but these tests demand no rare event, so no
+ * Runs two seeds of each kind of simulation. The checkers judge the rules, but these tests demand no rare event, so no
  * seed goes stale. `npm run sim -- --all` runs fresh seeds.
  */
 import { describe, expect, it } from "vitest";
@@ -8,16 +8,19 @@ import { kinds, selectionOf } from "./modes.ts";
 import type { RunResult } from "./run-options.ts";
 import { runServices } from "./services/run.ts";
 
-/** Odd and even seeds of the mode `restart` do different things. In several modes, every third seed changes the regions. */
-const seeds = [2, 3];
-
 async function simulate(kind: (typeof kinds)[number], seed: number): Promise<RunResult> {
   if (kind === "services") return runServices({ seed });
   return runSeed(seed, selectionOf(kind));
 }
 
 describe.each(kinds)("the simulation of %s", (kind) => {
-  it.each(seeds)("breaks no rule with the seed %d", async (seed) => {
-    expect((await simulate(kind, seed)).events).toBeGreaterThan(0);
+  it("breaks no rule with the seed 2", async () => {
+    expect((await simulate(kind, 2)).events).toBeGreaterThan(0);
+  });
+
+  // In several modes, every third seed changes the regions, which the mode `changes` does with each seed. Only the odd
+  // seeds of `restart` are a kind of their own.
+  it("breaks no rule with the seed 3", { tags: kind === "restart" ? [] : "repeat" }, async () => {
+    expect((await simulate(kind, 3)).events).toBeGreaterThan(0);
   });
 });

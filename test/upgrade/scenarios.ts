@@ -113,4 +113,5 @@ const repairOfRuns: Scenario = {
 
 export const scenarios: readonly Scenario[] = [...direct, ...peers.flatMap(ofRelease), repairOfRuns];
 
-export const gateScenarios: readonly Scenario[] = [...direct, ...peers.slice(-1).flatMap(ofRelease)];
+/** The longest way, from the oldest release, and each kind of upgrade from the latest one. */
+export const gateScenarios: readonly Scenario[] = [...direct.slice(0, 1), ...peers.slice(-1).flatMap(ofRelease)];

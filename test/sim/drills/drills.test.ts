@@ -1,15 +1,13 @@
 /** Under faults, no program does clearly worse with the current library than with the best release since 0.6.0. */
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { expect, it } from "vitest";
+import { describe, expect, it, type TestContext } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
 import { checkoutOf, isMissingRelease } from "../../released/checkout.ts";
 import { includes, released, type Release } from "../../released/versions.ts";
 import { accepted } from "./accepted.ts";
 import { countNames, runDrill, type Counts, type Drill } from "./run.ts";
 import { drills } from "./table.ts";
-
-const releases = released.filter((version) => includes(version, "0.6.0"));
 
 async function libraryOf(version: Release): Promise<typeof Synod> {
   const entry = pathToFileURL(join(await checkoutOf(version), "src/client/index.ts"));
@@ -28,7 +26,8 @@ async function meanCounts(Library: typeof Synod, drill: Drill): Promise<Counts> 
 /** Leaves room for the random pauses and choices of the library. */
 const tolerated = (best: number): number => Math.max(1.2 * best, best + 5);
 
-it.for(Object.entries<Drill>(drills))("[G40, S17] %s", async ([title, drill], { skip }) => {
+/** Runs the drill with each of the releases, and with the current library. */
+async function compare(drill: Drill, releases: readonly Release[], { skip }: TestContext) {
   const libraries = await Promise.all(releases.map(libraryOf)).catch((error: unknown) => {
     if (isMissingRelease(error)) skip(error.message);
     throw error;
@@ -43,10 +42,31 @@ it.for(Object.entries<Drill>(drills))("[G40, S17] %s", async ([title, drill], { 
   // A release that has saved requests by failing calls sets no standard for requests.
   const fewestFailed = Math.min(...earlier.map(({ failed }) => failed));
   const mostReliable = earlier.filter(({ failed }) => failed <= tolerated(fewestFailed));
-  for (const name of countNames) {
-    const limit = tolerated(Math.min(...(name === "requests" ? mostReliable : earlier).map((counts) => counts[name])));
-    const exception = accepted.find((one) => one.drill === title)?.atMost[name];
-    expect.soft(current[name], name).toBeLessThanOrEqual(exception ?? limit);
-    if (exception !== undefined) expect.soft(current[name], `${name} needs no exception`).toBeGreaterThan(limit);
-  }
+  const limitOf = (name: keyof Counts): number =>
+    tolerated(Math.min(...(name === "requests" ? mostReliable : earlier).map((counts) => counts[name])));
+  return { current, limitOf };
+}
+
+describe.each(Object.entries<Drill>(drills))("[G40, S17] %s", (title, drill) => {
+  it("is no worse than with the latest release", async (context) => {
+    const { current, limitOf } = await compare(drill, released.slice(-1), context);
+    const exceptions = accepted.find((one) => one.drill === title)?.atMost;
+
+    for (const name of countNames) {
+      expect.soft(current[name], name).toBeLessThanOrEqual(exceptions?.[name] ?? limitOf(name));
+    }
+  });
+
+  it("is no worse than with the best release", { tags: "repeat" }, async (context) => {
+    const releases = released.filter((version) => includes(version, "0.6.0"));
+    const { current, limitOf } = await compare(drill, releases, context);
+    const exceptions = accepted.find((one) => one.drill === title)?.atMost;
+
+    for (const name of countNames) {
+      const exception = exceptions?.[name];
+      expect.soft(current[name], name).toBeLessThanOrEqual(exception ?? limitOf(name));
+      if (exception === undefined) continue;
+      expect.soft(current[name], `${name} needs no exception`).toBeGreaterThan(limitOf(name));
+    }
+  });
 });

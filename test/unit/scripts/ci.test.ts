@@ -75,6 +75,20 @@ it("the gate checks the code and runs `npm test` first, whatever the developer's
   ]);
 });
 
+it("the gate starts no step after `npm test` has failed", () => {
+  const FAILING = "npm test (CI=true, tests=, seed=)";
+  expect(run(".ci/run", [], { FAILING, CODE: "1" }).calls.at(-1)).toBe(FAILING);
+});
+
+it("GitHub's jobs run each step of the gate once", () => {
+  const workflow = readFileSync(join(root, ".github/workflows/ci.yml"), "utf8");
+  const inEachJob = /run: \.ci\/run (.*) \$\{\{ matrix\.steps/.exec(workflow)?.[1];
+  const jobs = workflow.match(/(?<=^ {10}- ).*/gm) ?? [];
+
+  const steps = [inEachJob, ...jobs].join(" ").split(" ");
+  expect(steps.toSorted()).toEqual(run(".ci/run", ["--list"]).printed.trim().split("\n").toSorted());
+});
+
 it("the full checks ignore a developer's seed", () => {
   const { calls } = run(".ci/full", [], { SYNOD_SEED: "7" });
   expect(calls.filter((call) => !call.endsWith("seed=)"))).toEqual([]);
@@ -93,8 +107,11 @@ it.each(projectNames)("a step runs each test file of the project %s", (project) 
   const calls = [...run(".ci/run").calls, ...run(".ci/full").calls];
   const selects = (call: string): boolean =>
     call.includes(`--project=${project} `) || (call.includes("--project=!") && !call.includes(`!${project} `));
-  const suites = ["gate", "rest"].filter((suite) => calls.some((call) => selects(call) && call.includes(`=${suite},`)));
+  const isRun = (suite: string): boolean => calls.some((call) => selects(call) && call.includes(`=${suite},`));
+
+  const suites = ["gate", "rest"].filter(isRun);
   expect(new Set(suites.flatMap((suite) => includedIn(project, suite)))).toEqual(new Set(includedIn(project, "long")));
+  expect(isRun("repeats"), "the tests that the gate skips").toBe(true);
 });
 
 it("a missing program skips a developer's test, and fails in CI", () => {
