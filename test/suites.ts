@@ -94,6 +94,7 @@ const gate = [
     "in-worker/library",
     "job-guides",
     "manual",
+    "mixed-versions",
     "outgoing-https",
     "python-example",
     "released-commands",

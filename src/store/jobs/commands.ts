@@ -27,7 +27,7 @@ export type JobCommand =
 
 export type JobResult = QueueResult | RunResult | ScheduleResult;
 
-const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> = {
+export const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> = {
   ...queueJobCommands,
   configure: {
     tag: "q",

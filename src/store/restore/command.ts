@@ -3,7 +3,7 @@ import type { Revision } from "../../support/brand.ts";
 import { isByteString } from "../../support/bytes.ts";
 import { isCount, isList, isTime, orNull, wholeIn } from "../../support/json/json-shape.ts";
 import { isName } from "../shared/stored-names.ts";
-import { codecOf, variantCodec } from "../shared/variants.ts";
+import { codecOf, variantCodec, type CodecTable } from "../shared/variants.ts";
 
 /** Starts a restore, and drops the rows of an unfinished one. */
 export interface BeginRestore {
@@ -48,18 +48,17 @@ export const highestRestoredRevision = 4e15;
 
 const isPrefix = (value: unknown): value is string => typeof value === "string" && isByteString(value);
 
-export const restoreCommandCodec = codecOf<RestoreCommand, null>(
-  {
-    begin: variantCodec("begin", "b", {
-      id: isName,
-      revision: wholeIn<Revision>(1, highestRestoredRevision),
-      time: isTime,
-      vacant: orNull(isPrefix),
-    }),
-    rows: variantCodec("rows", "r", { id: isName, page: isCount, rows: isList }),
-    finish: variantCodec("finish", "f", { id: isName, pages: isCount }),
-    cancel: variantCodec("cancel", "c", { id: isName }),
-    close: variantCodec("close", "x", {}),
-  },
-  null,
-);
+export const restoreCommands: CodecTable<RestoreCommand, null> = {
+  begin: variantCodec("begin", "b", {
+    id: isName,
+    revision: wholeIn<Revision>(1, highestRestoredRevision),
+    time: isTime,
+    vacant: orNull(isPrefix),
+  }),
+  rows: variantCodec("rows", "r", { id: isName, page: isCount, rows: isList }),
+  finish: variantCodec("finish", "f", { id: isName, pages: isCount }),
+  cancel: variantCodec("cancel", "c", { id: isName }),
+  close: variantCodec("close", "x", {}),
+};
+
+export const restoreCommandCodec = codecOf<RestoreCommand, null>(restoreCommands, null);

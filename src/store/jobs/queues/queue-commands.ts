@@ -18,7 +18,7 @@ export type QueueCommand =
 
 const bulkStates = { retry: ["dead", "cancelled"], delete: [...jobStates, "all"] } as const;
 
-const queueCommands: CodecTable<QueueCommand, null> & VersionTable<QueueCommand> = {
+export const queueCommands: CodecTable<QueueCommand, null> & VersionTable<QueueCommand> = {
   update: {
     ...variant("update", "u", logSemantics.jobRows, { queue: isQueueName, changes: isChanges }),
     fields: { queue: fromStart, changes: semanticsOfChanges },

@@ -61,7 +61,7 @@ export interface ScheduleResult {
   readonly last?: { readonly kind: ScheduleTarget["kind"]; readonly id: string };
 }
 
-const scheduleCommands: CodecTable<ScheduleCommand, null> & VersionTable<ScheduleCommand> = {
+export const scheduleCommands: CodecTable<ScheduleCommand, null> & VersionTable<ScheduleCommand> = {
   set: {
     tag: "s",
     since: logSemantics.jobsAndAtomic,

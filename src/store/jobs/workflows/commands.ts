@@ -60,7 +60,7 @@ export interface RunResult {
 const runName = { workflow: isQueueName, run: isJobName };
 const definition = { workflow: isQueueName, text: textUpTo(limits.requests.earlierValueBytes) };
 
-const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand> = {
+export const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand> = {
   define: variant("define", "d", logSemantics.jobRows, definition),
   defineWithOtherwise: variant("defineWithOtherwise", "o", logSemantics.rulesOf050, definition),
   start: {

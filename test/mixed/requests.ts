@@ -1,0 +1,162 @@
+/**
+ * What the test of mixed versions sends besides the recorded requests of `test/released`. Together they must use each
+ * part of the gateway's messages to replicas. `parts.ts` explains the names of the parts.
+ */
+import type { Client, Headers } from "../released/client.ts";
+import { listIn, numberIn, textIn } from "../released/json.ts";
+
+/** @param client has a fresh namespace. @param holder the header of an API token with `holderRules`. */
+export type Requests = (client: Client, holder: Headers) => Promise<unknown>;
+
+/** Each of these requests must succeed, whichever side has the older version. */
+export const furtherRequests: Readonly<Record<string, Requests>> = {
+  lookups,
+  registrations,
+  locks,
+  renewals,
+  jobs,
+  "times of changes": timesOfChanges,
+  restore,
+  reload,
+};
+
+/**
+ * By part: requests that need newer semantics than the last release has. Over its objects, the last response must be
+ * 503 `unknown-semantics`. An entry also covers the parts below its own. After a release, move it to `furtherRequests`.
+ */
+export const newerRequests: Readonly<Record<string, Requests>> = {};
+
+/** By part: why no request sends it. An entry also covers the parts below its own. */
+export const notSent: Readonly<Record<string, string>> = {
+  "write.expire": "only a replica ends an expired lease",
+  "write.grace": "only a replica renews a lease after an outage",
+  "write.revoke.atMost": "the replica adds it to the command for a lease with many keys",
+  "write.restore.close": "it reaches only acceptors, as the first batch after a lost majority",
+  "write.jobs.claim": "only a replica sends it, to push jobs. A gateway sends its claims inside `exchange`",
+  "write.jobs.configure": "only old logs have it. Gateways send the commands of `write.jobs.queue` instead",
+  "write.jobs.queue.tend": "only a replica's timer sends it",
+  "write.jobs.run.wake": "only a replica's timer sends it",
+  "write.jobs.schedule.fire": "only a replica's timer sends it",
+};
+
+export const holderRules = (ns: string): readonly object[] => [
+  ...["keys", "locks", "services"].map((on) => ({ ns, on, may: ["read", "write"] })),
+  { ns, on: "jobs", prefix: "own-", may: ["read", "add", "work", "manage"] },
+];
+
+const web = { address: "127.0.0.1", port: 8080, region: "wnam", ttl: 6000 };
+
+async function lookups(client: Client, holder: Headers): Promise<void> {
+  const get = async (path: string) => client.send(path, `GET ${path}`, undefined, holder);
+  for (const name of ["web-1", "web-2"]) await client.send(name, `PUT /services/web/${name}`, web, holder);
+  await client.settle();
+
+  await get("/services/web?order=round-robin");
+  const firstPage = await get("/services/web?order=name&limit=1");
+  await get(`/services/web?order=name&limit=1&cursor=${textIn(firstPage.body, "cursor")}`);
+  for (const state of ["passing", "warning"]) await get(`/v1/health/state/${state}`);
+
+  for (const path of ["/services/web", "/services", "/kv"]) {
+    for (const age of ["", "&max-age=0", "&max-age=60000"]) await get(`${path}?consistency=local${age}`);
+  }
+
+  // Concurrent lookups share a call. The first such call tells the gateway that the replica accepts more of them.
+  for (const burst of ["first", "second"]) {
+    await Promise.all(Array.from({ length: 24 }, async (_, at) => get(`/services/web?tag=${burst}-${at}`)));
+  }
+}
+
+async function registrations(client: Client, holder: Headers): Promise<void> {
+  const beat = { kind: "ttl", id: "beat", ttl: 6000 };
+  const checked = { ...web, checks: [beat, { kind: "plain", id: "operator" }] };
+  const path = "/services/web/web-1";
+
+  await client.send("register", `PUT ${path}`, checked, holder);
+  await client.send("pass", `PUT ${path}/checks/beat`, { status: "passing" }, holder);
+  await client.send("register again", `PUT ${path}`, checked, holder);
+  await client.send("drop a check", `PUT ${path}`, { ...web, checks: [beat] }, holder);
+  await client.send("remove", `DELETE ${path}`, undefined, holder);
+
+  // After two conflicts, a registration takes a form that does not depend on the stored record.
+  const ports = Array.from({ length: 8 }, (_, at) => 8081 + at);
+  await Promise.all(
+    ports.map(async (port) => client.send(`port ${port}`, `PUT ${path}`, { ...checked, port }, holder)),
+  );
+
+  const instance = { service: "web", instance: "web-2" };
+  await client.send("register many", "POST /services", { register: [{ ...instance, ...checked }] }, holder);
+  await client.send("remove many", "POST /services", { deregister: [instance] }, holder);
+}
+
+/** A lock with a long ttl takes other commands than one with a short ttl. */
+async function locks(client: Client, holder: Headers): Promise<void> {
+  for (const ttl of [60, 600]) {
+    const path = `/locks/for-${ttl}`;
+    const first = await client.send(`${ttl}: take`, `POST ${path}`, { ttl }, holder);
+    const releaseForWaiter = async (): Promise<void> => {
+      await client.until(`GET ${path}`, (body) => listIn(body, "waiting").length === 1);
+      await client.send(`${ttl}: release`, `DELETE ${path}/${numberIn(first.body, "token")}`, undefined, holder);
+    };
+
+    const [second] = await Promise.all([
+      client.send(`${ttl}: wait`, `POST ${path}`, { ttl, wait: 60 }, holder),
+      releaseForWaiter(),
+    ]);
+    await client.send(`${ttl}: renew`, `PUT ${path}/${numberIn(second.body, "token")}`, undefined, holder);
+  }
+}
+
+/** Renewals that may wait for others. */
+async function renewals(client: Client, holder: Headers): Promise<void> {
+  const lease = await client.send("grant", "POST /leases", { ttl: 600 }, holder);
+  const lock = await client.send("lock", "POST /locks/a", { ttl: 600 }, holder);
+  await client.send("register", "PUT /services/web/web-1", web, holder);
+
+  const mayWait = { ...holder, "synod-renewal": "wait" };
+  await Promise.all([
+    client.send("renew the lease", `PUT /leases/${textIn(lease.body, "id")}`, undefined, mayWait),
+    client.send("renew the lock", `PUT /locks/a/${numberIn(lock.body, "token")}`, undefined, mayWait),
+    client.send("register again", "PUT /services/web/web-1", web, mayWait),
+    client.send("renew the instance", "POST /services", { renew: [{ service: "web", instance: "web-1" }] }, mayWait),
+  ]);
+}
+
+/** A run and a schedule store the queues that their API token may use. */
+async function jobs(client: Client, holder: Headers): Promise<void> {
+  await client.send("define", "PUT /workflows/own-flow", { steps: { only: { queue: "own-steps" } } }, holder);
+  await client.send("start", "POST /workflows/own-flow/runs", {}, holder);
+  for (const state of ["running", "cancelled"]) await client.send(state, `GET /workflows/own-flow/runs?state=${state}`);
+
+  await client.send(
+    "schedule",
+    "PUT /schedules/own-year",
+    { every: 31_536_000, job: { queue: "own-reports" } },
+    holder,
+  );
+  await client.send("wait for a job", "POST /queues/own-empty/claims", { wait: 1 }, holder);
+}
+
+async function timesOfChanges(client: Client): Promise<void> {
+  await client.send("write", "PUT /kv/a", "1");
+  await client.settle();
+
+  const changes = await client.open("watch", "GET /watch?prefix=a&revision=2&times=true");
+  await changes.until(2);
+  changes.close();
+}
+
+async function restore(client: Client): Promise<void> {
+  const line = { type: "key", key: "colour", value: "blue", createRevision: 2, modRevision: 7, version: 3 };
+
+  await client.send("write", "PUT /kv/a", "1");
+  await client.send("look for lost acceptors", "POST /restore/acceptors");
+
+  await client.send("begin", "PUT /restore/staged/r1", { revision: 7, logTime: 1_700_000_000_000, replace: true });
+  await client.send("upload", "PUT /restore/staged/r1/pages/0", `${JSON.stringify(line)}\n`);
+  await client.send("finish", "POST /restore/staged/r1/finish", { pages: 1 });
+  await client.send("read", "GET /kv/colour");
+}
+
+async function reload(client: Client): Promise<void> {
+  await client.send("reload", "POST /doctor/reload", { region: "enam" });
+}

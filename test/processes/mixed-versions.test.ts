@@ -1,0 +1,131 @@
+/**
+ * For some minutes after a deployment, gateways run the new code while objects that are awake keep the old code. After a
+ * rollback it is the reverse. This plays both states with the last release. Skipped in a clone without its commit.
+ */
+import { randomUUID } from "node:crypto";
+import { join, resolve } from "node:path";
+import { describe, expect, it } from "vitest";
+import { SEMANTICS } from "../../src/store/shared/semantics.ts";
+import { startMixed, type Mixed } from "../mixed/launch.ts";
+import { allParts, partsOfMessage } from "../mixed/parts.ts";
+import { furtherRequests, holderRules, newerRequests, notSent, type Requests } from "../mixed/requests.ts";
+import { checkoutOf, isMissingRelease } from "../released/checkout.ts";
+import { Busy, Client, type Answer } from "../released/client.ts";
+import { correctionsOf } from "../released/correct.ts";
+import { corrections } from "../released/corrections.ts";
+import { textIn } from "../released/json.ts";
+import { playAll } from "../released/play.ts";
+import { readRecording } from "../released/recording.ts";
+import { reportOn } from "../released/report.ts";
+import { bearer } from "../released/requests/tokens.ts";
+import { released } from "../released/versions.ts";
+
+const last = released.reduce((_, later) => later);
+const current = resolve(import.meta.dirname, "../..");
+const older = await checkoutOf(last).catch((error: unknown) => {
+  if (!isMissingRelease(error)) throw error;
+  return "";
+});
+
+/** A busy machine can fail a request, and some parts are sent only if requests overlap. */
+const attempts = 5;
+
+const isWithin = (part: string, outer: string): boolean => `${part}.`.startsWith(`${outer}.`);
+
+describe.skipIf(older === "")(`[W1] beside ${last}`, { concurrent: true, timeout: 900_000 }, () => {
+  it("the current gateway works with the older objects, and refuses what they cannot do", async () => {
+    await withMixed(current, older, async (synod) => {
+      expect(await changedResponses(synod)).toEqual([]);
+      expect(await lastingProblems(synod)).toEqual([]);
+
+      for (const [part, requests] of Object.entries(newerRequests)) {
+        const answers = [...(await answersTo(synod, requests)).values()];
+        const refusal = { status: 503, body: { code: "unknown-semantics" } };
+        expect(answers.at(-1), `the response for ${part}`).toMatchObject(refusal);
+      }
+    });
+  });
+
+  it("the older gateway works with the current objects", async () => {
+    const ofRelease = (await import(join(older, "src/store/shared/semantics.ts"))) as { readonly SEMANTICS: number };
+    // A gateway refuses to back up a store with newer semantics, because it might misread the rows.
+    const refused = SEMANTICS > ofRelease.SEMANTICS ? ["backups: /backup"] : [];
+
+    await withMixed(older, current, async (synod) => {
+      expect(await changedResponses(synod, refused)).toEqual([]);
+      expect(await lastingProblems(synod)).toEqual([]);
+    });
+  });
+
+  it("the lists of exceptions name only parts that exist", () => {
+    expect(allParts()).toEqual(expect.arrayContaining([...Object.keys(notSent), ...Object.keys(newerRequests)]));
+  });
+});
+
+/** Fails at the first message that one side refuses, even if the gateway hides that from its client. */
+async function withMixed(gateway: string, objects: string, check: (synod: Mixed) => Promise<void>): Promise<void> {
+  const synod = await startMixed(gateway, objects);
+  const refused = synod.refusal.then((description) => {
+    throw new Error(`${description}\nSee "A parameter that reaches an object" in CONTRIBUTING.md.`);
+  });
+
+  try {
+    await Promise.race([check(synod), refused]);
+  } finally {
+    await synod.stop();
+  }
+}
+
+/**
+ * Sends the recorded requests. A correction of a response may be in the gateway or in an object, so the recorded response
+ * and the corrected one are both right.
+ */
+async function changedResponses({ url }: Mixed, ignored: readonly string[] = []): Promise<readonly string[]> {
+  const observed = await playAll(url, { version: last });
+  const compared = [...readRecording(last, "api")].filter(([request]) => !ignored.includes(request));
+
+  return compared.flatMap((recorded) => {
+    const recording = new Map([recorded]);
+    const isAsRecorded = reportOn(recording, observed, []).length === 0;
+    return isAsRecorded ? [] : reportOn(recording, observed, correctionsOf(last, corrections));
+  });
+}
+
+/** Repeats the further requests until all succeed, and every part of the messages has reached a replica. */
+async function lastingProblems(synod: Mixed): Promise<readonly string[]> {
+  for (let attempt = 1; ; attempt += 1) {
+    const problems = await problemsOfFurtherRequests(synod);
+    if (problems.length === 0 || attempt === attempts) return problems;
+  }
+}
+
+async function problemsOfFurtherRequests(synod: Mixed): Promise<readonly string[]> {
+  const failures = Object.entries(furtherRequests).map(async ([group, requests]) => failuresOf(synod, group, requests));
+  const failed = (await Promise.all(failures)).flat();
+
+  const sent = new Set((await synod.messages()).flatMap(partsOfMessage));
+  const excepted = [...Object.keys(notSent), ...Object.keys(newerRequests)];
+  const missing = allParts().filter((part) => !sent.has(part) && !excepted.some((outer) => isWithin(part, outer)));
+
+  return [...failed, ...missing.map((part) => `no request sends ${part}: add one to test/mixed/requests.ts`)];
+}
+
+async function failuresOf(synod: Mixed, group: string, requests: Requests): Promise<readonly string[]> {
+  try {
+    const failed = [...(await answersTo(synod, requests))].filter(([, { status }]) => status >= 400);
+    return failed.map(([name, { status, body }]) => `${group}: ${name} gets ${status} ${JSON.stringify(body)}`);
+  } catch (error) {
+    if (!(error instanceof Busy)) throw error;
+    return [`${group}: ${error.message}`];
+  }
+}
+
+async function answersTo({ url }: Mixed, requests: Requests): Promise<ReadonlyMap<string, Answer>> {
+  const name = `mixed-${randomUUID()}`;
+  const rules = holderRules(name);
+  const token = await new Client(url, "", true).send("create a token", "POST /tokens", { name, rules });
+
+  const client = new Client(url, `/ns/${name}`, false);
+  await requests(client, bearer(textIn(token.body, "secret")));
+  return client.answers;
+}
