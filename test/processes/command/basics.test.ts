@@ -280,6 +280,16 @@ describe("single requests", () => {
     expect(JSON.parse(status.stdout)).toHaveProperty("replicas");
   });
 
+  it("warn that decide has no subcommands, and still propose", async () => {
+    const [mistaken, meant] = await Promise.all([
+      run(["decide", "delete", "orders/1"]),
+      run(["decide", "deleted", "yes"]),
+    ]);
+    expect(mistaken).toMatchObject({ code: 0, stdout: "orders/1\n" });
+    expect(mistaken.stderr).toContain('decide has no subcommands, so this proposes a value for the id "delete"');
+    expect(meant).toMatchObject({ code: 0, stdout: "yes\n", stderr: "" });
+  });
+
   it("wait for a decision, and list decisions", async () => {
     const waiting = run(["decide", "race/2", "--wait", "Infinity"]);
     expect((await run(["decide", "race/2", "--wait", "1"])).stderr).toContain("no value was chosen for race/2");
