@@ -14,6 +14,7 @@ import type { Reading } from "../time/reading.ts";
 import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
 import { withResolvers } from "./lifetime/limited.ts";
+import { warnOfInvalidTime } from "./arguments/mistakes.ts";
 import { is, knownOptions, warnOfUnknown } from "./arguments/options.ts";
 import { countArguments, warnOfSurplus } from "./arguments/surplus.ts";
 import { isInBrowser, isInWorker, keepRunning } from "./transport/runtime.ts";
@@ -140,11 +141,13 @@ export class SynodClock {
 
   /** Returns true only if the current time is certainly before `unixMs`, a time in milliseconds since 1970. */
   before(unixMs: number): boolean {
+    warnOfInvalidTime("clock.before", unixMs, "the result is always false");
     return this.now().latest < unixMs;
   }
 
   /** Returns true only if the current time is certainly after `unixMs`, a time in milliseconds since 1970. */
   after(unixMs: number): boolean {
+    warnOfInvalidTime("clock.after", unixMs, "the result is always false");
     return this.now().earliest > unixMs;
   }
 
@@ -157,6 +160,7 @@ export class SynodClock {
    * @throws {Error} If the clock is stopped or `signal` aborts before that time has passed.
    */
   async waitUntilAfter(unixMs: number, signal?: AbortSignal): Promise<void> {
+    warnOfInvalidTime("clock.waitUntilAfter", unixMs, "the wait never ends");
     for (;;) {
       signal?.throwIfAborted();
       const { earliest, status } = this.now();

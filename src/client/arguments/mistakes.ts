@@ -77,6 +77,27 @@ export const remedyByMethod: Readonly<Record<string, Remedy>> = {
   ),
 };
 
+const conditionInTransaction =
+  "The write has no condition. Read the key with transaction.get first, and write only if the result allows it";
+
+const expiryOfDecision =
+  'The decision is permanent. For a value that expires, call put(key, value, { if: "absent", ttl })';
+
+/** The consequence and the remedy, by method, for options that do harm when they are ignored. */
+const adviceByIgnoredOption: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  "transaction.put": { if: conditionInTransaction },
+  "transaction.add": { if: conditionInTransaction },
+  "transaction.delete": { if: conditionInTransaction },
+  decide: { ttl: expiryOfDecision, lease: expiryOfDecision },
+};
+
+/** The advice for the first harmful one of the ignored options, as further sentences of a warning, or "". */
+export function ignoredOptionsText(method: string, ignored: readonly string[]): string {
+  const harmful = Object.entries(adviceByIgnoredOption[method] ?? {});
+  const [, advice] = harmful.find(([option]) => ignored.includes(option)) ?? [];
+  return advice === undefined ? "" : `. ${advice}`;
+}
+
 /** The remedy for a refused value as the end of a message, or "". */
 export function remedyText(value: unknown, remedy: Remedy | undefined): string {
   const text = isPromise(value) ? "add the missing await" : remedy?.(value);
@@ -96,6 +117,13 @@ export function millisecondsWarning(subject: string, value: number): string | nu
 export function warnOfMilliseconds(subject: string, value: unknown): void {
   const warning = typeof value === "number" ? millisecondsWarning(subject, value) : null;
   if (warning !== null) warnOnce(warning);
+}
+
+/** Warns of a time that is neither before nor after any other, such as a date as text. A `Date` compares correctly. */
+export function warnOfInvalidTime(method: string, time: unknown, consequence: string): void {
+  if (!Number.isNaN(Number(time))) return;
+  const remedy = "Pass milliseconds since 1970, such as Date.parse(text) of a valid date";
+  warnOnce(`${method}: the time is not a number, so ${consequence}. ${remedy}`);
 }
 
 export const isDuration = (option: string): boolean => durations.includes(option);

@@ -3,7 +3,15 @@
  * with one rule for each option, and uses only its result. `undefined` stands for an option that is left out.
  */
 import { invalid } from "../error.ts";
-import { isDuration, remedyByMethod, remedyByOption, remedyText, warnOfMilliseconds, type Remedy } from "./mistakes.ts";
+import {
+  ignoredOptionsText,
+  isDuration,
+  remedyByMethod,
+  remedyByOption,
+  remedyText,
+  warnOfMilliseconds,
+  type Remedy,
+} from "./mistakes.ts";
 import { warnOnce } from "../errors/warning.ts";
 
 /** What a value must be, as in "must be a string", and the test for it. An option is converted before the test. */
@@ -178,7 +186,8 @@ export function warnOfUnknown(method: string, options: unknown, known: readonly 
   if (unknown.length === 0) return;
   const names = unknown.join(", ");
   const subject = unknown.length === 1 ? `the option ${names} is` : `the options ${names} are`;
-  warnOnce(`${method}: ${subject} unknown and ignored. The known options are: ${known.join(", ")}`);
+  const advice = ignoredOptionsText(method, unknown);
+  warnOnce(`${method}: ${subject} unknown and ignored${advice}. The known options are: ${known.join(", ")}`);
 }
 
 /** The second argument that `map` and `forEach` pass, as in `keys.map(op.get)`. A method without options ignores it. */

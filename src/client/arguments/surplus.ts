@@ -1,5 +1,6 @@
 /** Warns of arguments that a method does not take, such as the condition in `transaction.delete(key, { if })`. */
 import { warnOnce } from "../errors/warning.ts";
+import { ignoredOptionsText, remedyByMethod, remedyText } from "./mistakes.ts";
 
 /** `map` and `forEach` pass an element, its index or key, and the collection. */
 const isCallback = (args: readonly unknown[]): boolean =>
@@ -11,11 +12,16 @@ export function warnOfSurplus(method: string, given: ArrayLike<unknown>, paramet
   if (isCallback(args)) return;
   const at = args.findIndex((one, index) => index >= parameters && one !== undefined);
   if (at < 0) return;
+
   const surplus = args[at];
   const names = Object.getPrototypeOf(Object(surplus)) === Object.prototype ? Object.keys(surplus ?? {}) : [];
   const shown = names.length === 0 ? "" : ` { ${names.join(", ")} }`;
   const taken = parameters === 0 ? "none" : `only ${parameters}`;
-  warnOnce(`${method}: argument ${at + 1}${shown} is ignored, because the call takes ${taken}`);
+  const advice =
+    typeof surplus === "function"
+      ? `. The function never runs${remedyText(surplus, remedyByMethod[method])}`
+      : ignoredOptionsText(method, names);
+  warnOnce(`${method}: argument ${at + 1}${shown} is ignored, because the call takes ${taken}${advice}`);
 }
 
 /**

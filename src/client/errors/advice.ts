@@ -46,10 +46,14 @@ export function adviceFor(error: SynodError, doubt: string = writeDoubt): string
   return advice === null ? doubt : `${doubt}. ${advice}`;
 }
 
-function usualAdvice({ code, details: { owner } }: SynodError): string | null {
-  if (code === "lock-held") {
-    const holder = typeof owner === "string" ? `Its owner is ${JSON.stringify(owner)}. ` : "";
-    return `${holder}Pass { wait: SECONDS } to wait for it, or catch the code "lock-held"`;
-  }
-  return adviceByCode[code] ?? null;
+function usualAdvice(error: SynodError): string | null {
+  return error.code === "lock-held" ? lockHeldAdvice(error, 0) : (adviceByCode[error.code] ?? null);
+}
+
+/** @param wait how long the call has waited for the lock, in seconds. */
+export function lockHeldAdvice({ details: { owner } }: SynodError, wait: number): string {
+  const holder = typeof owner === "string" ? `Its owner is ${JSON.stringify(owner)}. ` : "";
+  const remedy =
+    wait > 0 ? `The call has waited for ${wait} s. Raise \`wait\`` : "Pass { wait: SECONDS } to wait for it";
+  return `${holder}${remedy}, or catch the code "lock-held"`;
 }

@@ -21,6 +21,8 @@ export type Locate = (error: SynodError, part?: string) => SynodError;
 interface Tracing {
   /** Further arguments get a warning. Default: the method's `length`, so give its parameters no default values. */
   readonly parameters?: number;
+  /** Names the method in that warning, if another class has a method of the same name. Default: the method's name. */
+  readonly title?: string;
   /** Shows the first argument in messages. Default: `nameText`. */
   readonly argumentText?: (first: unknown) => string;
   /** Explains an unknown outcome, if a repetition of the call cannot take effect twice. */
@@ -87,13 +89,13 @@ export function traceMethods<Target extends object>(
 }
 
 function traced(name: string, method: Method, tracing: Tracing): Method {
-  const { argumentText = nameText, parameters = method.length } = tracing;
+  const { argumentText = nameText, parameters = method.length, title = name } = tracing;
   const returnsErrors = "locateInResult" in tracing;
   /** Such as `queue("mail").find("a")`. */
   const callText = (self: object | undefined, first: unknown): string =>
     `${(self && origins.get(self)) ?? ""}${name}(${argumentText(first)})`;
   const wrapper: Method = function (...args) {
-    warnOfSurplus(name, args, parameters);
+    warnOfSurplus(title, args, parameters);
     let site = mayRecord() ? stackBelow(wrapper) : undefined;
     const locate = (top: object, error: SynodError, part = ""): SynodError =>
       located(originals.get(error) ?? error, callText(this, args[0]) + part, (site ??= stackBelow(top)), tracing.doubt);

@@ -3,6 +3,7 @@
  * read has changed since. After a conflict the function runs again, until the client's deadline.
  */
 import { callUser, traceMethods } from "../errors/call-site.ts";
+import { warnOnce } from "../errors/warning.ts";
 import { invalid, nullIf, SynodError } from "../error.ts";
 import { limited, pause } from "../lifetime/limited.ts";
 import { callRules, knownOptions, type CallbackIndex } from "../arguments/options.ts";
@@ -21,6 +22,10 @@ const mostParts = 128;
 /** Appended to a prefix in `#comparisons`, to distinguish it from a key. It is not a byte, so no key contains it. */
 const listMark = "\u0100";
 
+const lateWriteWarning =
+  "transact: a write was made after the function had returned. It is lost, and the earlier writes are committed " +
+  "without it. Add the missing await, or replace forEach(async ...) with for...of";
+
 interface Read {
   readonly keys: readonly EntryJson[];
   readonly revision: number;
@@ -33,7 +38,8 @@ interface Read {
 export class Transaction {
   static {
     const read = { parameters: 1, mayBeAbandoned: true };
-    traceMethods(this.prototype, { get: read, list: read, delete: { parameters: 1 }, commit: "internal" });
+    const deletion = { parameters: 1, title: "transaction.delete" };
+    traceMethods(this.prototype, { get: read, list: read, delete: deletion, commit: "internal" });
   }
 
   readonly #transport: Transport;
@@ -46,6 +52,7 @@ export class Transaction {
   /** True if the first read waits until all expired keys are deleted, so that later reads need no check. */
   readonly #waitsForExpiry: boolean;
   #mayHaveReadExpired = false;
+  #hasFunctionReturned = false;
 
   /** @internal */
   constructor(transport: Transport, signal: AbortSignal, callBegan: number, waitsForExpiry: boolean) {
@@ -131,6 +138,8 @@ export class Transaction {
 
   /** A later write of a key replaces an earlier one. With an add, that would lose an amount or the check of a bound. */
   #write(key: Bytes, operation: object): void {
+    if (this.#hasFunctionReturned) warnOnce(lateWriteWarning);
+
     const name = nameOf(key);
     const earlier = this.#writes.get(name);
     if (earlier !== undefined && ("add" in earlier || "add" in operation))
@@ -145,6 +154,7 @@ export class Transaction {
 
   /** @internal @returns false after a conflict. */
   async commit(fence: Fence | undefined, onSend: () => void): Promise<boolean> {
+    this.#hasFunctionReturned = true;
     if (this.#mayHaveReadExpired) return false;
     if (this.#writes.size === 0) return true;
     const parts = { if: [...this.#comparisons.values()], then: [...this.#writes.values()] };

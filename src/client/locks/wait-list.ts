@@ -5,6 +5,8 @@
  * before 0.5.0 has not kept it, the client starts again at the end of the wait list. A client whose entry was removed
  * by someone else gives up.
  */
+import { lockHeldAdvice } from "../errors/advice.ts";
+import { withAdvice } from "../errors/own-advice.ts";
 import { toWellFormed } from "../../support/text/well-formed.ts";
 import { newIdentity } from "../transport/identity.ts";
 import { SynodError } from "../error.ts";
@@ -143,7 +145,7 @@ async function acquire(
       if (hasEnded && wasRemoved(error, ttl, kept?.renewed ?? began)) throw error;
       kept = null;
       const mayGoOn = hasEnded ? performance.now() < until : transport.mayRetry(error) && poll.leftMs > 0;
-      if (!mayGoOn) throw error;
+      if (!mayGoOn) throw SynodError.is(error, "lock-held") ? withAdvice(error, lockHeldAdvice(error, wait)) : error;
       // Pause before the retry, because the server may refuse at once instead of letting the client wait.
       await pause(backOff(3), transport.lifetime, signal);
     }

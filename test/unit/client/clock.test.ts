@@ -5,6 +5,7 @@ import { SynodClock } from "../../../src/client/clock.ts";
 import type { ClockPlatform } from "../../../src/client/platform.ts";
 import { httpTimeSource, regionsAt, type Fetch } from "../../../src/client/time-source.ts";
 import { seededRandom } from "../../../src/support/random.ts";
+import { spyOnWarnings } from "./warnings.ts";
 
 const start = Date.UTC(2026, 10, 23, 12);
 const unused = new AbortController().signal;
@@ -90,6 +91,23 @@ describe("the client's clock", () => {
     expect(clock.now().status).toBe("unknown");
     expect(clock.before(Infinity)).toBe(false);
     expect(clock.after(0)).toBe(false);
+  });
+
+  it("warns of a time that it cannot compare, but not of a Date", async () => {
+    const warnings = spyOnWarnings();
+    const clock = clockIn(new World(), gateway(new World()));
+    const text = "2020-01-01T00:00:00Z" as never;
+
+    clock.after(new Date(text) as never);
+    expect(warnings()).toEqual([]);
+
+    expect([clock.after(text), clock.before(text)]).toEqual([false, false]);
+    await expect(clock.waitUntilAfter(text)).rejects.toThrow("the clock is stopped");
+    expect(warnings()).toEqual([
+      expect.stringMatching(/clock\.after: .* always false\. .*Date\.parse/),
+      expect.stringMatching(/clock\.before: .* always false/),
+      expect.stringMatching(/clock\.waitUntilAfter: .* never ends/),
+    ]);
   });
 
   it("returns an interval, and reports which instants are certainly past or future", async () => {

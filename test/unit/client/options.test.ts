@@ -326,6 +326,33 @@ it.each<[string, (client: Synod) => unknown]>([
   expect(warnings()).toEqual([expect.stringContaining(text)]);
 });
 
+it.each<[string, RegExp, (client: Synod) => unknown]>([
+  [
+    "if on transaction.put",
+    /The write has no condition\. Read the key with transaction\.get/,
+    async (client) => client.transact(async (one) => call(one, "put", ["a", "1", { if: "absent" }])),
+  ],
+  [
+    "if on transaction.delete",
+    /The write has no condition\. Read the key with transaction\.get/,
+    async (client) => client.transact(async (one) => call(one, "delete", ["a", { if: "present" }])),
+  ],
+  [
+    "ttl on decide",
+    /The decision is permanent\. .* call put\(/,
+    async (client) => call(client, "decide", ["a", "1", { ttl: 60 }]),
+  ],
+  [
+    "a callback of lock",
+    /The function never runs: .* do the work after the call/,
+    async (client) => call(client, "lock", ["a", { ttl: 15 }, () => 1]),
+  ],
+])("the warning of %s names the consequence and the remedy", async (_, advice, run) => {
+  const warnings = spyOnWarnings();
+  await within(0, Promise.resolve(run(scripted(refuse(401, "unauthorized")).client)));
+  expect(warnings()).toEqual([expect.stringMatching(advice)]);
+});
+
 it("a job as the options gets no warning, but a further argument of its methods does", async () => {
   const warnings = spyOnWarnings();
   new Queue().work(async (job) => {

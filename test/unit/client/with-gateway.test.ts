@@ -4,6 +4,7 @@ import type { Synod } from "../../../src/client/index.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { deployment, pause, type Network } from "./deployment.ts";
 import { problemOf, useVirtualTime, within } from "./scripted-server.ts";
+import { spyOnWarnings } from "./warnings.ts";
 
 useVirtualTime();
 afterAll(digestAtOnce());
@@ -158,4 +159,34 @@ it.each([{}, { initial: true }])("a watch with %o yields every write after `read
   for (const { revision } of [await synod.put("a", "1"), await synod.put("a", "2")])
     expect(await within(30_000, watch.next())).toMatchObject({ value: { revision } });
   await watch.return();
+});
+
+it.each([
+  [0, "Pass { wait: SECONDS } to wait for it"],
+  [1, "The call has waited for 1 s. Raise `wait`"],
+])("the advice for a lock that is still held after a wait of %i s fits that wait", async (wait, advice) => {
+  const client = deployment();
+  await client().lock("a", { ttl: 600, owner: "nightly" });
+  const error = await within(2000, client().lock("a", { wait }));
+  expect(String(error)).toContain('Its owner is "nightly');
+  expect(String(error)).toContain(advice);
+});
+
+it("a transaction warns of a write that comes after its function has returned, and of no other", async () => {
+  const warnings = spyOnWarnings();
+  const synod = deployment()();
+
+  const awaiting = synod.transact(async (transaction) => {
+    if ((await transaction.get("seats/1")) === null) transaction.put("seats/1", "order-1");
+  });
+  await within(1000, awaiting);
+  expect(warnings()).toEqual([]);
+
+  const forgetting = synod.transact((transaction) => {
+    transaction.put("orders/2", "booked");
+    void transaction.get("seats/2").then(() => transaction.put("seats/2", "order-2"));
+  });
+  await within(1000, forgetting);
+  expect(warnings()).toEqual([expect.stringMatching(/It is lost, .* Add the missing await/)]);
+  expect([(await synod.get("orders/2"))?.text(), await synod.get("seats/2")]).toEqual(["booked", null]);
 });
