@@ -10,6 +10,7 @@ import { regionName } from "../support/brand.ts";
 import { textOf, utf8 } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
 import { parseJson } from "../support/json/json-shape.ts";
+import { locationHints } from "../support/names/location-hints.ts";
 import { checkDefinition, checkState, storedDefinition } from "./checks/checks.ts";
 import { agentNode, isPrintable, nodeName, nodeNameRule, serviceName } from "./keys.ts";
 import type { CheckDefinition, CheckState, InstanceRecord, NodeCheck, NodeRecord } from "./model.ts";
@@ -43,7 +44,7 @@ export function instanceRecord(input: Unvalidated<InstanceRecord>): InstanceReco
     return rejected(`ttl must be from ${limits.services.ttlSecondsMin} to ${limits.services.ttlSecondsMax} seconds`);
   }
   if (typeof region !== "string" || region.length > 32 || !/^[a-z]+(-[a-z]+)?$/.test(region))
-    return rejected("region is not a region's name");
+    return rejected(`region is not a region's name: choose from ${locationHints.join(", ")}`);
   const checks = checksIn(input.checks, ttlMs);
   if (!isList(checks)) return checks;
   const tagged = taggedIn(input.taggedAddresses);

@@ -86,6 +86,10 @@ describe("instances", () => {
     expect(instanceRecord({ ...input, ...parts })).toMatchObject(reason);
   });
 
+  test("with the region of another cloud are refused with the list of regions", () => {
+    expect(JSON.stringify(instanceRecord({ ...input, region: "eu-west-1" }))).toContain("choose from wnam, enam,");
+  });
+
   test("with a ttl and a ttl check that has deregisterAfter are refused with the cause and the remedy", () => {
     const refusal = JSON.stringify(instanceRecord({ ...input, checks: [{ ...ttl, deregisterAfterMs: 60_000 }] }));
     expect(refusal).toMatch(/because the instance has a ttl of its own\. Leave out deregisterAfter/);

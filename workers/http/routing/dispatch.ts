@@ -15,7 +15,7 @@ import { Query } from "./query.ts";
 import { refuseHeaders } from "./request-headers.ts";
 import type { Served } from "./routes.ts";
 import { segmentText } from "./segments.ts";
-import { notAllowed, slashHint } from "./unmatched.ts";
+import { notAllowed, permanenceHint, slashHint } from "./unmatched.ts";
 import { permit, refusalOf } from "../permissions/permit.ts";
 import { isOutdated, recheck } from "../permissions/supervision.ts";
 import { chargeMore } from "../permissions/token-limits.ts";
@@ -107,7 +107,8 @@ export function serve(app: App, all: readonly Served[]): void {
     }
     const allow = allowOf(same);
     app.all(at, ({ req }) => {
-      throw notAllowed(req.method, allow, slashHint(routes, req.method, req.path));
+      const hint = permanenceHint(req.method, path) || slashHint(routes, req.method, req.path);
+      throw notAllowed(req.method, allow, hint);
     });
   }
 }

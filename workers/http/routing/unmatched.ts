@@ -7,6 +7,12 @@ import type { Route } from "./declaration.ts";
 export const notAllowed = (method: string, allow: string, hint = ""): Problem =>
   new Problem("method-not-allowed", `this path takes ${allow}, not ${method}${hint}`, { headers: { allow } });
 
+/** Says why a decision cannot be deleted. @param path the path of the route, as declared. */
+export function permanenceHint(method: string, path: string): string {
+  if (method !== "DELETE" || !path.startsWith("/decisions")) return "";
+  return ". A decision is permanent, and is erased only with its namespace. For a value that you can delete, use a key under /kv";
+}
+
 export function notFound(routes: readonly Route[], method: string, path: string): Problem {
   const hint = emptySegmentHint(path) || slashHint(routes, method, path) || nearestHint(routes, path);
   return new Problem(

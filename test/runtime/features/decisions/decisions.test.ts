@@ -155,7 +155,10 @@ describe("bad input to /decisions", () => {
     await expectProblem(ordered, 400, "invalid-header", "not-applied");
     const deleted = await send("DELETE", `${ns}/decisions/a`);
     expect(deleted.headers.get("allow")).toBe("GET, HEAD, PUT");
-    expect(await problemIn(deleted)).toMatchObject({ code: "method-not-allowed" });
+    expect(await problemIn(deleted)).toMatchObject({
+      code: "method-not-allowed",
+      detail: expect.stringContaining("A decision is permanent") as unknown,
+    });
     expect((await statusOf(ns)).acceptors.map(({ identity }) => identity)).toEqual(Array(3).fill("empty"));
   });
 });

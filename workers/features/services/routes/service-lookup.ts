@@ -356,7 +356,8 @@ function metaIn(query: Query): Readonly<Record<string, string>> {
 
 function regionsIn(names: readonly string[], { name: parameter }: Parameter<string>): readonly RegionName[] {
   const known = names.every((name) => name.length <= regionCharacters && /^[a-z]+(-[a-z]+)?$/.test(name));
-  if (!known || names.length > limits.services.tags) throw invalidQuery(`${parameter} must be a region's name`);
+  if (!known || names.length > limits.services.tags)
+    throw invalidQuery(`${parameter} must be a region's name: choose from ${locationHints.join(", ")}`);
   return [...new Set(names)].map(regionName);
 }
 
