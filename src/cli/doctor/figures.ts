@@ -68,8 +68,16 @@ export function figuresOf({ samples, clocks, dataCentres, jobs }: Measurement): 
 
 const notes = `Times are medians, with their range. They include the way from here to the gateway, which "time, warm" shows,
 but no opening of a connection. The manual's times are simulated for a caller in the leader's region.
-Round trips and offsets are those from the gateway. The start is estimated from each region's clock, the smallest object.
-Other traffic keeps objects awake, and then the times after ${silenceSeconds} s of silence are too low.`;
+After silence, a proposal and a lookup assume ${simulatedMs.start} ms more than the manual's table of cold requests. That table is
+for the namespace "default". This run uses another namespace, whose objects start after those that check the token.
+The start is estimated from each region's clock, the smallest object, so it is a best case.
+Round trips and offsets are those from the gateway.
+Other traffic keeps objects awake, and then the times after ${silenceSeconds} s of silence are too low.
+
+If a figure is far above the assumption, repeat the run. If it stays there:
+- Warm times or round trips: choose regions nearer to your callers and to each other. See synod regions --help.
+- Times after silence, or the start: give your calls a timeout well above the longest time, and your locks a longer ttl.
+- A clock's offset: synod.now() can miss the true time. Use synod.clock(), which tolerates a minority of wrong clocks.`;
 
 export function formatFigures(figures: readonly Figure[]): string {
   const rows = [{ figure: "Figure", measured: "Measured", assumed: "The manual assumes" }, ...figures];

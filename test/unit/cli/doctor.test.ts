@@ -16,7 +16,7 @@ import { Synod } from "../../../src/client/index.ts";
 import { redactor } from "../../../src/cli/doctor/redact.ts";
 import type { ReportedStatus } from "../../../src/cli/doctor/status.ts";
 import { findingOf } from "../../../src/cli/doctor/examine.ts";
-import { simulatedMs } from "../../../src/cli/doctor/figures.ts";
+import { formatFigures, simulatedMs } from "../../../src/cli/doctor/figures.ts";
 import {
   checkLookup,
   checkProposal,
@@ -222,3 +222,10 @@ it.each(["proposal", "lookup", "time"] as const)(
     expect(page).toMatch(new RegExp(`an object starts in\\s${simulatedMs.start} ms`));
   },
 );
+
+it("the notes of --measure explain the assumed times, and give a next step", () => {
+  const notes = formatFigures([]);
+  expect(notes).toContain(`assume ${simulatedMs.start} ms more than the manual's table`);
+  expect(notes).toContain("so it is a best case");
+  expect(notes).toContain("If a figure is far above the assumption");
+});
