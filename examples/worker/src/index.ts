@@ -22,11 +22,19 @@ app.use(async (c, next) => {
 
 app.get("/", (c) => c.html('The app runs. Open <a href="/synod">the console</a>, or try the requests in README.md.'));
 
-// A decision: of all drivers who accept a ride, in any region, exactly one gets it. That can never be changed.
-app.post("/rides/:ride/accept/:driver", async (c) => {
-  const { ride, driver } = c.req.param();
-  const { value } = await c.var.synod.decide(`rides/${ride}`, driver);
-  return c.json({ driver: value }, value === driver ? 200 : 409);
+// A decision: an order is either shipped or cancelled, even if both requests arrive at once.
+// A decision can never be changed or deleted, so keep personal data out of it.
+app.post("/outcomes/:order/:outcome{shipped|cancelled}", async (c) => {
+  const { order, outcome } = c.req.param();
+  const { value } = await c.var.synod.decide(`orders/${order}`, outcome);
+  return c.json({ outcome: value }, value === outcome ? 200 : 409);
+});
+
+// A key: one cart holds a seat. Unlike a decision, the hold can be deleted, and it expires after 10 minutes.
+app.post("/seats/:seat/hold/:cart", async (c) => {
+  const { seat, cart } = c.req.param();
+  const hold = await c.var.synod.put(`seats/${seat}`, cart, { if: "absent", ttl: 600, orElse: "null" });
+  return hold === null ? c.json({ held: false }, 409) : c.json({ held: true });
 });
 
 // A lock: requests in all regions take turns, so no two get the same number.

@@ -20,12 +20,19 @@ const day = 86_400;
 
 beforeEach(async () => reset());
 
-it("gives a ride to one of the drivers who accept it", async () => {
-  const accept = async (driver: string) => app.fetch(`https://app.test/rides/7/accept/${driver}`, { method: "POST" });
-  const responses = await Promise.all(["ada", "grace", "linus"].map(accept));
+it("either ships an order or cancels it", async () => {
+  const propose = async (outcome: string) => app.fetch(`https://app.test/outcomes/7/${outcome}`, { method: "POST" });
+  const responses = await Promise.all(["shipped", "cancelled"].map(propose));
   expect(responses.filter(({ status }) => status === 200)).toHaveLength(1);
-  const driver = (await synod.decision("rides/7"))?.text();
-  for (const response of responses) expect(await response.json()).toEqual({ driver });
+  const outcome = (await synod.decision("orders/7"))?.text();
+  for (const response of responses) expect(await response.json()).toEqual({ outcome });
+});
+
+it("holds a seat for one cart, and frees it after 10 minutes", async () => {
+  expect(await post("/seats/12/hold/cart-1")).toEqual({ held: true });
+  expect(await post("/seats/12/hold/cart-2")).toEqual({ held: false });
+  await advance(601);
+  expect(await post("/seats/12/hold/cart-2")).toEqual({ held: true });
 });
 
 it("gives each ticket another number", async () => {
