@@ -15,10 +15,11 @@ const reply = (status, text) => new Response(text, { status });
 
 /** @param {Request} request @param {Env} env */
 async function buy(request, env) {
-  // A real app takes the buyer's id and name from its login, and not from the request.
+  // A real app takes the buyer's id from its login, and creates the order itself.
+  // A decision is permanent, so it holds the order's number, and no personal data.
   const buyerId = request.headers.get("buyer-id") ?? undefined;
-  const name = (await request.text()).trim();
-  if (name === "" || name.length > 40) return reply(400, "Enter a name of 1 to 40 characters.");
+  const order = (await request.text()).trim();
+  if (order === "" || order.length > 40) return reply(400, "Enter an order number of 1 to 40 characters.");
 
   const synod = new Synod(env.SYNOD_URL, { token: env.WORKER_TOKEN });
   // The page's countdown binds nobody, because a visitor can send this request at any time.
@@ -28,8 +29,8 @@ async function buy(request, env) {
   if (isLate && (await synod.decision("ticket")) === null) return reply(403, "Too late: the sale has closed.");
 
   // With the key, a buyer who clicks again after a lost response still gets `yours`.
-  // The name would be a bad key, because two buyers with the same name would both win.
-  const { yours } = await synod.decide("ticket", name, { idempotencyKey: buyerId });
+  // The order would be a bad key, because two buyers who enter the same number would both win.
+  const { yours } = await synod.decide("ticket", order, { idempotencyKey: buyerId });
   return yours ? reply(200, "The ticket is yours.") : reply(409, "Someone else was faster.");
 }
 

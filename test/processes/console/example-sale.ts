@@ -104,8 +104,8 @@ function imitateOldDevice(): void {
 
 const shown = (tab: Page, selector: string) => expect.poll(async () => tab.textContent(selector));
 
-async function buy(tab: Page, name: string): Promise<void> {
-  await tab.getByLabel("Your name").fill(name);
+async function buy(tab: Page, order: string): Promise<void> {
+  await tab.getByLabel("Your order number").fill(order);
   await tab.getByRole("button", { name: "Buy" }).click();
 }
 
@@ -121,14 +121,14 @@ it("the sale shows its winner in two tabs, and ten proposals of a page need one 
     await shown(tab, "output").toBe("Nobody has the ticket.");
   }
 
-  const name = "<b>Zoë</b> & <img src=x>";
-  await buy(first, name);
+  const order = "<b>Zoë</b> & <img src=x>";
+  await buy(first, order);
   await shown(first, "[role=alert]").toBe("The ticket is yours.");
-  // Two buyers can have the same name.
-  await buy(second, name);
+  // Two buyers can enter the same number.
+  await buy(second, order);
   await shown(second, "[role=alert]").toBe("Someone else was faster.");
   for (const tab of [first, second]) {
-    await shown(tab, "output").toBe(`${name} has the ticket.`);
+    await shown(tab, "output").toBe(`Order ${order} has the ticket.`);
     expect(await tab.locator("output *").count()).toBe(0);
   }
   expect(new Set(preflights)).toEqual(new Set(["/time/regions", "/decisions/ticket"]));
@@ -167,7 +167,7 @@ it("the sale refuses a late click, and the page's token can neither propose nor 
   expect(await button("Buy").isDisabled()).toBe(true);
   // A visitor can put an enabled button into the page.
   await page.evaluate(() => document.querySelector("form")?.insertAdjacentHTML("beforeend", "<button>Try</button>"));
-  await page.getByLabel("Your name").fill("Ada");
+  await page.getByLabel("Your order number").fill("7");
   await button("Try").click();
   await shown(page, "[role=alert]").toBe("Too late: the sale has closed.");
 
