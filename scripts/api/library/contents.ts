@@ -33,6 +33,7 @@ export const commonOptions: readonly string[] = ["CallOptions", "ReadOptions"];
 
 /** Few programs need these types, so the page leaves them to the editor. */
 const clockExtensions = [
+  "TimeSettings",
   "TimeSource",
   "Asked",
   "PollResult",
@@ -44,6 +45,7 @@ const clockExtensions = [
   "Correction",
 ];
 
+const workerModule = "The module `synod/worker`";
 const timeModule = "The module `synod/time`";
 
 /** The headings to which the page links for declarations that have no entry of their own. */
@@ -60,6 +62,7 @@ export const shownAs: Readonly<Record<string, string>> = {
   OnceOptions: "synod.once",
   OnceResultOptions: "synod.once",
   ProblemCodeJson: "Errors",
+  SynodBindings: workerModule,
   ...Object.fromEntries(clockExtensions.map((name) => [name, timeModule])),
 };
 
@@ -237,14 +240,11 @@ export const sections: readonly Section[] = [
     entries: [...client("now"), "Interval", ...client("clock"), { name: "RunningClock", as: "clock" }],
   },
   {
-    title: "The module `synod/worker`",
+    title: workerModule,
     module: "synod/worker",
     introduction:
-      "This module runs Synod and the handlers of jobs in a Cloudflare Worker. See also the [guide to Workers](../guides/worker.md).",
-    entries: [
-      ...["local", "under", "jobs", "scheduled", "handler", "Acceptor", "Replica", "Clock", "Checker"],
-      { name: "SynodBindings", isInput: true },
-    ],
+      "This module runs Synod and the handlers of jobs in a Cloudflare Worker. The type `SynodBindings` has the [settings](settings.md) that Synod reads from `env`. See also the [guide to Workers](../guides/worker.md).",
+    entries: ["local", "under", "jobs", "scheduled", "handler", "Acceptor", "Replica", "Clock", "Checker"],
   },
   {
     title: "The module `synod/pipeline`",
@@ -256,7 +256,7 @@ export const sections: readonly Section[] = [
     title: timeModule,
     module: "synod/time",
     introduction:
-      "This module has clocks for your program. It also has functions that verify time receipts. A time receipt is a response of Synod that states the time and is signed, so you can later prove what time Synod reported. Your editor describes the types for a time source or a platform of your own, and the argument of `onRound`. See also the [guide to time](../guides/time.md).",
+      "This module has clocks for your program. It also has functions that verify time receipts. A time receipt is a response of Synod that states the time and is signed, so you can later prove what time Synod reported. Your editor describes the tuning in `TimeSettings`, the types for a time source or a platform of your own, and the argument of `onRound`. See also the [guide to time](../guides/time.md).",
     entries: [
       ...[{ name: "SynodClock", as: "clock" }, "Reading", "httpTimeSource", "regionsAt", "usualPlatform"],
       ...[{ name: "HybridClock", as: "hybridClock" }, "HybridStamp", "compareStamps"],

@@ -23,6 +23,8 @@ const forCompiler = /\b(Buildable|Unchecked|extends|in keyof)\b/;
 const isGenerated = ({ module }: Item): boolean => module.path.endsWith("json-types.ts");
 /** OpenAPI describes the objects of the HTTP API. A short list of values, such as the states of a job, stays on the page. */
 const isJsonObject = (one: Declaration): boolean => isGenerated(one) && textOf(one.module, one.node).includes("{");
+/** Such a type exists only for released programs, and the editor names its successor. */
+const isDeprecated = ({ comment }: Item): boolean => comment.includes("@deprecated");
 const isMethod = ({ signatures }: Item): boolean => signatures.length > 0;
 const newPart = (title: string): Part => ({ title, blocks: [], mentioned: new Map() });
 
@@ -195,7 +197,7 @@ function furtherParts(homes: Homes, wanted: readonly Declaration[], titles: Set<
   const queue = [...wanted];
   for (const declaration of queue) {
     const { name, place, node } = declaration;
-    if (homes.has(place) || ["Unchecked", "Options"].includes(name)) continue;
+    if (homes.has(place) || ["Unchecked", "Options"].includes(name) || isDeprecated(declaration)) continue;
     const shown = shownAs[name] ?? (isJsonObject(declaration) ? jsonTypes.title : undefined);
     // Two modules may declare one name.
     const title = titles.has(anchorOf(name)) ? `${name} (${declaration.module.path.replace(/.*\/|\.ts$/g, "")})` : name;
