@@ -10,7 +10,7 @@ import { readChoice, readFlags, readList } from "../src/cli/flags.ts";
 import { CommandError, explain } from "../src/program/errors.ts";
 import { machine, print } from "../test/support/measuring/report.ts";
 import { pause } from "../test/support/processes/gateway.ts";
-import { filesOf, filesOfPart, outageRounds, type Conditions, type Part } from "./publish/pages.ts";
+import { filesOf, filesOfPart, filesOfReadme, outageRounds, type Conditions, type Part } from "./publish/pages.ts";
 import { progress, timed, whole, type Report } from "./run.ts";
 
 /** Those that need other programs come first, so that a missing one is noticed early. */
@@ -50,6 +50,7 @@ A part whose result is in ${directory}, from the same code and machine, does not
 
   --only A,B   run these parts, even if they have a result: ${parts.join(", ")}
   --alone A    run one part, and write only its tables, each with a note on this run. The chart of rates stays
+  --readme     measure nothing, and renew the table of the README from the page on performance
   --quick      a short run that only shows whether the parts work. It changes no page and no saved result`;
 
 const git = (...args: readonly string[]): string =>
@@ -99,8 +100,9 @@ async function runPart(name: string, conditions: Conditions): Promise<void> {
 }
 
 async function publish(): Promise<void> {
-  const given = readFlags(["only", "alone"], process.argv.slice(2), 0, ["quick"]);
+  const given = readFlags(["only", "alone"], process.argv.slice(2), 0, ["quick", "readme"]);
   if (given.help) return print(help);
+  if (given.switches.has("readme")) return writeAll(filesOfReadme(readPage));
   const only = readList("--only", given.values.only)?.flatMap((name) => readChoice("--only", name, parts) ?? []);
   const alone = readChoice("--alone", given.values.alone, parts);
   if (given.switches.has("quick")) return tryParts(alone === undefined ? (only ?? parts) : [alone]);

@@ -175,7 +175,8 @@ async function driveWorkerOfReadme(project: string): Promise<void> {
   writeFileSync(join(project, "src/index.ts"), worker);
   run(project, env, "npm", "run", "typecheck");
   await whileServing(project, env, async (url) => {
-    for (const guest of ["ada", "bob"]) assert.deepEqual(await post(`${url}/seats/7/${guest}`), { takenBy: "ada" });
+    for (const outcome of ["shipped", "cancelled"])
+      assert.deepEqual(await post(`${url}/orders/7/${outcome}`), { outcome: "shipped" });
   });
 }
 

@@ -59,14 +59,14 @@ await save("console-overview");
 // Only the server of `npm start` has the switches that hang a region.
 const single = await startSingle({ dataDir: null, port: 0, ...localWorker });
 undo.defer(single.stop);
-await undo.use(new Synod(single.url)).decide("winner", "ada");
+await undo.use(new Synod(single.url)).decide("orders/1", "shipped");
 await page.setViewportSize({ width: 1280, height: 860 });
 await page.goto(`${single.url}/#/decisions`);
 await page.getByRole("switch", { name: "Hang wnam" }).click();
 await page.getByText("Unreachable").first().waitFor();
-await page.getByLabel("Id", { exact: true }).fill("second");
-await page.getByLabel("Value", { exact: true }).fill("eve");
+await page.getByLabel("Id", { exact: true }).fill("orders/2");
+await page.getByLabel("Value", { exact: true }).fill("cancelled");
 await page.getByRole("button", { name: "Propose" }).click();
 await page.getByText("Your proposal won").waitFor();
-await page.getByRole("row", { name: /second/ }).waitFor();
+await page.getByRole("row", { name: /orders\/2/ }).waitFor();
 await save("console-decisions");

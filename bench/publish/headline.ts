@@ -1,7 +1,7 @@
-/** The README's figures of the three main jobs. They repeat cells of the page on performance. Pure. */
+/** The README's table of wins and losses. It repeats cells of the page on performance. Pure. */
 import { CommandError } from "../../src/program/errors.ts";
 import { markdownOf } from "../../test/support/measuring/report.ts";
-import { defaultRegions, farCaller, places } from "../servers/places.ts";
+import { defaultRegions, farCaller } from "../servers/places.ts";
 import type { Latency } from "./charts.ts";
 
 const cellsOf = (line: string): readonly string[] =>
@@ -42,61 +42,37 @@ export const latenciesIn = (page: string): readonly Latency[] =>
     ];
   });
 
-function fiveRegionsLine(page: string): string {
-  const rows = Object.values(places).map((place) => rowIn(page, "latency", place));
-  const rangeOf = (column: number): string => {
-    const times = rows.map((row) => numberIn(row[column]));
-    return `${Math.min(...times)} to ${Math.max(...times)} ms`;
-  };
-  const [decisionColumn, etcdColumn] = [1, 4];
-  return `- **With five regions, proposals lose to etcd.** From those regions, they take ${rangeOf(decisionColumn)}, and etcd's puts take ${rangeOf(etcdColumn)}.`;
-}
+/** @param page the text of the page on performance. */
+export function headlineOf(page: string): string {
+  const far = farCaller.name;
+  const [, nearProposal, , nearCreate] = rowIn(page, "proposals", "weur");
+  const [, , , farCreate] = rowIn(page, "proposals", far);
+  const [, , , withUnseenToken] = rowIn(page, "cities", far);
+  const [farLock, , farEtcdLock] = rowIn(page, "distant-writes", far);
+  const [hungProposal = "", hungCreate = ""] = rowIn(page, "outage", "decision").slice(3);
+  const [lookupRate = "", readRate = ""] = rowIn(page, "lookups", "lookups of 100 instances", "63");
+  const [proposalRate = "", createRate = ""] = rowIn(page, "http", "decisions", "63");
 
-function farWritesLine(page: string): string {
-  const [lock, longLock, etcdLock, registration, etcdPut] = rowIn(page, "distant-writes", farCaller.name);
-  const times = `a lock takes ${lock} ms (etcd: ${etcdLock}), and a registration ${registration} ms (etcd: ${etcdPut})`;
-  const loss = `- **Locks and registrations lose to etcd, most of all from far away.** From ${farCaller.name}, ${times}.`;
-  return `${loss}\n  A lock with a \`ttl\` above 60 s takes ${longLock} ms from there.`;
-}
-
-function unseenTokenLine(page: string): string {
-  const [, , withoutToken, withToken] = rowIn(page, "cities", farCaller.name);
-  const times = `a proposal from ${farCaller.name} then takes ${withToken} ms instead of ${withoutToken}`;
-  return `- **A gateway first checks an API token that it has not seen.** In a simulation, ${times}.`;
-}
-
-function hangLine(page: string): string {
-  const [proposal = "", etcd = ""] = rowIn(page, "outage", "decision").slice(3);
-  const [lookup = ""] = rowIn(page, "outage", "lookup").slice(3);
-  const longest = `the longest proposal from another region takes ${medianIn(proposal)} (etcd: ${medianIn(etcd)})`;
-  return `- **While the leader's region hangs**, ${longest}, and the longest lookup ${medianIn(lookup)}.`;
-}
-
-function coldLine(page: string): string {
-  const [warmProposal, , coldProposal] = rowIn(page, "cold", "proposal");
-  const [warmLookup, , coldLookup] = rowIn(page, "cold", "lookup");
-  const times = `a cold proposal in a region takes ${coldProposal} ms instead of ${warmProposal}, and a lookup ${coldLookup} ms instead of ${warmLookup}`;
-  return `- **Sleeping objects add to that.** In a simulation, ${times}.`;
-}
-
-function ratesTable(page: string): string {
-  const rate = (table: string, load: string, clients: string): string => {
-    const [synod = "", etcd = ""] = rowIn(page, table, load, clients);
-    return etcd === "" ? synod : `${synod} (etcd: ${etcd})`;
-  };
-  const lookups = "lookups of 3 instances";
   return markdownOf([
-    ["Per second", "63 clients", "One client"],
-    ["Proposals", rate("http", "decisions", "63"), rate("http", "decisions", "1")],
-    ["Lookups of 3 instances", rate("lookups", lookups, "63"), rate("lookups", lookups, "1")],
-    ["Lookups of 100 instances", rate("lookups", "lookups of 100 instances", "63"), ""],
-    ["The time", rate("lookups", "the time", "63"), ""],
+    ["The winner is in bold", "Synod", "etcd"],
+    ["A decision from western Europe", ...withWinner("lower", `${nearProposal} ms`, `${nearCreate} ms`)],
+    [
+      "The slowest decision while the leader's region hangs",
+      ...withWinner("lower", medianIn(hungProposal), medianIn(hungCreate)),
+    ],
+    ["Lookups a second, of one service with 100 instances", ...withWinner("higher", lookupRate, readRate)],
+    ["Decisions a second", ...withWinner("higher", proposalRate, createRate)],
+    [`A lock from ${far}`, ...withWinner("lower", `${farLock} ms`, `${farEtcdLock} ms`)],
+    [
+      `A decision from ${far}, with an API token that Synod must first check (simulated)`,
+      ...withWinner("lower", `${withUnseenToken} ms`, `${farCreate} ms`),
+    ],
   ]);
 }
 
-/** @param page the text of the page on performance. */
-export function headlineOf(page: string): string {
-  const ratesLine = "- **etcd serves more small requests a second**, if the regions have no distance between them:";
-  const lines = [hangLine, farWritesLine, fiveRegionsLine, unseenTokenLine, coldLine].map((lineOf) => lineOf(page));
-  return [...lines, ratesLine, "", ratesTable(page)].join("\n");
+/** @returns both figures, the better one in bold. They must have the same unit. */
+function withWinner(better: "lower" | "higher", synod: string, etcd: string): readonly string[] {
+  const valueOf = (figure: string): number => Number.parseFloat(figure.replaceAll(",", ""));
+  const best = (better === "lower" ? Math.min : Math.max)(valueOf(synod), valueOf(etcd));
+  return [synod, etcd].map((figure) => (valueOf(figure) === best ? `**${figure}**` : figure));
 }

@@ -47,6 +47,13 @@ function withHeadline(files: Map<string, string>, read: (path: string) => string
   return files.set("README.md", read("README.md").replaceAll(block, fill));
 }
 
+/** @returns the new text of the README alone, from the tables that the page on performance already has. */
+export function filesOfReadme(read: (path: string) => string): ReadonlyMap<string, string> {
+  const files = withHeadline(new Map([[performancePage, read(performancePage)]]), read);
+  files.delete(performancePage);
+  return files;
+}
+
 const drawLatencies = (files: ReadonlyMap<string, string>, warning: string): string =>
   latencyChart(latenciesIn(files.get(performancePage) ?? ""), warning);
 

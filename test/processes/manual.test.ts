@@ -44,7 +44,8 @@ beforeAll(async () => {
       if (script !== undefined) write(`${nameOf(page)}/${script}`, block.text);
     }
   }
-  write("guides-http/synod.py", readFileSync(join(root, "examples/python/synod.py"), "utf8"));
+  for (const name of ["synod.py", "lookup.py", "offset.py"])
+    write(`guides-http/${name}`, readFileSync(join(root, "examples/python", name), "utf8"));
   synod = await launch(root, join(directory, "data"), ["--checks", "private"]);
 });
 
@@ -58,11 +59,7 @@ describe.concurrent("the examples print what the page shows", () => {
     // A second try after a timeout needs an empty namespace, too.
     const name = `${nameOf(page)}-${context.task.result?.retryCount ?? 0}`;
     const examples = examplesOf(page);
-    // A hang affects all namespaces, so its page gets a server of its own.
-    const hangs = examples.some(({ command }) => command.includes("/_local/"));
-    const own = hangs ? await launch(root, join(directory, `data-${name}`), ["--checks", "private"]) : null;
-    context.onTestFinished(async () => own?.stop());
-    const url = own?.url ?? `${synod?.url ?? ""}/ns/${name}`;
+    const url = `${synod?.url ?? ""}/ns/${name}`;
     const redirected = (command: string): string => command.replaceAll("http://127.0.0.1:8787", url);
     const script = [
       "exec 2>&1",

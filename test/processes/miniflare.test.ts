@@ -67,10 +67,9 @@ it("the example prints what the guide shows", () => {
   expect(`${example.printed.join("\n")}\n`).toMatch(patternOf(shown.replace("8787", "…")));
 });
 
-it("the guide to HTTP shows the Python programs as they are", () => {
+it("the guide to HTTP shows the Python program as it is", () => {
   const shown = blocksOf("docs/guides/http.md").filter(({ kind }) => kind === "python");
-  const programs = ["propose", "lookup", "offset"].map((name) => textOf(`examples/python/${name}.py`));
-  expect(shown.map(({ text }) => text)).toEqual(programs);
+  expect(shown.map(({ text }) => text)).toEqual([textOf("examples/python/propose.py")]);
 });
 
 it(

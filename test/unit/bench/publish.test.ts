@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { Comparison } from "../../../bench/comparison.ts";
 import { latencyChart, outageChart, throughputChart } from "../../../bench/publish/charts.ts";
 import { headlineOf, latenciesIn } from "../../../bench/publish/headline.ts";
-import { filesOf, filesOfPart } from "../../../bench/publish/pages.ts";
+import { filesOf, filesOfPart, filesOfReadme } from "../../../bench/publish/pages.ts";
 import type { Report } from "../../../bench/run.ts";
 
 const conditions = { commit: "abc", machine: "2 cores" };
@@ -69,14 +69,12 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
   );
   expect(files.get("docs/operating/performance.md")).toContain("commit abc");
   for (const figures of [
-    "they take 167 to 1364 ms, and etcd's puts take 84 to 292 ms",
-    "From Sydney, a lock takes 440 ms (etcd: 278), and a registration 670 ms (etcd: 273)",
-    "A lock with a `ttl` above 60 s takes 980 ms from there",
-    "a proposal from Sydney then takes 669 ms instead of 395",
-    "the longest proposal from another region takes 0.50 s (etcd: 1.5 s), and the longest lookup 0.12 s",
-    "a cold proposal in a region takes 860 ms instead of 170, and a lookup 470 ms instead of 90",
-    "| Proposals | 510 (etcd: 1,100) | 80 (etcd: 280) |",
-    "| Lookups of 100 instances | 8 (etcd: 9) | |",
+    "western Europe | **95 ms** | 160 ms |",
+    "region hangs | **0.50 s** | 1.5 s |",
+    "100 instances | 8 | **9** |",
+    "| Decisions a second | 510 | **1,100** |",
+    "| A lock from Sydney | 440 ms | **278 ms** |",
+    "(simulated) | 669 ms | **270 ms** |",
   ]) {
     expect(files.get("README.md")).toContain(figures);
   }
@@ -102,6 +100,7 @@ test("the part on latency redraws its chart if it runs alone", () => {
 test("the README repeats the figures of the page on performance", () => {
   const page = readPage("docs/operating/performance.md");
   expect(readPage("README.md")).toContain(headlineOf(page));
+  expect([...filesOfReadme(readPage)]).toEqual([["README.md", readPage("README.md")]]);
   const timesIn = (chart: string): readonly string[] => chart.match(/>\d+ ms</g) ?? [];
   expect(timesIn(readPage("docs/images/latency.svg"))).toEqual(timesIn(latencyChart(latenciesIn(page), "")));
 });
