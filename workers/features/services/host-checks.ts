@@ -3,7 +3,14 @@ import type { Revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import * as keys from "../../../src/services/keys.ts";
-import type { CheckDefinition, CheckView, InstanceName, InstanceView, NodeName } from "../../../src/services/model.ts";
+import type {
+  CheckDefinition,
+  CheckView,
+  InstanceName,
+  InstanceView,
+  NodeName,
+  ServiceName,
+} from "../../../src/services/model.ts";
 import { probeOf } from "../../../src/services/checks/probes.ts";
 import { decodeInstance } from "../../../src/services/records.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
@@ -45,6 +52,10 @@ export const isVersion =
 const hasAddress = ({ addresses }: Host, address: string): boolean =>
   addresses.length === 0 || addresses.includes(address.toLowerCase());
 
+/** @param service null for the checks of a node. */
+const mayRead = (context: RequestContext, service: ServiceName | null): boolean =>
+  may(context, onService("services:read", service));
+
 /** @returns the checks, and a revision up to which they contain all changes. */
 export async function listHostChecks(
   context: RequestContext,
@@ -54,7 +65,7 @@ export async function listHostChecks(
   const { result, revision } = await read(context, { type: "linearizable" }, { type: "node", node }, "node");
   const checks: HostCheck[] = [];
   const add = async (views: readonly CheckView[], of: InstanceView | null): Promise<void> => {
-    if (!may(context, onService("services:read", of?.service ?? null))) return;
+    if (!mayRead(context, of?.service ?? null)) return;
     for (const view of views.filter(({ definition }) => probeOf(definition) !== null)) {
       checks.push({ instance: of?.instance ?? null, view, version: await versionOf(view.definition, of) });
     }
@@ -86,7 +97,7 @@ export async function unchangedUntil(
     signal,
     rules: rulesOf(context),
     maxReads: limits.services.historyReads,
-    isWanted: ({ entry, previous }) => isOf(host, entry) || isOf(host, previous),
+    isWanted: ({ entry, previous }) => isListed(context, host, entry) || isListed(context, host, previous),
   };
   // `since` is ahead of the store, for example after a restore, so the client must read the list again.
   if (startOf(since + 1).revision > (await fromNow(context, filter)).revision) return null;
@@ -94,12 +105,16 @@ export async function unchangedUntil(
   return isChanged ? null : revision;
 }
 
-function isOf(host: Host, entry: Entry | null): boolean {
+/** Ignores what the API token may not read. Otherwise the end of a wait would confirm a guess at an address (Z26). */
+function isListed(context: RequestContext, host: Host, entry: Entry | null): boolean {
   if (entry === null) return false;
   const ofNode = keys.nodeCheckOf(entry.key);
-  if (ofNode !== null) return keys.sameNode(ofNode.node, host.node);
+  if (ofNode !== null) return keys.sameNode(ofNode.node, host.node) && mayRead(context, null);
+
   const key = keys.serviceKeyOf(entry.key);
   if (key?.type !== "instance" || !keys.sameNode(key.ref.node, host.node)) return false;
+  if (!mayRead(context, key.ref.service)) return false;
+
   const record = decodeInstance(entry.value);
   return record !== null && hasAddress(host, record.address) && record.checks.some((one) => probeOf(one) !== null);
 }

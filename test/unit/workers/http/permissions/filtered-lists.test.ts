@@ -58,6 +58,28 @@ it.each([
   }
 });
 
+it("[Z26] the wait for host checks does not confirm the address of a hidden instance", async () => {
+  const gateway = new Gateway();
+  const instance = { address: "192.0.2.1", port: 80, checks: [{ kind: "command", args: ["true"], interval: 10 }] };
+  const token = gateway.token(rule("services", "read", "web"));
+  const guess = "GET /nodes/synod/checks?address=192.0.2.1&since=1&wait=1";
+
+  await gateway.root.must("PUT /services/db/db-1", instance);
+  expect(await token.must(guess)).toMatchObject({ checks: null });
+
+  await gateway.root.must("PUT /services/web/web-1", instance);
+  expect(await token.must(guess)).toMatchObject({ checks: [{ instance: "web-1" }] });
+});
+
+it("[Z26] the wait for host checks does not reveal a hidden check of the node", async () => {
+  const gateway = new Gateway();
+  await gateway.root.must("PUT /agent/host/v1/agent/check/register", { Name: "disk", Args: ["true"], Interval: "10s" });
+  const wait = "GET /nodes/host/checks?since=1&wait=1";
+
+  expect(await gateway.token(rule("services", "read", "web")).must(wait)).toMatchObject({ checks: null });
+  expect(await gateway.token(rule("services", "read")).must(wait)).toMatchObject({ checks: [{ id: "disk" }] });
+});
+
 it("[Z29] the wait for host checks returns when the token is widened", async () => {
   const gateway = new Gateway();
   const checks = [{ kind: "command", args: ["true"], interval: 10 }];
