@@ -8,17 +8,19 @@ import { operationsOf, type ApiDocument } from "../../scripts/api/document.ts";
 import { openApiText } from "../../workers/features/openapi/routes/document.js";
 import { permissions as consul } from "../../workers/compat/consul/permissions.ts";
 import { calls as etcd } from "../../workers/compat/etcd/permissions.ts";
-import { generators, monitorRequests, notGenerated } from "./leaks/requests.ts";
+import { unsentParameters } from "./leaks/parameters.ts";
+import { generators, monitorRequests, notGenerated, notSent } from "./leaks/requests.ts";
 import { runSeed, type Result } from "./leaks/run.ts";
 import { seedsPerRound } from "./leaks/plan.ts";
 
+const document = JSON.parse(openApiText) as ApiDocument;
 const chosen = process.env["SEEDS"];
 const [first = 1, last = first] = (chosen ?? `1-${seedsPerRound}`).split("-").map(Number);
 const generated = [...new Set([...Object.values(generators), monitorRequests].flatMap((some) => Object.keys(some)))];
 
 it("each declared route is generated, or has a reason", () => {
   const declared = [
-    ...operationsOf(JSON.parse(openApiText) as ApiDocument).map((one) => one.operationId),
+    ...operationsOf(document).map((one) => one.operationId),
     ...Object.keys(etcd).map((name) => `/v3/${name}`),
     ...Object.entries(consul).flatMap(([name, methods]) => Object.keys(methods).map((one) => `${one} /v1/${name}`)),
   ];
@@ -26,9 +28,15 @@ it("each declared route is generated, or has a reason", () => {
   expect(generated.toSorted()).toEqual(withoutReason.toSorted());
 });
 
+it("each declared query parameter is sent, or has a reason", async () => {
+  const unsent = await unsentParameters(document);
+  const advice = "send it from the route's generator in test/property/leaks, or correct `notSent` in requests.ts";
+  expect(unsent.toSorted(), advice).toEqual(Object.keys(notSent).toSorted());
+});
+
 it("[Z26, Z27] a token learns and changes only what its rules allow", { timeout: 3_600_000 }, async () => {
   const results: Result[] = [];
-  // The seeds of the writers find a leak soonest.
+  // The seeds of the specialists find a leak soonest.
   for (let seed = last; seed >= first; seed -= 1) {
     const result = await runSeed(seed);
     const replay = `SEEDS=${seed} npx vitest run --project simulation test/property/leaks.test.ts`;

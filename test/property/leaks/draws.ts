@@ -1,4 +1,7 @@
 /** Draws the parts of random requests: names, guesses, and ids that earlier responses have shown. */
+import { revision } from "../../../src/support/brand.ts";
+import { byteString } from "../../../src/support/bytes.ts";
+import { encodeCursor } from "../../../workers/http/routing/cursors.ts";
 import { RandomStream } from "../../support/random-stream.ts";
 import { secrets } from "./contents.ts";
 import { allNames, type Grants, type Subject } from "./grants.ts";
@@ -7,6 +10,8 @@ import type { Action } from "../../../src/tokens/rules.ts";
 
 /** Makes a random request for each route, by the route's name. */
 export type Generators = Readonly<Record<string, (draw: Draws) => Sent>>;
+
+export type QueryValues = Readonly<Record<string, string | number | boolean>>;
 
 const patterns = {
   /** Of a job or a run. */
@@ -87,16 +92,38 @@ export class Draws extends RandomStream {
     return Object.fromEntries(this.some(Object.entries(all), probability));
   }
 
-  /** Each of the parameters, or not. */
-  query(all: Readonly<Record<string, string | number>>): string {
-    const some = Object.entries(this.fields(all)).map(([name, value]): [string, string] => [name, String(value)]);
-    return some.length === 0 ? "" : `?${new URLSearchParams(some).toString()}`;
+  /** A query with each of the `optional` parameters or not, and with all of the `required` ones. */
+  query(optional: QueryValues, required: QueryValues = {}): string {
+    const chosen = Object.entries({ ...this.fields(optional), ...required });
+    const pairs = chosen.map(([name, value]): [string, string] => [name, String(value)]);
+    return pairs.length === 0 ? "" : `?${new URLSearchParams(pairs).toString()}`;
   }
 
-  /** The parameters of a list with pages. */
-  page(more: Readonly<Record<string, string | number>> = {}): string {
-    const cursor = this.seen("cursor", "");
-    return this.query({ limit: this.whole(1, 2), ...(cursor !== "" && { cursor }), ...more });
+  /** The query of a read that takes a level of consistency. */
+  read(optional: QueryValues = {}, required: QueryValues = {}): string {
+    const level = this.pick<QueryValues>([
+      {},
+      { consistency: "session", "at-least": this.pastRevision() },
+      { consistency: "local", ...this.fields({ "max-age": 1000 }, 0.8) },
+    ]);
+    return this.query(optional, { ...level, ...required });
+  }
+
+  /** The parameters of a list with pages. @param after a position in the list, as its cursors encode it. */
+  page(after: string = this.pick(allNames)): QueryValues {
+    return { limit: this.whole(1, 2), cursor: this.cursor(after) };
+  }
+
+  /** A page of the names with a prefix. @param space the key space with which the list's positions begin. */
+  prefixPage(space = ""): QueryValues & { readonly prefix: string } {
+    const prefix = this.prefix();
+    return { ...this.page(space + prefix + this.pick(["0", "1"])), prefix };
+  }
+
+  /** Cursors are not signed, so a token can also make one that points at a hidden name. */
+  cursor(after: string): string {
+    const forged = encodeCursor({ revision: revision(this.revision), after: byteString(Buffer.from(after)) });
+    return this.chance(0.7) ? forged : this.seen("cursor", forged);
   }
 
   several<Item>(make: () => Item, most = 3): Item[] {

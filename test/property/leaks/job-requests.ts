@@ -1,4 +1,7 @@
 /** Random requests for queues, workflows and schedules. */
+import { jobName } from "../../../src/store/jobs/storage/keys.ts";
+import { lists } from "../../../src/store/jobs/storage/order.ts";
+import { revision } from "../../../src/support/brand.ts";
 import type { Draws, Generators } from "./draws.ts";
 import { operation } from "./key-requests.ts";
 
@@ -6,6 +9,15 @@ const name = (draw: Draws): string => draw.name("jobs");
 const id = (draw: Draws): string => draw.seen("id", "a:2-0", "jobs");
 const run = (draw: Draws): string => draw.seen("run", id(draw), "jobs");
 const state = (draw: Draws): string => draw.pick(["waiting", "cancelled", "dead"]);
+const order = (draw: Draws): string => draw.pick(["oldest", "newest"]);
+
+/** A position among the waiting jobs of any queue. It names no queue, as in version 0.2.0. */
+const firstWaitingJob = JSON.stringify([lists.ready, "", 0, jobName(revision(1), 0)]);
+
+function jobsQuery(draw: Draws): string {
+  if (draw.chance(0.4)) return draw.read({}, draw.page(firstWaitingJob));
+  return draw.read({ limit: 1, order: order(draw), state: state(draw), key: draw.pick(["k", "dead"]) });
+}
 
 /** The manual lists as visible whether a job or a run with a key has the same data, so these are no guesses. */
 const job = (draw: Draws): object => ({
@@ -37,25 +49,25 @@ function schedule(draw: Draws): object {
 const settings = (draw: Draws): object => draw.fields({ concurrency: 9, push: { url: "https://localhost/green" } });
 
 export const jobRequests: Generators = {
-  listQueues: (d) => [`GET /queues${d.page({ ages: "true" })}`],
-  getQueue: (d) => [`GET /queues/${name(d)}`],
+  listQueues: (d) => [`GET /queues${d.read({ ...d.page(), ages: true, throughput: true })}`],
+  getQueue: (d) => [`GET /queues/${name(d)}${d.read({ throughput: true })}`],
   setQueue: (d) => [`PUT /queues/${name(d)}`, settings(d)],
   updateQueue: (d) => [`PATCH /queues/${name(d)}`, settings(d)],
   deleteQueue: (d) => [`DELETE /queues/${name(d)}?wait=0`],
   pauseQueue: (d) => [`POST /queues/${name(d)}/pause`],
   resumeQueue: (d) => [`POST /queues/${name(d)}/resume`],
   addJobs: (d) => [`POST /queues/${name(d)}/jobs`, job(d)],
-  listJobs: (d) => [`GET /queues/${name(d)}/jobs${d.page({ state: state(d) })}`],
+  listJobs: (d) => [`GET /queues/${name(d)}/jobs${jobsQuery(d)}`],
   deleteJobs: (d) => [`DELETE /queues/${name(d)}/jobs?wait=0&state=${state(d)}`],
   retryJobs: (d) => [`POST /queues/${name(d)}/retry?wait=0&state=cancelled`],
   claimJobs: (d) => [`POST /queues/${name(d)}/claims`, { max: d.whole(1, 3) }],
   reportAttempts: (d) => ["POST /attempts", report(d)],
-  getJob: (d) => [`GET /jobs/${id(d)}`],
+  getJob: (d) => [`GET /jobs/${id(d)}${d.read({ wait: 1 })}`],
   cancelJob: (d) => [`DELETE /jobs/${id(d)}${d.query({ force: "true" })}`],
   promoteJob: (d) => [`POST /jobs/${id(d)}/promote`],
   retryJob: (d) => [`POST /jobs/${id(d)}/retry`],
-  listWorkflows: (d) => [`GET /workflows${d.page()}`],
-  getWorkflow: (d) => [`GET /workflows/${name(d)}`],
+  listWorkflows: (d) => [`GET /workflows${d.read(d.page())}`],
+  getWorkflow: (d) => [`GET /workflows/${name(d)}${d.read()}`],
   setWorkflow: (d) => {
     const later = d.fields({ pause: { sleep: 1 }, next: { queue: name(d), after: ["work"] } });
     return [
@@ -65,14 +77,17 @@ export const jobRequests: Generators = {
   },
   deleteWorkflow: (d) => [`DELETE /workflows/${name(d)}`],
   startRun: (d) => [`POST /workflows/${name(d)}/runs`, { input: "green", ...d.fields({ key: "k", deadline: 3 }) }],
-  listRuns: (d) => [`GET /workflows/${name(d)}/runs${d.page()}`],
-  getRun: (d) => [`GET /runs/${run(d)}?definition=true`],
-  getStep: (d) => [`GET /runs/${run(d)}/steps/work`],
+  listRuns: (d) => {
+    const filter = { state: d.pick(["running", "cancelled"]), key: "k" };
+    return [`GET /workflows/${name(d)}/runs${d.read({ ...d.page(), order: order(d), ...filter })}`];
+  },
+  getRun: (d) => [`GET /runs/${run(d)}${d.read({ wait: 1 }, { definition: true })}`],
+  getStep: (d) => [`GET /runs/${run(d)}/steps/work${d.read(d.page())}`],
   cancelRun: (d) => [`DELETE /runs/${run(d)}`],
   retryRun: (d) => [`POST /runs/${run(d)}/retry`, d.fields({ from: "work" })],
   sendEvent: (d) => [`POST /runs/${run(d)}/events/go`, { data: "green" }],
-  listSchedules: (d) => [`GET /schedules${d.page()}`],
-  getSchedule: (d) => [`GET /schedules/${name(d)}`],
+  listSchedules: (d) => [`GET /schedules${d.read(d.page())}`],
+  getSchedule: (d) => [`GET /schedules/${name(d)}${d.read({ next: 2 })}`],
   setSchedule: (d) => [`PUT /schedules/${name(d)}`, schedule(d)],
   deleteSchedule: (d) => [`DELETE /schedules/${name(d)}`],
   pauseSchedule: (d) => [`POST /schedules/${name(d)}/pause`, {}],

@@ -1,12 +1,17 @@
 /** Random requests for keys, leases and sessions in Synod's, etcd's and Consul's API. */
-import type { Draws, Generators } from "./draws.ts";
+import type { Draws, Generators, QueryValues } from "./draws.ts";
 import { counterNames } from "./grants.ts";
 import type { Sent } from "./site.ts";
 
 const key = (draw: Draws): string => draw.name("keys");
 
-const range = (draw: Draws): object =>
-  draw.pick([{ key: key(draw) }, { key: key(draw) }, { prefix: draw.prefix() }, { from: key(draw), to: key(draw) }]);
+const range = (draw: Draws): QueryValues =>
+  draw.pick<QueryValues>([
+    { key: key(draw) },
+    { key: key(draw) },
+    { prefix: draw.prefix() },
+    { from: key(draw), to: key(draw) },
+  ]);
 
 /** The bounds and the overflow lie between the hidden values of the two namespaces. */
 const addition = (draw: Draws): object => ({
@@ -33,13 +38,34 @@ function conditions(draw: Draws): Record<string, string> {
   return { ...match, ...draw.fields({ "if-lock": `${name};${token}`, "if-election": `${name};${token}` }, 0.08) };
 }
 
+/** A read of a past revision takes no level of consistency. */
+const pastOrPresent = (draw: Draws, optional: QueryValues = {}): string =>
+  draw.chance(0.3) ? draw.query(optional, { revision: draw.pastRevision() }) : draw.read(optional);
+
+const lifetime = (draw: Draws): QueryValues =>
+  draw.pick<QueryValues>([{}, {}, { lease: draw.lease() }, { ttl: draw.pick([5, 600]) }, { keepTtl: true }]);
+
+function watchQuery(draw: Draws): string {
+  const start = draw.pick<QueryValues>([{ revision: 1 }, { place: draw.whole(1, 12) }]);
+  const optional = { events: draw.pick(["put", "delete"]), times: true };
+  return draw.query(optional, { ...range(draw), ...start, previous: true });
+}
+
 const native: Generators = {
-  getKey: (d) => [`GET /kv/${key(d)}${d.query({ revision: d.pastRevision(), consistency: "local" })}`],
-  putKey: (d) => [`PUT /kv/${key(d)}${d.query({ lease: d.lease() })}`, d.guess(), conditions(d)],
+  getKey: (d) => [`GET /kv/${key(d)}${pastOrPresent(d)}`],
+  putKey: (d) => [`PUT /kv/${key(d)}${d.query({}, lifetime(d))}`, d.guess(), conditions(d)],
   deleteKey: (d) => [`DELETE /kv/${key(d)}`, undefined, conditions(d)],
-  listKeys: (d) => [`GET /kv${d.page({ prefix: d.prefix(), separator: "-" })}`],
-  listFlags: (d) => [`GET /flags?prefix=${d.prefix()}`],
-  transact: (d) => ["POST /txn", { [d.pick(["then", "then", "else"])]: d.several(() => operation(d), 2) }],
+  listKeys: (d) => [`GET /kv${pastOrPresent(d, { ...d.prefixPage("k"), separator: "-", keysOnly: true })}`],
+  listFlags: (d) => {
+    const prefix = d.prefix();
+    return [`GET /flags${d.query({ revision: d.pastRevision(), cursor: d.cursor(`${prefix}0`) }, { prefix })}`];
+  },
+  transact: (d) => {
+    const branch = d.pick(["then", "then", "else"]);
+    // Only a transaction without writes takes a level of consistency.
+    if (d.chance(0.25)) return [`POST /txn${d.read()}`, { [branch]: [{ get: { key: key(d) } }] }];
+    return ["POST /txn", { [branch]: d.several(() => operation(d), 2) }];
+  },
   batch: (d) => {
     const one = (): object =>
       d.pick([
@@ -48,12 +74,14 @@ const native: Generators = {
         { delete: { key: key(d) } },
         addition(d),
       ]);
-    return ["POST /batch", { operations: d.several(one) }];
+    const operations = d.several(one);
+    const hasRead = operations.some((each) => "get" in each);
+    return [`POST /batch${hasRead ? d.read() : ""}`, { operations }];
   },
-  watch: (d) => [`GET /watch?${d.pick([`key=${key(d)}`, `prefix=${d.prefix()}`])}&revision=1&previous=true`],
-  listLeases: (d) => [`GET /leases${d.page()}`],
+  watch: (d) => [`GET /watch${watchQuery(d)}`],
+  listLeases: (d) => [`GET /leases${d.read(d.page(d.lease()))}`],
   grantLease: (d) => ["POST /leases", { ttl: d.pick([5, 600]), ...d.fields({ id: d.pick(["7", "8"]) }) }],
-  getLease: (d) => [`GET /leases/${d.lease()}?keys=true`],
+  getLease: (d) => [`GET /leases/${d.lease()}${d.read({}, { keys: true })}`],
   renewLease: (d) => [`PUT /leases/${d.lease()}`],
   revokeLease: (d) => [`DELETE /leases/${d.lease()}`],
   compact: (d) => ["POST /compaction", { revision: d.whole(1, 3) }],

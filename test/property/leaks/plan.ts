@@ -24,9 +24,9 @@ const turns: readonly Subject[] = [
 
 /**
  * Among all routes, deletions soon remove root's data, and a leak that needs two requests is rare. So these tokens have one
- * rule, and use only the routes that write and read back.
+ * rule, and use only the routes that write and read back, or only those that read.
  */
-const writers: readonly (readonly [Subject, Rule["may"], RegExp, "all names"?])[] = [
+const specialists: readonly (readonly [Subject, Rule["may"], RegExp, "all names"?])[] = [
   ["keys", ["write"], /put|PUT \/v1\/(kv|txn)|txn|transact|batch|proclaim/],
   ["jobs", ["add", "manage"], /^(set|start|resume|retry|add|update)/],
   ["services", ["read", "write"], /\/register$|^GET \/v1\/(catalog|health)|^lookUp|^resolve/],
@@ -39,10 +39,14 @@ const writers: readonly (readonly [Subject, Rule["may"], RegExp, "all names"?])[
   ["services", ["read", "write"], /^listServices|agent\/(service\/register|health\/service\/name)/, "all names"],
   ["services", ["read", "write"], /^listServices|agent\/(service\/register|maintenance)/, "all names"],
   ["services", ["read", "write"], /^listServices|agent\/(service\/register|health\/service\/id)/, "all names"],
+  // Reads have many parameters, and each needs a request that is allowed.
+  ["keys", ["read"], /^(getKey|listKeys|listFlags|watch|transact|batch)$/],
+  ["jobs", ["read"], /^(get|list)/],
+  ["services", ["read"], /^(get|list|lookUp|resolve$)/],
 ];
 
-/** The last seeds of each round are those of the writers, and then that of a monitor. */
-export const seedsPerRound = 2 * turns.length + writers.length + 1;
+/** The last seeds of each round are those of the specialists, and then that of a monitor. */
+export const seedsPerRound = 2 * turns.length + specialists.length + 1;
 
 export function planOf(seed: number): Plan {
   if (seed % seedsPerRound === 0) {
@@ -50,12 +54,12 @@ export function planOf(seed: number): Plan {
     return { subject: "keys", grants, routes: /./, requests: 10, monitors: true };
   }
   const random = new RandomStream(-seed);
-  const writer = writers[((seed - 1) % seedsPerRound) - 2 * turns.length];
-  if (writer === undefined) {
+  const specialist = specialists[((seed - 1) % seedsPerRound) - 2 * turns.length];
+  if (specialist === undefined) {
     const subject = turns[seed % turns.length] ?? "keys";
     return { subject, grants: new Grants(randomRules(random, subject)), routes: /./, requests: 150 };
   }
-  const [subject, may, routes, scope] = writer;
+  const [subject, may, routes, scope] = specialist;
   const grants = new Grants([
     { ns: "n", on: subject, may, ...(scope === undefined && { prefix: random.pick(["a", "b"]) }) },
   ]);

@@ -1,4 +1,5 @@
-/** The generators of all routes by subject, and the reason for each route that has none. */
+/** The generators of all routes by subject, and the reasons for the routes and parameters that they leave out. */
+import { electionSpace, lockSpace } from "../../../src/store/shared/key-space.ts";
 import type { Draws, Generators } from "./draws.ts";
 import type { Subject } from "./grants.ts";
 import { jobRequests } from "./job-requests.ts";
@@ -11,8 +12,8 @@ const retried = (draw: Draws): Record<string, string> =>
   draw.fields({ "idempotency-key": `request-${draw.whole(0, 9)}` });
 
 const lockRequests: Generators = {
-  listLocks: (d) => [`GET /locks${d.page({ prefix: d.prefix() })}`],
-  getLock: (d) => [`GET /locks/${name(d)}`],
+  listLocks: (d) => [`GET /locks${d.read(d.prefixPage(lockSpace))}`],
+  getLock: (d) => [`GET /locks/${name(d)}${d.read()}`],
   takeLock: (d) => [
     `POST /locks/${name(d)}${d.pick(["", "", "z"])}`,
     { ttl: 5, owner: d.guess(), ...d.fields({ wait: 1 }) },
@@ -21,8 +22,8 @@ const lockRequests: Generators = {
   renewLock: (d) => [`PUT /locks/${entry(d)}`],
   releaseLock: (d) => [`DELETE /locks/${entry(d)}`],
   withdrawLockRequest: (d) => [`DELETE /locks/${name(d)}/requests/request-${d.whole(0, 9)}`],
-  listElections: (d) => [`GET /elections${d.page({ prefix: d.prefix() })}`],
-  getLeader: (d) => [`GET /elections/${name(d)}?waiting=true`],
+  listElections: (d) => [`GET /elections${d.read(d.prefixPage(electionSpace))}`],
+  getLeader: (d) => [`GET /elections/${name(d)}${d.read({}, { waiting: true })}`],
   campaign: (d) => [`POST /elections/${name(d)}`, { ttl: 5, value: d.guess(), ...d.fields({ wait: 1 }) }, retried(d)],
   observeLeader: (d) => [`GET /elections/${name(d)}/observe`],
   proclaim: (d) => [`PUT /elections/${entry(d)}`, d.chance(0.8) ? { value: d.guess() } : undefined],
@@ -39,10 +40,13 @@ const demand = (draw: Draws): object => ({
 const limitRequests: Generators = {
   takeLimit: (d) => [`POST /limits/${d.name("limits")}`, demand(d), retried(d)],
   takeLimits: (d) => ["POST /limits", { calls: d.several(() => ({ name: d.name("limits"), ...demand(d) })) }],
-  peekLimit: (d) => [`GET /limits/${d.name("limits")}?limit=9&per=86400`],
+  peekLimit: (d) => [`GET /limits/${d.name("limits")}${d.read({ cost: d.whole(6, 8) }, { limit: 9, per: 86_400 })}`],
   refundLimit: (d) => [`PATCH /limits/${d.name("limits")}`, { refund: d.whole(1, 2) }, retried(d)],
   resetLimit: (d) => [`DELETE /limits/${d.name("limits")}`],
-  listLimits: (d) => [`GET /limits?prefix=${d.prefix()}${d.page().replace("?", "&")}`],
+  listLimits: (d) => {
+    const { prefix, ...page } = d.prefixPage();
+    return [`GET /limits${d.read(page, { prefix })}`];
+  },
 };
 
 export const generators: Readonly<Record<Subject, Generators>> = {
@@ -57,9 +61,10 @@ export const generators: Readonly<Record<Subject, Generators>> = {
   },
   decisions: {
     getDecision: (d) => [`GET /decisions/${d.name("decisions")}${d.query({ wait: 1 })}`],
-    listDecisions: (d) => [
-      `GET /decisions?prefix=${d.prefix()}${d.page({ after: d.name("decisions") }).replace("?", "&")}`,
-    ],
+    listDecisions: (d) => {
+      const { prefix, ...page } = d.prefixPage();
+      return [`GET /decisions${d.query({ ...page, after: d.name("decisions") }, { prefix })}`];
+    },
     decideMany: (d) => [
       "POST /decisions",
       {
@@ -95,3 +100,6 @@ export const notGenerated: Readonly<Record<string, RegExp>> = {
   "Only the root token may use it.": /^deleteNamespace$/,
   "It reads no data.": /Time|^(compareClocks|getIndex|getOpenApi)$|\/datacenters$/,
 };
+
+/** For each query parameter that the generator of its route does not send, the reason. A key is like `getKey?revision`. */
+export const notSent: Readonly<Record<string, string>> = {};

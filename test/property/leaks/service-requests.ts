@@ -1,5 +1,5 @@
 /** Random requests for the registry in Synod's and Consul's API, and in DNS. */
-import type { Draws, Generators } from "./draws.ts";
+import type { Draws, Generators, QueryValues } from "./draws.ts";
 import { allNames } from "./grants.ts";
 import type { Sent } from "./site.ts";
 
@@ -50,17 +50,45 @@ function selectors(draw: Draws, ...fields: readonly string[]): string {
 const domain = (draw: Draws): string =>
   draw.pick([`${service(draw)}.service`, `${draw.guess()}.${service(draw)}.service`, `${node(draw)}.node`]) + ".synod";
 
-function dnsMessage(draw: Draws): Sent {
+function dnsMessage(draw: Draws): string {
   const labels = domain(draw).replaceAll(
     /([^.]+)\.?/g,
     (_, label: string) => String.fromCodePoint(label.length) + label,
   );
-  const message = `\0\x01\x01\0\0\x01\0\0\0\0\0\0${labels}\0\0${draw.pick(["\x01", "\x10", "\x21"])}\0\x01`;
-  return ["POST /dns-query", message, { "content-type": "application/dns-message" }];
+  return `\0\x01\x01\0\0\x01\0\0\0\0\0\0${labels}\0\0${draw.pick(["\x01", "\x10", "\x21"])}\0\x01`;
+}
+
+function dnsQuery(draw: Draws): string {
+  if (draw.chance(0.3)) return draw.query({}, { dns: Buffer.from(dnsMessage(draw)).toString("base64url") });
+
+  const ct = draw.pick(["application/dns-json", "application/json"]);
+  const optional = { ct, cd: 1, do: 1, edns_client_subnet: "192.0.2.0/24", random_padding: "x" };
+  return draw.query(optional, { name: domain(draw), type: draw.pick(["A", "SRV", "TXT", "ANY"]) });
+}
+
+function lookupQuery(draw: Draws): string {
+  const region = (): string => draw.pick(["wnam", "enam", "weur"]);
+
+  // All filters together would seldom leave an instance.
+  const filter = draw.pick<QueryValues>([
+    {},
+    { tag: draw.guess() },
+    { "not-tag": draw.guess() },
+    { meta: `colour:${draw.guess()}` },
+    { region: region() },
+    { failover: region() },
+  ]);
+  const order = draw.pick<QueryValues>([
+    { near: region() },
+    { order: draw.pick(["name", "weighted", "round-robin"]) },
+    { order: "name", cursor: draw.cursor(`${node(draw)}\0${instance(draw)}`) },
+  ]);
+  const wait = draw.chance(0.3) ? { index: draw.pastRevision(), wait: 1 } : {};
+  return draw.read({ health: "any", limit: 1 }, { ...filter, ...order, ...wait });
 }
 
 const native: Generators = {
-  listServices: (d) => [`GET /services${d.page({ prefix: d.pick(["a", "b"]), counts: "true" })}`],
+  listServices: (d) => [`GET /services${d.read({ ...d.page(), prefix: d.pick(["a", "b"]), counts: true })}`],
   changeInstances: (d) => [
     "POST /services",
     d.pick([
@@ -71,8 +99,8 @@ const native: Generators = {
   ],
   watchServices: (d) => [`GET /services/events?prefix=${d.pick(["", "a", "a-", "b", "b-"])}`],
   watchService: (d) => [`GET /services/${service(d)}/events`],
-  lookUpService: (d) => [`GET /services/${service(d)}${d.query({ health: "any", meta: `colour:${d.guess()}` })}`],
-  getInstance: (d) => [`GET ${pathOf(reference(d))}`],
+  lookUpService: (d) => [`GET /services/${service(d)}${lookupQuery(d)}`],
+  getInstance: (d) => [`GET ${pathOf(reference(d))}${d.read()}`],
   registerInstance: (d) => [`PUT ${pathOf(reference(d))}`, registration(d)],
   deregisterInstance: (d) => [`DELETE ${pathOf(reference(d))}`],
   startMaintenance: (d) => [`PUT ${pathOf(reference(d))}/maintenance`, { reason: "green" }],
@@ -81,13 +109,16 @@ const native: Generators = {
     const ref = reference(d);
     return [`PUT ${pathOf(ref)}/checks/service:${ref.instance}:1`, { status: "warning", output: d.guess() }];
   },
-  listHostChecks: (d) => [`GET /nodes/${node(d)}/checks${d.query({ address: `192.0.2.${d.whole(1, 2)}` })}`],
+  listHostChecks: (d) => {
+    const wait = d.chance(0.3) ? { since: d.pastRevision(), wait: 1 } : {};
+    return [`GET /nodes/${node(d)}/checks${d.query({ address: `192.0.2.${d.whole(1, 2)}` }, wait)}`];
+  },
   reportHostResults: (d) => {
     const known = d.seen("hostCheck", `"${instance(d)}","version":"0","id":"${check(d)}"`);
     return ["POST /nodes/synod/results", `{"results":[{"instance":${known},"status":"warning"}]}`];
   },
-  resolve: (d) => [`GET /dns-query?name=${domain(d)}&type=${d.pick(["A", "SRV", "TXT", "ANY"])}`],
-  resolveMessage: dnsMessage,
+  resolve: (d) => [`GET /dns-query${dnsQuery(d)}`],
+  resolveMessage: (d) => ["POST /dns-query", dnsMessage(d), { "content-type": "application/dns-message" }],
 };
 
 /** Often the ttl check of a service that the token may write. */
