@@ -7,7 +7,8 @@ import { isolateBudget } from "../../../src/support/memory/memory-budget.ts";
 import { ConnectionLimit } from "../../../workers/http/streams/connection-limit.ts";
 import { answerSocket } from "../../../workers/http/streams/server-socket.ts";
 import { isolateMemory } from "../../../workers/replica-client/memory.ts";
-import { freshNamespace, postJson, put } from "../api.ts";
+import { lower } from "../../support/lower-limits.ts";
+import { freshNamespace, get, postJson, put } from "../api.ts";
 import { contextWith } from "../contexts.ts";
 import { Socket } from "../watching.ts";
 
@@ -47,6 +48,23 @@ it("[L45] drops a gateway's large caches", async () => {
   expect(isolateMemory.decisions.size).toBeGreaterThanOrEqual(count);
   takeAllMemory();
   expect(isolateMemory.decisions.size).toBeLessThan(count);
+});
+
+it("[L45] the gateway's requests free what a cancelled request holds", async () => {
+  onTestFinished(lower({ sweepGapMs: 0 }));
+  const { waitingRequests } = isolateMemory;
+  // The timers of a cancelled request never ring.
+  const cancelled = waitingRequests.track(
+    { bufferedAmount: limits.memory.isolateBufferBytes },
+    { after: () => () => undefined },
+  );
+  onTestFinished(() => cancelled.end());
+  cancelled.count();
+  expect(waitingRequests.isFull).toBe(true);
+
+  // A replica in this isolate would also start a sweep, so these requests reach none. The second sweep frees the data.
+  for (let sweep = 0; sweep < 2; sweep += 1) await (await get("/v1/catalog/datacenters")).text();
+  expect(waitingRequests.isFull).toBe(false);
 });
 
 it("[L45] counts a socket's messages until its client reads them", async () => {
