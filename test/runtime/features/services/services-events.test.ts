@@ -106,6 +106,36 @@ describe("GET /services/events?prefix=", () => {
   });
 });
 
+describe("[S5] a node's check", () => {
+  it.each(["/services/web/events", "/services/events?prefix=w"])("is reported by %s", async (path) => {
+    const ns = freshNamespace();
+    const register = async (more: object): Promise<void> => {
+      const response = await putJson(`${ns}/v1/catalog/register`, { Node: "host", Address: "10.0.0.1", ...more });
+      expect(response.status).toBe(200);
+    };
+    const disk = (Status: string, Output: string): object => ({
+      Check: { CheckID: "disk", Name: "disk", Status, Output },
+    });
+    await register({ Service: { ID: "w1", Service: "web" }, ...disk("passing", "half full") });
+
+    const stream = await open(ns + path);
+    while ((await next(stream)).event !== "ready");
+
+    // The last change leaves the status of the instance as it is.
+    for (const [status, output] of [
+      ["critical", "full"],
+      ["critical", "read-only"],
+    ] as const) {
+      await register(disk(status, output));
+      expect(await next(stream)).toMatchObject({
+        event: "health",
+        data: { instance: "w1", status, nodeChecks: [{ id: "disk", status, output }] },
+      });
+    }
+    await stream.close();
+  });
+});
+
 describe("an alias check", () => {
   it.each(["", "?prefix=w"])(
     "is reported by /services/events%s when its target goes into maintenance",
