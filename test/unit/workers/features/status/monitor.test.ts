@@ -127,6 +127,19 @@ const incidents: readonly Incident[] = [
     reason: /API token .*expires at 2027-04-15.*synod token change/,
     isHidden: true,
   },
+  {
+    name: "an old summary hides no expiring token",
+    cause: async (site) => {
+      await site.createToken("billing", "other", 90 * dayMs);
+      // This run counts no expiring token. Then the cron trigger and the bucket are removed.
+      await site.backUp();
+      site.env = {};
+      await site.idle(77 * dayMs);
+    },
+    repair: async (site) => site.must("DELETE /tokens/billing"),
+    reason: /API token .*expires at 2027-04-15.*synod token change/,
+    isHidden: true,
+  },
   ...first.map((hanging): Incident => ({
     name: `only ${hanging} hangs`,
     cause: (site) => site.hang(({ region }) => region === hanging),
