@@ -62,6 +62,19 @@ describe("[F14] a new gateway", () => {
     expect(toAcceptors(calls).filter(isPlainPrepare)).toEqual([]);
   });
 
+  it("[P2] takes a new ballot when its piggybacked one has failed", async () => {
+    const { deployment } = await initialized();
+    // Only the votes of the first ballot are lost.
+    let isFirstBallot = true;
+    deployment.fate = (call) => {
+      if (isPlainPrepare(call) && !asksForVote(call)) isFirstBallot = false;
+      return isFirstBallot && asksForVote(call) ? "lost" : 0;
+    };
+
+    expect((await deployment.gateway("wnam").send("PUT /decisions/d", "v")).status).toBe(201);
+    expect(promisedIn(deployment, "wnam")).toMatchObject({ round: 2 });
+  });
+
   it("searches once for each group of concurrent proposals", async () => {
     const { deployment } = await initialized();
     const { context } = deployment.gateway("oc");
