@@ -4,12 +4,12 @@
  * later error has status 200.
  */
 import { limits } from "../../../../src/support/limits.ts";
-import { pause, type RequestContext } from "../../../context.ts";
+import { within } from "../../../context.ts";
+import { handoverStream } from "../../../http/responses/handover.ts";
 import { streamHeaders } from "../../../http/streams/stream-headers.ts";
 import type { EtcdCall } from "../calls.ts";
 import { errorDocument } from "../errors.ts";
 
-const encoder = new TextEncoder();
 const headers = { "content-type": "application/json", "cache-control": "no-store" };
 
 /** An answer that grants a lock or the leadership to the client. */
@@ -25,42 +25,28 @@ type Answering = (call: EtcdCall) => Promise<GrantingAnswer>;
 export async function answerWhenReady(call: EtcdCall, answering: Answering): Promise<Response> {
   const hungUp = new AbortController();
   const answer = answering({ ...call, signal: AbortSignal.any([call.signal, hungUp.signal]) });
-  const soon = await Promise.race([answer, pause(call.context, limits.compat.etcdBlankMs).then(() => null)]);
-  return soon === null ? answerWithSpaces(call.context, answer, hungUp) : Response.json(soon.answer, { headers });
+  const soon = await within(call.context, limits.compat.etcdBlankMs, answer);
+  return soon === null ? answerWithSpaces(call, answer, hungUp) : Response.json(soon.answer, { headers });
 }
 
-type Last = GrantingAnswer | { readonly answer: object; readonly refused: null };
-
 function answerWithSpaces(
-  context: RequestContext,
-  handover: Promise<GrantingAnswer>,
+  { context, signal }: EtcdCall,
+  granting: Promise<GrantingAnswer>,
   hungUp: AbortController,
 ): Response {
-  const last = handover.catch((error: unknown): Last => ({ answer: errorDocument(error), refused: null }));
-  let offered: Last | null = null;
-  const body = new ReadableStream<Uint8Array>(
-    {
-      async pull(controller) {
-        if (offered === null) {
-          offered = await Promise.race([last, pause(context, limits.compat.etcdBlankMs).then(() => null)]);
-          // A space also precedes the answer, so that a disconnected client is noticed before the answer is sent.
-          controller.enqueue(encoder.encode(" "));
-          return;
-        }
-        await pause(context, limits.store.handoverMs);
-        if (hungUp.signal.aborted) return;
-        const { answer } = offered;
-        offered = null;
-        controller.enqueue(encoder.encode(JSON.stringify(answer)));
-        controller.close();
-      },
-      cancel() {
-        hungUp.abort();
-        // If the lock was granted but not sent, it is released. A request that still waits ends through `hungUp`.
-        if (offered?.refused) context.afterwards(offered.refused());
-      },
+  const text = granting.then(({ answer }) => answer, errorDocument).then((json) => JSON.stringify(json));
+
+  const stream = handoverStream(context, {
+    signal,
+    awaitText: async () => within(context, limits.compat.etcdBlankMs, text),
+    blank: " ",
+    pauseMs: limits.store.handoverMs,
+    async refused() {
+      // A request that still waits ends through `hungUp`. A lock that was granted is released.
+      hungUp.abort();
+      const granted = await granting;
+      await granted.refused();
     },
-    { highWaterMark: 0 },
-  );
-  return new Response(body, { headers: { ...headers, ...streamHeaders } });
+  });
+  return new Response(stream, { headers: { ...headers, ...streamHeaders } });
 }

@@ -1,0 +1,89 @@
+/** A client that has waited for a lock gets it, unless the client has left. In all APIs, the lock is then free again. */
+import { describe, expect, it } from "vitest";
+import { limits } from "../../../../src/support/limits.ts";
+import { base64, Gateway, type Client } from "../../../support/gateway/permissions.ts";
+
+interface Api {
+  readonly name: string;
+  readonly acquire: string;
+  readonly body: object;
+  /** @param held the response to the holder. */
+  readonly release: (client: Client, held: Readonly<Record<string, unknown>>) => Promise<unknown>;
+  readonly isHeld: (client: Client) => Promise<boolean>;
+}
+
+const hasKeys = async (client: Client): Promise<boolean> =>
+  (await client.send("GET /kv?prefix=l/")).text.includes('"key"');
+
+const apis: readonly Api[] = [
+  {
+    name: "Synod's lock",
+    acquire: "POST /locks/l",
+    body: { ttl: 600, wait: 60 },
+    release: async (client, { token }) => client.must(`DELETE /locks/l/${String(token)}`),
+    isHeld: async (client) => (await client.send("GET /locks/l")).text.includes('"token"'),
+  },
+  {
+    name: "etcd's lock",
+    acquire: "POST /v3/lock/lock",
+    body: { name: base64("l") },
+    release: async (client, { key }) => client.must("POST /v3/lock/unlock", { key }),
+    isHeld: hasKeys,
+  },
+  {
+    name: "etcd's election",
+    acquire: "POST /v3/election/campaign",
+    body: { name: base64("l"), value: base64("v") },
+    release: async (client, { leader }) => client.must("POST /v3/election/resign", { leader }),
+    isHeld: hasKeys,
+  },
+];
+
+const textOf = ({ value }: { readonly value?: Uint8Array | undefined }): string => new TextDecoder().decode(value);
+
+describe.each(apis)("a client that has waited for $name", ({ acquire, body, release, isHeld }) => {
+  /** Returns when the lock has passed to the waiting client, which has read nothing yet. */
+  async function granted(): Promise<{ gateway: Gateway; reader: ReadableStreamDefaultReader<Uint8Array> }> {
+    const gateway = new Gateway();
+    const { root, store } = gateway;
+    const held = await root.must(acquire, body);
+
+    const waiting = root.open(acquire, { body });
+    await store.pass(limits.compat.etcdBlankMs + 1_000);
+    await release(root, held);
+    await store.pass(1_000);
+
+    const reader = (await waiting).body?.getReader() ?? expect.fail("the response has no body");
+    return { gateway, reader };
+  }
+
+  it("gets white space, and then the answer", async () => {
+    const { gateway, reader } = await granted();
+    expect(textOf(await reader.read())).toMatch(/^\s$/);
+    expect(JSON.parse(textOf(await reader.read()))).not.toHaveProperty("error");
+
+    await reader.cancel();
+    await gateway.store.quiet();
+    expect(await isHeld(gateway.root)).toBe(true);
+  });
+
+  it("gives it back if the client leaves before the first write", async () => {
+    const { gateway, reader } = await granted();
+    await reader.cancel();
+    await gateway.store.quiet();
+    expect(await isHeld(gateway.root)).toBe(false);
+  });
+
+  it("gives it back if a busy runtime notices the disconnect just after the pause", async () => {
+    const { gateway, reader } = await granted();
+    await reader.read();
+
+    const answer = reader.read();
+    await gateway.store.pass(limits.store.handoverMs + 1);
+    await reader.cancel();
+    expect(textOf(await answer)).toBe("");
+
+    await gateway.store.quiet();
+    expect(await isHeld(gateway.root)).toBe(false);
+  });
+});
