@@ -113,7 +113,7 @@ const decisionsRoute = route({
   problems: writeCodes,
   example: {
     url: "/restore/decisions",
-    body: '{"type":"decision","id":"winner","value":"ada","proposal":"p1"}\n',
+    body: '{"type":"decision","id":"winner","value":"bid-17","proposal":"p1"}\n',
     status: 200,
     response: { kept: [] },
   },
