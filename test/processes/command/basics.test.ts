@@ -288,6 +288,7 @@ describe("single requests", () => {
     expect(mistaken).toMatchObject({ code: 0, stdout: "orders/1\n" });
     expect(mistaken.stderr).toContain('decide has no subcommands, so this proposes a value for the id "delete"');
     expect(meant).toMatchObject({ code: 0, stdout: "yes\n", stderr: "" });
+    expect(await run(["decide", "delete"])).toMatchObject({ code: 0, stdout: "orders/1\n", stderr: "" });
   });
 
   it("wait for a decision, and list decisions", async () => {

@@ -110,6 +110,17 @@ describe("the client's clock", () => {
     ]);
   });
 
+  it.each([Number.NaN, new Date("soon"), undefined])("warns of the time %s, as from a failed parse", (time) => {
+    const warnings = spyOnWarnings();
+    const clock = clockIn(new World(), gateway(new World()));
+
+    clock.after(1_700_000_000_000n as never);
+    expect(warnings()).toEqual([]);
+
+    clock.after(time as never);
+    expect(warnings()).toEqual([expect.stringContaining("the time is not a number")]);
+  });
+
   it("returns an interval, and reports which instants are certainly past or future", async () => {
     const world = new World();
     const asked: string[] = [];

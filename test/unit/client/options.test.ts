@@ -333,6 +333,11 @@ it.each<[string, RegExp, (client: Synod) => unknown]>([
     async (client) => client.transact(async (one) => call(one, "put", ["a", "1", { if: "absent" }])),
   ],
   [
+    "if on transaction.add",
+    /The write has no condition\. Read the key with transaction\.get/,
+    async (client) => client.transact(async (one) => call(one, "add", ["a", 1, { if: "present" }])),
+  ],
+  [
     "if on transaction.delete",
     /The write has no condition\. Read the key with transaction\.get/,
     async (client) => client.transact(async (one) => call(one, "delete", ["a", { if: "present" }])),
@@ -341,6 +346,11 @@ it.each<[string, RegExp, (client: Synod) => unknown]>([
     "ttl on decide",
     /The decision is permanent\. .* call put\(/,
     async (client) => call(client, "decide", ["a", "1", { ttl: 60 }]),
+  ],
+  [
+    "lease on decide",
+    /The decision is permanent\. .* call put\(/,
+    async (client) => call(client, "decide", ["a", "1", { lease: "7" }]),
   ],
   [
     "a callback of lock",

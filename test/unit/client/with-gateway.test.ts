@@ -190,3 +190,30 @@ it("a transaction warns of a write that comes after its function has returned, a
   expect(warnings()).toEqual([expect.stringMatching(/It is lost, .* Add the missing await/)]);
   expect([(await synod.get("orders/2"))?.text(), await synod.get("seats/2")]).toEqual(["booked", null]);
 });
+
+it("a transaction warns of a late write even if it has nothing to commit", async () => {
+  const warnings = spyOnWarnings();
+  const synod = deployment()();
+
+  const forgetting = synod.transact((transaction) => {
+    void transaction.get("seats/1").then(() => transaction.put("seats/1", "order-1"));
+  });
+  await within(1000, forgetting);
+  expect(warnings()).toEqual([expect.stringContaining("It is lost")]);
+});
+
+it("a transaction that runs again after a conflict gives no warning", async () => {
+  const warnings = spyOnWarnings();
+  const synod = deployment()();
+  let runs = 0;
+
+  const conflicting = synod.transact(async (transaction) => {
+    runs += 1;
+    await transaction.get("seats/1");
+    if (runs === 1) await synod.put("seats/1", "rival");
+    transaction.put("seats/1", "order-1");
+  });
+  await within(5000, conflicting);
+  expect(runs).toBe(2);
+  expect(warnings()).toEqual([]);
+});

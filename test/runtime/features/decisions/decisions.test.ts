@@ -159,6 +159,10 @@ describe("bad input to /decisions", () => {
       code: "method-not-allowed",
       detail: expect.stringContaining("A decision is permanent") as unknown,
     });
+    expect(await problemIn(await send("DELETE", `${ns}/txn`))).toMatchObject({
+      code: "method-not-allowed",
+      detail: expect.not.stringContaining("decision") as unknown,
+    });
     expect((await statusOf(ns)).acceptors.map(({ identity }) => identity)).toEqual(Array(3).fill("empty"));
   });
 });
