@@ -33,7 +33,6 @@ export const commonOptions: readonly string[] = ["CallOptions", "ReadOptions"];
 
 /** Few programs need these types, so the page leaves them to the editor. */
 const clockExtensions = [
-  "TimeSettings",
   "TimeSource",
   "Asked",
   "PollResult",
@@ -256,7 +255,7 @@ export const sections: readonly Section[] = [
     title: timeModule,
     module: "synod/time",
     introduction:
-      "This module has clocks for your program. It also has functions that verify time receipts. A time receipt is a response of Synod that states the time and is signed, so you can later prove what time Synod reported. Your editor describes the tuning in `TimeSettings`, the types for a time source or a platform of your own, and the argument of `onRound`. See also the [guide to time](../guides/time.md).",
+      "This module has clocks for your program. It also has functions that verify time receipts. A time receipt is a response of Synod that states the time and is signed, so you can later prove what time Synod reported. Your editor describes the types for a time source or a platform of your own, and the argument of `onRound`. See also the [guide to time](../guides/time.md).",
     entries: [
       ...[{ name: "SynodClock", as: "clock" }, "Reading", "httpTimeSource", "regionsAt", "usualPlatform"],
       ...[{ name: "HybridClock", as: "hybridClock" }, "HybridStamp", "compareStamps"],

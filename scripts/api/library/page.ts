@@ -4,6 +4,7 @@
  */
 import { join } from "node:path";
 import { commonOptions, head, jsonTypes, modulePaths, sections, shownAs, type Entry } from "./contents.ts";
+import { linkRepeatedDescriptions } from "./repeats.ts";
 import { distinct, exportsOf, forgetModules, lookUp, membersOf, membersOfType, moduleAt, textOf } from "./source.ts";
 import type { Declaration, Item, Member, Module } from "./source.ts";
 import { anchorOf, block, code, docOf, noteText, parametersOf, signatureText, table, tagText } from "./text.ts";
@@ -263,5 +264,6 @@ export function libraryPage(root: string, generated: Readonly<Record<string, str
     one.introduction,
     ...one.parts.map((part) => partText(homes, part)),
   ]);
-  return `${[head, table([["Section", "Functions and methods"], ...contents]), ...texts].join("\n\n")}\n`;
+  const page = [head, table([["Section", "Functions and methods"], ...contents]), ...texts].join("\n\n");
+  return `${linkRepeatedDescriptions(page)}\n`;
 }

@@ -24,6 +24,12 @@ it("describes a shared option once, and links to it from the other methods", () 
   expect(page).toContain("[`once`](#synodput)");
 });
 
+it("prints a long description once, and links to it from the other entries", () => {
+  const page = libraryPage(root, {});
+  expect(page.match(/True once your loop has handled all changes/g)).toHaveLength(1);
+  expect(page).toContain("| `caughtUp` | `boolean` | See [`Watch`](#watch). |");
+});
+
 it("leaves the objects of the HTTP API to OpenAPI, but lists the states of a job", () => {
   const page = libraryPage(root, {});
   expect(page).toContain("[`LeaseJson`](#types-of-the-http-api)");

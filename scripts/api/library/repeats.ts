@@ -1,0 +1,22 @@
+/** Prints each long description of a field or an option only once. Later rows link to the entry that has it. Pure. */
+import { anchorOf, code } from "./text.ts";
+
+/** A shorter description is quicker to read again than to look up. */
+const leastWords = 18;
+
+/** @param page the library reference, in whose tables the last cell of a row is the description. */
+export function linkRepeatedDescriptions(page: string): string {
+  const firstEntries = new Map<string, string>();
+  let entry = "";
+
+  const lines = page.split("\n").map((line) => {
+    entry = /^### `(.+)`$/.exec(line)?.[1] ?? entry;
+    const [, otherCells, description] = /^(\| `.* \| )(.+) \|$/.exec(line) ?? [];
+    if (description === undefined || description.split(" ").length < leastWords) return line;
+
+    const first = firstEntries.get(description) ?? entry;
+    firstEntries.set(description, first);
+    return first === entry ? line : `${otherCells}See [${code(first)}](#${anchorOf(first)}). |`;
+  });
+  return lines.join("\n");
+}
