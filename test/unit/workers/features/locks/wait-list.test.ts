@@ -77,6 +77,31 @@ describe("a free lock", () => {
     ]);
   });
 
+  it.each([
+    [10_000, ["write", "write"]],
+    [0, ["linearizable", "write", "write"]],
+  ])(
+    "[K20] with a long ttl is confirmed straight after its first write, with a wait of %i ms",
+    async (waitMs, steps) => {
+      const store = new OneStore();
+      expect(await outcomeOf(store, wanted({ waitMs }))).toBe("first");
+      expect({ steps: stepsOf(store), ttls: ttlsIn(store) }).toEqual({ steps, ttls: [anHour] });
+    },
+  );
+
+  it("[K20] [K2] with a long ttl is not granted if another client takes it between its two writes", async () => {
+    const store = new OneStore();
+    store.before = (request) => {
+      if (!confirms(request)) return "answered";
+      for (const { id } of store.driver.store.leases("", 1)) store.do({ type: "revoke", lease: id });
+      store.do(enqueue("l", "another", { ttlMs: 5_000 }));
+      return "answered";
+    };
+    expect(await outcomeOf(store, wanted())).toBe("lock-lost");
+    await store.quiet();
+    expect(ttlsIn(store)).toEqual([5_000]);
+  });
+
   it("[K20] is not granted if another client takes it after the local read", async () => {
     const store = new OneStore();
     store.before = (request) => {
