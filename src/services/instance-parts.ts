@@ -40,6 +40,13 @@ export function storedRecord(stored: Basis["stored"], ref: InstanceRef): Instanc
   return entry === null ? null : records.decodeInstance(entry.value);
 }
 
+/** Whether a stored ttl check gets another ttl or region. Only then does the command depend on the check's state. */
+export function isRetimed(before: InstanceRecord | null, record: InstanceRecord, check: CheckDefinition): boolean {
+  const old = before?.checks.find((each) => each.check === check.check);
+  if (check.kind !== "ttl" || old?.kind !== "ttl") return false;
+  return old.ttlMs !== check.ttlMs || before?.region !== record.region;
+}
+
 /** @param storesExpiry true if a ttl check that expires leaves a stored critical state. */
 export function instanceParts(
   registration: Registration,
@@ -68,10 +75,9 @@ export function instanceParts(
   // A lease gets its ttl and its group from a put, so a live state is written again when one of them changes. An
   // expired or missing state must stay as it was read, because a heartbeat in between would get the old ttl.
   const retimed = others.flatMap((check): readonly Part[] => {
-    const old = before?.checks.find((each) => each.check === check.check);
     const stateKey = keys.stateKey(ref, check.check);
-    if (check.kind !== "ttl" || old?.kind !== "ttl" || due.some(({ part }) => part.key === stateKey)) return [];
-    if (old.ttlMs === check.ttlMs && before?.region === record.region) return [];
+    if (check.kind !== "ttl" || !isRetimed(before, record, check)) return [];
+    if (due.some(({ part }) => part.key === stateKey)) return [];
     const entry = stored(stateKey);
     const isLive = entry !== null && entry.lease !== lease.id;
     if (!isLive && !isStrict) return [];

@@ -5,7 +5,7 @@ import { limits } from "../../../src/support/limits.ts";
 import type { InstanceRecord } from "../../../src/services/model.ts";
 import type { Fence, Operation, Outcome } from "../../../src/store/shared/command.ts";
 import { freshIdentity, stepIdentity, type WriteIdentity } from "../../http/identity.ts";
-import { Problem } from "../../http/responses/problems.ts";
+import { Problem, withOutcome } from "../../http/responses/problems.ts";
 import type { Part } from "../../replica-client/batches.ts";
 import { writeRequest } from "../../replica-client/writes.ts";
 import { refusal } from "../../replica-client/refusals.ts";
@@ -92,7 +92,7 @@ export const lastAttempt = limits.services.changeAttempts - 1;
 
 /**
  * Applies changes that are computed from a read. A change that fails with `precondition-failed` is computed again. Each
- * attempt has its own request id, which a retry of the client's request derives again (SPEC X1).
+ * such conflict leads to another request id, which a retry of the client's request derives again (SPEC X1).
  * @throws {Problem} only if the first attempt failed as a whole.
  */
 export async function changeByReads<Item>(
@@ -102,13 +102,16 @@ export async function changeByReads<Item>(
   compute: (items: readonly Item[], attempt: number) => Promise<readonly (ServiceChange | Problem)[]>,
 ): Promise<readonly Result[]> {
   let open = await Promise.all(
-    items.map(async (item, index) => ({ item, index, identity: await client.identify(index) })),
+    items.map(async (item, index) => ({ item, index, identity: await client.identify(index), conflicts: 0 })),
   );
   const results: Result[] = [];
   // X3: a refused attempt would use up a client's `Synod-Sequence` number. So such a request skips to the last attempt.
   const first = open.some(({ identity }) => identity.order !== undefined) ? lastAttempt : 0;
+
   for (let attempt = first; open.length > 0 && attempt <= lastAttempt; attempt += 1) {
-    const ids = open.map(({ identity }) => (attempt === first ? identity : stepIdentity(identity, "retry", attempt)));
+    const ids = open.map(({ identity, conflicts }) =>
+      conflicts === 0 ? identity : stepIdentity(identity, "retry", conflicts),
+    );
     const author = { guard: client.guard, identify: (at: number) => ids[at] ?? freshIdentity(context.random) };
     const came = await compute(
       open.map(({ item }) => item),
@@ -119,12 +122,22 @@ export async function changeByReads<Item>(
         if (attempt === first || !(error instanceof Problem)) throw error;
         return ids.map(() => refused(error));
       });
-    open = open.filter(({ index }, at) => {
+
+    open = open.flatMap((change, at) => {
       const result = came[at];
       assert(result !== undefined, "every change has a result");
-      results[index] = result;
-      return result.type === "problem" && result.problem.code === "precondition-failed";
+      results[change.index] = keepingDoubt(results[change.index], result);
+      if (result.type === "done") return [];
+      if (result.problem.code === "precondition-failed") return [{ ...change, conflicts: change.conflicts + 1 }];
+      // S30: a replica that is behind takes a stored instance for new data. The log has not seen the id, so it stays.
+      return attempt === 0 && result.problem.code === "quota-exceeded" ? [change] : [];
     });
   }
   return results;
+}
+
+/** U1: if a copy of an earlier attempt may still be applied, a later failure also has the outcome `unknown`. */
+function keepingDoubt(earlier: Result | undefined, later: Result): Result {
+  const isInDoubt = earlier?.type === "problem" && earlier.problem.options.outcome === "unknown";
+  return isInDoubt && later.type === "problem" ? refused(withOutcome(later.problem, "unknown")) : later;
 }

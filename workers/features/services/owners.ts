@@ -6,7 +6,7 @@ import { decodeInstance } from "../../../src/services/records.ts";
 import type { Consistency, Query } from "../../../src/replica/messages.ts";
 import type { RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { readAll } from "./send-many.ts";
+import { readAll, type ResultReply } from "./send-many.ts";
 import { asFailureOfWrite } from "./staleness.ts";
 
 export interface Owner {
@@ -44,17 +44,22 @@ export const ownedBy = (owner: Owner | undefined, registration: Registration): R
 const isAllowed = ({ type, owner }: Owned, record: InstanceRecord): boolean =>
   record.owner === owner?.id || (type === "renew" && owner?.listensAt === `${record.address}:${record.port}`);
 
-/** @returns a refusal for each stored instance that another process owns. @throws {Problem} if a read fails. */
-export async function replacedAmong(
-  context: RequestContext,
-  consistency: Consistency,
+/** One query for the record of each instance whose request names an owner. */
+export const ownerQueries = (all: readonly Owned[]): readonly Query[] =>
+  all.filter(namesOwner).map(({ ref }) => ({ type: "get", key: instanceKey(ref) }));
+
+const namesOwner = ({ owner }: Owned): boolean => owner !== undefined;
+
+/**
+ * @param answers the answers to `ownerQueries`.
+ * @returns a refusal for each stored instance that another process owns. @throws {Problem} if a read has failed.
+ */
+export function replacedIn(
   all: readonly Owned[],
-): Promise<ReadonlyMap<Owned, Problem>> {
-  const asked = all.filter(({ owner }) => owner !== undefined);
-  const queries = asked.map(({ ref }): Query => ({ type: "get", key: instanceKey(ref) }));
-  const answers = await readAll(context, consistency, queries);
+  answers: readonly (ResultReply | Problem)[],
+): ReadonlyMap<Owned, Problem> {
   const replaced = new Map<Owned, Problem>();
-  for (const [at, one] of asked.entries()) {
+  for (const [at, one] of all.filter(namesOwner).entries()) {
     const answer = answers[at];
     if (answer instanceof Problem) throw asFailureOfWrite(answer);
     assert(answer?.result.type === "entry", "a read is answered with its result");
@@ -64,6 +69,14 @@ export async function replacedAmong(
     replaced.set(one, new Problem("instance-elsewhere", detail));
   }
   return replaced;
+}
+
+async function replacedAmong(
+  context: RequestContext,
+  consistency: Consistency,
+  all: readonly Owned[],
+): Promise<ReadonlyMap<Owned, Problem>> {
+  return replacedIn(all, await readAll(context, consistency, ownerQueries(all)));
 }
 
 /**

@@ -3,26 +3,21 @@
  * health checks, SPEC S9), and lets `src/services/register.ts` compute the commands. Writes nothing.
  */
 import { uncalledState } from "../../../src/services/checks/check-results.ts";
-import * as keys from "../../../src/services/keys.ts";
-import { storedRecord, type Basis } from "../../../src/services/instance-parts.ts";
+import { needsChecker } from "../../../src/services/health.ts";
+import { storedRecord } from "../../../src/services/instance-parts.ts";
 import type { InstanceRecord, NodeRegistration, Registration } from "../../../src/services/model.ts";
 import { recordAfter, registerAll } from "../../../src/services/register.ts";
 import { isRejected } from "../../../src/services/validation.ts";
-import type { Consistency, Query } from "../../../src/replica/messages.ts";
-import type { Entry } from "../../../src/store/shared/entry.ts";
-import type { ByteString } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { ServiceChange } from "./changes.ts";
 import { allowedIn, armCheckers, checkerUnavailable, isServedBy, type Announced } from "./checkers.ts";
-import { readAll } from "./send-many.ts";
-import { asFailureOfWrite } from "./staleness.ts";
+import { isSame, readStored, recordKeys, registrationsIn, type Stored } from "./stored-keys.ts";
 import { withPinnedAliases } from "./alias-pins.ts";
 
-type Stored = Basis["stored"];
-
 /**
+ * @param trustsNearest whether the records of instances may come from the nearest replica (SPEC S30).
  * @returns the change of each request, or why it is refused.
  * @throws {Problem} if the keys cannot be read, or a request is invalid.
  */
@@ -30,10 +25,21 @@ export async function prepare(
   context: RequestContext,
   given: readonly NodeRegistration[],
   attempt: number,
+  trustsNearest: boolean = attempt === 0,
 ): Promise<readonly (ServiceChange | Problem)[]> {
-  const stored = await readStored(context, given, attempt === 0);
+  const storedKeys = await readStored(context, given, trustsNearest);
+  const stored = storedKeys.get;
   const requests = (await withPinnedAliases(context, given)).map((request) => completed(context, request, stored));
-  const silent = await armCheckers(context, requests.flatMap(checksOf));
+
+  // S30: in an outage, the write could be applied after the Checker has stopped polling for its new check. So a
+  // linearizable read must find a majority first. It also keeps an old record from causing `checker-unavailable`.
+  const withNewChecks = registrationsIn(requests).filter((one) => isNewToChecker(one, stored));
+  const [silent, wasCurrent] = await Promise.all([
+    armCheckers(context, requests.flatMap(checksOf)),
+    storedKeys.confirm(recordKeys(withNewChecks)),
+  ]);
+  if (!wasCurrent) return prepare(context, given, attempt, false);
+
   const isUnarmed = (check: Announced): boolean => isServedBy(context, silent, check);
   return requests.map((request) => {
     // S9: a silent Checker cannot learn of new checks. So refuse the request unless its checks are already stored.
@@ -50,7 +56,9 @@ export async function prepare(
   });
 }
 
-const isSame = (a: object | null, b: object): boolean => JSON.stringify(a) === JSON.stringify(b);
+function isNewToChecker({ ref, record }: Registration, stored: Stored): boolean {
+  return record.checks.some(needsChecker) && !isSame(announced(storedRecord(stored, ref)), announced(record));
+}
 
 export const announced = (record: InstanceRecord | null): readonly Announced[] =>
   record?.checks.map((definition) => ({ region: record.region, definition })) ?? [];
@@ -82,44 +90,4 @@ function completed({ config }: RequestContext, request: NodeRegistration, stored
     return { ...one, record, initial, stated: [...(one.stated ?? []), ...uncalled.map(([check]) => check)] };
   });
   return { ...request, checks, registrations };
-}
-
-/** @param mayBeNear whether to trust the nearest replica for unchanged instances. If it is behind, the write fails. */
-async function readStored(
-  context: RequestContext,
-  requests: readonly NodeRegistration[],
-  mayBeNear: boolean,
-): Promise<Stored> {
-  const entries = new Map<ByteString, Entry | null>();
-  const stored: Stored = (key) => entries.get(key) ?? null;
-  const load = async (wanted: readonly ByteString[], consistency: Consistency = { type: "linearizable" }) => {
-    const queries = wanted.map((key): Query => ({ type: "get", key }));
-    const answers = await readAll(context, consistency, queries);
-    for (const [at, key] of wanted.entries()) {
-      const answer = answers[at];
-      if (answer instanceof Problem) throw asFailureOfWrite(answer);
-      entries.set(key, answer?.result.type === "entry" ? answer.result.entry : null);
-    }
-  };
-  const all = requests.flatMap(({ registrations = [] }) => registrations);
-  const ownKeys = (some: readonly Registration[]) => some.map(({ ref }) => keys.instanceKey(ref));
-  const isChange = (one: Registration): boolean => {
-    const before = storedRecord(stored, one.ref);
-    return !isSame(before, recordAfter(before, one));
-  };
-  if (mayBeNear) await load(ownKeys(all), { type: "local", maxAgeMs: limits.services.lookupStaleMs });
-  const changes = all.filter(isChange);
-  const ofNodes = requests.flatMap(({ node, checks = [] }) =>
-    checks.flatMap(({ definition: { check } }) => [keys.nodeCheckKey(node, check), keys.nodeStateKey(node, check)]),
-  );
-  await load([...ownKeys(changes), ...ofNodes]);
-  const heartbeats = changes
-    .filter(isChange)
-    .flatMap(({ ref }) =>
-      (storedRecord(stored, ref)?.checks ?? [])
-        .filter(({ kind }) => kind === "ttl")
-        .map(({ check }) => keys.stateKey(ref, check)),
-    );
-  await load(heartbeats);
-  return stored;
 }

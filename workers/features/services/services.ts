@@ -22,7 +22,7 @@ import type { Outcome } from "../../../src/store/shared/command.ts";
 import { sizeOf } from "../../../src/store/shared/transaction.ts";
 import { changeByReads, changeOne, lastAttempt, onlyResult, plainly } from "./changes.ts";
 import type { Author, ServiceChange, Done, Result } from "./changes.ts";
-import { replacedAmong, replacedLately, type Owned } from "./owners.ts";
+import { ownerQueries, replacedIn, replacedLately, type Owned } from "./owners.ts";
 import { prepare } from "./registering.ts";
 import { readAll } from "./send-many.ts";
 import { asPartialFailure, Problem } from "../../http/responses/problems.ts";
@@ -91,17 +91,21 @@ async function removalsOf(
   isLast: boolean,
 ): Promise<(ServiceChange | Problem)[]> {
   const most = 2 * limits.services.checksPerInstance;
-  const queries = tasks.map(({ ref }): Query => ({ type: "lease", lease: keys.instanceLease(ref), keys: most }));
-  const answers = await readAll(context, { type: "linearizable" }, queries);
-  // The owners are read second, so the removal is refused if an owner changes after its read.
-  const replaced = await replacedAmong(context, { type: "linearizable" }, tasks);
+  const leases = tasks.map(({ ref }): Query => ({ type: "lease", lease: keys.instanceLease(ref), keys: most }));
+  const answers = await readAll(context, { type: "linearizable" }, [...leases, ...ownerQueries(tasks)]);
+  const replaced = replacedIn(tasks, answers.slice(leases.length));
+
+  // S31: the answers can have different revisions. With the oldest, a change after any of the reads refuses the removal.
+  const revisions = answers.flatMap((answer) => (answer instanceof Problem ? [] : [answer.revision]));
+  const readAt = isLast ? null : Math.min(...revisions);
+
   return tasks.map((task, at) => {
     const [refusal, answer] = [replaced.get(task), answers[at]];
     if (refusal !== undefined) return refusal;
     if (answer instanceof Problem) throw answer;
     assert(answer?.result.type === "lease", "a read is answered with its result");
     const named = answer.result.keys.map(keys.indexedCheck).filter((check) => check !== null);
-    return { operation: deregister(task.ref, named, isLast ? null : answer.revision), problem: changedSinceRead };
+    return { operation: deregister(task.ref, named, readAt), problem: changedSinceRead };
   });
 }
 

@@ -59,7 +59,7 @@ export const serviceMode: readonly Twin[] = [
     rule: "S8",
     wrong: "After a change of the ttl, a dead instance passes or a healthy one is critical.",
     file: "src/services/instance-parts.ts",
-    find: "old.ttlMs === check.ttlMs && before?.region",
+    find: "old.ttlMs !== check.ttlMs || before?.region",
     replace: "before?.region",
     check: "service simulation",
     only: "otherTtl",
