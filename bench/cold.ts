@@ -8,6 +8,7 @@ import { runBenchmark, whole, type Report, type Run, type Table } from "./run.ts
 
 const usualStartMs = 300;
 const usualVisitors = 2_000;
+const usualGateways = 10;
 const parts = ["regions", "cities", "sets", "sales"] as const;
 
 /** Brings a deployment into one state. @returns the time of the call in ms. */
@@ -65,7 +66,7 @@ async function measure({
   isQuick,
   integer,
   choices,
-}: Run<"start" | "visitors" | "seed" | "only">): Promise<Report> {
+}: Run<"start" | "visitors" | "seed" | "gateways" | "known" | "only">): Promise<Report> {
   digestAtOnce();
   const chosen = choices("only", parts) ?? parts;
   const tables: Record<string, Table> = {};
@@ -75,8 +76,15 @@ async function measure({
     tables["proposal-work"] = await countWorkOfProposals();
   }
   if (chosen.includes("sets")) tables["region-sets"] = await compareRegionSets(rounds);
-  if (chosen.includes("sales"))
-    tables["sales"] = await measureSales(integer("visitors", isQuick ? 200 : usualVisitors), integer("seed", 1));
+  if (chosen.includes("sales")) {
+    const knownMs = integer("known", 0);
+    tables["sales"] = await measureSales({
+      visitors: integer("visitors", isQuick ? 200 : usualVisitors),
+      seed: integer("seed", 1),
+      inEachCity: integer("gateways", usualGateways),
+      knownMs: knownMs === 0 ? null : knownMs,
+    });
+  }
   return { tables };
 }
 
@@ -85,12 +93,15 @@ await runBenchmark({
   method: `Simulated: a write to disk takes 20 ms on average, and computing no time.
 In the first table, each request has an API token, and round trips between regions take 66, 84 and 140 ms.
 The other tables have the round trips of test/support/cities.ts.
-In a sale, all visitors arrive within a second, each at a new gateway, and an object takes one call each ms.`,
+In a sale, all visitors arrive within a second, and an object takes one call each ms.
+Each visitor reaches a new gateway, unless the row gives the gateways in each city.`,
   rounds: 9,
   flags: {
     only: `which tables are measured: ${parts.join(", ")}`,
     start: `the ms that a sleeping object needs to start (${usualStartMs})`,
     seed: "selects the cities and the moments of a sale (1)",
+    gateways: `the gateways in each city, in the sales whose visitors share gateways (${usualGateways})`,
+    known: "those gateways have seen the API token this many ms before the sale (never)",
     visitors: `the size of a sale (${usualVisitors})`,
   },
   measure,
