@@ -12,7 +12,7 @@ import { noNamespace } from "./services/namespace.ts";
 import { isMissing } from "../support/missing.ts";
 
 /** All at once take half a minute, most of it spent waiting for caches; on a busy machine much more. */
-const timeLimitMs = 150_000;
+const timeLimitMs = 600_000;
 
 /** A container may refuse namespaces, and CI cannot install those. */
 function isSkipped(why: string | null): boolean {

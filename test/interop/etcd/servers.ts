@@ -8,8 +8,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { launch } from "../../support/processes/launched.ts";
+import { whileRunning } from "../../support/processes/while-running.ts";
 
 /** The Debian package of each program. */
 export const packages = { etcd: "etcd-server", etcd3gw: "python3-etcd3gw", etcd3: "python3-etcd3" } as const;
@@ -37,14 +37,9 @@ export async function freePort(): Promise<number> {
   return port;
 }
 
-/** Polls until the server answers. */
-async function untilUp(url: string, what: () => string): Promise<void> {
-  for (let attempt = 0; attempt < 200; attempt += 1) {
-    const answer = await fetch(`${url}/health`).catch(() => null);
-    if (answer?.ok === true) return;
-    await pause(50);
-  }
-  throw new Error(`no response from ${url}: ${what()}`);
+async function isHealthy(url: string): Promise<boolean> {
+  const answer = await fetch(`${url}/health`).catch(() => null);
+  return answer?.ok === true;
 }
 
 export async function startEtcd(): Promise<Server> {
@@ -69,7 +64,10 @@ export async function startEtcd(): Promise<Server> {
     await ended;
     rmSync(directory, { recursive: true, force: true });
   };
-  return upOrStopped({ name: "etcd", url, stop }, () => printed);
+
+  if (await whileRunning(child, async () => isHealthy(url))) return { name: "etcd", url, stop };
+  await stop();
+  throw new Error(`etcd did not start: ${printed}`);
 }
 
 /** @param flags additional flags for `npm start`. */
@@ -82,17 +80,11 @@ export async function startSynod(...flags: readonly string[]): Promise<Server> {
     rmSync(directory, { recursive: true, force: true });
   };
   const said = (): string => synod.stdout() + synod.stderr();
-  for (let attempt = 0; attempt < 400 && !said().includes("Ctrl-C ends it."); attempt += 1) await pause(50);
-  const url = /http:\S+/.exec(synod.stdout())?.[0] ?? "";
-  return upOrStopped({ name: "synod", url, stop }, said);
-}
 
-async function upOrStopped(server: Server, said: () => string): Promise<Server> {
-  try {
-    await untilUp(server.url, said);
-    return server;
-  } catch (error) {
-    await server.stop();
-    throw error;
-  }
+  const hasStarted = await whileRunning(synod.process, () => said().includes("Ctrl-C ends it."));
+  const url = /http:\S+/.exec(synod.stdout())?.[0] ?? "";
+  if (hasStarted && (await whileRunning(synod.process, async () => isHealthy(url))))
+    return { name: "synod", url, stop };
+  await stop();
+  throw new Error(`Synod did not start: ${said()}`);
 }

@@ -4,6 +4,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { hangMs } from "../../support/processes/while-running.ts";
 import { freePort } from "../etcd/servers.ts";
 import { parsed } from "./dig.ts";
 import { run } from "./programs.ts";
@@ -75,7 +76,7 @@ listen doh
 `,
   );
   const front = fixture.runs("haproxy", ["-db", "-f", file("front.cfg")]);
-  for (const end = Date.now() + 10_000; ;) {
+  for (const end = Date.now() + hangMs; ;) {
     const { code } = await run("curl", [
       "-sS",
       "--cacert",

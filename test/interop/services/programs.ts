@@ -2,6 +2,7 @@
 import { spawn, spawnSync, type ChildProcess, type ChildProcessByStdio } from "node:child_process";
 import { once } from "node:events";
 import type { Readable } from "node:stream";
+import { hangMs } from "../../support/processes/while-running.ts";
 
 /** Daemons are in directories that may be only on root's path. */
 const path = `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin`;
@@ -61,7 +62,7 @@ export interface ProcessResult {
   readonly stderr: string;
 }
 
-export async function run(command: string, args: readonly string[], timeoutMs = 20_000): Promise<ProcessResult> {
+export async function run(command: string, args: readonly string[], timeoutMs = hangMs): Promise<ProcessResult> {
   const child = start(command, args);
   const printed = { stdout: "", stderr: "" };
   child.stdout.on("data", (bytes: Buffer) => (printed.stdout += bytes.toString()));
@@ -90,7 +91,7 @@ export function daemon(command: string, args: readonly string[]): Daemon {
     said: () => said,
     kill: () => void child.kill("SIGKILL"),
     async says(pattern) {
-      for (const end = Date.now() + 20_000; ;) {
+      for (const end = Date.now() + hangMs; ;) {
         const found = pattern.exec(said);
         if (found !== null) return found;
         if (!running.has(child) || Date.now() > end) throw new Error(`${command} never said ${pattern}:\n${said}`);
