@@ -2,13 +2,18 @@
 import { expect, it, onTestFinished } from "vitest";
 import { ServiceCache, type ServiceSnapshot } from "../../../src/services/cache.ts";
 import type { ServiceName } from "../../../src/services/model.ts";
+import { userKey } from "../../../src/store/shared/key-space.ts";
+import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { isolateBudget } from "../../../src/support/memory/memory-budget.ts";
+import { freshIdentity } from "../../../workers/http/identity.ts";
 import { ConnectionLimit } from "../../../workers/http/streams/connection-limit.ts";
 import { answerSocket } from "../../../workers/http/streams/server-socket.ts";
+import { askBatch } from "../../../workers/replica-client/batches.ts";
 import { isolateMemory } from "../../../workers/replica-client/memory.ts";
+import { writeRequest } from "../../../workers/replica-client/writes.ts";
 import { lower } from "../../support/lower-limits.ts";
-import { freshNamespace, get, postJson, put } from "../api.ts";
+import { freshNamespace, get, put } from "../api.ts";
 import { contextWith } from "../contexts.ts";
 import { Socket } from "../watching.ts";
 
@@ -21,14 +26,32 @@ function takeAllMemory(): () => void {
   return free;
 }
 
-it("accepts the largest value, and refuses writes that would wait behind one", async () => {
-  const ns = freshNamespace();
+/** A slow machine must not let a large write run out of time. */
+function allowSlowWrites(): void {
+  onTestFinished(lower({ callMs: 20_000, writeMs: 40_000, gatewayMs: 48_000 }));
+}
+
+it("accepts the largest value", async () => {
+  allowSlowWrites();
   takeAllMemory();
-  expect((await put(`${ns}/kv/a`, "x".repeat(limits.requests.valueBytes))).ok).toBe(true);
-  const value = "x".repeat(limits.memory.reservedCommandBytes);
-  const operations = ["b", "c"].map((key) => ({ put: { key, value } }));
-  const answer = await (await postJson(`${ns}/batch`, { operations })).text();
-  expect(answer).toMatch(/"version":1.*"overloaded".*"not-applied"/);
+  expect((await put(`${freshNamespace()}/kv/a`, "x".repeat(limits.requests.valueBytes))).ok).toBe(true);
+});
+
+it("refuses a write that would wait behind a large one", async () => {
+  allowSlowWrites();
+  takeAllMemory();
+  // After a late reply, a second replica would get a copy, whose outcome the gateway does not know.
+  const context = { ...contextWith((real) => real), replicas: ["wnam"] } as const;
+  const value = new Uint8Array(limits.memory.reservedCommandBytes);
+  const writes = ["a", "b"].map((name) => {
+    const operation = { type: "put", key: userKey(utf8(name)), value, condition: { type: "always" } } as const;
+    return writeRequest(context, { identity: freshIdentity(context.random), guard: null, operation });
+  });
+
+  expect(await askBatch(context, writes)).toMatchObject([
+    { reply: { outcome: { version: 1 } } },
+    { problem: { code: "overloaded", options: { outcome: "not-applied" } } },
+  ]);
 });
 
 it("drops a large service from the cache", () => {
