@@ -29,6 +29,8 @@ export const rule = (on: Rule["on"], may: string, name?: string): Rule => ({
 export interface Sent {
   readonly body?: object | string | ReadableStream<Uint8Array>;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Aborts when the client disconnects. */
+  readonly signal?: AbortSignal;
 }
 
 export interface Result {
@@ -76,12 +78,13 @@ export class Client {
   }
 
   /** @param line a method and a path. */
-  async open(line: string, { body, headers = {} }: Sent = {}): Promise<Response> {
+  async open(line: string, { body, headers = {}, signal }: Sent = {}): Promise<Response> {
     const [method = "", path = ""] = line.split(" ");
     const sent = typeof body === "object" && !(body instanceof ReadableStream) ? JSON.stringify(body) : body;
     const request = new Request(`http://synod.test/ns/n${path}`, {
       method,
       headers: { "content-type": "application/json", ...headers },
+      signal: signal ?? null,
       ...(sent === undefined ? {} : { body: sent, duplex: "half" }),
     });
     contexts.set(request, this.context);

@@ -41,27 +41,36 @@ const apis: readonly Api[] = [
 
 const textOf = ({ value }: { readonly value?: Uint8Array | undefined }): string => new TextDecoder().decode(value);
 
+interface Granted {
+  readonly gateway: Gateway;
+  readonly reader: ReadableStreamDefaultReader<Uint8Array>;
+  /** Aborts the request's signal, as the runtime does if it notices a disconnect. */
+  readonly connection: AbortController;
+}
+
 describe.each(apis)("a client that has waited for $name", ({ acquire, body, release, isHeld }) => {
   /** Returns when the lock has passed to the waiting client, which has read nothing yet. */
-  async function granted(): Promise<{ gateway: Gateway; reader: ReadableStreamDefaultReader<Uint8Array> }> {
+  async function granted(): Promise<Granted> {
     const gateway = new Gateway();
     const { root, store } = gateway;
     const held = await root.must(acquire, body);
 
-    const waiting = root.open(acquire, { body });
+    const connection = new AbortController();
+    const waiting = root.open(acquire, { body, signal: connection.signal });
     await store.pass(limits.compat.etcdBlankMs + 1_000);
     await release(root, held);
     await store.pass(1_000);
 
     const reader = (await waiting).body?.getReader() ?? expect.fail("the response has no body");
-    return { gateway, reader };
+    return { gateway, reader, connection };
   }
 
-  it("gets white space, and then the answer", async () => {
-    const { gateway, reader } = await granted();
+  it("gets white space, and then the answer, and keeps it after a disconnect", async () => {
+    const { gateway, reader, connection } = await granted();
     expect(textOf(await reader.read())).toMatch(/^\s$/);
     expect(JSON.parse(textOf(await reader.read()))).not.toHaveProperty("error");
 
+    connection.abort();
     await reader.cancel();
     await gateway.store.quiet();
     expect(await isHeld(gateway.root)).toBe(true);
@@ -70,6 +79,13 @@ describe.each(apis)("a client that has waited for $name", ({ acquire, body, rele
   it("gives it back if the client leaves before the first write", async () => {
     const { gateway, reader } = await granted();
     await reader.cancel();
+    await gateway.store.quiet();
+    expect(await isHeld(gateway.root)).toBe(false);
+  });
+
+  it("gives it back if only the request's signal reports the disconnect", async () => {
+    const { gateway, connection } = await granted();
+    connection.abort();
     await gateway.store.quiet();
     expect(await isHeld(gateway.root)).toBe(false);
   });
@@ -86,4 +102,19 @@ describe.each(apis)("a client that has waited for $name", ({ acquire, body, rele
     await gateway.store.quiet();
     expect(await isHeld(gateway.root)).toBe(false);
   });
+});
+
+it("a client that leaves while it waits for etcd's lock is removed from the wait list at once", async () => {
+  const { root, store } = new Gateway();
+  const body = { name: base64("l") };
+  const entries = { key: base64("l/"), range_end: base64("l0"), count_only: true };
+  await root.must("POST /v3/lock/lock", body);
+
+  const waiting = root.open("POST /v3/lock/lock", { body });
+  await store.pass(limits.compat.etcdBlankMs + 1_000);
+  expect(await root.must("POST /v3/kv/range", entries)).toMatchObject({ count: "2" });
+
+  await (await waiting).body?.cancel();
+  await store.pass(1_000);
+  expect(await root.must("POST /v3/kv/range", entries)).toMatchObject({ count: "1" });
 });

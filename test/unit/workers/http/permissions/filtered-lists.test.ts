@@ -71,6 +71,19 @@ it("[Z26] the wait for host checks does not confirm the address of a hidden inst
   expect(await token.must(guess)).toMatchObject({ checks: [{ instance: "web-1" }] });
 });
 
+it("the wait for host checks ends when a visible instance is registered or removed, in any letter case", async () => {
+  const gateway = new Gateway();
+  const instance = { address: "192.0.2.1", port: 80, checks: [{ kind: "command", args: ["true"], interval: 10 }] };
+  const token = gateway.token(rule("services", "read", "web"));
+
+  await gateway.root.must("PUT /services/Web/web-1", instance);
+  const { checks, revision } = await token.must("GET /nodes/synod/checks?since=1&wait=1");
+  expect(checks).toMatchObject([{ instance: "web-1" }]);
+
+  await gateway.root.must("DELETE /services/Web/web-1");
+  expect(await token.must(`GET /nodes/synod/checks?since=${String(revision)}&wait=1`)).toMatchObject({ checks: [] });
+});
+
 it("[Z26] the wait for host checks does not reveal a hidden check of the node", async () => {
   const gateway = new Gateway();
   await gateway.root.must("PUT /agent/host/v1/agent/check/register", { Name: "disk", Args: ["true"], Interval: "10s" });
