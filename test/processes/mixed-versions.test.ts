@@ -106,8 +106,14 @@ async function problemsOfFurtherRequests(synod: Mixed): Promise<readonly string[
   const sent = new Set((await synod.messages()).flatMap(partsOfMessage));
   const excepted = [...Object.keys(notSent), ...Object.keys(newerRequests)];
   const missing = allParts().filter((part) => !sent.has(part) && !excepted.some((outer) => isWithin(part, outer)));
+  // An outdated reason would also excuse each new field of its part.
+  const outdated = Object.keys(notSent).filter((part) => sent.has(part));
 
-  return [...failed, ...missing.map((part) => `no request sends ${part}: add one to test/mixed/requests.ts`)];
+  return [
+    ...failed,
+    ...missing.map((part) => `no request sends ${part}: add one to test/mixed/requests.ts`),
+    ...outdated.map((part) => `a request sends ${part}: remove it from notSent in test/mixed/requests.ts`),
+  ];
 }
 
 async function failuresOf(synod: Mixed, group: string, requests: Requests): Promise<readonly string[]> {
