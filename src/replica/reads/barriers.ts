@@ -17,7 +17,7 @@ import type { Step } from "../step.ts";
 interface Barrier<Reader> {
   readonly id: number;
   readonly startedAt: Instant;
-  readonly readers: readonly Reader[];
+  readonly readers: Reader[];
   /** By region: the highest slot for which the acceptor has a vote, or has deleted its vote. */
   readonly answers: Map<string, Slot>;
   readonly failed: Set<string>;
@@ -83,7 +83,19 @@ export class Barriers<Reader> {
     this.#waiting.push(reader);
   }
 
-  takeWaiting(): readonly Reader[] {
+  /**
+   * Lets a reader wait for the end of the newest barrier. That barrier may miss a write that was acknowledged before
+   * the read began, so only a read that accepts an old state may follow it (R19).
+   * @returns false if no barrier that has started after `since` is under way.
+   */
+  follow(reader: Reader, since: number): boolean {
+    const newest = this.#active.at(-1);
+    if (newest === undefined || newest.startedAt <= since) return false;
+    newest.readers.push(reader);
+    return true;
+  }
+
+  takeWaiting(): Reader[] {
     const readers = this.#waiting;
     this.#waiting = [];
     return readers;

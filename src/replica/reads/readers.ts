@@ -1,6 +1,6 @@
 /**
  * Serves or refuses reads that wait until the store is fresh enough. A barrier ensures that: it asks a majority of
- * acceptors for their last votes. The replica's own tasks wait for barriers here, too. Upholds R1-R4 and F6.
+ * acceptors for their last votes. The replica's own tasks wait for barriers here, too. Upholds R1-R4, R19 and F6.
  */
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
@@ -16,6 +16,7 @@ import type { Expiry } from "../timers/expiry.ts";
 import type { JobTimers } from "../jobs/job-timers.ts";
 import type { Leadership } from "../consensus/leadership.ts";
 import type { Failure, ReadRequest } from "../messages.ts";
+import { maxAgeOf } from "./max-age.ts";
 import { answer, answerIfSmall } from "./query.ts";
 import type { Step } from "../step.ts";
 
@@ -23,6 +24,8 @@ export interface ClientReader extends TimedReader {
   readonly type: "client";
   readonly handle: number;
   readonly request: ReadRequest | OverQuota;
+  /** True if its barrier had started before the read arrived. The barrier's end then proves only the store's age. */
+  readonly follows?: boolean;
 }
 
 /** The places in which readers wait. */
@@ -60,6 +63,8 @@ export class Readers {
   readonly #pacing = new RequestPacing(limits.log.barrierGapMs);
   /** When the lookup of the acceptor set was sent. */
   #asideAt = instant(0);
+  /** True if the last barrier has failed, or has taken at least `slowMs`. */
+  #wasSlow = false;
 
   constructor(
     store: Store,
@@ -92,8 +97,23 @@ export class Readers {
       return this.#fail(step, handle, "overloaded", "too many reads are waiting at this replica");
     }
     const reader = { type: "client", handle, request, until: instant(step.now + limits.log.readMs) } as const;
+    if (!mayBeElsewhere && this.#follow(step, reader)) return;
     this.#pacing.requestArrived(step);
     this.#barriers.join(reader);
+  }
+
+  /**
+   * R19: lets a read that accepts an old state share the barrier that is under way. Otherwise each read that arrives
+   * during the round trip would cause a further barrier.
+   * @returns false if the read needs a barrier of its own.
+   */
+  #follow(step: Step, reader: ClientReader): boolean {
+    const { slowMs } = limits.log;
+    const maxAgeMs = maxAgeOf(reader.request);
+    if (maxAgeMs === null || maxAgeMs < slowMs) return false;
+    // A slow barrier would be too old at its end, and the read would wait twice.
+    if (this.#wasSlow) return false;
+    return this.#barriers.follow({ ...reader, follows: true }, step.now - slowMs);
   }
 
   /**
@@ -172,6 +192,7 @@ export class Readers {
     for (const { readers, startedAt } of this.#barriers.met(this.#store.appliedSlot)) {
       if (startedAt !== null) {
         this.#applier.confirm(startedAt);
+        this.#wasSlow = step.now - startedAt >= limits.log.slowMs;
         this.#pacing.callAnswered(step.now, step.now - startedAt);
       }
       this.#expiry.progressed();
@@ -201,6 +222,11 @@ export class Readers {
   #serveConfirmed(step: Step, reader: ClientReader): void {
     const { handle, request } = reader;
     if (request.type === "over-quota") return step.reply(handle, replyOverQuota(this.#store, request));
+    if (reader.follows === true && !this.#freshEnough(step.now, request)) {
+      this.#barriers.join({ ...reader, follows: false });
+      return step.wakeBy(step.now);
+    }
+
     const { consistency } = request;
     if (consistency.type === "linearizable" && this.#expiredReads.hold(step, reader, request.query)) return;
     if (consistency.type === "session" && this.#store.revision < consistency.atLeast) {
@@ -238,6 +264,7 @@ export class Readers {
 
   /** Fails the readers of a barrier that has reached no majority. */
   without(step: Step, barrier: Completed<Reader>): void {
+    this.#wasSlow = true;
     this.#endAll(step, barrier.readers, "no-quorum", "no majority of acceptors answered");
   }
 

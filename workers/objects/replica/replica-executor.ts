@@ -150,7 +150,7 @@ export class ReplicaExecutor {
     const decoded = decodeClientRequest(message);
     if (!decoded.ok) throw this.#refused(decoded.why);
     this.invocation.begin(decoded.hops);
-    const { body: request, region: from = address.region, mayWait = false, lateAt } = decoded;
+    const { body: request, region: from = address.region, mayWait = false, lateAt, clock: sentAt } = decoded;
     const newer = this.#newerFormat(address);
     if (newer !== null) return answer(() => encodeClientReply(newer, null), from);
     let isAnswered = false;
@@ -163,8 +163,8 @@ export class ReplicaExecutor {
         encodeClientReply(body as ClientReply, core?.leaderFor(from), core?.logNow, core?.servingSet, true);
       answer(() => withCutOff(encoded(), this.isCutOff), from);
     };
-    this.#withFreshClock(decoded.clock, () =>
-      this.request(address, (handle) => ({ type: "client", handle, request, from, mayWait, lateAt }), reply),
+    this.#withFreshClock(sentAt, () =>
+      this.request(address, (handle) => ({ type: "client", handle, request, from, mayWait, lateAt, sentAt }), reply),
     );
     if (onAlive !== undefined && !isAnswered) {
       endSigns = this.#signsOfLife.begin((nextMs) => {

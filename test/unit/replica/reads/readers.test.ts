@@ -102,6 +102,39 @@ describe("a read at a follower", () => {
   });
 });
 
+describe("a local read with a max-age", () => {
+  const accepting = (maxAgeMs: number): ReadRequest => ({ ...read, consistency: { type: "local", maxAgeMs } });
+
+  it.each([
+    { maxAgeMs: 400, afterMs: 399, isServed: true },
+    { maxAgeMs: 900, afterMs: 400, isServed: false },
+    { maxAgeMs: 399, afterMs: 0, isServed: false },
+  ])("[R19] of $maxAgeMs ms shares a barrier that is $afterMs ms old: $isServed", ({ maxAgeMs, afterMs, isServed }) => {
+    const harness = leader();
+    harness.now += 1_000;
+    const { send } = harness.ask(2, read);
+    harness.now += afterMs;
+    harness.ask(3, accepting(maxAgeMs));
+    harness.sent.splice(0, Infinity, ...send);
+    answerAll(harness, "inquire", standing);
+    expect(harness.answer(2)).toMatchObject({ type: "result" });
+    expect(harness.answer(3) !== null).toBe(isServed);
+  });
+
+  it.each([accepting(500), batch(accepting(500))])(
+    "[R18] must be young by the gateway's clock too: $type",
+    (request) => {
+      const harness = leader();
+      harness.step({ type: "client", handle: 2, request, sentAt: harness.now + 600 });
+      harness.step({ type: "client", handle: 3, request, sentAt: harness.now + 601 });
+      expect(harness.answer(2)).not.toBeNull();
+      expect(harness.answer(3)).toBeNull();
+      answerAll(harness, "inquire", standing);
+      expect(harness.answer(3)).not.toBeNull();
+    },
+  );
+});
+
 describe("the rows of a replica", () => {
   const afterBarrier = (request: ReadRequest | BatchRequest): StepEffects | undefined => {
     const harness = new ReplicaHarness(seededRandom(1), members);
