@@ -16,7 +16,7 @@ import type { DoctorTarget } from "./target-checks.ts";
 
 /** The time for all steps, in ms. The rest of five minutes is for the last requests and the clean-up. */
 export const measureMs = 265_000;
-/** Cloudflare evicts a Durable Object after 10 s without a request, and a gateway forgets a token after 10 s. */
+/** Cloudflare evicts a Durable Object after 10 s without a request, and a gateway forgets a token after 8 s. */
 export const silenceSeconds = 30;
 const warmRounds = 5;
 const coldRounds = 2;

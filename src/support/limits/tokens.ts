@@ -29,10 +29,16 @@ export const tokenLimits = {
   expiringReusedMs: 3_600_000,
 
   // --- lookups ---
-  /** A gateway uses a token's record for this long after it sent the read, in ms. This is the delay of a revocation. */
+  /** The longest delay of a revocation, in ms: `tokenRecordMs`, `routineCheckAgeMs`, `staleClockMs` and `maxSkewMs`. */
   tokenGoodMs: 10_000,
+  /** A gateway uses a token's record for this long after it sent the read, in ms. */
+  tokenRecordMs: 8_000,
+  /** A routine check accepts a state of this age, in ms. So all gateways of a region need one barrier in this time. */
+  routineCheckAgeMs: 1_400,
   /** At this age, in ms, a request rereads the token's record in the background, so that a busy token never waits. */
-  tokenRenewMs: 5_000,
+  tokenRenewMs: 4_000,
+  /** At this age, in ms, a stream or a waiting request rereads the record. `tokenWaitMs` must fit into the rest. */
+  tokenRecheckMs: 5_000,
   /** How long a token's lookup waits for a majority before it uses the last known record, in ms. Clients wait 6 s. */
   tokenWaitMs: 2_000,
   /** Requests with one secret share a read that is at most this old, in ms. */

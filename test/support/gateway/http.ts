@@ -37,8 +37,9 @@ const authentication = (await import(authenticationPath)) as Authentication;
 export const { admitToken } = authentication;
 
 const trafficPath: string = "../../../workers/traffic.ts";
-export const { trafficOf } = (await import(trafficPath)) as {
+export const { trafficOf, isRenewal } = (await import(trafficPath)) as {
   readonly trafficOf: (request: Pick<Request, "method" | "url">) => RequestContext["traffic"];
+  readonly isRenewal: (request: Pick<Request, "method" | "url" | "headers">) => boolean;
 };
 
 const secrets = new WeakMap<Request, string>();

@@ -27,6 +27,7 @@ import { queues } from "./jobs/queues.ts";
 import { repair } from "./jobs/repair.ts";
 import { serviceDiscovery } from "./services/service-discovery.ts";
 import { snapshot } from "./store/snapshot.ts";
+import { sharedBarriers } from "./gateway/shared-barriers.ts";
 import { sharedReads } from "./gateway/shared-reads.ts";
 import { leaks } from "./gateway/leaks.ts";
 import { takeover } from "./paxos/takeover.ts";
@@ -68,6 +69,7 @@ export const catalogue: readonly Twin[] = [
   ...keyTtl,
   ...leaks,
   ...sharedReads,
+  ...sharedBarriers,
   ...jobs,
   ...queues,
   ...repair,

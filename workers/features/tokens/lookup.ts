@@ -1,7 +1,11 @@
 /**
- * Finds the principal (the API token and its rules) of a secret. A cached secret needs no await. If the system
- * namespace, which stores the tokens, has no majority, the last known record is used as `unconfirmed`. That permits
- * only reads. Upholds Z11 and Z12.
+ * Finds the principal (the API token and its rules) of a secret. A cached secret needs no await. Otherwise the token's
+ * record is read from the system namespace, in one of three ways:
+ * - `firstCheck` is a linearizable read.
+ * - `routineCheck` repeats a check, and accepts a slightly old state. So many gateways share one barrier.
+ * - `checkWithoutMajority` follows if either fails. It takes the last known record, which then permits only reads.
+ *
+ * Upholds Z11, Z12 and Z36-Z39.
  */
 import { formOf } from "../../../src/tokens/secrets.ts";
 import { endOf, type Credential, type SecretRecord, type TokenRecord } from "../../../src/tokens/token-record.ts";
@@ -32,6 +36,9 @@ const emptyRevision = 1;
 
 export const digestOf = async (secret: string): Promise<string> => hexDigest(utf8(secret));
 
+/** Why a token is checked: for a renewal, for any other new request, ahead of time, or for a request that goes on. */
+type Occasion = "renewal" | "request" | "background" | "open-request";
+
 /**
  * @param waitMs how long to wait for a majority before the last known record is used.
  * @throws {Problem} if the secret is not valid for this client, or if that cannot be determined.
@@ -40,15 +47,16 @@ export function findPrincipal(
   context: RequestContext,
   secret: string,
   waitMs: number = limits.gateway.gatewayMs,
+  occasion: "renewal" | "request" = "request",
 ): TokenPrincipal | Promise<TokenPrincipal> {
   const known = tokenMemoryOf(context).get(secret);
   const now = context.now();
   if (known === null || now >= known.goodUntil) {
-    return lookUp(context, secret, known, waitMs).then((found) => requireValid(context, found));
+    return lookUp(context, secret, known, waitMs, occasion).then((found) => requireValid(context, found));
   }
   if (now >= known.renewAt) {
     known.renewAt = Infinity;
-    context.afterwards(lookUp(context, secret, known, limits.tokens.tokenWaitMs).catch(() => undefined));
+    context.afterwards(lookUp(context, secret, known, limits.tokens.tokenWaitMs, "background").catch(() => undefined));
   }
   return requireValid(context, known);
 }
@@ -101,22 +109,90 @@ export async function readCredential(
   return { credential: endOf(credential) === 0 ? null : credential, revision, wasIssued: true };
 }
 
+/** Reads the record of one secret. */
+type ReadAt = (consistency: Consistency) => Promise<Found>;
+
 async function lookUp(
   context: RequestContext,
   secret: string,
   known: KnownSecret | null,
   waitMs: number,
+  occasion: Occasion,
 ): Promise<KnownSecret> {
   const before = known?.principal?.credential;
   if (before === undefined) admitLogin(context);
   const digest = before?.digest ?? (await digestOf(secret));
-  const readAt = async (consistency?: Consistency): Promise<Found> =>
+  const readAt: ReadAt = async (consistency) =>
     readCredential({ ...context, firstCopyMs }, digest, before?.token.id ?? formOf(secret).id, consistency);
-  const confirming = shareRead(context, secret, async () => confirm(context, secret, readAt));
+
+  const check = async (): Promise<Found> =>
+    isRoutine(known, occasion) ? routineCheck(context, secret, readAt) : firstCheck(readAt);
+  const confirming = shareRead(context, secret, async () => confirm(context, secret, check));
   const confirmed = await within(context, waitMs, confirming).catch(() => null);
   if (confirmed !== null) return confirmed;
+
+  return (await checkWithoutMajority(context, secret, readAt)) ?? (await confirming.catch(throwCannotCheck));
+}
+
+/**
+ * Z36: an ordinary request never gets the faster check. The proposals of a crowd would then reach the acceptors
+ * together with its waking calls (L37), and overload them.
+ */
+function isRoutine(known: KnownSecret | null, occasion: Occasion): boolean {
+  const principal = known?.principal ?? null;
+  return occasion !== "request" && principal !== null && principal.unconfirmed !== true;
+}
+
+const firstCheck = async (readAt: ReadAt): Promise<Found> => readAt({ type: "linearizable" });
+
+/** Z38: an old state can only let a token go on. In any other case, a first check decides. */
+async function routineCheck(context: RequestContext, secret: string, readAt: ReadAt): Promise<Found> {
+  const recent = await readAt({ type: "local", maxAgeMs: limits.tokens.routineCheckAgeMs });
+
+  // A token that would end while this record is in use may just have been extended.
+  const goesOn = recent.credential !== null && endOf(recent.credential) > context.clock() + limits.tokens.tokenRecordMs;
+  // A lower revision comes from a replica that is behind, or from a restore. Another check may have ended meanwhile.
+  const isBehind = recent.revision < (tokenMemoryOf(context).get(secret)?.revision ?? Infinity);
+  return goesOn && !isBehind ? recent : firstCheck(readAt);
+}
+
+/** Takes the newer of what this gateway and the nearest replica know. @returns null if neither knows the secret. */
+async function checkWithoutMajority(
+  context: RequestContext,
+  secret: string,
+  readAt: ReadAt,
+): Promise<KnownSecret | null> {
   const local = await readAt({ type: "local", maxAgeMs: null }).catch(() => null);
-  return fallBackToLastKnown(context, secret, local) ?? (await confirming.catch(throwCannotCheck));
+  const tokens = tokenMemoryOf(context);
+  const [known, now] = [tokens.get(secret), context.now()];
+  // Z39: a change counts at once, because the next check of an open request could end after the promised 10 s.
+  if (known !== null && isConfirmed(known, now) && !showsChange(local, known)) return known;
+
+  const remembered = known && { credential: known.principal?.credential ?? null, revision: known.revision };
+  const newest = remembered === null || (local !== null && local.revision > remembered.revision) ? local : remembered;
+  // A replica that is behind may lack a new token, so its "not found" does not prove that the secret is wrong.
+  if (newest === null || (known === null && newest.credential === null)) return null;
+
+  const goodUntil = now + limits.tokens.unconfirmedGoodMs;
+  const { credential, revision } = newest;
+  const unconfirmed: KnownSecret = {
+    principal: credential && { ...principalFor(context, secret, credential, goodUntil), unconfirmed: true },
+    revision,
+    confirmedAt: known?.confirmedAt ?? -Infinity,
+    goodUntil,
+    renewAt: now + limits.tokens.unconfirmedRenewMs,
+  };
+  tokens.set(secret, unconfirmed);
+  return unconfirmed;
+}
+
+const isConfirmed = ({ principal, confirmedAt }: KnownSecret, now: number): boolean =>
+  principal?.unconfirmed !== true && now < confirmedAt + limits.tokens.tokenRecordMs;
+
+/** True if the token was changed or revoked after the gateway's record. */
+function showsChange(found: Found | null, known: KnownSecret): boolean {
+  if (found === null || found.revision <= known.revision) return false;
+  return found.credential?.tokenRevision !== known.principal?.credential.tokenRevision;
 }
 
 async function shareRead(
@@ -140,45 +216,31 @@ function throwCannotCheck(error: unknown): never {
   throw new Problem("no-quorum", detail, { outcome: "not-applied" });
 }
 
-async function confirm(context: RequestContext, secret: string, readAt: () => Promise<Found>): Promise<KnownSecret> {
-  // The token may be revoked right after the read, so the cache's lifetime counts from before the read.
+/** Runs a first or routine check, and remembers its result. */
+async function confirm(context: RequestContext, secret: string, check: () => Promise<Found>): Promise<KnownSecret> {
+  // The token may be revoked right after the read, so the cache's lifetime counts from before the read. The state's
+  // reported age does not count, or all gateways that have shared a barrier would return at the same moment.
   const confirmedAt = context.now();
-  const { credential, revision, wasIssued } = await readAt();
+  const { credential, revision, wasIssued } = await check();
   if (revision === emptyRevision) await searchMissingSystem(context);
   const tokens = tokenMemoryOf(context);
   const other = tokens.get(secret);
   if (other !== null && other.confirmedAt > confirmedAt) return other;
-  const goodUntil = confirmedAt + limits.tokens.tokenGoodMs;
+
+  const goodUntil = confirmedAt + limits.tokens.tokenRecordMs;
   const renewAt = credential === null ? Infinity : confirmedAt + limits.tokens.tokenRenewMs;
-  const principal = credential && principalFor(context, secret, credential, renewAt);
+  const recheckAt = confirmedAt + limits.tokens.tokenRecheckMs;
+  const principal = credential && {
+    ...principalFor(context, secret, credential, recheckAt),
+    confirmedUntil: goodUntil,
+  };
   const known = { principal, revision, confirmedAt, goodUntil, renewAt };
   tokens.set(secret, known);
+
   // A secret that was once valid, or that was already tried, is not counted as a guess.
   if (credential === null) countFailedLogin(context, !wasIssued && other === null);
   else context.afterwards(noteUse(context, credential));
   return known;
-}
-
-/** The newer of what this gateway and the nearest replica know. @returns null if neither knows the secret. */
-function fallBackToLastKnown(context: RequestContext, secret: string, local: Found | null): KnownSecret | null {
-  const tokens = tokenMemoryOf(context);
-  const [known, now] = [tokens.get(secret), context.now()];
-  if (known !== null && now < known.confirmedAt + limits.tokens.tokenGoodMs) return known;
-  const remembered = known && { credential: known.principal?.credential ?? null, revision: known.revision };
-  const newest = remembered === null || (local !== null && local.revision > remembered.revision) ? local : remembered;
-  // A replica that is behind may lack a new token, so its "not found" does not prove that the secret is wrong.
-  if (newest === null || (known === null && newest.credential === null)) return null;
-  const goodUntil = now + limits.tokens.unconfirmedGoodMs;
-  const { credential, revision } = newest;
-  const unconfirmed: KnownSecret = {
-    principal: credential && { ...principalFor(context, secret, credential, goodUntil), unconfirmed: true },
-    revision,
-    confirmedAt: known?.confirmedAt ?? -Infinity,
-    goodUntil,
-    renewAt: now + limits.tokens.unconfirmedRenewMs,
-  };
-  tokens.set(secret, unconfirmed);
-  return unconfirmed;
 }
 
 /** Builds `principal.current`, which checks the token again. It outlives the request, so it captures no context. */
@@ -187,10 +249,12 @@ const currentOf =
   async (context: RequestContext, waitMs?: number): Promise<TokenPrincipal> => {
     const known = tokenMemoryOf(context).get(secret);
     const isFresh = known !== null && context.now() < (known.principal?.recheckAt ?? known.goodUntil);
+    // With `waitMs`, a write waits for the confirmation of its token.
+    const occasion = waitMs === undefined ? "open-request" : "request";
     const found =
       isFresh && waitMs === undefined
         ? known
-        : await lookUp(context, secret, known, waitMs ?? limits.tokens.tokenWaitMs);
+        : await lookUp(context, secret, known, waitMs ?? limits.tokens.tokenWaitMs, occasion);
     const principal = requireValid(context, found);
     const now = context.now();
     // If no majority has answered but the cached record is still valid, check again a little later.

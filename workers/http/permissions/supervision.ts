@@ -94,9 +94,11 @@ export function supervise(context: RequestContext, needs: readonly Need[], lose:
 }
 
 /** True if the API token must be read again before use, for example because the request's body arrived slowly. */
-export const isOutdated = (context: RequestContext): boolean =>
-  context.access !== null &&
-  context.now() >= context.access.token.principal.recheckAt + limits.gateway.tokenRecheckGraceMs;
+export function isOutdated(context: RequestContext): boolean {
+  if (context.access === null) return false;
+  const { recheckAt, confirmedUntil = Infinity } = context.access.token.principal;
+  return context.now() >= Math.min(recheckAt + limits.gateway.tokenRecheckGraceMs, confirmedUntil);
+}
 
 /** Reads the token again. @throws {Problem} if it has lost a permission that was checked for this request. */
 export async function recheck(context: RequestContext): Promise<void> {

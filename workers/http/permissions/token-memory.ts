@@ -22,7 +22,7 @@ export interface KnownSecret {
   readonly principal: TokenPrincipal | null;
   /** The revision at which the token's record was read from the system namespace, which stores all tokens. */
   readonly revision: Revision;
-  /** When the gateway sent the last read of the token's record that a majority of acceptors confirmed. */
+  /** When the gateway began the last first or routine check that succeeded. */
   readonly confirmedAt: number;
   readonly goodUntil: number;
   /** From this time on, a request with this secret starts a new lookup in the background. */

@@ -3,6 +3,7 @@ import { expect } from "vitest";
 import type { Rule } from "../../../../../src/tokens/rules.ts";
 import type { TokenSettings } from "../../../../../src/tokens/token-record.ts";
 import type { ClientRequest } from "../../../../../src/replica/messages.ts";
+import { maxAgeOf } from "../../../../../src/replica/reads/max-age.ts";
 import { answer } from "../../../../../src/replica/reads/query.ts";
 import { instant, type ByteString } from "../../../../../src/support/brand.ts";
 import { decodeClientRequest } from "../../../../../src/wire/client-codec.ts";
@@ -30,6 +31,8 @@ export class Deployment {
   majority: "answers" | "fails" | "silent" = "answers";
   /** Answers local reads. Null: no replica answers. */
   nearest: OneStore | null = this.store;
+  /** True if the nearest replica takes its state for young, and so answers a read with a `max-age` alone. */
+  isNearestYoung = false;
   /** The time that an answer takes, in ms. */
   delayMs = 0;
   calls = 0;
@@ -42,7 +45,7 @@ export class Deployment {
     const call: RequestContext["transport"]["call"] = async (port, to, message, timeoutMs) => {
       this.calls += 1;
       const decoded = decodeClientRequest(message);
-      if (decoded.ok && isLocal(decoded.body)) {
+      if (decoded.ok && isLocal(decoded.body) && (maxAgeOf(decoded.body) === null || this.isNearestYoung)) {
         return this.nearest?.context.transport.call(port, to, message, timeoutMs) ?? null;
       }
       const reply = this.majority === "answers" ? await context.transport.call(port, to, message, timeoutMs) : null;

@@ -1,10 +1,13 @@
 /** How a gateway finds the token of a secret: its cache, the delay of a revocation, and outages. */
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { drawSecret } from "../../../../../src/tokens/secrets.ts";
+import { limits } from "../../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { changeToken, createToken, revokeToken } from "../../../../../workers/features/tokens/changes.ts";
 import { findPrincipal } from "../../../../../workers/features/tokens/lookup.ts";
-import { digestAtOnce } from "../../../../support/gateway/http.ts";
+import { actingAs } from "../../../../../workers/http/permissions/permit.ts";
+import { isOutdated } from "../../../../../workers/http/permissions/supervision.ts";
+import { digestAtOnce, isRenewal } from "../../../../support/gateway/http.ts";
 import { always, codeFrom, Deployment, problemFrom, readsKeys, settingsWith } from "./deployment.ts";
 
 beforeEach(digestAtOnce);
@@ -20,10 +23,10 @@ async function withKnownToken(given = {}) {
 }
 
 describe("a known secret", () => {
-  it("needs no await and no call for 5 s, and is then renewed once, in the background", async () => {
+  it("needs no await and no call for 4 s, and is then renewed once, in the background", async () => {
     const { synod, token, use } = await withKnownToken();
     const { calls } = synod;
-    synod.store.skip(4999);
+    synod.store.skip(3999);
     const first = await use();
     expect(use()).toMatchObject({
       id: token.id,
@@ -37,12 +40,12 @@ describe("a known secret", () => {
     expect([use(), use()]).toEqual([first, first]);
     await synod.store.quiet();
     expect(synod.calls).toBe(calls + 1);
-    synod.store.skip(9999);
+    synod.store.skip(7999);
     expect(use()).not.toBeInstanceOf(Promise);
     expect((await use()).rules).toBe(first.rules);
   });
 
-  it("[Z11] is refused 10 s after the last read was sent, however late its answer came", async () => {
+  it("[Z11] is refused 8 s after the last read was sent, however late its answer came", async () => {
     const synod = new Deployment();
     const { id, secret } = await synod.create();
     const [gateway, sentAt] = [synod.gateway(), synod.store.now];
@@ -50,8 +53,25 @@ describe("a known secret", () => {
     await synod.as(secret, gateway);
     synod.delayMs = 0;
     await revokeToken(synod.root, id, always);
-    synod.store.skip(sentAt + 10_000 - synod.store.now);
+    synod.store.skip(sentAt + 8000 - synod.store.now);
     expect(await codeFrom(() => findPrincipal(gateway, secret))).toBe("unauthorized");
+  });
+
+  it("[Z11] ends early enough for the age of a replica's state, and for the clocks", () => {
+    const { tokenRecordMs, routineCheckAgeMs, tokenGoodMs } = limits.tokens;
+    const clocksMs = limits.store.staleClockMs + limits.store.maxSkewMs;
+    expect(tokenRecordMs + routineCheckAgeMs + clocksMs).toBeLessThanOrEqual(tokenGoodMs);
+  });
+
+  it("[Z11] is outdated in an open request after 8 s, also if a failed check has put the next one off", async () => {
+    const { synod, gateway, use } = await withKnownToken();
+    const principal = await use();
+    synod.majority = "fails";
+    synod.store.skip(7500);
+    const open = actingAs(gateway, await principal.current(gateway));
+    expect(isOutdated(open)).toBe(false);
+    synod.store.skip(500);
+    expect(isOutdated(open)).toBe(true);
   });
 
   it("[Z11] gets new rules within the same time", async () => {
@@ -103,6 +123,84 @@ describe("a known secret", () => {
     await revokeToken(synod.root, id, always);
     await using;
     expect(synod.keys.map((key) => key.charAt(0))).toEqual(["n"]);
+  });
+});
+
+describe("a routine check", () => {
+  /** The nearest replica has the token, takes its state for young, and learns nothing more. */
+  async function withOldState(given = {}) {
+    const known = await withKnownToken(given);
+    known.synod.cutOffNearest();
+    known.synod.isNearestYoung = true;
+    return { ...known, renew: () => findPrincipal(known.gateway, known.token.secret, 2000, "renewal") };
+  }
+
+  it("[Z36] serves the background, an open request and a renewal, but no other request", async () => {
+    const { synod, token, gateway, use, renew } = await withOldState();
+    await revokeToken(synod.root, token.id, always);
+    synod.store.skip(4000);
+    const principal = await use();
+    await synod.store.quiet();
+    synod.store.skip(5000);
+    expect(await principal.current(gateway)).toMatchObject({ id: token.id });
+    synod.store.skip(8000);
+    expect(await renew()).toMatchObject({ id: token.id });
+    synod.store.skip(8000);
+    expect(await codeFrom(use)).toBe("unauthorized");
+  });
+
+  it("[Z36] does not confirm a record that was taken without a majority", async () => {
+    const { synod, token, gateway, renew } = await withOldState();
+    synod.majority = "fails";
+    synod.store.skip(8000);
+    await findPrincipal(gateway, token.secret);
+    synod.store.skip(5000);
+    expect(await renew()).toMatchObject({ unconfirmed: true });
+  });
+
+  it("[Z11] gives a record whose times do not depend on the reported age", async () => {
+    const { synod, renew } = await withOldState();
+    synod.store.skip(8000);
+    const { now } = synod.store;
+    expect(await renew()).toMatchObject({ recheckAt: now + 5000, confirmedUntil: now + 8000 });
+  });
+
+  it.each([8000, 9000])("[Z38] does not end a token that was to expire after %d ms, but was extended", async (ms) => {
+    const expires = new Deployment().store.now + ms;
+    const { synod, token, use, renew } = await withOldState({ expires });
+    await changeToken(synod.root, token.id, settingsWith({ name: token.name }), always);
+    synod.store.skip(8000);
+    await renew();
+    synod.store.skip(1000);
+    expect(await use()).toMatchObject({ id: token.id });
+  });
+
+  it("[Z38] does not bring back rules that the gateway has seen replaced", async () => {
+    const { synod, token, use, renew } = await withOldState();
+    const rules = [{ ...readsKeys, prefix: "a/" }];
+    await changeToken(synod.root, token.id, settingsWith({ name: token.name, rules }), always);
+    synod.store.skip(8000);
+    await use();
+    synod.store.skip(8000);
+    expect((await renew()).rules).toEqual(rules);
+  });
+
+  it.each([
+    ["PUT /services/web/a", true],
+    ["POST /ns/shop/services", true],
+    ["PUT /services/web/a/checks/up", true],
+    ["PUT /leases/1", true],
+    ["PUT /locks/a/1", true],
+    ["PUT /elections/a/1", true],
+    ["POST /locks/a", false],
+    ["PUT /services/web/a/maintenance", false],
+    ["GET /services/web", false],
+    ["PUT /decisions/a", false],
+  ])("[Z37] takes %s for a renewal if it has the header: %s", (line, expected) => {
+    const [method = "", path = ""] = line.split(" ");
+    const request = { method, url: `http://127.0.0.1${path}` };
+    expect(isRenewal({ ...request, headers: new Headers({ "Synod-Renewal": "wait" }) })).toBe(expected);
+    expect(isRenewal({ ...request, headers: new Headers() })).toBe(false);
   });
 });
 
@@ -199,6 +297,25 @@ describe.each(["fails", "silent"] as const)("[Z12] when the majority %s", (major
     synod.majority = majority;
     synod.store.skip(10_000);
     expect(await codeFrom(use)).toBe("unauthorized");
+  });
+
+  it("[Z39] new rules that the nearest replica knows count before the record ends", async () => {
+    const { synod, token, gateway, use } = await withKnownToken();
+    const principal = await use();
+    const rules = [{ ...readsKeys, prefix: "a/" }];
+    await changeToken(synod.root, token.id, settingsWith({ name: token.name, rules }), always);
+    synod.majority = majority;
+    synod.store.skip(5000);
+    expect(await principal.current(gateway)).toMatchObject({ rules, unconfirmed: true });
+  });
+
+  it("[Z39] the change of another token leaves a record confirmed", async () => {
+    const { synod, gateway, use } = await withKnownToken();
+    const principal = await use();
+    await synod.create();
+    synod.majority = majority;
+    synod.store.skip(5000);
+    expect(await principal.current(gateway)).not.toHaveProperty("unconfirmed");
   });
 
   it("a replica that is behind does not undo a revocation that the gateway knows", async () => {
