@@ -1,13 +1,13 @@
 /**
- * The cached result of one lookup (SPEC S16). Callers share one refresh, which may outlast their wait. Has no timer and
- * no request while nobody has asked for the list lately. Keeps no transport, because the clients of a Worker share it.
+ * The cached result of one lookup (SPEC S16, S28). Callers share one refresh, which may outlast their wait. Has no timer
+ * and no request while nobody has asked for the list lately. Keeps no transport, because a Worker's clients share it.
  */
 import { SynodError } from "../error.ts";
 import { warnOfFailure } from "../errors/warning.ts";
 import type { InstanceJson, LookupJson } from "../json-types.ts";
 import { after, Lifetime, limited, moment, msSince, withResolvers, type Moment } from "../lifetime/limited.ts";
 import { hasNextFetch } from "../transport/next-js.ts";
-import { canKeepRunning, isInWorker, keepRunning } from "../transport/runtime.ts";
+import { canKeepRunning, isInBrowser, isInWorker, keepRunning } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
 import { frozenMs, LateTimer } from "./late-timer.ts";
 import { lookUp, withParameters, type Lookup, type Reading } from "./lookup.ts";
@@ -43,8 +43,12 @@ export interface Renewal {
   readonly timeoutMs: number;
 }
 
+/** A routine refresh accepts a slightly old state, so that the refreshes of many programs share one barrier (S28). */
+type RefreshKind = "exact" | "routine";
+
 interface Refresh {
   readonly transport: Transport;
+  readonly kind: RefreshKind;
   /** When its request was sent. Null until then. */
   sent: Moment | null;
   /** False if the platform may stop the refresh with the request that began it. */
@@ -57,8 +61,10 @@ interface Refresh {
 
 /** A lookup that takes longer is late, in ms. */
 const lateMs = 1_000;
-/** An early refresh gets twice the time of the last lookup, and this time for a call to come and begin it, in ms. */
+/** An early refresh gets the time that it may need, and this time for a call to come and begin it, in ms. */
 const earlyMs = 100;
+/** A routine refresh accepts a state whose age is a quarter of `maxAge`, and at most this, in ms. */
+const longestAcceptedAgeMs = 1_000;
 
 /** Only for an address that has given a list before. There, another server's page does not mean a wrong address. */
 export const isOutage = (error: unknown): boolean =>
@@ -75,6 +81,8 @@ export class InstanceList {
   readonly #name: string;
   readonly #lookup: Lookup;
   readonly #maxAgeMs: number;
+  /** True if the caller has named a `consistency` or `maxAge: 0`. The list then never chooses a `local` lookup. */
+  readonly #isStrict: boolean;
   #known: LookupJson | null = null;
   #standing: Standing = "unconfirmed";
   /** From then on, a call begins an early refresh. Infinity once a refresh has begun. */
@@ -85,12 +93,15 @@ export class InstanceList {
   #slowUntil = -Infinity;
   #refresh: Refresh | null = null;
   #lastCall = moment();
+  /** The time of the last lookup that was not routine, in ms. A routine one takes that long if it needs a barrier. */
+  #exactMs = 0;
 
   constructor(name: string, lookup: Lookup, maxAgeMs: number) {
     this.key = JSON.stringify([lookup, maxAgeMs]);
     this.#name = name;
     this.#lookup = lookup;
     this.#maxAgeMs = maxAgeMs;
+    this.#isStrict = maxAgeMs === 0 || lookup.parameters["consistency"] !== undefined;
   }
 
   get isEmpty(): boolean {
@@ -106,7 +117,8 @@ export class InstanceList {
     if (freshness === "fresh" || (freshness === "expiring" && !this.#mayRefreshEarly(transport))) return known;
     signal?.throwIfAborted();
     lifetime.throwIfClosed();
-    const refresh = this.#joinOrBegin(transport, freshness);
+    const kind = freshness === "expiring" && this.#mayBeRoutine(transport) ? "routine" : "exact";
+    const refresh = this.#joinOrBegin(transport, freshness, kind);
     if (freshness !== "expired" && refresh.outlastsRequest) return known;
     return untilAborted({ lifetime, signal }, async () => refresh.result);
   }
@@ -118,7 +130,7 @@ export class InstanceList {
     const timeout = withResolvers<void>();
     const cancel = after(timeoutMs, timeout.resolve);
     await untilAborted({ lifetime, signal }, async () => {
-      const { result, ended } = this.#joinOrBegin(transport, this.#freshness());
+      const { result, ended } = this.#joinOrBegin(transport, this.#freshness(), "exact");
       await result;
       await Promise.race([ended, timeout.promise]);
     }).finally(cancel);
@@ -129,8 +141,7 @@ export class InstanceList {
    * @param patienceMs how long a lookup may take before the nearest region's list is good enough.
    */
   async read(transport: Transport, reading: Reading, patienceMs = lateMs): Promise<LookupJson> {
-    const isStrict = this.#maxAgeMs === 0 || this.#lookup.parameters["consistency"] !== undefined;
-    const mayBeLocal = this.#standing !== "confirmed" && !isStrict && reading.index === undefined;
+    const mayBeLocal = this.#standing !== "confirmed" && !this.#isStrict && reading.index === undefined;
     const before = this.#known;
     const sentAt = performance.now();
     const found = await (mayBeLocal
@@ -138,12 +149,35 @@ export class InstanceList {
       : this.#readExact(transport, reading));
     // Another lookup may have overtaken this one. Otherwise a lower revision counts, because a restore can cause it.
     if (this.#known !== before && (this.#known?.revision ?? 0) > found.revision) return found;
-    this.#known = found;
+
     if (this.#standing !== "confirmed") this.#standing = "unconfirmed";
-    const now = performance.now();
-    this.#dueAt = transport.isTested ? -Infinity : now + this.#maxAgeMs;
-    this.#expiringAt = this.#dueAt - Math.min(2 * (now - sentAt) + earlyMs, this.#maxAgeMs / 2);
+    const tookMs = performance.now() - sentAt;
+    // A lookup with `index` has waited for a change, so its time says nothing about a barrier.
+    if (reading.index === undefined) this.#exactMs = tookMs;
+    this.#keep(transport, found, this.#maxAgeMs, 2 * tookMs);
     return found;
+  }
+
+  /** Like `read`, but accepts a slightly old state, and caches the list that much shorter. */
+  async #readRoutinely(transport: Transport, reading: Reading): Promise<LookupJson> {
+    const acceptedAgeMs = Math.floor(Math.min(this.#maxAgeMs / 4, longestAcceptedAgeMs));
+    const sentAt = performance.now();
+    const found = await this.#readExact(transport, { ...reading, acceptedAgeMs });
+    // Only a linearizable lookup can tell a region that is behind from a restore.
+    if (found.revision < (this.#known?.revision ?? 0)) return this.read(transport, reading);
+
+    // The margin is smaller than in `read`, because the shorter time in the cache already causes more requests.
+    const refreshMs = Math.max(1.5 * (performance.now() - sentAt), this.#exactMs);
+    // The reported age does not count, or all programs that have shared a barrier would return at the same moment.
+    this.#keep(transport, found, this.#maxAgeMs - acceptedAgeMs, refreshMs);
+    return found;
+  }
+
+  /** @param refreshMs the time that the next early refresh gets. */
+  #keep(transport: Transport, found: LookupJson, keptMs: number, refreshMs: number): void {
+    this.#known = found;
+    this.#dueAt = transport.isTested ? -Infinity : performance.now() + keptMs;
+    this.#expiringAt = this.#dueAt - Math.min(refreshMs + earlyMs, this.#maxAgeMs / 2);
   }
 
   warn(cause: unknown): void {
@@ -208,17 +242,25 @@ export class InstanceList {
     return !lifetime.isClosed && (this.isShared || canKeepRunning(waitUntil));
   }
 
-  #joinOrBegin(transport: Transport, freshness: Freshness): Refresh {
+  /** Whether an early refresh may be routine. No call may have to wait for it. */
+  #mayBeRoutine({ waitUntil }: Transport): boolean {
+    // In a web page, a proxy's list of CORS headers may lack the `Cache-Control` of a routine lookup (S29).
+    return this.#standing === "confirmed" && !this.#isStrict && canKeepRunning(waitUntil) && !isInBrowser();
+  }
+
+  #joinOrBegin(transport: Transport, freshness: Freshness, kind: RefreshKind): Refresh {
     const now = performance.now();
     const running = this.#refresh;
     const mayJoin =
       running?.transport === transport && (running.sent === null || msSince(running.sent) < this.#joinableMs());
-    if (mayJoin) return running;
+    // A call that waits must see what was registered before the refresh, so a routine one is not good enough.
+    if (mayJoin && (running.kind === "exact" || kind === "routine")) return running;
+
     // With a short `maxAge`, each request of a Worker would otherwise leave its own retries behind.
     if (freshness === "tolerated") this.#dueAt = now + Math.max(this.#maxAgeMs, lateMs);
     // Synod may have recovered while nobody has asked.
     if (freshness === "expired" && this.#standing === "unreachable") this.#standing = "unconfirmed";
-    return this.#begin(transport);
+    return this.#begin(transport, kind);
   }
 
   /** How long further callers may join a refresh after it was sent. */
@@ -228,7 +270,7 @@ export class InstanceList {
     return this.#known !== null && performance.now() < this.#slowUntil ? Infinity : this.#maxAgeMs;
   }
 
-  #begin(transport: Transport): Refresh {
+  #begin(transport: Transport, kind: RefreshKind): Refresh {
     const { promise: result, resolve, reject } = withResolvers<Instances>();
     // Nobody may be waiting.
     result.catch(() => undefined);
@@ -236,7 +278,7 @@ export class InstanceList {
     const ended: Promise<void> = Promise.resolve()
       .then(async () => this.#run(refresh, resolve))
       .catch(reject);
-    const refresh: Refresh = { transport, sent: null, outlastsRequest: false, result, ended };
+    const refresh: Refresh = { transport, kind, sent: null, outlastsRequest: false, result, ended };
     this.#refresh = refresh;
     this.#expiringAt = Infinity;
     // This comes last, because workerd runs the pending microtasks when it first loads its `waitUntil`.
@@ -265,7 +307,12 @@ export class InstanceList {
     // A Worker may close its client after each request, but later requests need this refresh.
     const lifetime = this.isShared && isInWorker() ? new Lifetime() : transport.lifetime;
     try {
-      give((await this.read(transport, { lifetime })).instances);
+      // If `waitUntil` has thrown, the caller waits after all.
+      const isRoutine = refresh.kind === "routine" && refresh.outlastsRequest;
+      const found = await (isRoutine
+        ? this.#readRoutinely(transport, { lifetime })
+        : this.read(transport, { lifetime }));
+      give(found.instances);
       if (timer.wasFrozen) this.#expire();
       else if (performance.now() - sent.steady >= lateMs) this.#tolerate();
       else this.#slowUntil = -Infinity;

@@ -20,6 +20,8 @@ export interface Reading {
   readonly signal?: AbortSignal | undefined;
   /** The `index` of an earlier result. The lookup then waits for a change. */
   readonly index?: number | undefined;
+  /** If given, the lookup is not linearizable, but accepts a state of this age, in ms. */
+  readonly acceptedAgeMs?: number | undefined;
 }
 
 /** How long the server waits for a change, in seconds. */
@@ -31,7 +33,9 @@ export const withParameters = ({ path, parameters }: Lookup, more: Parameters): 
 });
 
 export async function lookUp(transport: Transport, lookup: Lookup, reading: Reading): Promise<LookupJson> {
-  const { lifetime, signal, index } = reading;
+  const { lifetime, signal, index, acceptedAgeMs } = reading;
+  // An HTTP cache may reuse a `local` response for 5 s, which would add to the accepted age.
+  const uncached = acceptedAgeMs !== undefined && { headers: { "cache-control": "no-cache" } };
   const ask = async (more: Parameters, poll?: LongPoll): Promise<LookupJson> => {
     const query = new URLSearchParams();
     for (const [name, values = []] of Object.entries({ ...lookup.parameters, ...more })) {
@@ -39,11 +43,13 @@ export async function lookUp(transport: Transport, lookup: Lookup, reading: Read
     }
     const request = { method: "GET", path: `${lookup.path}?${query.toString()}`, repeatable: "reads" } as const;
     const waiting = poll?.request(waitInQuery(request.path));
-    const { json } = await transport.send({ ...request, ...waiting, lifetime, signal });
+    const { json } = await transport.send({ ...request, ...waiting, ...uncached, lifetime, signal });
     return json as LookupJson;
   };
+
+  const consistency = acceptedAgeMs === undefined ? {} : { consistency: "local", "max-age": `${acceptedAgeMs}` };
   const first = await (index === undefined
-    ? ask({})
+    ? ask(consistency)
     : ask({ index: `${index}` }, new LongPoll(waitSeconds, transport.timeoutMs)));
   if (!first.more) return first;
 

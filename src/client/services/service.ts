@@ -54,8 +54,8 @@ export interface ServiceOptions {
   readonly health?: "passing" | "healthy" | "any" | undefined;
   /**
    * With `local`, lookups work even while most of Synod's regions are unreachable, but their results may be out of
-   * date. With `linearizable`, the first lookup fails in such an outage. Default: lookups are linearizable, but fall
-   * back on `local` after 1 s, unless `maxAge` is 0.
+   * date. With `linearizable`, the first lookup fails in such an outage. Default: a lookup that a call waits for is
+   * linearizable, but falls back on `local` after 1 s, unless `maxAge` is 0.
    */
   readonly consistency?: "linearizable" | "local" | undefined;
   /**
