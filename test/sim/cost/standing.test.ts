@@ -13,6 +13,19 @@ it.for([
   expect(cost.dollars).toBeLessThanOrEqual(dollars);
 });
 
+it.for([
+  { name: "fleet", dollars: 28 },
+  { name: "callers", dollars: 110 },
+  { name: "followers", dollars: 55 },
+] as const)(
+  "[Z36] [S28] with a gateway for each program, the use $name costs at most $dollars dollars a month",
+  async ({ name, dollars }) => {
+    const cost = await priceStandingUse(standingUses[name], "own");
+    expect(cost.objectRequests).toBeGreaterThan(1e6);
+    expect(cost.dollars).toBeLessThanOrEqual(dollars);
+  },
+);
+
 it("a sparse reader stays far below the free plan's 5 million read rows a day", async () => {
   const { rowsRead } = await priceStandingUse(standingUses.reader);
   expect(rowsRead / 30).toBeGreaterThan(0.5e6);
