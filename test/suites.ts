@@ -73,7 +73,7 @@ const gate = [
     "backups/scheduled",
     "cost/{awake,strangers}",
     "drills/drills",
-    "gray/{far-leader,sale}",
+    "gray/{far-leader,recent-reads,revocations,sale}",
     "modes",
     "recovery/late-copies",
     "twins",
