@@ -147,7 +147,7 @@ const firstCheck = async (readAt: ReadAt): Promise<Found> => readAt({ type: "lin
 
 /** Z38: an old state can only let a token go on. In any other case, a first check decides. */
 async function routineCheck(context: RequestContext, secret: string, readAt: ReadAt): Promise<Found> {
-  const recent = await readAt({ type: "local", maxAgeMs: limits.tokens.routineCheckAgeMs });
+  const recent = await readAt({ type: "local", maxAgeMs: limits.tokens.routineCheckAgeMs, needsBothClocks: true });
 
   // A token that would end while this record is in use may just have been extended.
   const goesOn = recent.credential !== null && endOf(recent.credential) > context.clock() + limits.tokens.tokenRecordMs;
