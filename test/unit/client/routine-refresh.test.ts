@@ -10,7 +10,11 @@ const pause = async (ms: number): Promise<void> => new Promise((resolve) => setT
 const instance = { address: "127.0.0.1", port: 1, region: "wnam", meta: {}, weights: { passing: 1, warning: 1 } };
 
 /** Returns 50 ms before the service's first list expires. The last call has begun an early refresh. */
-async function refreshingEarly(options: ServiceOptions = {}, local = { revision: 5, tookMs: 0 }) {
+async function refreshingEarly(
+  options: ServiceOptions = {},
+  local = { revision: 5, tookMs: 0 },
+  waitUntil?: () => void,
+) {
   /** The `max-age` and the `Cache-Control` of each lookup. */
   const lookups: string[] = [];
   const fetch = async (url: string, init: RequestInit): Promise<Response> => {
@@ -20,7 +24,7 @@ async function refreshingEarly(options: ServiceOptions = {}, local = { revision:
     if (local.tookMs > 0) await pause(local.tookMs);
     return Response.json({ revision: local.revision, instances: [{ ...instance, instance: "old" }] });
   };
-  const web = new Synod("http://127.0.0.1", { fetch }).service("web", {
+  const web = new Synod("http://127.0.0.1", { fetch, ...(waitUntil && { waitUntil }) }).service("web", {
     fetch: async () => new Response(),
     ...options,
   });
@@ -63,6 +67,30 @@ it("[S28] no refresh is routine if the caller has named a consistency", async ()
 it("[S28] no refresh is routine in a Worker without waitUntil, where the caller waits for it", async () => {
   vi.stubGlobal("WebSocketPair", Object);
   expect((await refreshingEarly()).lookups).toEqual(["exact", "exact"]);
+});
+
+it("[S28] no refresh is routine in a Worker whose waitUntil throws", async () => {
+  vi.stubGlobal("WebSocketPair", Object);
+  const throwing = (): void => expect.fail("Illegal invocation");
+  expect((await refreshingEarly({}, undefined, throwing)).lookups).toEqual(["exact", "exact"]);
+});
+
+it("[S28] no refresh is routine while the list comes from the fallback on the nearest region", async () => {
+  const queries: URLSearchParams[] = [];
+  const fetch = async (url: string): Promise<Response> => {
+    const query = new URL(url).searchParams;
+    queries.push(query);
+    if (!query.has("consistency")) await pause(60_000);
+    return Response.json({ revision: 5, instances: [{ ...instance, instance: "old" }] });
+  };
+  const web = new Synod("http://127.0.0.1", { fetch }).service("web");
+  await within(1_000, web.pick());
+  queries.length = 0;
+
+  await vi.advanceTimersByTimeAsync(1_950);
+  await within(0, web.pick());
+  await vi.advanceTimersByTimeAsync(0);
+  expect(queries.map((query) => query.get("max-age"))).toEqual([null]);
 });
 
 it("[S29] no refresh is routine in a web page", async () => {

@@ -149,6 +149,13 @@ describe("a routine check", () => {
     expect(await codeFrom(use)).toBe("unauthorized");
   });
 
+  it("[Z36] does not serve a write that waits for the confirmation of its token", async () => {
+    const { synod, token, gateway, use } = await withOldState();
+    const principal = await use();
+    await revokeToken(synod.root, token.id, always);
+    expect(await codeFrom(() => principal.current(gateway, 2000))).toBe("unauthorized");
+  });
+
   it("[Z36] does not confirm a record that was taken without a majority", async () => {
     const { synod, token, gateway, renew } = await withOldState();
     synod.majority = "fails";
