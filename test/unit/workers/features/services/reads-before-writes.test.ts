@@ -244,6 +244,21 @@ describe("the removal of an owner's instance", () => {
     expect(gateway.crossings).toEqual(["linearizable", "write"]);
   });
 
+  it("[S31] [S15] is refused for the right instance if only some removals name an owner", async () => {
+    const gateway = new Gateway();
+    const { store } = gateway;
+    const other = refOf("web", "web-2");
+    store.do(register(web({ owner: "a" }, { ref: other })));
+    store.do(register(web({ owner: "b" })));
+
+    const results = await applyTasks(store.context, [
+      { type: "deregister", ref: other },
+      { type: "deregister", ref, owner: { id: "a", listensAt: undefined } },
+    ]);
+    expect(results).toMatchObject([{ outcome: { succeeded: true } }, { problem: { code: "instance-elsewhere" } }]);
+    expect(gateway.instance).not.toBeNull();
+  });
+
   it("[S31] is refused if the owner was read at an older revision than the lease", async () => {
     const gateway = new Gateway();
     const { store } = gateway;
