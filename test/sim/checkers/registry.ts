@@ -176,7 +176,7 @@ function judgeOrder({ cluster, registry: { looks } }: RunState): void {
   }
 }
 
-/** S2, S3: checks the registry's keys at every revision of the log. No instance is left at the end. */
+/** S2, S3: checks the registry's keys at every revision of the log. Only instances without a ttl outlast the run. */
 function judgeKeys(runState: RunState): void {
   const { model } = replayOf(runState.chosen);
   const agreed = agreedPrefix(runState);
@@ -198,9 +198,10 @@ function judgeKeys(runState: RunState): void {
   }
   if (agreed.revision < Infinity || !isTimely(runState.cluster)) return;
   // Maintenance outlives its instance (S8).
-  const left = [...model.keys.keys()].filter(
+  const ofInstances = [...model.keys.keys()].filter(
     (key) => key.startsWith("s") && !/^s![nc]/.test(key) && !key.includes("\0_service_maintenance:"),
   );
+  const left = ofInstances.filter((key) => !key.split("\0").some((id) => runState.api.lasting.has(id)));
   if (left.length > 0)
     violated("S2", `in the end there are still ${left.map((key) => JSON.stringify(key)).join(", ")}`);
 }

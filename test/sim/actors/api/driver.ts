@@ -153,6 +153,8 @@ export class ApiDriver {
   readonly states: ApiCall[] = [];
   /** Requests to grant a lease. */
   readonly granted: ApiCall[] = [];
+  /** The ids of instances without a ttl, and of their checks, that may be registered and not removed. */
+  readonly lasting = new Set<string>();
   readonly #names = new Map<string, number>();
   /** Chance that a request is interrupted between two steps. */
   readonly #interrupted: number;

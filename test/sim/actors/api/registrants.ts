@@ -116,10 +116,15 @@ export class ApiRegistrants {
       Service: { ID: instance, Service: "api-consul", Port: 80, Meta: { mark } },
       Check: { CheckID: `alive-${instance}`, Name: "alive", Status: "passing", ServiceID: instance, Output: output },
     };
+    const ids = [instance, body.Check.CheckID];
+    for (const id of ids) api.lasting.add(id);
     const call = await api.call(client, { method: "PUT", path: "/v1/catalog/register", body });
     for (const one of [mark, output, ref]) api.marked.push({ call, mark: one, part: null });
+    if (!api.rng.chance(0.5)) return;
+
     const gone = { Node: `node-${instance}` };
-    if (api.rng.chance(0.5)) await api.call(client, { method: "PUT", path: "/v1/catalog/deregister", body: gone });
+    const removed = await api.call(client, { method: "PUT", path: "/v1/catalog/deregister", body: gone });
+    if (call.status === 200 && removed.status === 200) for (const id of ids) api.lasting.delete(id);
   }
 
   /** Uses Consul's agent API. All gateways act as the same agent. */
@@ -130,12 +135,15 @@ export class ApiRegistrants {
     const [mark, note] = [api.mark(client), api.mark(client)];
     const check = { CheckID: `beat-${instance}`, TTL: "4s" };
     const body = { ID: instance, Name: "api-agent", Port: 80, Meta: { mark }, Check: check };
+    const ids = [instance, check.CheckID];
+    for (const id of ids) api.lasting.add(id);
     const registered = await put("service/register", body);
     api.marked.push({ call: registered, mark, part: null });
     if (registered.status !== 200) return;
     const passed = await put(`check/pass/${check.CheckID}?note=${encodeURIComponent(note)}`);
     api.marked.push({ call: passed, mark: note, part: null });
     await api.pause(api.rng.between(100, 2_000));
-    await put(`service/deregister/${instance}`);
+    const removed = await put(`service/deregister/${instance}`);
+    if (removed.status === 200) for (const id of ids) api.lasting.delete(id);
   }
 }
