@@ -11,14 +11,18 @@ import { formOf } from "../../../src/tokens/secrets.ts";
 import { endOf, type Credential, type SecretRecord, type TokenRecord } from "../../../src/tokens/token-record.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { systemKey } from "../../../src/store/shared/key-space.ts";
-import type { Revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { within, type RequestContext } from "../../context.ts";
 import { EndedToken } from "../../http/permissions/auth.ts";
 import { SharedWork } from "../../http/permissions/shared-work.ts";
 import { checkAddress } from "../../http/permissions/token-limits.ts";
-import { tokenMemoryOf, type KnownSecret, type TokenPrincipal } from "../../http/permissions/token-memory.ts";
+import {
+  tokenMemoryOf,
+  type KnownSecret,
+  type SeenRecord,
+  type TokenPrincipal,
+} from "../../http/permissions/token-memory.ts";
 import { hexDigest } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
 import { changeRecords, putRecord, readRecords, unchanged } from "../../replica-client/system.ts";
@@ -73,9 +77,7 @@ function requireValid(context: RequestContext, { principal, revision }: KnownSec
   return principal;
 }
 
-export interface Found {
-  readonly credential: Credential | null;
-  readonly revision: Revision;
+export interface Found extends SeenRecord {
   /** True if the secret has a record, even if its token is gone or no longer accepts it. */
   readonly wasIssued: boolean;
 }
@@ -152,11 +154,20 @@ async function routineCheck(context: RequestContext, secret: string, readAt: Rea
   // A token that would end while this record is in use may just have been extended.
   const goesOn = recent.credential !== null && endOf(recent.credential) > context.clock() + limits.tokens.tokenRecordMs;
   // A lower revision comes from a replica that is behind, or from a restore. Another check may have ended meanwhile.
-  const isBehind = recent.revision < (tokenMemoryOf(context).get(secret)?.revision ?? Infinity);
-  return goesOn && !isBehind ? recent : firstCheck(readAt);
+  const known = tokenMemoryOf(context).get(secret);
+  if (known === null || recent.revision < known.revision) return firstCheck(readAt);
+  if (goesOn) return recent;
+
+  // Z39: the first check may find no majority in time, and the nearest replica may lack this state.
+  known.reported = newer(known.reported, recent);
+  return firstCheck(readAt);
 }
 
-/** Takes the newer of what this gateway and the nearest replica know. @returns null if neither knows the secret. */
+function newer(first: SeenRecord | null, second: SeenRecord | null): SeenRecord | null {
+  return first === null || (second !== null && second.revision > first.revision) ? second : first;
+}
+
+/** Takes the newest record that this gateway has seen, or the nearest replica's. @returns null if there is none. */
 async function checkWithoutMajority(
   context: RequestContext,
   secret: string,
@@ -165,11 +176,12 @@ async function checkWithoutMajority(
   const local = await readAt({ type: "local", maxAgeMs: null }).catch(() => null);
   const tokens = tokenMemoryOf(context);
   const [known, now] = [tokens.get(secret), context.now()];
+  const reported = newer(known?.reported ?? null, local);
   // Z39: a change counts at once, because the next check of an open request could end after the promised 10 s.
-  if (known !== null && isConfirmed(known, now) && !showsChange(local, known)) return known;
+  if (known !== null && isConfirmed(known, now) && !showsChange(reported, known)) return known;
 
   const remembered = known && { credential: known.principal?.credential ?? null, revision: known.revision };
-  const newest = remembered === null || (local !== null && local.revision > remembered.revision) ? local : remembered;
+  const newest = newer(remembered, reported);
   // A replica that is behind may lack a new token, so its "not found" does not prove that the secret is wrong.
   if (newest === null || (known === null && newest.credential === null)) return null;
 
@@ -181,6 +193,7 @@ async function checkWithoutMajority(
     confirmedAt: known?.confirmedAt ?? -Infinity,
     goodUntil,
     renewAt: now + limits.tokens.unconfirmedRenewMs,
+    reported: null,
   };
   tokens.set(secret, unconfirmed);
   return unconfirmed;
@@ -190,7 +203,7 @@ const isConfirmed = ({ principal, confirmedAt }: KnownSecret, now: number): bool
   principal?.unconfirmed !== true && now < confirmedAt + limits.tokens.tokenRecordMs;
 
 /** True if the token was changed or revoked after the gateway's record. */
-function showsChange(found: Found | null, known: KnownSecret): boolean {
+function showsChange(found: SeenRecord | null, known: KnownSecret): boolean {
   if (found === null || found.revision <= known.revision) return false;
   return found.credential?.tokenRevision !== known.principal?.credential.tokenRevision;
 }
@@ -234,7 +247,7 @@ async function confirm(context: RequestContext, secret: string, check: () => Pro
     ...principalFor(context, secret, credential, recheckAt),
     confirmedUntil: goodUntil,
   };
-  const known = { principal, revision, confirmedAt, goodUntil, renewAt };
+  const known = { principal, revision, confirmedAt, goodUntil, renewAt, reported: null };
   tokens.set(secret, known);
 
   // A secret that was once valid, or that was already tried, is not counted as a guess.

@@ -16,6 +16,13 @@ export interface TokenPrincipal extends Principal {
 
 export const isStored = (principal: Principal): principal is TokenPrincipal => "credential" in principal;
 
+/** What the system namespace holds for a secret at one revision. */
+export interface SeenRecord {
+  /** Null if no token has this secret. */
+  readonly credential: Credential | null;
+  readonly revision: Revision;
+}
+
 /** The result of the last lookup of a secret. Its times are those of `context.now()`. */
 export interface KnownSecret {
   /** Null if no token has this secret. */
@@ -27,6 +34,8 @@ export interface KnownSecret {
   readonly goodUntil: number;
   /** From this time on, a request with this secret starts a new lookup in the background. */
   renewAt: number;
+  /** A later record in which a routine check saw the token end. It counts only without a majority (Z39). */
+  reported: SeenRecord | null;
 }
 
 class TokenMemory {

@@ -354,6 +354,18 @@ it("[Z12] a slow majority is awaited for a token that no replica nearby has", as
   expect(await findPrincipal(synod.gateway(), secret, 2000)).not.toHaveProperty("unconfirmed");
 });
 
+it("[Z39] a revocation that a routine check has seen counts if the first check is late", async () => {
+  const { synod, token, gateway, use } = await withKnownToken();
+  const principal = await use();
+  synod.cutOffNearest();
+  await revokeToken(synod.root, token.id, always);
+
+  // One read fits into the wait of 2 s, but the second does not.
+  synod.delayMs = 1500;
+  synod.store.skip(5000);
+  expect(await codeFrom(() => principal.current(gateway)), "[Z39] the seen revocation").toBe("unauthorized");
+});
+
 it("[Z12] a change that has waited 2 s for a slow majority can wait on for it", async () => {
   const { synod, token, gateway } = await withKnownToken();
   synod.delayMs = 2400;
