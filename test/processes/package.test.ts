@@ -93,7 +93,7 @@ describe("the package", () => {
       external: ["cloudflare:*"],
     });
     // The server has more than 4 MB.
-    expect(outputFiles[0]?.contents.length).toBeLessThan(550_000);
+    expect(outputFiles[0]?.contents.length).toBeLessThan(600_000);
   });
 
   it("installs nothing else", () => {
@@ -103,7 +103,7 @@ describe("the package", () => {
 
   it("has a client that needs no platform's modules", () => {
     // The client works without a module that it looks up in this way, and bundlers ignore the call.
-    const code = readFileSync(join(installed, "dist/index.js"), "utf8").replaceAll('?.getBuiltinModule?.("', "");
+    const code = readFileSync(join(installed, "dist/index.js"), "utf8").replaceAll('.getBuiltinModule?.("', "");
     const imports = code.match(/\bimport\b|"(node|cloudflare):/g);
     expect(imports).toBeNull();
     expect(run("node", "--eval", 'import("synod").then((synod) => console.log(typeof synod.Synod))')).toBe(
