@@ -366,6 +366,39 @@ it("[Z39] a revocation that a routine check has seen counts if the first check i
   expect(await codeFrom(() => principal.current(gateway)), "[Z39] the seen revocation").toBe("unauthorized");
 });
 
+it("[Z39] what a routine check has seen does not hide a later revocation at the nearest replica", async () => {
+  // The token ends soon, so a first check follows the routine check.
+  const { synod, token, gateway, use } = await withKnownToken({ expires: new Deployment().store.now + 12_000 });
+  const principal = await use();
+  synod.delayMs = 1500;
+  synod.store.skip(5000);
+  const code = codeFrom(() => principal.current(gateway));
+  await synod.store.pass(100);
+
+  synod.delayMs = 0;
+  await revokeToken(synod.root, token.id, always);
+  synod.majority = "silent";
+  expect(await code).toBe("unauthorized");
+});
+
+it("[Z39] a revocation that a routine check has seen is forgotten once a restore has undone it", async () => {
+  const { synod, token, gateway, use } = await withKnownToken();
+  const principal = await use();
+  synod.cutOffNearest();
+  await revokeToken(synod.root, token.id, always);
+  synod.store.skip(5000);
+  expect(await codeFrom(() => principal.current(gateway))).toBe("unauthorized");
+
+  // The state of the nearest replica serves as the restored one.
+  const { transport } = synod.nearest?.context ?? expect.fail("no replica");
+  synod.store.skip(8000);
+  await findPrincipal({ ...gateway, transport }, token.secret);
+
+  synod.majority = "fails";
+  synod.store.skip(8000);
+  expect(await use()).toMatchObject({ id: token.id, unconfirmed: true });
+});
+
 it("[Z12] a change that has waited 2 s for a slow majority can wait on for it", async () => {
   const { synod, token, gateway } = await withKnownToken();
   synod.delayMs = 2400;
