@@ -155,7 +155,7 @@ async function routineCheck(context: RequestContext, secret: string, readAt: Rea
   const goesOn = recent.credential !== null && endOf(recent.credential) > context.clock() + limits.tokens.tokenRecordMs;
   // A lower revision comes from a replica that is behind, or from a restore. Another check may have ended meanwhile.
   const known = tokenMemoryOf(context).get(secret);
-  if (known === null || recent.revision < known.revision) return firstCheck(readAt);
+  if (known === null || recent.revision < (known.reported ?? known).revision) return firstCheck(readAt);
   if (goesOn) return recent;
 
   // Z39: the first check may find no majority in time, and the nearest replica may lack this state.
@@ -234,11 +234,16 @@ async function confirm(context: RequestContext, secret: string, check: () => Pro
   // The token may be revoked right after the read, so the cache's lifetime counts from before the read. The state's
   // reported age does not count, or all gateways that have shared a barrier would return at the same moment.
   const confirmedAt = context.now();
+  const tokens = tokenMemoryOf(context);
+  const reportedBefore = tokens.get(secret)?.reported;
   const { credential, revision, wasIssued } = await check();
   if (revision === emptyRevision) await searchMissingSystem(context);
-  const tokens = tokenMemoryOf(context);
   const other = tokens.get(secret);
   if (other !== null && other.confirmedAt > confirmedAt) return other;
+
+  // Z39: this check replaces what was reported before it began, but not a later state that was reported meanwhile.
+  const reportedSince = other === null || other.reported === reportedBefore ? null : other.reported;
+  const reported = reportedSince !== null && reportedSince.revision > revision ? reportedSince : null;
 
   const goodUntil = confirmedAt + limits.tokens.tokenRecordMs;
   const renewAt = credential === null ? Infinity : confirmedAt + limits.tokens.tokenRenewMs;
@@ -247,7 +252,7 @@ async function confirm(context: RequestContext, secret: string, check: () => Pro
     ...principalFor(context, secret, credential, recheckAt),
     confirmedUntil: goodUntil,
   };
-  const known = { principal, revision, confirmedAt, goodUntil, renewAt, reported: null };
+  const known = { principal, revision, confirmedAt, goodUntil, renewAt, reported };
   tokens.set(secret, known);
 
   // A secret that was once valid, or that was already tried, is not counted as a guess.

@@ -38,7 +38,7 @@ export const sharedBarriers: readonly Twin[] = [
     file: lookup,
     find: "known.reported = newer(known.reported, recent);",
     replace: "",
-    check: "test/unit/workers/features/tokens/lookup.test.ts",
+    check: "test/unit/workers/features/tokens/seen-revocations.test.ts",
     expected: /\[Z39\] the seen revocation/,
   },
   {

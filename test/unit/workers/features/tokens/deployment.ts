@@ -104,3 +104,12 @@ export async function problemFrom(work: () => unknown): Promise<Problem> {
 }
 
 export const codeFrom = async (work: () => unknown): Promise<string> => (await problemFrom(work)).code;
+
+/** A deployment with one token, and a gateway that has just checked it. */
+export async function withKnownToken(given = {}) {
+  const synod = new Deployment();
+  const token = await synod.create(given);
+  const gateway = synod.gateway();
+  await synod.as(token.secret, gateway);
+  return { synod, token, gateway, use: () => findPrincipal(gateway, token.secret) };
+}

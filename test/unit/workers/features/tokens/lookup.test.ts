@@ -8,19 +8,11 @@ import { findPrincipal } from "../../../../../workers/features/tokens/lookup.ts"
 import { actingAs } from "../../../../../workers/http/permissions/permit.ts";
 import { isOutdated } from "../../../../../workers/http/permissions/supervision.ts";
 import { digestAtOnce, isRenewal } from "../../../../support/gateway/http.ts";
-import { always, codeFrom, Deployment, problemFrom, readsKeys, settingsWith } from "./deployment.ts";
+import { always, codeFrom, Deployment, problemFrom, readsKeys, settingsWith, withKnownToken } from "./deployment.ts";
 
 beforeEach(digestAtOnce);
 
 const unknownSecret = (seed: number): string => drawSecret(seededRandom(seed), "7kf2m9qd4xw1", "synod");
-
-async function withKnownToken(given = {}) {
-  const synod = new Deployment();
-  const token = await synod.create(given);
-  const gateway = synod.gateway();
-  await synod.as(token.secret, gateway);
-  return { synod, token, gateway, use: () => findPrincipal(gateway, token.secret) };
-}
 
 describe("a known secret", () => {
   it("needs no await and no call for 4 s, and is then renewed once, in the background", async () => {
@@ -352,51 +344,6 @@ it("[Z12] a slow majority is awaited for a token that no replica nearby has", as
   const { secret } = await synod.create();
   synod.delayMs = 2400;
   expect(await findPrincipal(synod.gateway(), secret, 2000)).not.toHaveProperty("unconfirmed");
-});
-
-it("[Z39] a revocation that a routine check has seen counts if the first check is late", async () => {
-  const { synod, token, gateway, use } = await withKnownToken();
-  const principal = await use();
-  synod.cutOffNearest();
-  await revokeToken(synod.root, token.id, always);
-
-  // One read fits into the wait of 2 s, but the second does not.
-  synod.delayMs = 1500;
-  synod.store.skip(5000);
-  expect(await codeFrom(() => principal.current(gateway)), "[Z39] the seen revocation").toBe("unauthorized");
-});
-
-it("[Z39] what a routine check has seen does not hide a later revocation at the nearest replica", async () => {
-  // The token ends soon, so a first check follows the routine check.
-  const { synod, token, gateway, use } = await withKnownToken({ expires: new Deployment().store.now + 12_000 });
-  const principal = await use();
-  synod.delayMs = 1500;
-  synod.store.skip(5000);
-  const code = codeFrom(() => principal.current(gateway));
-  await synod.store.pass(100);
-
-  synod.delayMs = 0;
-  await revokeToken(synod.root, token.id, always);
-  synod.majority = "silent";
-  expect(await code).toBe("unauthorized");
-});
-
-it("[Z39] a revocation that a routine check has seen is forgotten once a restore has undone it", async () => {
-  const { synod, token, gateway, use } = await withKnownToken();
-  const principal = await use();
-  synod.cutOffNearest();
-  await revokeToken(synod.root, token.id, always);
-  synod.store.skip(5000);
-  expect(await codeFrom(() => principal.current(gateway))).toBe("unauthorized");
-
-  // The state of the nearest replica serves as the restored one.
-  const { transport } = synod.nearest?.context ?? expect.fail("no replica");
-  synod.store.skip(8000);
-  await findPrincipal({ ...gateway, transport }, token.secret);
-
-  synod.majority = "fails";
-  synod.store.skip(8000);
-  expect(await use()).toMatchObject({ id: token.id, unconfirmed: true });
 });
 
 it("[Z12] a change that has waited 2 s for a slow majority can wait on for it", async () => {
