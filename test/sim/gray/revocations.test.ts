@@ -118,3 +118,21 @@ it("[Z3] [Z39] a wait ends in 10 s if the majority is lost after the nearest rep
   expect(status).toBe(401);
   expect(app.world.now - revokedAt, "[Z39] the end of the wait").toBeLessThanOrEqual(promisedMs);
 });
+
+// A barrier then takes about as long as a check waits for it, so the first check after a routine check is late.
+it.each([1_880, 1_890, 1_900])("[Z3] [Z39] a wait ends in 10 s if acceptors answer %d ms late", async (lateMs) => {
+  const app = await QuietApp.deployed(1);
+  const gateway = await knowingGateway(app);
+  const { index } = await app.finish(async () => app.send<{ index: number }>(home, "GET /services/other"));
+  await app.msOf(renewal, gateway);
+  const waiting = app.ask({ method: "GET", path: `/services/other?index=${index}&wait=60` }, gateway);
+  const revokedAt = await revokeUnnoticed(app);
+
+  for (const acceptor of app.system.acceptors.values()) {
+    const receive = acceptor.receive.bind(acceptor);
+    acceptor.receive = (message, answer) => receive(message, (reply) => app.world.after(lateMs, () => answer(reply)));
+  }
+  const { status } = await app.finish(async () => waiting);
+  expect(app.world.now - revokedAt, "[Z39] the end of the slow wait").toBeLessThanOrEqual(promisedMs);
+  expect(status).toBe(401);
+});

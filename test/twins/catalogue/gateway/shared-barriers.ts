@@ -38,8 +38,8 @@ export const sharedBarriers: readonly Twin[] = [
     file: lookup,
     find: "known.reported = newer(known.reported, recent);",
     replace: "",
-    check: "test/unit/workers/features/tokens/seen-revocations.test.ts",
-    expected: /\[Z39\] the seen revocation/,
+    check: revocations,
+    expected: /\[Z39\] the end of the slow wait/,
   },
   {
     name: "measures-an-age-by-one-clock",

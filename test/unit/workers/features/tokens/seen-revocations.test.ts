@@ -17,7 +17,7 @@ it("[Z39] a revocation that a routine check has seen counts if the first check i
   // One read fits into the wait of 2 s, but the second does not.
   synod.delayMs = 1500;
   synod.store.skip(5000);
-  expect(await codeFrom(() => principal.current(gateway)), "[Z39] the seen revocation").toBe("unauthorized");
+  expect(await codeFrom(() => principal.current(gateway))).toBe("unauthorized");
 });
 
 it("[Z39] what a routine check has seen does not hide a later revocation at the nearest replica", async () => {
