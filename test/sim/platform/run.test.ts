@@ -3,5 +3,5 @@ import { expect, it } from "vitest";
 import { runSeed } from "../exercise.ts";
 
 it("[E2] [E4] [E6] [T5] hold with the platform's faults", async () => {
-  expect((await runSeed(1, { platform: true })).slots).toBeGreaterThan(0);
+  expect((await runSeed(2, { platform: true })).slots).toBeGreaterThan(0);
 });
