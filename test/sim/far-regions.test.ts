@@ -5,14 +5,14 @@ import { farRegions } from "./swarm.ts";
 
 const promise = /acceptor-turn \w+ prepare log \d+ by (\w+ \d+) > promise/;
 
-it("leadership stays where it is, however many read and write", async () => {
+// These seeds have the rule of production for moving the leadership. A single seed can miss a needless takeover.
+it.each([4, 14, 24])("leadership stays where it is, however many read and write (seed %d)", async (seed) => {
   const ballots = new Set<string>();
   const trace = (line: string): void => {
     const [, ballot] = promise.exec(line) ?? [];
     if (ballot !== undefined) ballots.add(ballot);
   };
-  // This seed has the rule of production for moving the leadership.
-  await run({ seed: 4, swarm: farRegions, api: true, trace });
+  await run({ seed, swarm: farRegions, api: true, trace });
   // Some replicas compete for the first slot.
   expect(ballots.size).toBeLessThanOrEqual(8);
   expect(ballots.size).toBeGreaterThan(0);
