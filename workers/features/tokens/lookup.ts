@@ -133,7 +133,7 @@ async function lookUp(
   const confirmed = await within(context, waitMs, confirming).catch(() => null);
   if (confirmed !== null) return confirmed;
 
-  return (await checkWithoutMajority(context, secret, readAt)) ?? (await confirming.catch(throwCannotCheck));
+  return (await checkWithoutMajority(context, secret, readAt, occasion)) ?? (await confirming.catch(throwCannotCheck));
 }
 
 /**
@@ -172,13 +172,17 @@ async function checkWithoutMajority(
   context: RequestContext,
   secret: string,
   readAt: ReadAt,
+  occasion: Occasion,
 ): Promise<KnownSecret | null> {
   const local = await readAt({ type: "local", maxAgeMs: null }).catch(() => null);
   const tokens = tokenMemoryOf(context);
   const [known, now] = [tokens.get(secret), context.now()];
   const reported = newer(known?.reported ?? null, local);
+
+  // Z12: the majority may only be slow. So a check that no request waits for does not make a token read-only.
+  const isUnawaited = occasion === "background" && isRoutine(known, occasion);
   // Z39: a change counts at once, because the next check of an open request could end after the promised 10 s.
-  if (known !== null && isConfirmed(known, now) && !showsChange(reported, known)) return known;
+  if (known !== null && (isUnawaited || isConfirmed(known, now)) && !showsChange(reported, known)) return known;
 
   const remembered = known && { credential: known.principal?.credential ?? null, revision: known.revision };
   const newest = newer(remembered, reported);

@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 import { drawSecret } from "../../../../../src/tokens/secrets.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
+import { pause } from "../../../../../workers/context.ts";
 import { changeToken, createToken, revokeToken } from "../../../../../workers/features/tokens/changes.ts";
 import { findPrincipal } from "../../../../../workers/features/tokens/lookup.ts";
 import { actingAs } from "../../../../../workers/http/permissions/permit.ts";
@@ -353,6 +354,40 @@ it("[Z12] a change that has waited 2 s for a slow majority can wait on for it", 
   const principal = await findPrincipal(gateway, token.secret, 2000);
   expect(principal).toMatchObject({ unconfirmed: true });
   expect(await principal.current(gateway, 2800)).not.toHaveProperty("unconfirmed");
+});
+
+it("[Z12] a slow check in the background does not make a token read-only", async () => {
+  const { synod, gateway, use } = await withKnownToken();
+  synod.delayMs = 3400;
+  synod.store.skip(6600);
+  await use();
+
+  // The record has ended, and the check is still under way.
+  await pause(gateway, 3300);
+  expect(await use()).not.toHaveProperty("unconfirmed");
+});
+
+it("[Z39] a slow check in the background applies a revocation that the nearest replica knows", async () => {
+  const { synod, token, gateway, use } = await withKnownToken();
+  await revokeToken(synod.root, token.id, always);
+  synod.majority = "silent";
+  synod.store.skip(4000);
+  await use();
+
+  await pause(gateway, 2100);
+  expect(await codeFrom(use)).toBe("unauthorized");
+});
+
+it("[Z12] a token that is in use during an outage waits only once", async () => {
+  const { synod, gateway, use } = await withKnownToken();
+  synod.majority = "silent";
+  synod.store.skip(10_000);
+  await use();
+
+  for (let second = 0; second < 20; second += 1) {
+    await pause(gateway, 1000);
+    expect(use()).toMatchObject({ unconfirmed: true });
+  }
 });
 
 describe("[Z13] unknown secrets", () => {
