@@ -73,6 +73,14 @@ export const isOutage = (error: unknown): boolean =>
 const untilAborted = async <Result>({ lifetime, signal }: Reading, work: () => Promise<Result>): Promise<Result> =>
   limited({ lifetime, signal, ms: Infinity, late: () => undefined }, work);
 
+/** Waits for the result of a refresh. If that is the earlier list, waits up to `ms` longer for the new one. */
+async function awaitEnd({ result, ended }: Refresh, ms: number, { lifetime, signal }: Reading): Promise<void> {
+  await untilAborted({ lifetime, signal }, async () => result);
+  const timeout = withResolvers<void>();
+  const cancel = after(ms, timeout.resolve);
+  await untilAborted({ lifetime, signal }, async () => Promise.race([ended, timeout.promise])).finally(cancel);
+}
+
 export class InstanceList {
   /** Equal for lists that can replace each other. */
   readonly key: string;
@@ -108,8 +116,11 @@ export class InstanceList {
     return !this.#known?.instances.length;
   }
 
-  /** Returns the cached instances while they are fresh or Synod is slow. Otherwise waits for a refresh. */
-  async current(transport: Transport, signal: AbortSignal | undefined): Promise<Instances> {
+  /**
+   * Returns the cached instances while they are fresh or Synod is slow. Otherwise waits for a refresh.
+   * @param emptyWaitMs how much longer to wait for a slow refresh if the expired list is empty.
+   */
+  async current(transport: Transport, signal: AbortSignal | undefined, emptyWaitMs = 0): Promise<Instances> {
     const { lifetime } = transport;
     const known = this.#known?.instances ?? [];
     this.#expireAfterSleep();
@@ -119,6 +130,12 @@ export class InstanceList {
     lifetime.throwIfClosed();
     const kind = freshness === "expiring" && this.#mayBeRoutine(transport) ? "routine" : "exact";
     const refresh = this.#joinOrBegin(transport, freshness, kind);
+
+    const isWorthWaiting = emptyWaitMs > 0 && freshness !== "expiring" && this.#standing !== "unreachable";
+    if (isWorthWaiting && this.#known?.instances.length === 0) {
+      await awaitEnd(refresh, emptyWaitMs, { lifetime, signal });
+      return this.#known?.instances ?? [];
+    }
     if (freshness !== "expired" && refresh.outlastsRequest) return known;
     return untilAborted({ lifetime, signal }, async () => refresh.result);
   }

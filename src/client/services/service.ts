@@ -126,6 +126,8 @@ const locatedRule: Rule = ["an instance", (value) => "address" in Object(value) 
 
 /** How long `changes` waits for a linearizable first list, in ms. Longer than for a pick, which delays a call. */
 const streamPatienceMs = 2_000;
+/** How long `pick` waits for a late refresh if the last list is empty, in ms. An instance may have registered since. */
+const emptyListWaitMs = 2_000;
 
 /** Leaves out what changes while an instance stays the same: a health page may show a time or a counter. */
 const withoutOutputs = (instances: readonly InstanceJson[]): string =>
@@ -263,7 +265,7 @@ export class Service {
   /**
    * Picks one healthy instance from the nearest region that has any. The choice is random, in proportion to the
    * instances' weights. An instance that has just failed, is suspect or has the weight 0 is picked only if no other
-   * remains in any region.
+   * remains in any region. If Synod is slow and the last list is empty, the call may wait 2 s longer for a new list.
    * @throws {SynodError} `instance-not-found` if no healthy instance matches the options of `synod.service`, or if
    * `not` excludes all that match.
    */
@@ -274,7 +276,7 @@ export class Service {
     });
     const excluded = new Set([not].flat().map(({ instance }) => instance));
     const isAllowed: Test = ({ instance }) => !excluded.has(instance);
-    const found = await this.#pick(isAllowed, () => true, signal);
+    const found = await this.#pick(isAllowed, () => true, signal, emptyListWaitMs);
     if (found === undefined) throw this.#notFound();
     return found;
   }
@@ -348,12 +350,17 @@ export class Service {
     return call(body === undefined ? "DELETE" : "PUT", rest, options, body);
   }
 
-  async #pick(isAllowed: Test, isPreferred: Test, signal?: AbortSignal): Promise<InstanceJson | undefined> {
+  async #pick(
+    isAllowed: Test,
+    isPreferred: Test,
+    signal?: AbortSignal,
+    emptyWaitMs = 0,
+  ): Promise<InstanceJson | undefined> {
     const { failures } = memoryOf(this.#transport);
     const tests = [(one: InstanceJson) => !failures.isAvoided(one), ...trafficTests, isPreferred];
     // The reserve is kept current before it is needed, because Synod may fail together with a region.
     const reserve = this.#reserve?.current(this.#transport, signal).catch(() => []);
-    const near = (await this.#list.current(this.#transport, signal)).filter(isAllowed);
+    const near = (await this.#list.current(this.#transport, signal, emptyWaitMs)).filter(isAllowed);
     const best = choose(near, tests);
     if (reserve === undefined || (best !== undefined && tests.every((test) => test(best)))) return best;
     const others = (await reserve).filter(isAllowed);

@@ -381,6 +381,80 @@ it("changes() yields a new status of a check, but not a new output", async () =>
   expect(await within(2000, next)).toMatchObject({ value: [{ status: "warning" }] });
 });
 
+describe("[S16] a pick whose last list is empty", () => {
+  async function withEmptyList(network: Network) {
+    const parts = await withCaller({ tags: ["new"] });
+    await parts.web.instances();
+    await pass(2000);
+    parts.link.network = network;
+    return parts;
+  }
+
+  it("waits for a late refresh, which finds a new instance", async () => {
+    const { owner, web, requests } = await withEmptyList(async (_, send) => pause(2500).then(send));
+    await add(owner, 2, { tags: ["new"] });
+
+    const picks = Promise.all([web.pick(), pause(1500).then(async () => web.pick())]);
+    expect(idsOf(await within(2500, picks))).toEqual(["web-2", "web-2"]);
+    expect(requests).toHaveLength(2);
+  });
+
+  it("waits for its refresh although the last one was slow", async () => {
+    const { owner, web } = await withEmptyList(async (_, send) => pause(1200).then(send));
+    await within(1200, web.instances());
+    await add(owner, 2, { tags: ["new"] });
+    await pass(2500);
+    expect(await within(1200, web.pick())).toMatchObject({ instance: "web-2" });
+  });
+
+  it("in a Worker sends no more lookups than other calls while Synod hangs", async () => {
+    vi.stubGlobal("WebSocketPair", Object);
+    const { web, requests } = await withEmptyList(never);
+    await within(1000, web.instances());
+    const before = requests.length;
+
+    for (let picks = 0; picks < 100; picks += 1) {
+      web.pick().catch(() => undefined);
+      await pass(5);
+    }
+    expect(requests.length - before).toBe(1);
+  });
+
+  it("does not wait for an early refresh", async () => {
+    const { web, link } = await withCaller({ tags: ["new"] });
+    await web.instances();
+    link.network = never;
+    await pass(1950);
+    expect(await within(0, web.pick())).toMatchObject({ code: "instance-not-found" });
+  });
+
+  it("fails after 3 s if Synod hangs, and at once after the refresh has failed", async () => {
+    const { web } = await withEmptyList(never);
+    expect(await within(3000, web.pick())).toMatchObject({ code: "instance-not-found" });
+
+    await pass(14_500);
+    expect(await within(0, web.pick())).toMatchObject({ code: "instance-not-found" });
+  });
+
+  it("ends its wait if it is aborted", async () => {
+    const { web } = await withEmptyList(never);
+    const stop = new AbortController();
+    void pause(1500).then(() => stop.abort());
+    expect(await within(1500, web.pick({ signal: stop.signal }))).toMatchObject({ name: "AbortError" });
+  });
+
+  it("needs only one lookup if Synod responds in time, also with maxAge 0", async () => {
+    const { web, requests } = await withCaller({ tags: ["new"], maxAge: 0 });
+    expect(await within(0, web.pick())).toMatchObject({ code: "instance-not-found" });
+    expect(requests).toHaveLength(1);
+  });
+});
+
+it("[S16] a pick whose last list has an instance does not wait for a late refresh", async () => {
+  const { web } = await whileSlow();
+  expect(await within(0, web.pick())).toMatchObject({ instance: "web-1" });
+});
+
 describe("[S17] pick", () => {
   it.each([{ suspect: true }, { weights: { passing: 0, warning: 0 } }, { status: "critical" }])(
     "prefers another region to instances with %j, but takes them if no other remains",
