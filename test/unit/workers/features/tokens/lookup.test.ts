@@ -269,6 +269,19 @@ describe.each(["fails", "silent"] as const)("[Z12] when the majority %s", (major
     expect(use()).toMatchObject({ unconfirmed: true });
   });
 
+  it("a renewal and an open request get no confirmed token from a record that has ended", async () => {
+    const [renewing, open] = [await withKnownToken(), await withKnownToken()];
+    const principal = await open.use();
+    for (const { synod } of [renewing, open]) {
+      synod.majority = majority;
+      synod.store.skip(8000);
+    }
+
+    const renewed = await findPrincipal(renewing.gateway, renewing.token.secret, 2000, "renewal");
+    expect(renewed).toMatchObject({ unconfirmed: true });
+    expect(await principal.current(open.gateway)).toMatchObject({ unconfirmed: true });
+  });
+
   it("a new isolate takes it from the nearest replica, until a majority answers again", async () => {
     const { synod, token } = await withKnownToken();
     const gateway = synod.gateway();
