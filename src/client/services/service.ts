@@ -265,7 +265,7 @@ export class Service {
   /**
    * Picks one healthy instance from the nearest region that has any. The choice is random, in proportion to the
    * instances' weights. An instance that has just failed, is suspect or has the weight 0 is picked only if no other
-   * remains in any region. If Synod is slow and the last list is empty, the call may wait 2 s longer for a new list.
+   * remains in any region. If Synod is slow and the last list is empty, the call may wait a few seconds for a new list.
    * @throws {SynodError} `instance-not-found` if no healthy instance matches the options of `synod.service`, or if
    * `not` excludes all that match.
    */
