@@ -105,6 +105,7 @@ export const requestsSince: GroupsByRelease = {
   "0.8.0": { monitor, "late results": async (client) => readLateResult(client, await writeLateResult(client)) },
   "0.9.0": {},
   "0.10.0": { "consul locality": consulLocality },
+  "0.11.0": {},
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -119,4 +120,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.8.0": {},
   "0.9.0": {},
   "0.10.0": { "shared token": async (client) => readSharedToken(client, await writeSharedToken(client)) },
+  "0.11.0": {},
 };
