@@ -1,5 +1,11 @@
-/** Disk faults: for a while, some of an object's transactions fail midway and are rolled back. */
+/** Disk faults: commits are slow, or some of an object's transactions fail midway and are rolled back. */
+import type { Cluster } from "../cluster.ts";
 import { anyRegion, type Fault } from "./fault.ts";
+
+/** Each commit of these objects takes `ms` from now on. 0 ends the fault. */
+export function slowCommits(objects: Cluster["objects"], ms: number): void {
+  for (const { disk } of objects) disk.commitMs = ms;
+}
 
 export const failingDisk: Fault = {
   name: "failing-disk",

@@ -21,7 +21,7 @@ export class AlarmHandler {
     this.worker = new BacklogWorker(
       {
         now: () => isolate.clock.now(),
-        setAlarm: (at) => this.#whenDurable(() => alarm.set(at)),
+        setAlarm: (at) => gate.pass(() => alarm.set(at)),
         contextOf: ({ namespace }) => {
           assert(this.#running !== null, "only the alarm makes calls");
           return {
@@ -53,14 +53,9 @@ export class AlarmHandler {
         const ended = this.#running;
         this.#running = null;
         if (result?.type !== "answer" || ended === null) return;
-        this.#whenDurable(ended.succeeded);
+        this.#gate.pass(ended.succeeded);
         if (ended.next !== null) this.#run(ended.next);
       },
     );
-  }
-
-  #whenDurable(effect: () => void): void {
-    this.#gate.begin();
-    this.#gate.end(effect);
   }
 }
