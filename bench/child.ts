@@ -12,8 +12,9 @@ export async function startChild<Reply>(
   resources: Resources,
   file: string,
   given: unknown,
+  nodeFlags: readonly string[] = [],
 ): Promise<(request: Serializable) => Promise<Reply>> {
-  const args = [join(import.meta.dirname, file), JSON.stringify(given)];
+  const args = [...nodeFlags, join(import.meta.dirname, file), JSON.stringify(given)];
   const child = resources.spawn(process.execPath, args, ["ignore", "ignore", "inherit", "ipc"], "SIGKILL");
   const ended = once(child, "close").then(() => []);
   const reply = async (): Promise<Reply> => {

@@ -13,6 +13,7 @@ runMenu("bench", {
   cold: entry("bench/cold.ts", "new gateways, sleeping objects, far cities and crowds, in virtual time"),
   bursts: entry("bench/bursts.ts", "many writes at once: beside etcd, and over a slow line"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
+  scorecard: entry("bench/scorecard.ts", "whether any case is worse than in the last release, in virtual time"),
   start: entry("bench/start.ts", "a cold start"),
   doctor: entry("bench/doctor.ts", "whether synod doctor --measure finds known delays and a wrong clock"),
   growth: entry("bench/growth.ts", "how latency and size grow with keys, values, watchers and the log"),

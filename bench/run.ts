@@ -48,6 +48,8 @@ export interface Run<Flag extends string = never> {
   readonly isSet: (flag: Flag) => boolean;
   readonly integer: (flag: Flag, usual: number) => number;
   /** @returns undefined without the flag. */
+  readonly text: (flag: Flag) => string | undefined;
+  /** @returns undefined without the flag. */
   readonly choices: <Choice extends string>(flag: Flag, known: readonly Choice[]) => readonly Choice[] | undefined;
 }
 
@@ -133,6 +135,7 @@ async function parseAndMeasure<Flag extends string>(benchmark: Benchmark<Flag>):
     words: given.words,
     isSet,
     integer,
+    text: (flag: string) => given.values[flag],
     choices,
   };
   printHead(["npm run bench --", name, ...args].join(" "), method);

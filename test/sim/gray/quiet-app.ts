@@ -31,6 +31,13 @@ export const calls = {
   put: { method: "PUT", path: "/kv/k", body: "v" },
 } as const satisfies Record<string, Call>;
 
+/** The body of a registration that needs no renewal. */
+export const readyInstance = {
+  address: "127.0.0.1",
+  port: 8080,
+  checks: [{ kind: "plain", id: "ready", status: "passing" }],
+} as const;
+
 export interface TimedAnswer extends HttpAnswer {
   readonly tookMs: number;
 }
@@ -58,9 +65,8 @@ export class QuietApp extends Deployment {
       on,
       may: ["read", "write"],
     }));
-    const instance = { address: "127.0.0.1", port: 8080, checks: [{ kind: "plain", id: "ready", status: "passing" }] };
     await app.finish(async () => {
-      await app.send(app.#home, "PUT /services/web/a", instance);
+      await app.send(app.#home, "PUT /services/web/a", readyInstance);
       app.token = await app.send(app.#home, "POST /tokens", { name: "app", rules });
     });
     if (app.failures > 0) throw new Error("the service or the token was not stored");
