@@ -46,7 +46,14 @@ async function runQuietly(projects: readonly string[]): Promise<boolean> {
 async function runQuick(): Promise<boolean> {
   process.env["SYNOD_TESTS"] = "quick";
   console.log("Running the quick tests, which take a few minutes.");
-  const passed = (await Promise.all([["runtime", "processes"], ["unit"]].map(runQuietly))).every(Boolean);
+  const passed = (
+    await Promise.all(
+      [
+        ["runtime", "processes"],
+        ["unit", "simulation"],
+      ].map(runQuietly),
+    )
+  ).every(Boolean);
   console.log(passed ? "Passed. `npm run test:long` runs the slow tests." : "FAILED: see above.");
   return passed;
 }

@@ -66,6 +66,9 @@ const quickProcesses = filesOf("processes", [
   "{api,cli,documentation,miniflare,readme,refused-bodies,released-api,start}",
 ]);
 
+/** Simulations are slow unless they are listed here. */
+const quickSimulations = filesOf("sim", ["trouble/trouble"]);
+
 /** The long tests of the gate. A simulation that demands rare events does not belong here, because its seeds go stale. */
 const gate = [
   ...filesOf("{linearizability,model,property,time}", ["*"]),
@@ -105,7 +108,10 @@ const gate = [
 ];
 
 const projects = {
-  simulation: { folder: "{linearizability,model,property,sim,time}", isSlow: (): boolean => true },
+  simulation: {
+    folder: "{linearizability,model,property,sim,time}",
+    isSlow: (file: string): boolean => !quickSimulations.includes(file),
+  },
   unit: { folder: "{unit,twins}", isSlow: (file: string): boolean => slowUnit.includes(file) },
   runtime: { folder: "runtime", isSlow: (file: string): boolean => slowRuntime.includes(file) },
   processes: { folder: "{processes,interop}", isSlow: (file: string): boolean => !quickProcesses.includes(file) },

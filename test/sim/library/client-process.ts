@@ -25,6 +25,8 @@ interface Task {
 export class ClientProcess {
   readonly name: string;
   readonly rng: RandomStream;
+  /** The source of `crypto.getRandomValues`. */
+  readonly entropy: RandomStream;
   readonly troubles: Troubles;
   /** Called when the process dies. */
   readonly onDeath = new Set<() => void>();
@@ -40,10 +42,11 @@ export class ClientProcess {
   #isPaused = false;
   #backlog: Task[] = [];
 
-  constructor(world: World, name: string, rng: RandomStream) {
+  constructor(world: World, name: string, rng: RandomStream, entropy: RandomStream = rng) {
     this.#world = world;
     this.name = name;
     this.rng = rng;
+    this.entropy = entropy;
     this.troubles = new Troubles(world);
     this.#steadyOrigin = world.now;
   }

@@ -24,7 +24,7 @@ export function useVirtualGlobals(onError: (error: unknown) => void): () => void
     replace(console, "warn", () => undefined),
     replace(Math, "random", () => running.getStore()?.rng.between(0, 1) ?? realRandom()),
     replace(crypto, "getRandomValues", (array: Uint8Array<ArrayBuffer> | Uint32Array<ArrayBuffer>) => {
-      const rng = running.getStore()?.rng;
+      const rng = running.getStore()?.entropy;
       if (rng === undefined) return realValues(array);
       for (let at = 0; at < array.length; at += 1) array[at] = rng.whole(0, 2 ** 32 - 1);
       return array;
