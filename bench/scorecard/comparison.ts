@@ -30,7 +30,7 @@ export interface Samples {
   readonly after: readonly number[];
 }
 
-/** `noise` and `suspected` are means that are worse. Chance explains the first easily, and the second hardly. */
+/** `noise` is a change that chance explains easily. Only a `suspected` loss gets more seeds, so `better` is not proven. */
 export type Verdict = "same" | "better" | "noise" | "suspected" | "loss" | "accepted";
 
 export interface ComparedFigure extends Samples {
@@ -66,7 +66,7 @@ export function verdictOf(samples: Samples, trade?: Trade): Verdict {
   const { before, after } = samples;
   const change = changeOf(samples);
   if (Math.abs(change) < leastChange) return "same";
-  if (change < 0) return "better";
+  if (change < 0) return overlap(before, after) ? "noise" : "better";
   if (trade !== undefined && mean(after) <= trade.atMost) return "accepted";
 
   const chance = chanceOfRise(before, after);

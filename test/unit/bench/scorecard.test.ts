@@ -51,6 +51,7 @@ describe("a figure", () => {
     { why: "rises by 19 %", before: [100], after: [119], summary: "same after 3 seeds" },
     { why: "stays 0", before: [0], after: [0], summary: "same after 3 seeds" },
     { why: "falls by 20 %", before: [100], after: [80], summary: "better after 3 seeds" },
+    { why: "falls within its range", before: [100, 300, 300], after: [100, 100, 300], summary: "noise after 3 seeds" },
     { why: "rises by 20 %", before: [100], after: [120], summary: "loss after 10 seeds" },
     { why: "rises within its range", before: [100, 100, 300], after: [90, 300, 300], summary: "noise after 3 seeds" },
     {
