@@ -42,6 +42,17 @@ describe("[J41] the waiting claim of a worker that stops", () => {
   });
 });
 
+it("a worker that has finished ends a renewal that is still open", async () => {
+  const queue = new Queue();
+  queue.renewals = silent;
+  const work = queue.work(async () => sleep(2_000));
+  await vi.advanceTimersByTimeAsync(1);
+
+  expect(await within(2_000, work.stop())).toBeUndefined();
+  expect(queue.sentRenewals.map(({ signal }) => signal.aborted)).toEqual([true]);
+  expect([vi.getTimerCount(), queue.errors]).toEqual([0, []]);
+});
+
 describe("[G9] an attempt that must stop", () => {
   const cancel: Script = (request) => ({
     results: bodyOf(request).attempts?.map(({ id }) => ({ id, status: 200, cancel: true })),
