@@ -85,7 +85,11 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
     if (this.#running !== null) return this.#running;
     this.#signal?.throwIfAborted();
     const controller = new AbortController();
-    const remove = onEnd(this.#lifetime, this.#signal, (reason) => controller.abort(reason));
+    const remove = onEnd(this.#lifetime, this.#signal, (reason) => {
+      // `close` assumes that it has interrupted a write, but a stream only reads.
+      const isClosed = reason !== this.#signal?.reason && SynodError.is(reason);
+      controller.abort(isClosed ? reason.withOutcome(undefined) : reason);
+    });
     const end = (reason: unknown): void => {
       remove();
       controller.abort(reason);

@@ -1,6 +1,6 @@
 /** A later read of `transact` is at the first read's revision, which may have expired keys. */
 import { expect, it, onTestFinished } from "vitest";
-import { refuse, scripted, type Script } from "./scripted-server.ts";
+import { refuse, scripted, silent, type Script } from "./scripted-server.ts";
 
 const session = { key: "session", value: "1", createRevision: 2, modRevision: 2, version: 1, lease: "7" };
 const found =
@@ -126,4 +126,29 @@ it("a failed commit is not repeated, even if an abandoned read then misses a key
     transaction.add("count", 1);
   });
   await expect(result).rejects.toMatchObject({ code: "forbidden" });
+});
+
+it.each([
+  { during: "a read", responses: [silent], outcome: "not-applied" },
+  { during: "the commit", responses: [found([]), silent], outcome: "unknown" },
+])(
+  "[G7] a transaction whose client is closed during $during has the outcome $outcome",
+  async ({ responses, outcome }) => {
+    const server = scripted(...responses);
+    const call = server.client.transact(async (transaction) => {
+      await transaction.get("a");
+      transaction.put("a", "1");
+    });
+    await expect.poll(() => server.requests.length).toBe(responses.length);
+
+    server.client.close();
+    await expect(call).rejects.toMatchObject({ code: "closed", outcome });
+  },
+);
+
+it("[G7] a stream whose client is closed reports no outcome, because it writes nothing", async () => {
+  const { client } = scripted(silent);
+  const page = client.pages("a").next();
+  client.close();
+  await expect(page).rejects.toMatchObject({ code: "closed", outcome: undefined });
 });
