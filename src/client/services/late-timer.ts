@@ -1,8 +1,12 @@
 /** Tells when a lookup is late, and whether its process was frozen meanwhile, as between the requests of a Lambda. */
-import { after, moment, msSince } from "../lifetime/limited.ts";
+import { after, moment, msSince, type Moment } from "../lifetime/limited.ts";
 
 /** The process counts as frozen or asleep if a timer or the monotonic clock has missed this much time, in ms. */
-export const frozenMs = 1_000;
+const frozenMs = 1_000;
+
+/** The monotonic clock may stop while the machine sleeps. Only the wall clock then shows the time that has passed. */
+export const hasSlept = (before: Moment, now: Moment): boolean =>
+  now.wall - before.wall > now.steady - before.steady + frozenMs;
 
 export class LateTimer {
   readonly #waitMs: number;
