@@ -213,6 +213,17 @@ describe("the advice does not depend on the wording of an error", () => {
   });
 });
 
+it.each([
+  ["absent", /refused\. The key exists already\. Outside a batch/],
+  ["present", /refused\. Outside a batch/],
+  [{ revision: 1 }, /refused\. Read the key again and retry\. Outside a batch/],
+] as const)("a failed condition %j gets advice that fits it", async (condition, advice) => {
+  const failed = { status: 412, problem: { ...problemOf(412, "precondition-failed"), detail: "refused" } };
+  const { client } = scripted(batchOf(failed));
+  await expect(client.put("a", "1", { if: condition })).rejects.toThrow(advice);
+  await expect(client.delete("a", { if: condition })).rejects.toThrow(advice);
+});
+
 describe("a common mistake", () => {
   /** The client as a JavaScript program sees it. */
   type Loose = Record<string, (...args: readonly unknown[]) => unknown>;
@@ -239,6 +250,9 @@ describe("a common mistake", () => {
     ["job", [{ id: "q:1-0" }], "its id"],
     ["renewLease", [{ id: "7" }], "its id"],
     ["lock", [{ ttl: 5 }], "first argument"],
+    ["lock", [["a", "b"]], "in the same order"],
+    ["stand", [["a", "b"], { value: "" }], "one call for each name"],
+    ["enqueue", [["a", "b"], 1], "one call for each name"],
     ["work", ["q", { concurrency: "4" }, () => 1], "Number(text)"],
   ])("in %s %j is refused with %s", async (method, args, remedy) => {
     await expect(call(method, args)).rejects.toThrow(remedy);
