@@ -102,3 +102,15 @@ export const choiceParameter = <const Choice extends string>(
     throw invalidQuery(`${name} must be one of ${choices.join(", ")}`);
   },
 });
+
+/** Like `choiceParameter`, but accepts any letter case. @param choices in lower case. */
+export function caselessChoiceParameter<const Choice extends string>(
+  name: string,
+  about: string,
+  choices: readonly Choice[],
+): Parameter<Choice> {
+  const parameter = choiceParameter(name, about, choices);
+  const read: Parameter<Choice>["read"] = (bytes) =>
+    choices.find((one) => one === textOf(bytes)?.toLowerCase()) ?? parameter.read(bytes);
+  return { ...parameter, read };
+}

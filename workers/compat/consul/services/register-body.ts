@@ -183,7 +183,8 @@ function regionOf(from: Fields): RegionName | null {
   locality?.ignore("Zone");
   locality?.end();
   if (named === "") return null;
-  if (isLocationHint(named)) return regionName(named);
+  const region = named.toLowerCase();
+  if (isLocationHint(region)) return regionName(region);
   throw bad(
     `Invalid Locality.Region ${JSON.stringify(named.slice(0, 80))}: the regions here are ${locationHints.join(", ")}`,
   );

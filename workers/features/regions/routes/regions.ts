@@ -130,7 +130,8 @@ async function show({ context }: Call<typeof showRoute>): Responds<typeof showRo
 }
 
 async function change({ body, context }: Call<typeof changeRoute>): Responds<typeof changeRoute> {
-  const { regions, id = randomIdentity(context.random).slice(0, 8), ...rest } = body.value;
+  const { regions: given, id = randomIdentity(context.random).slice(0, 8), ...rest } = body.value;
+  const regions = given.map((region) => region.toLowerCase());
   checkRegions(regions);
   const { state, set, waitingFor, revision, warnings = [] } = await changeRegions(context, { regions, id, ...rest });
   const json = {

@@ -40,7 +40,7 @@ export const reloadServed: Served = served(reloadRoute, reload);
 
 async function reload({ body, context }: Call<typeof reloadRoute>): Responds<typeof reloadRoute> {
   const regions = regionsOf(context);
-  const region = regions.find((one) => one === body.value.region);
+  const region = regions.find((one) => one === body.value.region.toLowerCase());
   if (region === undefined) throw new Problem("unknown-region", `region must be one of ${regions.join(", ")}`);
   const message = encodeClientRequest({ type: "status", digest: false, reload: true });
   const text = await context.transport.call(

@@ -94,7 +94,7 @@ export function requestOf({ t1, region, nonce, previous }: RequestFields, config
 }
 
 function regionIn(config: Config, name: string): LocationHint {
-  const region = config.regions.find((one) => one === name);
+  const region = config.regions.find((one) => one === name.toLowerCase());
   if (region !== undefined) return region;
   throw new Problem("unknown-region", `region must be one of ${config.regions.join(", ")}`);
 }
