@@ -8,6 +8,12 @@ export class ClockWarnings {
   #error: SynodError | null = null;
   /** The warnings since the last successful round. Null before the first one, because `synod.clock()` then throws. */
   #warned: Set<string> | null = null;
+  readonly #unconfirmed: (reason: string) => string;
+
+  /** @param unconfirmed gives the message for a round that has failed although its requests have succeeded. */
+  constructor(unconfirmed: (reason: string) => string) {
+    this.#unconfirmed = unconfirmed;
+  }
 
   requestFailed(error: SynodError): void {
     this.#error = error;
@@ -24,9 +30,6 @@ export class ClockWarnings {
     const subject = error?.retryable === false ? "the clock's request was refused" : "the clock could not measure";
     if (this.#warned === null || this.#warned.has(subject)) return;
     this.#warned.add(subject);
-    warnOfFailure(
-      subject,
-      error ?? `the regions did not confirm the time (${round.reason}): see \`synod time --regions\``,
-    );
+    warnOfFailure(subject, error ?? this.#unconfirmed(round.reason));
   }
 }

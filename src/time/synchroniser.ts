@@ -277,8 +277,8 @@ export class Synchroniser {
   /** Lost or slow answers must not leave the time unknown for a whole pause: a network may need seconds after a sleep. */
   #planRetry(now: number, concluded: Conclusion): void {
     const isUnknown = this.#estimator.knownFor(now) <= 0;
-    const mayHelp =
-      concluded.type === "refused" ? lacksAnswers(concluded.reason) : isUnknown && this.#plan.type === "periodic";
+    // Even after a successful round, wide bounds can become unknown long before the next one.
+    const mayHelp = concluded.type === "refused" ? lacksAnswers(concluded.reason) : this.#plan.type === "periodic";
     this.#readerRetryAt = mayHelp ? now + leastPauseMs : Infinity;
     if (mayHelp && isUnknown) this.#nextRound = Math.min(this.#nextRound, now + this.#retryMs);
     this.#retryMs = isUnknown ? 2 * this.#retryMs : soonMs;

@@ -379,6 +379,7 @@ const time = [
   callsOn(given.client, {
     "synod.now": (synod, options) => synod.now(options),
     "synod.clock": (synod, options) => synod.clock(options),
+    "synod.clock, from the gateway": (synod, options) => synod.clock({ ...options, source: "gateway" }),
     "synod.status": (synod, options) => synod.status(options),
   }),
   callsOn(

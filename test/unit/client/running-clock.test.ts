@@ -196,6 +196,41 @@ describe("synod.clock()", () => {
     await expectRightFor(3, [await started(ofClient(gateway.fetch))]);
   });
 
+  it("corrects an estimate that is ahead in its second round", async () => {
+    const gateway = new TimeGateway();
+    let uploadMs = 160;
+    const duringUpload: Send = async (address) => {
+      await new Promise((resolve) => setTimeout(resolve, uploadMs));
+      return gateway.fetch(address);
+    };
+    const clock = await started(ofClient(duringUpload));
+    const errorMs = (): number => Math.abs((clock.now().estimate ?? 0) - Date.now());
+    expect(errorMs()).toBeGreaterThan(70);
+
+    uploadMs = 0;
+    await vi.advanceTimersByTimeAsync(75_000);
+    expect(errorMs()).toBeLessThan(20);
+  });
+
+  it("combines the fast way there of one request with the fast way back of the other", async () => {
+    const gateway = new TimeGateway();
+    const lopsided: Send = async (address) => {
+      const isFirst = gateway.requests === 0;
+      await new Promise((resolve) => setTimeout(resolve, isFirst ? 300 : 0));
+      const response = await gateway.fetch(address);
+      await new Promise((resolve) => setTimeout(resolve, isFirst ? 0 : 200));
+      return response;
+    };
+    const clock = await started(ofClient(lopsided));
+    expect(Math.abs((clock.now().estimate ?? 0) - Date.now())).toBeLessThan(3);
+  });
+
+  it("starts while a test has stopped the system clock", async () => {
+    vi.spyOn(Date, "now").mockReturnValue(Date.now());
+    const status = ofClient(new TimeGateway().fetch).then((clock) => clock.now().status);
+    expect(await within(1000, status)).toBe("synchronised");
+  });
+
   it("fails if the regions disagree, and leaves nothing running", async () => {
     const gateway = new TimeGateway();
     Object.assign(gateway.ahead, { enam: 1000, weur: 2000 });

@@ -14,7 +14,7 @@ export class TimeGateway {
   /** The one-way delay between a client and the gateway, in ms. */
   linkMs = 10;
   /** Each clock advances in steps of `tick_ms`. */
-  readonly quality = { tick_ms: 1, leap: 0, stratum: 3, root_delay_ms: 0, root_dispersion_ms: 27 };
+  readonly quality = { tick_ms: 1, leap: 0, stratum: 3, root_delay_ms: 0, root_dispersion_ms: 27, radius_ms: 28 };
   requests = 0;
   refusals = 0;
   readonly #counts = new Map<string, number>();
