@@ -11,6 +11,7 @@ runMenu("bench", {
   latency: entry("bench/latency.ts", "proposals in three regions and from Sydney, and all calls in five, beside etcd"),
   outage: entry("bench/outage.ts", "how long callers wait when a region or a replica hangs, beside etcd"),
   cold: entry("bench/cold.ts", "new gateways, sleeping objects, far cities and crowds, in virtual time"),
+  clock: entry("bench/clock.ts", "the error and the bill of a page's clock, beside Cristian's method, in virtual time"),
   bursts: entry("bench/bursts.ts", "many writes at once: beside etcd, and over a slow line"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   scorecard: entry("bench/scorecard.ts", "whether any case is worse than in the last release, in virtual time"),

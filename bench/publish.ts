@@ -21,6 +21,7 @@ const parts = [
   "jobs",
   "outage",
   "cold",
+  "clock",
   "bursts",
   "latency",
   "start",
