@@ -1,11 +1,14 @@
-/** `synod.clock()` and `synod time --regions` against a real server that needs a token. */
+/** `synod.clock()`, the recipes of the guide to time and `synod time --regions` against a real server that needs a token. */
 import { execFile } from "node:child_process";
 import { createServer } from "node:http";
+import { stripTypeScriptTypes } from "node:module";
 import { resolve } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, expect, it, onTestFinished } from "vitest";
+import { runInThisContext } from "node:vm";
+import { afterAll, expect, it, onTestFinished, vi } from "vitest";
 import { Synod } from "../../src/client/index.ts";
 import { served, servedSynod } from "../support/served.ts";
+import { blocksOf } from "./support/manual-page.ts";
 
 const token = "root-token";
 const server = await servedSynod({ environment: { SYNOD_TOKEN: token } });
@@ -47,4 +50,56 @@ it("synod time --regions prints offset and delay as this machine measures them",
     // All clocks are this machine's, so the true offset is 0. The figures are rounded.
     expect(Math.abs(machine.offset_ms)).toBeLessThanOrEqual(machine.error_bound_ms + 0.2);
   }
+});
+
+/** Runs the block of the guide that contains `marker`, with these variables. @returns the expression `result`. */
+async function runRecipe<Result>(marker: string, variables: object, result: string, edit = (code: string) => code) {
+  const code = blocksOf("docs/guides/time.md").find(({ text }) => text.includes(marker))?.text;
+  if (code === undefined) throw new Error(`the guide has no block with ${marker}`);
+
+  const source = `async ({ ${Object.keys(variables).join()} }) => { ${edit(code)} return ${result}; }`;
+  const recipe = runInThisContext(stripTypeScriptTypes(source)) as (given: object) => Promise<Result>;
+  return recipe(variables);
+}
+
+it("the guide's countdown shows the seconds until its deadline", async () => {
+  await using synod = new Synod(server.url, { token, timeout: 100 });
+  const countdown = { textContent: "" };
+  const closesAt = Date.now() + 600_000;
+  await runRecipe("setInterval", { synod, countdown, closesAt, setInterval: (show: () => void) => show() }, "null");
+  expect(Math.abs(closesAt - Date.now() - 1000 * Number(countdown.textContent))).toBeLessThan(2000);
+});
+
+it("the guide's auction refuses a bid whose sender pauses between the check and the write", async () => {
+  await using other = new Synod(server.url, { token, timeout: 100 });
+  let hasPaused = false;
+  const pausing = async (url: string, init: RequestInit): Promise<Response> => {
+    if ((await new Response(init.body).text()).includes("auction/bids/bob")) {
+      hasPaused = true;
+      await expect.poll(async () => other.get("auction/open")).toBeNull();
+    }
+    return fetch(url, init);
+  };
+  await using synod = new Synod(server.url, { token, timeout: 100, fetch: pausing });
+
+  type Auction = readonly [closesAt: number, bid: (bidder: string, amount: string) => Promise<boolean>];
+  const openFor = async (seconds: number): Promise<Auction> =>
+    runRecipe("auction/open", { synod }, "[closesAt, bid]", (code) => code.replace("ttl: 60", `ttl: ${seconds}`));
+  const [closesAt, bid] = await openFor(600);
+  expect(closesAt).toBeGreaterThan(Date.now());
+  expect(await bid("ada", "5")).toBe(true);
+
+  // On a slow machine, the auction can end before the check. It is then repeated with more time.
+  for (let seconds = 1; !hasPaused; seconds *= 2) {
+    await openFor(seconds);
+    expect(await bid("bob", "6")).toBe(false);
+  }
+  expect((await other.list("auction/bids/")).entries.map(({ key }) => key)).toEqual(["auction/bids/ada"]);
+});
+
+it("the guide's commit wait publishes a change only after its timestamp", async () => {
+  await using synod = new Synod(server.url, { token, timeout: 100 });
+  const publish = vi.fn<(change: string, stamp: number) => number>((_, stamp) => Date.now() - stamp);
+  await runRecipe("publish(change", { synod, publish, change: "a change" }, "null");
+  expect(publish.mock.results[0]?.value).toBeGreaterThan(0);
 });

@@ -1,38 +1,19 @@
 /** `examples/sale`, started as its guide says, and the library in its page. It shares the console's browser. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync } from "node:fs";
 import { createServer, request as sendRequest } from "node:http";
-import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import type { Page } from "playwright-core";
-import { afterAll, expect } from "vitest";
-import { bundleClient, bundleWorkerModule } from "../../../scripts/package/bundles.ts";
+import { expect } from "vitest";
 import type * as Library from "../../../src/client/index.ts";
 import { findPort } from "../../../src/launcher/ports.ts";
 import { served } from "../../support/served.ts";
 import { createFixture, it, rootToken, undoAfterTest, violationsOf } from "./fixture.ts";
-
-const root = resolve(import.meta.dirname, "../../..");
-let project: Promise<string> | undefined;
-
-/** Creates a project with the example and a fresh build, because the clone's `dist` may be stale. */
-async function createProject(): Promise<string> {
-  const directory = mkdtempSync(join(tmpdir(), "synod-sale-"));
-  const installed = join(directory, "node_modules/synod");
-  await bundleWorkerModule(join(installed, "dist/worker.js"));
-  await bundleClient("index", join(installed, "dist"));
-  cpSync(join(root, "package.json"), join(installed, "package.json"));
-  cpSync(join(root, "examples/sale"), join(directory, "sale"), { recursive: true });
-  symlinkSync(join(root, "node_modules/miniflare"), join(directory, "node_modules/miniflare"));
-  return directory;
-}
-
-afterAll(async () => {
-  if (project !== undefined) rmSync(await project, { recursive: true });
-});
+import { leaveAndReturn, pageWithHistory, valueIn } from "./history.ts";
+import { projectWithPackage } from "./project.ts";
 
 interface Sale {
   readonly appUrl: string;
@@ -41,7 +22,8 @@ interface Sale {
 }
 
 async function startSale(seconds: number): Promise<Sale> {
-  const cwd = await (project ??= createProject());
+  const cwd = await projectWithPackage();
+  cpSync(resolve(import.meta.dirname, "../../../examples/sale"), join(cwd, "sale"), { recursive: true });
   const child = spawn(process.execPath, ["sale/start.mjs", String(seconds), String(await findPort())], {
     cwd,
     env: { ...process.env, SYNOD_TOKEN: rootToken },
@@ -131,7 +113,7 @@ it("the sale shows its winner in two tabs, and ten proposals of a page need one 
     await shown(tab, "output").toBe(`Order ${order} has the ticket.`);
     expect(await tab.locator("output *").count()).toBe(0);
   }
-  expect(new Set(preflights)).toEqual(new Set(["/time/regions", "/decisions/ticket"]));
+  expect(new Set(preflights)).toEqual(new Set(["/time", "/decisions/ticket"]));
   expect(await violationsOf(first)).toEqual([]);
 
   const before = preflights.length;
@@ -148,6 +130,18 @@ it("the sale shows its winner in two tabs, and ten proposals of a page need one 
   );
   expect(wins).toBe(10);
   expect(preflights.slice(before)).toEqual(["/decisions"]);
+});
+
+it("the sale shows its winner after the back button", async () => {
+  const { appUrl } = await startSale(900);
+  const page = await pageWithHistory();
+  await page.goto(appUrl);
+  await shown(page, "[role=timer]").toMatch(/^The sale closes in/);
+
+  await leaveAndReturn(page, `${appUrl}/sale`);
+  await fetch(`${appUrl}/buy`, { method: "POST", body: "7" });
+  const text = async (): Promise<unknown> => valueIn(page, "document.body.innerText");
+  await expect.poll(text).toMatch(/The sale closes in[^]*Order 7 has the ticket/);
 });
 
 it("a winner of the sale whose reply was lost learns the result after the deadline", async () => {
