@@ -62,7 +62,7 @@ export function changeOf({ before, after }: Samples): number {
   return difference === 0 ? 0 : difference / mean(before);
 }
 
-export function verdictOf(samples: Samples, trade?: Trade): Verdict {
+function verdictOf(samples: Samples, trade: Trade | undefined): Verdict {
   const { before, after } = samples;
   const change = changeOf(samples);
   if (Math.abs(change) < leastChange) return "same";
