@@ -1,6 +1,6 @@
 /**
  * The slots that a leader has sent and whose votes are incomplete, and the values that wait to be sent. Limits the
- * number of open slots. An acceptor that does not answer is asked again after growing pauses. Serves P4.
+ * number of open slots. An acceptor that does not answer is asked again after growing pauses. Serves P4 and L46.
  */
 import type { Instant, Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
@@ -9,15 +9,20 @@ import { nextPause } from "../../support/timing/back-off.ts";
 import type { ChosenValue } from "../messages.ts";
 import type { Step } from "../step.ts";
 
+/** When an acceptor is asked again for its vote. */
+interface Retry {
+  at: number;
+  /** The pause between the failure of the last call and the retry, in ms. It grows with each call. */
+  readonly pauseMs: number;
+}
+
 /** A slot that this leader has sent. */
 export interface Flight {
   readonly value: string;
   readonly stamp: number;
   readonly sentAt: Instant;
-  /** Acceptors whose call ended without a vote, with the time to ask them again. */
-  readonly missing: Map<string, number>;
-  /** By region: the last pause in ms before an acceptor was asked again. The next pause grows from it. */
-  readonly pauses: Map<string, number>;
+  /** By region, for the acceptors that have not voted. */
+  readonly retries: Map<string, Retry>;
   /** Acceptors that refused the batch's timestamp as too far ahead of their clocks (T2). */
   readonly ahead: Set<string>;
   /** True if votes under this leader's own ballot made the value chosen. */
@@ -53,13 +58,20 @@ export class InFlight {
 
   /** Sends waiting values up to the limit, and repeats calls that are due. */
   drive(step: Step, regions: readonly string[], ask: SendAccept): void {
+    // A call counts as failed after `callMs`. It stays open for longer, so that the vote of a slow acceptor still counts.
+    const send: SendAccept = (region, at, flight) => {
+      const lastPauseMs = flight.retries.get(region)?.pauseMs ?? 0;
+      const pauseMs = nextPause(lastPauseMs, limits.log.askAgainMs, limits.log.callMs);
+      const retry = { at: step.now + limits.log.callMs + pauseMs, pauseMs };
+      flight.retries.set(region, retry);
+      step.wakeBy(retry.at);
+      ask(region, at, flight);
+    };
+
     for (const [at, flight] of this.#flights) {
-      for (const [region, notBefore] of flight.missing) {
-        if (notBefore > step.now) step.wakeBy(notBefore);
-        else {
-          flight.missing.delete(region);
-          ask(region, at, flight);
-        }
+      for (const [region, retry] of flight.retries) {
+        if (retry.at > step.now) step.wakeBy(retry.at);
+        else send(region, at, flight);
       }
     }
     while (this.#flights.size < limits.log.slotsInFlight) {
@@ -70,23 +82,20 @@ export class InFlight {
         value,
         stamp: stampOf(value),
         sentAt: step.now,
-        missing: new Map(),
-        pauses: new Map(),
+        retries: new Map(),
         ahead: new Set(),
         confirmed: false,
       };
       this.#flights.set(slot, flight);
-      for (const region of regions) ask(region, slot, flight);
+      for (const region of regions) send(region, slot, flight);
     }
   }
 
-  /** Schedules a retry, because the `accept` call to this region ended without a vote. */
+  /** Brings the retry forward, because an `accept` call to this region ended without a vote. */
   missed(at: Slot, region: string, now: Instant): void {
-    const flight = this.#flights.get(at);
-    if (flight === undefined) return;
-    const pauseMs = nextPause(flight.pauses.get(region) ?? 0, limits.log.askAgainMs, limits.log.callMs);
-    flight.missing.set(region, now + pauseMs);
-    flight.pauses.set(region, pauseMs);
+    const retry = this.#flights.get(at)?.retries.get(region);
+    // The acceptor may have voted in its answer to another call.
+    if (retry !== undefined) retry.at = Math.min(retry.at, now + retry.pauseMs);
   }
 
   close(at: Slot): void {
