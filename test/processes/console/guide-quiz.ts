@@ -71,7 +71,13 @@ it("the guide's quiz counts down through a jump of the clock and the back button
     await using synod = new Synod(`${url}/synod`, { token: rootToken, timeout: 120 });
     const page = await pageWithHistory();
     await page.addInitScript("{ const now = Date.now; Date.now = () => now() - 3_600_000; }");
+
+    // Without the time, the page must say so instead of waiting in silence.
+    await page.route("**/synod/time?*", async (route) => route.fulfill({ status: 404 }));
     await page.goto(`${url}/quiz`);
+    await expect.poll(async () => textIn(page, "output")).toMatch(/^Please reload the page/);
+    await page.unrouteAll();
+    await page.reload();
     expect(await textIn(page, "h1")).toBe("No question is open.");
 
     const question = "What is <b>6</b> times 7?";
