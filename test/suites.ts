@@ -76,7 +76,7 @@ const gate = [
     "backups/scheduled",
     "cost/{awake,strangers}",
     "drills/drills",
-    "gray/{far-leader,log-time,recent-reads,revocations,sale}",
+    "gray/{far-leader,log-time,recent-reads,revocations,sale,slow-tokens}",
     "modes",
     "recovery/late-copies",
     "slow/log",

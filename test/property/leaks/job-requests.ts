@@ -4,6 +4,7 @@ import { lists } from "../../../src/store/jobs/storage/order.ts";
 import { revision } from "../../../src/support/brand.ts";
 import type { Draws, Generators } from "./draws.ts";
 import { operation } from "./key-requests.ts";
+import type { Sent } from "./site.ts";
 
 const name = (draw: Draws): string => draw.name("jobs");
 const id = (draw: Draws): string => draw.seen("id", "a:2-0", "jobs");
@@ -25,10 +26,19 @@ const job = (draw: Draws): object => ({
   ...draw.pick([{}, { key: "k" }, { key: "running" }, { key: "k", onConflict: "replace" }]),
 });
 
+function attemptName(draw: Draws): object {
+  const [jobId, token] = draw.seen("attempt", 'a:2-0","attempt":1,"token":3', "jobs").split(/","attempt":\d+,"token":/);
+  return { id: jobId, token: Number(token) };
+}
+
+/** Renews attempts, some of them with progress or a checkpoint. */
+export function progressReport(draw: Draws): Sent {
+  const news = (): object => draw.fields({ progress: draw.whole(1, 9) / 10, checkpoint: draw.guess() });
+  return ["POST /attempts", { attempts: draw.several(() => ({ ...attemptName(draw), ...news() }), 2) }];
+}
+
 function report(draw: Draws): object {
-  const [attempt, token] = draw
-    .seen("attempt", 'a:2-0","attempt":1,"token":3', "jobs")
-    .split(/","attempt":\d+,"token":/);
+  const attempt = attemptName(draw);
   const effects = draw.fields({ writes: [operation(draw)], jobs: [{ queue: name(draw), ...job(draw) }] });
   const result = draw.pick([
     { done: "green", ...effects },
@@ -36,7 +46,7 @@ function report(draw: Draws): object {
     {},
   ]);
   return {
-    attempts: [{ id: attempt, token: Number(token), ...result }],
+    attempts: [{ ...attempt, ...result }],
     ...draw.fields({ claim: { queue: name(draw) } }),
   };
 }

@@ -12,6 +12,7 @@ import {
   type Registered,
 } from "../../../src/services/checks/states.ts";
 import { decodeInstance } from "../../../src/services/records.ts";
+import { toRenew } from "../../../src/tokens/needs.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import type { RequestContext } from "../../context.ts";
 import { stepIdentity } from "../../http/identity.ts";
@@ -20,9 +21,10 @@ import { wasApplied } from "../../replica-client/writes.ts";
 import { read } from "../../replica-client/reads.ts";
 import { anonymousAuthor, changeAll, plainly, type Author, type ServiceChange, type Done } from "./changes.ts";
 import { missing } from "./services.ts";
-import { demand } from "../../http/permissions/permit.ts";
+import { demand, isUnconfirmed } from "../../http/permissions/permit.ts";
 import { onStored } from "./permissions.ts";
 import { asFailureOfWrite } from "./staleness.ts";
+import { renewUnchangedCheck } from "./unchanged.ts";
 
 /** A check's name on its node. With `of`, it must belong to this instance. */
 export interface CheckAddress {
@@ -63,12 +65,16 @@ export async function setCheck(
   };
   for (let attempt = isOrdered ? lastAttempt : 0; ; attempt += 1) {
     const { instance, definition, index } = await findCheck(context, address, kinds, attempt === 0).catch(refuse);
-    demand(context, [onStored(context, "services:write", instance?.service ?? null)]);
+    demand(context, [toRenew(onStored(context, "services:write", instance?.service ?? null))]);
     const { kind } = asRegistered(definition);
     if (!kinds.includes(kind)) {
       const detail = `the check ${definition.check} is of kind ${kind}; only ${kinds.join(" and ")} can be set`;
       return refuse(new Problem("check-not-settable", detail));
     }
+    if (isUnconfirmed(context)) {
+      return renewUnchangedCheck(context, { node: address.node, instance, definition, state }, author);
+    }
+
     const own = { ...author, identify: () => identityOf(attempt) };
     const change =
       instance === null

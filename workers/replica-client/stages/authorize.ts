@@ -9,7 +9,7 @@ import { coversNamespace } from "../../../src/tokens/rules.ts";
 import type { BatchRequest, ClientRequest } from "../../../src/replica/messages.ts";
 import type { Operation } from "../../../src/store/shared/command.ts";
 import type { RequestContext } from "../../context.ts";
-import { demand, refusalOf } from "../../http/permissions/permit.ts";
+import { demand, isUnconfirmed, needsConfirmation, refusalOf } from "../../http/permissions/permit.ts";
 import { isOutdated, recheck } from "../../http/permissions/supervision.ts";
 import { isStored } from "../../http/permissions/token-memory.ts";
 import type { Problem } from "../../http/responses/problems.ts";
@@ -106,7 +106,11 @@ export function needsOfWrite(context: RequestContext, operation: Operation): rea
   return asEmptyWrite(operation) === null ? needsOfOperation(withOwnLeasesOf(context, operation)) : [];
 }
 
-export function beyondDeclared({ access }: RequestContext, needs: readonly Need[]): readonly Need[] {
+export function beyondDeclared(context: RequestContext, needs: readonly Need[]): readonly Need[] {
+  const { access } = context;
   if (access === null || access.permitted.length === 0) return needs;
+
+  // The route may have been checked only for a renewal, or while the token was confirmed. So the message decides (Z12).
+  if (isUnconfirmed(context) && needs.some(needsConfirmation)) return needs.filter(needsConfirmation);
   return needs.filter((need) => !access.permitted.some((checked) => implies(checked, need)));
 }

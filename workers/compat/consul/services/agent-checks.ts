@@ -28,7 +28,7 @@ import {
   withChecks,
 } from "./registering.ts";
 import { byField, checkJson, instanceChecksJson, filterFields } from "./json-views.ts";
-import { onStoredNames, type Need } from "../../../../src/tokens/needs.ts";
+import { onStoredNames, toRenew, type Need } from "../../../../src/tokens/needs.ts";
 import { filterHeaders, needing, type Call, type Endpoints, type Handler } from "../call.ts";
 import { renewing } from "../../../replica-client/renewing.ts";
 import { needsOfChangeById } from "../../../features/services/permissions.ts";
@@ -39,15 +39,17 @@ const says =
     set(call, status, call.parameter("note") ?? "");
 
 const byId = (handler: Handler): Handler => needing(() => needsOfChangeById, handler);
+/** A report that repeats the stored state only renews the check (SPEC Z12). */
+const reporting = (handler: Handler): Handler => needing(() => needsOfChangeById.map(toRenew), handler);
 
 export const agentCheckEndpoints = {
   "agent/checks": { GET: checks },
   "agent/check/register": { PUT: needing(needsOfRegister, register) },
   "agent/check/deregister/": byPutOrGet(byId(deregister)),
-  "agent/check/pass/": byPutOrGet(byId(says("passing"))),
-  "agent/check/warn/": byPutOrGet(byId(says("warning"))),
-  "agent/check/fail/": byPutOrGet(byId(says("critical"))),
-  "agent/check/update/": { PUT: byId(update) },
+  "agent/check/pass/": byPutOrGet(reporting(says("passing"))),
+  "agent/check/warn/": byPutOrGet(reporting(says("warning"))),
+  "agent/check/fail/": byPutOrGet(reporting(says("critical"))),
+  "agent/check/update/": { PUT: reporting(update) },
 } satisfies Endpoints;
 
 async function checks(call: Call): Promise<Response> {

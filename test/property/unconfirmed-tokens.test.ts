@@ -1,0 +1,19 @@
+/**
+ * The property of permissions for a token that no majority confirms, with the random requests of `leaks.test.ts`. Such a
+ * token must change nothing but expiries, and may revoke its own leases.
+ */
+import { expect, it } from "vitest";
+import { subjects } from "./leaks/grants.ts";
+import { renewingRoutes, runUnconfirmed } from "./leaks/unconfirmed.ts";
+
+const seed = Number(process.env["SEEDS"] ?? 1);
+
+it.each(subjects)(
+  "[Z12] an unconfirmed token changes nothing but an expiry: %s",
+  { timeout: 600_000 },
+  async (subject) => {
+    const { violation, renewedBy } = await runUnconfirmed(seed, subject);
+    if (violation !== null) expect.fail(violation);
+    expect(renewedBy.toSorted(), "[Z12] the routes that renew").toEqual((renewingRoutes[subject] ?? []).toSorted());
+  },
+);
