@@ -74,7 +74,11 @@ async function measure(run: Run<Flag>): Promise<Report> {
 
   const figures = comparisons.flatMap((comparison) => comparison.figures);
   const passed = `None of ${figures.length} figures in ${comparisons.length} scenarios is clearly worse without a reason.`;
-  const result = problems.length === 0 ? ["Passed", passed] : ["Failed", ...problems];
+  const suspects = figures
+    .filter(({ verdict }) => verdict === "suspected")
+    .map(({ name, scenario }) => `"${name}" of "${scenario}" may be worse. Look at it with other seeds.`);
+  const verdict = problems.length === 0 ? ["Passed", passed] : ["Failed", ...problems];
+  const result = [...verdict, ...suspects];
   return { tables: { differences: differencesTable(figures, version), result: result.map((line) => [line]) } };
 }
 
@@ -82,7 +86,8 @@ await runBenchmark({
   name: "scorecard",
   method: `The working tree and the last release run the same scenarios in the same simulator. Lower is better for every figure.
 The table has the means that differ by 20 % or more, with their ranges. A star marks those whose seeds do not overlap.
-A suspected loss gets up to 20 seeds. It is clear if chance explains it less than once in 100,000 times.`,
+A suspected loss gets up to 20 seeds. It is clear if chance explains it less than once in 100,000 times,
+or if 8 seeds show a failure that the release has in none.`,
   rounds: 3,
   flags: {
     only: 'runs the scenarios with one of these texts in their name, such as "busy|new gateways"',

@@ -53,6 +53,8 @@ const leastChange = 0.2;
 const suspectedChance = 1 / 20;
 /** With 500 figures, unchanged code then fails less than one run in 100. Ten seeds without overlap have half this chance. */
 const clearChance = 1 / 100_000;
+/** A failure that the release never had is clear in this many seeds. Chance gives 8 of 20 once in 600 times at most. */
+const clearNewSeeds = 8;
 /** The numbers of seeds at which a suspected loss is judged again. */
 const furtherRounds = [3, 6, 10, 20];
 
@@ -70,11 +72,12 @@ function verdictOf(samples: Samples, trade: Trade | undefined): Verdict {
   if (trade !== undefined && mean(after) <= trade.atMost) return "accepted";
 
   const chance = chanceOfRise(before, after);
-  if (chance <= clearChance) return "loss";
+  const newSeeds = change === Infinity ? after.filter((value) => value > 0).length : 0;
+  if (chance <= clearChance || newSeeds >= clearNewSeeds) return "loss";
 
-  // A failure that the release never had deserves more seeds, even if only one seed has shown it.
-  const isNew = change === Infinity;
-  return isNew || chance <= suspectedChance || !overlap(before, after) ? "suspected" : "noise";
+  // A mean that has doubled, or has risen from 0, deserves more seeds, even if only one seed has caused that.
+  const hasDoubled = change >= 1;
+  return hasDoubled || chance <= suspectedChance || !overlap(before, after) ? "suspected" : "noise";
 }
 
 /** @throws {Error} unless every run has a valid value of the figure. */

@@ -68,6 +68,8 @@ describe("a figure", () => {
     },
     { why: "rises from 0 to 1", before: [0], after: [1], summary: "loss after 10 seeds" },
     { why: "rises from 0 in most seeds", before: [0], after: [0, 1, 1], summary: "loss after 20 seeds" },
+    { why: "rises from 0 in 2 of 5 seeds", before: [0], after: [0, 0, 1, 0, 1], summary: "loss after 20 seeds" },
+    { why: "is five times as high in most seeds", before: [1], after: [1, 5, 5, 5, 5], summary: "loss after 20 seeds" },
     { why: "rises from 0 in few seeds", before: [0], after: [0, 0, 1, 0, 0], summary: "suspected after 20 seeds" },
   ])("that $why: $summary", async ({ before, after, summary }) => {
     const comparison = await compare(cycle(...before), cycle(...after));
