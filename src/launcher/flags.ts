@@ -39,7 +39,8 @@ export function readChecks(text: string | undefined): boolean {
 /** Reads `--regions`, which has the form of `SYNOD_REGIONS`. */
 export function readRegions(text: string | undefined): Requested {
   if (text === undefined) return {};
-  const [regions, ...earlier] = text.split(";").map((list) => checkRegions(list.split(",").map((name) => name.trim())));
+  const lists = text.toLowerCase().split(";");
+  const [regions, ...earlier] = lists.map((list) => checkRegions(list.split(",").map((name) => name.trim())));
   if (earlier.length >= limits.regions.regionLists)
     throw new UsageError(`--regions has at most ${limits.regions.regionLists} lists`);
   return { regions, earlier };
