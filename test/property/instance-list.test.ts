@@ -8,7 +8,7 @@ const timeoutMs = 15_000;
 const duration = fc.constantFrom(0, 50, 400, 950, 1_000, 1_900, 2_000, 5_000, 20_000);
 
 const event = fc.oneof(
-  fc.record({ type: fc.constantFrom("begin", "late", "doubt", "deletion") }),
+  fc.record({ type: fc.constantFrom("begin", "late", "expiry", "deletion") }),
   fc.record({ type: fc.constant("outage"), isLatest: fc.boolean() }),
   fc.record({
     type: fc.constant("found"),
@@ -27,8 +27,8 @@ function apply(state: rules.ListState, happened: Event, now: number): rules.List
       return rules.afterBegin(state, now);
     case "late":
       return rules.afterLateness(state, timeoutMs, now);
-    case "doubt":
-      return rules.afterDoubt(state);
+    case "expiry":
+      return rules.afterEarlyExpiry(state);
     case "deletion":
       return rules.afterDeletion(state);
     case "outage":
