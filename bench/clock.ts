@@ -21,9 +21,10 @@ async function measure({ isQuick, integer, choices }: Run<"only" | "pages">): Pr
 await runBenchmark({
   name: "clock",
   method: `The real library runs as in a browser, in virtual time. The networks and the routes of /time are imitated.
-Each page stays open for up to 30 minutes, and reads its clock every 3 s. Cristian's method takes the best of five requests, every ten minutes.
+Each page reads its clock every 3 s. Cristian's method takes the best of five requests, every ten minutes.
 An error is that of the estimate, at the 99th percentile. Other times are medians. A miss is an interval without the true time.
-The dollars are the bill for a month with 10,000 open pages and no API token, without awake time and processor time.`,
+The dollars are the bill for a month with 10,000 open pages and no API token, without awake time and processor time.
+A page stays open for up to 30 minutes, but for 10 hours in the summary's bill.`,
   flags: {
     only: `print all figures of these networks, of ${keysOf(networks).join(", ")}`,
     pages: "the pages for each clock and network (200). Without --only, the table of all networks gets a tenth",

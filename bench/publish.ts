@@ -38,6 +38,8 @@ const fullFlags: Readonly<Record<string, readonly string[]>> = {
   backup: ["--keys", "250000"],
   fleet: ["--instances", "1000", "--minutes", "1"],
 };
+/** These parts run only in virtual time, so other programs cannot change their figures. */
+const virtualParts = new Set(["clock"]);
 /** A commit that changes none of these leaves the saved results valid. */
 const measuredPaths = ["src", "workers", "bench", "scripts", "test/support", "package-lock.json"];
 const directory = ".cache/bench";
@@ -88,7 +90,7 @@ function tryParts(names: readonly string[]): void {
 /** Saves nothing if the benchmark fails. */
 async function runPart(name: string, conditions: Conditions): Promise<void> {
   const [file, reportFile] = [`${directory}/${name}.json`, `${directory}/running.json`];
-  const wasBusy = await isBusy();
+  const wasBusy = !virtualParts.has(name) && (await isBusy());
   if (wasBusy) progress(`${name} runs on a busy machine, and the pages will say so`);
   const flags = fullFlags[name] ?? [];
   rmSync(file, { force: true });

@@ -17,7 +17,7 @@ export interface Load {
 export interface Figures {
   readonly firstAnswerMs: number;
   readonly errorInMinute1Ms: number;
-  readonly errorInMinutes2To5Ms: number;
+  readonly errorInMinutes3To5Ms: number;
   readonly laterErrorMs: number;
   readonly widthMs: number;
   /** The readings whose interval lacks the true time. */
@@ -94,7 +94,7 @@ export async function measurePages(client: ClientName, load: Load): Promise<Figu
   return {
     firstAnswerMs: median(visits, ({ firstAnswerMs }) => firstAnswerMs),
     errorInMinute1Ms: errorBetween(0, minuteMs),
-    errorInMinutes2To5Ms: errorBetween(minuteMs, 5 * minuteMs),
+    errorInMinutes3To5Ms: errorBetween(2 * minuteMs, 5 * minuteMs),
     laterErrorMs: errorBetween(5 * minuteMs, Infinity),
     widthMs: median(samples, ({ widthMs }) => widthMs),
     misses: samples.filter(({ isMiss }) => isMiss).length,

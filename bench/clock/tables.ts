@@ -25,6 +25,8 @@ export async function summaryTable(pages: number): Promise<Table> {
   const phone = await compare({ network: "phone", pages, minutes: 30 });
   const upload = await compare({ network: "upload", pages, minutes: 5 });
   const sydney = await compare({ network: "sydney", pages, minutes: 1 });
+  // Each start is a further measurement, so short visits cost more than pages that stay open.
+  const allDay = await compare({ network: "phone", pages: Math.ceil(pages / 40), minutes: 600 });
 
   const row = (title: string, comparison: Comparison, figure: keyof Figures): readonly string[] => [
     title,
@@ -35,16 +37,16 @@ export async function summaryTable(pages: number): Promise<Table> {
     row("Phone: error in minute 1, ms", firstMinute, "errorInMinute1Ms"),
     row("Phone: error after minute 5, ms", phone, "laterErrorMs"),
     row("Phone: width of the interval, ms", phone, "widthMs"),
-    row("Fibre, opened during an upload: error in minutes 2 to 5, ms", upload, "errorInMinutes2To5Ms"),
+    row("Fibre, opened during an upload: error in minutes 3 to 5, ms", upload, "errorInMinutes3To5Ms"),
     row("Fibre in Sydney: first answer, ms", sydney, "firstAnswerMs"),
-    row("10,000 open pages, dollars a month", phone, "dollars"),
+    row("10,000 pages, each open for 10 hours at a time: dollars a month", allDay, "dollars"),
   ];
 }
 
 const columns: Readonly<Record<keyof Figures, string>> = {
   firstAnswerMs: "First answer, ms",
   errorInMinute1Ms: "Error in minute 1",
-  errorInMinutes2To5Ms: "In minutes 2 to 5",
+  errorInMinutes3To5Ms: "In minutes 3 to 5",
   laterErrorMs: "Later",
   widthMs: "Width",
   misses: "Misses",
