@@ -247,6 +247,8 @@ describe("a common mistake", () => {
     ["lock", ["a", () => undefined], "no callback"],
     ["enqueue", [{ to: "a" }, "mail"], "first argument"],
     ["enqueue", ["mail", 1, { delay: new Date(0) }], "seconds from now"],
+    ["put", ["a", "1", { ttl: 1_798_974_456_640 }], "is a duration, so pass the seconds from now"],
+    ["put", ["a", "1", { ttl: 1.5 }], "pass a whole number of seconds"],
     ["job", [{ id: "q:1-0" }], "its id"],
     ["renewLease", [{ id: "7" }], "its id"],
     ["lock", [{ ttl: 5 }], "first argument"],

@@ -2,6 +2,9 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { Synod, type RunningClock } from "../../../src/client/index.ts";
 import { httpTimeSource, regionsAt, SynodClock, usualPlatform } from "../../../src/client/time.ts";
+import { seededRandom } from "../../../src/support/random.ts";
+import { Device } from "../../support/time/device.ts";
+import { fibre, Network, type Delay } from "../../support/time/network.ts";
 import { refuse, scripted, useVirtualTime, within } from "./scripted-server.ts";
 import { TimeGateway } from "./time-gateway.ts";
 
@@ -166,6 +169,23 @@ describe("synod.clock()", () => {
     expect(await within(1000, starting)).toMatchObject({ code: "not-synod" });
   });
 
+  it("takes no cached response to a failed attempt that has reached the gateway after its retry", async () => {
+    const cached = new TimeGateway().cached();
+    const addresses: string[] = [];
+    const fetch: Send = async (address) => {
+      addresses.push(address);
+      if (addresses.length === 1) throw new TypeError("the connection was reset");
+      const response = await cached(address);
+      if (addresses.length === 2) {
+        await cached(addresses[0] ?? "");
+        await new Promise((resolve) => setTimeout(resolve, 500));
+      }
+      return response;
+    };
+    const clock = await started(ofClient(fetch));
+    expect(Math.abs((clock.now().estimate ?? 0) - Date.now())).toBeLessThan(3);
+  });
+
   it("waits for a majority of the regions", async () => {
     const gateway = new TimeGateway();
     Object.assign(gateway.ahead, { enam: null, weur: null });
@@ -197,19 +217,22 @@ describe("synod.clock()", () => {
   });
 
   it("corrects an estimate that is ahead in its second round", async () => {
-    const gateway = new TimeGateway();
-    let uploadMs = 160;
-    const duringUpload: Send = async (address) => {
-      await new Promise((resolve) => setTimeout(resolve, uploadMs));
-      return gateway.fetch(address);
-    };
-    const clock = await started(ofClient(duringUpload));
-    const errorMs = (): number => Math.abs((clock.now().estimate ?? 0) - Date.now());
-    expect(errorMs()).toBeGreaterThan(70);
+    vi.useRealTimers();
+    const device = new Device({ seed: 1, isBrowser: true, ppm: 0 });
+    const random = seededRandom(1);
+    const idle = fibre(random);
+    const up: Delay = (elapsedMs) => idle.up(elapsedMs) + (elapsedMs < 5000 ? 160 : 0);
+    const network = new Network(device, { ...idle, up }, random);
 
-    uploadMs = 0;
-    await vi.advanceTimersByTimeAsync(75_000);
-    expect(errorMs()).toBeLessThan(20);
+    await device.run(async () => {
+      const clock = await ofClient(network.fetch);
+      const errorMs = (): number => Math.abs((clock.now().estimate ?? 0) - device.trueMs);
+      expect(errorMs()).toBeGreaterThan(70);
+
+      await device.pause(75_000);
+      expect(errorMs()).toBeLessThan(20);
+      clock.close();
+    });
   });
 
   it("combines the fast way there of one request with the fast way back of the other", async () => {
@@ -236,5 +259,17 @@ describe("synod.clock()", () => {
     Object.assign(gateway.ahead, { enam: 1000, weur: 2000 });
     expect(await within(1000, ofClient(gateway.fetch))).toMatchObject({ code: "clock-unsynchronised" });
     expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it("does not repeat the first round after a sleep if the regions disagree", async () => {
+    const gateway = new TimeGateway();
+    Object.assign(gateway.ahead, { enam: 1000, weur: 2000 });
+    const starting = ofClient(gateway.fetch);
+    expect(await within(5, starting)).toBe("pending");
+    vi.setSystemTime(Date.now() + 600_000);
+
+    expect(await within(2000, starting)).toMatchObject({ code: "clock-unsynchronised" });
+    // The request that the sleep has spoilt, and the two of one round.
+    expect(gateway.requests).toBe(3);
   });
 });
