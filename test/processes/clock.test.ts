@@ -74,9 +74,9 @@ it("the guide's auction refuses a bid whose sender pauses between the check and 
   await using other = new Synod(server.url, { token, timeout: 100 });
   let hasPaused = false;
   const pausing = async (url: string, init: RequestInit): Promise<Response> => {
-    if ((await new Response(init.body).text()).includes("auction/bids/bob")) {
+    if ((await new Response(init.body).text()).includes("auctions/1/bids/bob")) {
       hasPaused = true;
-      await expect.poll(async () => other.get("auction/open")).toBeNull();
+      await expect.poll(async () => other.get("auctions/1/open")).toBeNull();
     }
     return fetch(url, init);
   };
@@ -84,7 +84,7 @@ it("the guide's auction refuses a bid whose sender pauses between the check and 
 
   type Auction = readonly [closesAt: number, bid: (bidder: string, amount: string) => Promise<boolean>];
   const openFor = async (seconds: number): Promise<Auction> =>
-    runRecipe("auction/open", { synod }, "[closesAt, bid]", (code) => code.replace("ttl: 60", `ttl: ${seconds}`));
+    runRecipe("auctions/1/open", { synod }, "[closesAt, bid]", (code) => code.replace("ttl: 60", `ttl: ${seconds}`));
   const [closesAt, bid] = await openFor(600);
   expect(closesAt).toBeGreaterThan(Date.now());
   expect(await bid("ada", "5")).toBe(true);
@@ -94,7 +94,7 @@ it("the guide's auction refuses a bid whose sender pauses between the check and 
     await openFor(seconds);
     expect(await bid("bob", "6")).toBe(false);
   }
-  expect((await other.list("auction/bids/")).entries.map(({ key }) => key)).toEqual(["auction/bids/ada"]);
+  expect((await other.list("auctions/1/bids/")).entries.map(({ key }) => key)).toEqual(["auctions/1/bids/ada"]);
 });
 
 it("the guide's commit wait publishes a change only after its timestamp", async () => {
