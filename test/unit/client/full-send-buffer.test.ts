@@ -62,6 +62,8 @@ it("[G53] a dead connection whose send buffer is full is replaced", async () => 
 
   const { url, silence } = await startRelay(await startServer());
   const tester = nodeTester(url);
+  const noteEnd = tester?.noteRequest?.();
+  onTestFinished(() => noteEnd?.());
   const portOfConnection = async (): Promise<string> => (await fetch(url)).text();
   const firstPort = await portOfConnection();
   silence();
