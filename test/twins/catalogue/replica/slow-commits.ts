@@ -51,6 +51,17 @@ export const slowCommits: readonly Twin[] = [
     expected: /\[L46\] the put with a stalled accept/,
   },
   {
+    name: "never-repeats-a-prepare",
+    area,
+    rule: "L46",
+    wrong: "One lost message delays a takeover by 4 s, so the waiting writes fail.",
+    file: "src/replica/consensus/log.ts",
+    find: "this.#askAgainAt = step.now + limits.log.prepareAgainMs;",
+    replace: "this.#askAgainAt = step.now + 2 * limits.log.writeCallMs;",
+    check,
+    expected: /\[L46\] the put with a lost prepare/,
+  },
+  {
     name: "asks-about-an-open-slot-at-a-fixed-rate",
     area,
     rule: "L43",
