@@ -3,7 +3,7 @@ import { anyRule, lookingUp, ownLease, somewhere, type Need } from "../../../src
 import { leaseId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
-import { needsConfirmation, permit } from "../../http/permissions/permit.ts";
+import { needsConfirmedToken, permit } from "../../http/permissions/permit.ts";
 import { needsOfScope } from "../../http/routing/permissions.ts";
 import { needsOfWrite } from "../../replica-client/stages/authorize.ts";
 import { leaseFor } from "../../replica-client/permissions/own-leases.ts";
@@ -71,7 +71,7 @@ export function needsOfCall(context: RequestContext, name: string, from: Message
 export async function permitted(call: EtcdCall, request: Message): Promise<EtcdCall> {
   const { context } = call;
   const [token, needs] = [context.access?.token, call.needsOf(request)];
-  if (token?.principal.unconfirmed === true && needs.some(needsConfirmation)) {
+  if (token?.principal.unconfirmed === true && needs.some(needsConfirmedToken)) {
     token.principal = await token.principal.current(context, limits.gateway.gatewayMs - limits.tokens.tokenWaitMs);
   }
   return { ...call, context: permit(context, needs) };

@@ -9,7 +9,7 @@ import { coversNamespace } from "../../../src/tokens/rules.ts";
 import type { BatchRequest, ClientRequest } from "../../../src/replica/messages.ts";
 import type { Operation } from "../../../src/store/shared/command.ts";
 import type { RequestContext } from "../../context.ts";
-import { demand, isUnconfirmed, needsConfirmation, refusalOf } from "../../http/permissions/permit.ts";
+import { demand, isUnconfirmed, needsConfirmedToken, refusalOf } from "../../http/permissions/permit.ts";
 import { isOutdated, recheck } from "../../http/permissions/supervision.ts";
 import { isStored } from "../../http/permissions/token-memory.ts";
 import type { Problem } from "../../http/responses/problems.ts";
@@ -111,6 +111,6 @@ export function beyondDeclared(context: RequestContext, needs: readonly Need[]):
   if (access === null || access.permitted.length === 0) return needs;
 
   // The route may have been checked only for a renewal, or while the token was confirmed. So the message decides (Z12).
-  if (isUnconfirmed(context) && needs.some(needsConfirmation)) return needs.filter(needsConfirmation);
+  if (isUnconfirmed(context) && needs.some(needsConfirmedToken)) return needs.filter(needsConfirmedToken);
   return needs.filter((need) => !access.permitted.some((checked) => implies(checked, need)));
 }
