@@ -53,9 +53,11 @@ export async function simulateRecovery(options: RunOptions, tuning: Tuning): Pro
   try {
     driver.begin(async () => {
       const stage = { deployment, api, clients: new Clients(api), operator };
-      const broken = judge(await live(stage));
+      const evidence = await live(stage);
+      const broken = judge(evidence);
       if (broken.length > 0) throw new Error(broken.join("\n"));
       state.slots = deployment.slots;
+      await recoverUnlisted(stage, evidence);
       await loseEverything(stage);
       state.hasEnded = true;
     });
@@ -146,6 +148,15 @@ async function recoverUnderFaults({ deployment, api, operator }: Stage, command:
   }
   if (!state.isCalm) world.count("recovered-under-faults");
   calm();
+}
+
+/** The recovery may have lost the name of a new namespace. The command then advises the operator to name it. */
+async function recoverUnlisted({ deployment, operator }: Stage, { keys, sources }: Evidence): Promise<void> {
+  if (keys.has("shop") || sources.get("shop")?.isKnown === true) return;
+
+  deployment.world.count("unlisted-namespace-recovered");
+  const code = await operator.run(["recover", operator.directory, "--namespace", "shop", "--yes"]);
+  if (code !== 0) violated("liveness", `a named namespace is not recovered: ${operator.output}`);
 }
 
 /** Reads everything through gateways that have cached nothing. */
