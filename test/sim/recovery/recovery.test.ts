@@ -11,6 +11,7 @@ const kinds = [
   "write-of-only-a-backup",
   "revoked-after-backup",
   "namespace-without-backup",
+  "unlisted-namespace-recovered",
   "loss-with-1-of-3-left",
   "loss-with-2-of-5-left",
   "recover-succeeded",
@@ -19,10 +20,11 @@ const kinds = [
   ...Object.keys(killPoints).map((point) => `killed-before-${point}`),
 ];
 
+const seeds = [3, 5, 13, 19, 23, 37, 41, 43, 51, 59];
 const isOdd = (seed: number): boolean => seed % 2 === 1;
 
 it("[M18, Y6, Y8, Y13, Y16] a recovery keeps all that a backup or a survivor has, also if it is interrupted", async () => {
-  const { missing } = await exercise([3, 5, 11, 13, 19, 21, 25, 37, 41], kinds, () => ({ restart: true }), 120, isOdd);
+  const { missing } = await exercise(seeds, kinds, () => ({ restart: true }), 120, isOdd);
   expect(missing).toEqual([]);
 });
 
