@@ -1,66 +1,99 @@
-/** The table of all commands of `synod`, in the groups of its help. Each one is declared in its own module. */
-import { namespaces, token } from "./tokens/token.ts";
-import { backup } from "./backup/backup.ts";
-import { recover } from "./backup/recover.ts";
-import { restore } from "./backup/restore.ts";
-import { check } from "./bridges/check.ts";
+/**
+ * The table of all commands of `synod`, in the groups of its help. Each one is declared in its own module. A module is
+ * loaded only when its command is needed, because scripts call `synod` in loops.
+ */
 import type { Command } from "./command.ts";
-import { completion } from "./completion.ts";
-import { decide } from "./decisions/decide.ts";
-import { decisions } from "./decisions/list.ts";
-import { init } from "./init/init.ts";
-import { enqueue, job } from "./jobs/jobs.ts";
-import { kv } from "./keys/kv.ts";
-import { lease, leases } from "./locks/leases.ts";
-import { elect, lock } from "./locks/locks.ts";
-import { limit } from "./rate-limits/limit.ts";
-import { queue } from "./jobs/queues.ts";
-import { quota } from "./settings/quota.ts";
-import { schedule } from "./jobs/schedules.ts";
-import { instance, services } from "./services/services.ts";
-import { compact, status, time } from "./status/status.ts";
-import { txn } from "./keys/txn.ts";
-import { elections, locks } from "./locks/wait-lists.ts";
-import { watch } from "./keys/watch.ts";
-import { work } from "./jobs/work.ts";
-import { run, workflow } from "./jobs/workflows.ts";
-import { doctor } from "./doctor/command.ts";
-import { dns } from "./bridges/dns.ts";
-import { etcd } from "./bridges/etcd.ts";
-import { namespace } from "./namespaces/delete.ts";
-import { ntp } from "./bridges/ntp.ts";
-import { receipts } from "./receipts.ts";
-import { regions } from "./regions/command.ts";
-import { start } from "./start.ts";
-import { exportKeys } from "./transfer/export.ts";
-import { importKeys } from "./transfer/import.ts";
-import { move } from "./transfer/move.ts";
 
-export const groups: Readonly<Record<string, readonly Command[]>> = {
-  Decisions: [decide, decisions],
-  Services: [services, instance, check],
-  Time: [time, receipts],
-  Keys: [kv, txn, watch],
-  "Locks, elections and rate limits": [lock, locks, elect, elections, lease, leases, limit],
-  Jobs: [enqueue, work, job, queue, schedule, workflow, run],
-  "Setting up": [init, start, completion(() => commands)],
-  "Servers for other protocols": [ntp, dns, etcd],
-  Operating: [
-    status,
-    doctor,
-    token,
-    namespaces,
-    namespace,
-    regions,
-    quota,
-    compact,
-    exportKeys,
-    importKeys,
-    move,
-    backup,
-    restore,
-    recover,
-  ],
+type Loader = () => Promise<Command>;
+
+/** The key of each loader is the name of its command. */
+const groups: Readonly<Record<string, Readonly<Record<string, Loader>>>> = {
+  Decisions: {
+    decide: async () => (await import("./decisions/decide.ts")).decide,
+    decisions: async () => (await import("./decisions/list.ts")).decisions,
+  },
+  Services: {
+    services: async () => (await import("./services/services.ts")).services,
+    instance: async () => (await import("./services/services.ts")).instance,
+    check: async () => (await import("./bridges/check.ts")).check,
+  },
+  Time: {
+    time: async () => (await import("./status/status.ts")).time,
+    receipts: async () => (await import("./receipts.ts")).receipts,
+  },
+  Keys: {
+    kv: async () => (await import("./keys/kv.ts")).kv,
+    txn: async () => (await import("./keys/txn.ts")).txn,
+    watch: async () => (await import("./keys/watch.ts")).watch,
+  },
+  "Locks, elections and rate limits": {
+    lock: async () => (await import("./locks/locks.ts")).lock,
+    locks: async () => (await import("./locks/wait-lists.ts")).locks,
+    elect: async () => (await import("./locks/locks.ts")).elect,
+    elections: async () => (await import("./locks/wait-lists.ts")).elections,
+    lease: async () => (await import("./locks/leases.ts")).lease,
+    leases: async () => (await import("./locks/leases.ts")).leases,
+    limit: async () => (await import("./rate-limits/limit.ts")).limit,
+  },
+  Jobs: {
+    enqueue: async () => (await import("./jobs/jobs.ts")).enqueue,
+    work: async () => (await import("./jobs/work.ts")).work,
+    job: async () => (await import("./jobs/jobs.ts")).job,
+    queue: async () => (await import("./jobs/queues.ts")).queue,
+    schedule: async () => (await import("./jobs/schedules.ts")).schedule,
+    workflow: async () => (await import("./jobs/workflows.ts")).workflow,
+    run: async () => (await import("./jobs/workflows.ts")).run,
+  },
+  "Setting up": {
+    init: async () => (await import("./init/init.ts")).init,
+    start: async () => (await import("./start.ts")).start,
+    complete: async () => (await import("./completion.ts")).completion(loadCommands),
+  },
+  "Servers for other protocols": {
+    ntp: async () => (await import("./bridges/ntp.ts")).ntp,
+    dns: async () => (await import("./bridges/dns.ts")).dns,
+    etcd: async () => (await import("./bridges/etcd.ts")).etcd,
+  },
+  Operating: {
+    status: async () => (await import("./status/status.ts")).status,
+    doctor: async () => (await import("./doctor/command.ts")).doctor,
+    token: async () => (await import("./tokens/token.ts")).token,
+    namespaces: async () => (await import("./tokens/token.ts")).namespaces,
+    namespace: async () => (await import("./namespaces/delete.ts")).namespace,
+    regions: async () => (await import("./regions/command.ts")).regions,
+    quota: async () => (await import("./settings/quota.ts")).quota,
+    compact: async () => (await import("./status/status.ts")).compact,
+    export: async () => (await import("./transfer/export.ts")).exportKeys,
+    import: async () => (await import("./transfer/import.ts")).importKeys,
+    move: async () => (await import("./transfer/move.ts")).move,
+    backup: async () => (await import("./backup/backup.ts")).backup,
+    restore: async () => (await import("./backup/restore.ts")).restore,
+    recover: async () => (await import("./backup/recover.ts")).recover,
+  },
 };
 
-export const commands: readonly Command[] = Object.values(groups).flat();
+const loaders = new Map(Object.values(groups).flatMap((group) => Object.entries(group)));
+
+export interface Group {
+  readonly title: string;
+  readonly commands: readonly Command[];
+}
+
+/** @returns undefined if no command has this name. */
+export async function loadCommand(name: string): Promise<Command | undefined> {
+  return loaders.get(name)?.();
+}
+
+export async function loadCommands(): Promise<readonly Command[]> {
+  return loadEach([...loaders.values()]);
+}
+
+export async function loadGroups(): Promise<readonly Group[]> {
+  return Promise.all(
+    Object.entries(groups).map(async ([title, group]) => ({ title, commands: await loadEach(Object.values(group)) })),
+  );
+}
+
+async function loadEach(all: readonly Loader[]): Promise<readonly Command[]> {
+  return Promise.all(all.map(async (load) => load()));
+}

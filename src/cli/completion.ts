@@ -32,7 +32,7 @@ complete -c synod -f -a '(__synod)'
 };
 
 /** @param table returns all commands. It is a function because the table includes this command. */
-export const completion = (table: () => readonly Command[]): Command =>
+export const completion = (table: () => Promise<readonly Command[]>): Command =>
   command({
     name: "complete",
     about: "print the completion script for a shell",
@@ -52,7 +52,7 @@ In ~/.config/fish/config.fish:
   synod complete fish | source`,
     async run({ values: { word }, words: [shell = "", ...before] }) {
       if (word === undefined) print(scripts[shell] ?? "");
-      else for (const one of completionsOf(table(), before, word)) print(`${one}\n`);
+      else for (const one of completionsOf(await table(), before, word)) print(`${one}\n`);
       return 0;
     },
   });

@@ -9,7 +9,7 @@ import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { pack } from "../../scripts/package/pack.ts";
 import type { Command } from "../../src/cli/command.ts";
-import { commands } from "../../src/cli/commands.ts";
+import { loadCommands } from "../../src/cli/commands.ts";
 import { makeScratch } from "../machines/scratch.ts";
 import { checkSignals } from "../machines/signals.ts";
 import { bridges } from "./bridges.ts";
@@ -18,6 +18,8 @@ import { copyExamples, examples } from "./examples.ts";
 import { install, nodeVersions, withServer, type Shell } from "./installation.ts";
 import { recovery } from "./recovery.ts";
 import { verbs } from "./verbs.ts";
+
+const commands = await loadCommands();
 
 /** For each version of Node. Some scenarios mostly wait. */
 const atOnce = 3;

@@ -176,3 +176,14 @@ it("a receipt's hash does not depend on its reader", async () => {
   const receipt = decodeReceipt(answer.receipt);
   expect(receipt === null ? "" : await receiptHash(receipt)).toMatch(/^[0-9a-f]{64}$/);
 });
+
+it("loads only those of Node's modules that the named command needs", async () => {
+  const printAtExit = "process.on('exit', () => console.error(process.moduleLoadList.join()))";
+  const environment = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(printAtExit)}` };
+
+  const decide = await run(["decide", "--help"], environment);
+  const check = await run(["check", "--help"], environment);
+
+  expect(decide.stderr.split(",")).not.toContain("NativeModule http2");
+  expect(check.stderr.split(",")).toContain("NativeModule http2");
+});

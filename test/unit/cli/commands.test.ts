@@ -1,8 +1,10 @@
 /** The table of commands: what it refuses before a command runs, and what it offers to a shell. */
 import { expect, it, onTestFinished, vi } from "vitest";
 import { invoke } from "../../../src/cli/command.ts";
-import { commands } from "../../../src/cli/commands.ts";
+import { loadCommand, loadCommands } from "../../../src/cli/commands.ts";
 import { completionsOf } from "../../../src/cli/completion.ts";
+
+const commands = await loadCommands();
 
 it.each([
   ["kv", "an argument is missing: synod kv get|put"],
@@ -91,4 +93,11 @@ it("ends synod watch --exec with the code of a signal that does not end the proc
   const ran = commands.filter(({ name }) => name === "watch").map(async (one) => invoke(one, args));
   process.emit("SIGHUP", "SIGHUP");
   expect([await Promise.all(ran), kill.mock.calls]).toEqual([[129], [[process.pid, "SIGHUP"]]]);
+});
+
+it("loads each command by its own name, and none by the name of an object's property", async () => {
+  expect(await Promise.all(commands.map(async ({ name }) => (await loadCommand(name))?.name))).toEqual(
+    commands.map(({ name }) => name),
+  );
+  expect(await loadCommand("constructor")).toBeUndefined();
 });

@@ -2,7 +2,9 @@
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, it } from "vitest";
-import { commands } from "../../../src/cli/commands.ts";
+import { loadCommands } from "../../../src/cli/commands.ts";
+
+const commands = await loadCommands();
 
 const repository = resolve(import.meta.dirname, "../../..");
 

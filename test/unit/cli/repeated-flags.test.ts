@@ -1,7 +1,9 @@
 /** No command drops the value of a repeated flag silently. */
 import { expect, it, onTestFinished, vi } from "vitest";
 import { invoke, type Command } from "../../../src/cli/command.ts";
-import { commands } from "../../../src/cli/commands.ts";
+import { loadCommands } from "../../../src/cli/commands.ts";
+
+const commands = await loadCommands();
 
 /** Parses a command line, and runs nothing. */
 async function parsed(declared: Command, line: string) {

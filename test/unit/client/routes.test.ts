@@ -1,11 +1,13 @@
 /** The library and the command can do what the HTTP API can. The examples of the API's description stand in for Synod. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { invoke } from "../../../src/cli/command.ts";
-import { commands } from "../../../src/cli/commands.ts";
+import { loadCommands } from "../../../src/cli/commands.ts";
 import { isResponseTo } from "../../../src/client/transport/recognition.ts";
 import { openApiText } from "../../../workers/features/openapi/routes/document.js";
 import { table } from "./route-table.ts";
 import { problemOf, ScriptedServer, silent, useVirtualTime, within } from "./scripted-server.ts";
+
+const commands = await loadCommands();
 
 interface Described {
   readonly operationId: string;
