@@ -96,7 +96,7 @@ export async function responseTo(context: RequestContext, request: Request): Pro
 
 type CreateContext = (request: Request, env: object, execution: object, unchecked?: string) => RequestContext;
 const fullAuthenticationPath: string = "../../../workers/authentication.ts";
-const { authenticate } = (await import(fullAuthenticationPath)) as {
+export const { authenticate } = (await import(fullAuthenticationPath)) as {
   readonly authenticate: (
     request: Request,
     env: object,
