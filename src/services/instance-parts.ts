@@ -1,14 +1,47 @@
-/** The writes and deletions ("parts") that register one instance with its checks (SPEC S8). Pure. */
+/**
+ * Computes the writes and deletions ("parts") of the command that registers one instance (SPEC S8). Pure.
+ *
+ * An instance is stored in three kinds of key:
+ *
+ * - Its record has the address, the tags and the definitions of its health checks.
+ * - A state has the last result of one check. A check without this key counts as critical.
+ * - An index entry leads from the name of a check to the instance, for Consul's API.
+ *
+ * These keys belong to the instance's lease, and are deleted when it ends. One kind of state is an exception. A ttl
+ * check passes only while its service sends heartbeats, so its state has a lease of its own unless it is critical.
+ *
+ * A registration always writes the record. What it does to the state of a check depends on the check:
+ *
+ * | The check                                      | Its state                          | Function         |
+ * |------------------------------------------------|------------------------------------|------------------|
+ * | is "stated": the request dictates its state    | becomes the request's state        | `statedStates`   |
+ * | is new, or has another kind or target          | becomes the request's state        | `resetsOf`       |
+ * | is the same, has no state, and is no ttl check | becomes the request's state        | `missingStates`  |
+ * | is the same, but has another ttl or region     | stays, and gets a new lease        | `retimedStates`  |
+ * | is the same otherwise                          | stays                              |                  |
+ * | is no longer listed                            | is deleted                         | `droppedChecks`  |
+ */
 import type { Fallback, OwnLease, Part, Parts } from "../store/shared/command.ts";
 import type { Entry } from "../store/shared/entry.ts";
-import { dueFallbacks } from "../store/commands/record-match.ts";
+import { dueFallbacks, withFallbacks } from "../store/commands/record-match.ts";
 import type { ByteString } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import { tiedToOwnLease } from "./checks/states.ts";
 import { hasSameCheck } from "./earlier-results.ts";
 import * as keys from "./keys.ts";
 import type { CheckDefinition, CheckState, InstanceRef, InstanceRecord, Registration } from "./model.ts";
-import { always, asRead, deleteKey, deleteUnlisted, put, remove, stillAbsent, txn, unindex } from "./parts.ts";
+import {
+  always,
+  asRead,
+  deleteKey,
+  deleteUnlisted,
+  put,
+  remove,
+  stillAbsent,
+  txn,
+  unindex,
+  type Put,
+} from "./parts.ts";
 import * as records from "./records.ts";
 import { pinOf } from "./health.ts";
 
@@ -23,15 +56,30 @@ export interface Basis {
   readonly isStrict: boolean;
 }
 
-export interface InstanceParts {
-  readonly parts: Parts;
-  /** Each reset gives a check its initial state, unless the stored record has the same check. */
-  readonly resets: readonly Fallback[];
-  /** The resets that apply to the record as it was read. */
-  readonly due: readonly Fallback[];
-  /** True if the command is refused when the record has changed since it was read. */
-  readonly isPinned: boolean;
+/**
+ * If the condition of a `required` part fails, the whole command is refused. If that of an `optional` part fails, only
+ * that part is left out. A fallback is applied unless the stored record meets its condition at that time.
+ */
+export interface InstanceParts extends Parts {
+  readonly fallbacks: readonly Fallback[];
 }
+
+/** A registration, with what all of its parts are computed from. */
+interface Registering extends Basis {
+  readonly registration: Registration;
+  /** The stored record, or null for a new instance. */
+  readonly before: InstanceRecord | null;
+  readonly instanceLease: OwnLease;
+  /**
+   * A flag in the record. True: a ttl check that expires leaves a stored state, so a missing state means "not reported
+   * yet". False: the state of an expired check is deleted, so a missing state means "expired".
+   */
+  readonly storesExpiry: boolean;
+}
+
+type TtlCheck = Extract<CheckDefinition, { readonly kind: "ttl" }>;
+type StateChange = Fallback["part"];
+type LeaseOfKey = Pick<Put, "lease" | "needs">;
 
 export const critical: CheckState = { status: "critical", output: "" };
 
@@ -47,63 +95,152 @@ export function isRetimed(before: InstanceRecord | null, record: InstanceRecord,
   return old.ttlMs !== check.ttlMs || before?.region !== record.region;
 }
 
-/** @param storesExpiry true if a ttl check that expires leaves a stored critical state. */
-export function instanceParts(
-  registration: Registration,
-  { stored, isStrict }: Basis,
-  storesExpiry: boolean,
-): InstanceParts {
-  const { ref, record, initial, indexed, stated = [] } = registration;
-  const [key, before, lease] = [keys.instanceKey(ref), storedRecord(stored, ref), leaseOf(ref, record)];
-  const isPinned = isStrict || registration.keepsChecks === true;
-  const withInstance = { lease, needs: { lease: lease.id, renew: false } };
+export function instanceParts(registration: Registration, { stored, isStrict }: Basis): InstanceParts {
+  const { ref, record, indexed, stated = [], keepsChecks } = registration;
+  const before = storedRecord(stored, ref);
+  // Consul's API (`indexed`) shows when each check was created, which only a stored state tells. Without the flag, the
+  // first state of a ttl check is always stored.
+  const storesExpiry = !indexed && record.checks.some(({ kind }) => kind === "ttl");
+  const instanceLease = leaseOf(ref, record);
+  const registering: Registering = { registration, stored, isStrict, before, instanceLease, storesExpiry };
 
-  const firstState = (check: CheckDefinition): Fallback["part"] => {
-    const [stateKey, state] = [keys.stateKey(ref, check.check), initial[check.check] ?? critical];
-    const isDefault = state.status === "critical" && state.output === "" && (check.kind !== "ttl" || storesExpiry);
-    if (isDefault || (check.kind === "alias" && pinOf(state) === null)) return remove(stateKey);
-    const isAlive = check.kind === "ttl" && state.status !== "critical";
-    const tie = isAlive ? tiedToOwnLease(ref, record, check, false) : withInstance;
-    return { ...put(stateKey, records.encodeState(state)), ...tie };
-  };
-  const others = record.checks.filter(({ check }) => !stated.includes(check));
-  const resets = others.map((check) => ({ unless: hasSameCheck(ref, record, check), part: firstState(check) }));
-  const due = dueFallbacks(resets, (of) => stored(of)?.value);
-  // A check without a stored state gets its initial state. A ttl check does not, because its state may have expired.
-  const unreported = whereAbsent(others.filter(({ kind }) => kind !== "ttl").map(firstState));
+  const unstated = record.checks.filter(({ check }) => !stated.includes(check));
+  const resets = resetsOf(registering, unstated);
+  const dueResets = dueFallbacks(resets, (key) => stored(key)?.value);
+  const retimed = retimedStates(registering, unstated, dueResets);
 
-  // A lease gets its ttl and its group from a put, so a live state is written again when one of them changes. An
-  // expired or missing state must stay as it was read, because a heartbeat in between would get the old ttl.
-  const retimed = others.flatMap((check): readonly Part[] => {
-    const stateKey = keys.stateKey(ref, check.check);
-    if (check.kind !== "ttl" || !isRetimed(before, record, check)) return [];
-    if (due.some(({ part }) => part.key === stateKey)) return [];
-    const entry = stored(stateKey);
-    const isLive = entry !== null && entry.lease !== lease.id;
-    if (!isLive && !isStrict) return [];
-    if (entry === null) return [stillAbsent(stateKey)];
-    const tie = isLive ? tiedToOwnLease(ref, record, check, false) : withInstance;
-    return [{ ...put(entry.key, entry.value, asRead(entry)), ...tie }];
-  });
+  // A record that copies stored checks would undo a concurrent change of them. So it too needs an unchanged record.
+  const needsUnchangedRecord = isStrict || keepsChecks === true;
+  const recordKey = keys.instanceKey(ref);
+  const condition = needsUnchangedRecord ? asRead(stored(recordKey)) : always;
+  const recordWrite = put(recordKey, records.encodeInstance(record, storesExpiry), condition);
 
-  const dropped = (before?.checks ?? []).filter(({ check }) => !record.checks.some((each) => each.check === check));
   const required: Part[] = [
-    { ...put(key, records.encodeInstance(record, storesExpiry), isPinned ? asRead(stored(key)) : always), lease },
-    ...record.checks
-      .filter(({ check }) => indexed && !keys.isOwnCheck(ref.instance, check))
-      .map(({ check }) => ({ ...put(keys.checkIndexKey(ref.node, check), keys.indexValue(ref)), ...withInstance })),
-    ...record.checks.filter(({ check }) => stated.includes(check)).map(firstState),
-    ...dropped.map(({ check }) => txn([], [deleteKey(keys.stateKey(ref, check)), ...unindex(ref, [check])])),
-    ...(isPinned ? [] : [deleteUnlisted(ref, record.checks)]),
-    ...(isStrict ? retimed : []),
+    { ...recordWrite, lease: instanceLease },
+    ...indexEntries(registering),
+    ...statedStates(registering),
+    ...droppedChecks(registering),
   ];
-  const parts = { required, optional: [...unreported, ...(isStrict ? [] : retimed)] };
-  return { parts, resets, due, isPinned };
+  const optional: Part[] = [...missingStates(registering, unstated)];
+
+  // If the record may have changed since the read, it may have further checks, whose states must go too.
+  if (!needsUnchangedRecord) required.push(deleteUnlisted(ref, record.checks));
+
+  // A heartbeat since the read refuses a strict command. In a lenient one, that check keeps its old ttl for now.
+  if (isStrict) required.push(...retimed);
+  else optional.push(...retimed);
+
+  // With an unchanged record, it is known now which resets are due. Otherwise the store decides when it applies them.
+  if (needsUnchangedRecord) return { ...withFallbacks({ required, optional }, dueResets), fallbacks: [] };
+  return { required, optional, fallbacks: resets };
 }
 
-/** The puts among these first states, each on the condition that its check has no state yet. */
-const whereAbsent = (states: readonly Fallback["part"][]): readonly Part[] =>
-  states.flatMap((part) => (part.type === "put" ? [{ ...part, condition: asRead(null) }] : []));
+/** A name such as `service:web-1` tells its instance, and so needs no entry. */
+function indexEntries({ registration, instanceLease }: Registering): readonly Part[] {
+  const { ref, record, indexed } = registration;
+  if (!indexed) return [];
+
+  const named = record.checks.filter(({ check }) => !keys.isOwnCheck(ref.instance, check));
+  return named.map(({ check }) => {
+    const entry = put(keys.checkIndexKey(ref.node, check), keys.indexValue(ref));
+    return { ...entry, ...underInstanceLease(instanceLease) };
+  });
+}
+
+function statedStates(registering: Registering): readonly Part[] {
+  const { record, stated = [] } = registering.registration;
+  const statedChecks = record.checks.filter(({ check }) => stated.includes(check));
+  return statedChecks.map((check) => setRequestedState(registering, check));
+}
+
+/** Each reset gives a check the request's state, unless the stored record has the same check. */
+function resetsOf(registering: Registering, checks: readonly CheckDefinition[]): readonly Fallback[] {
+  const { ref, record } = registering.registration;
+  return checks.map((check) => ({
+    unless: hasSameCheck(ref, record, check),
+    part: setRequestedState(registering, check),
+  }));
+}
+
+/** A ttl check is left out: its state may be missing because it has expired, and only a heartbeat may revive it. */
+function missingStates(registering: Registering, checks: readonly CheckDefinition[]): readonly Part[] {
+  const changes = checks.filter(({ kind }) => kind !== "ttl").map((check) => setRequestedState(registering, check));
+  const writes = changes.filter((change) => change.type === "put");
+  return writes.map((write) => ({ ...write, condition: { type: "absent" } }));
+}
+
+/** A check that is reset needs no such part, because the reset gives it a new lease. */
+function retimedStates(
+  registering: Registering,
+  checks: readonly CheckDefinition[],
+  dueResets: readonly Fallback[],
+): readonly Part[] {
+  const { ref, record } = registering.registration;
+  return checks.flatMap((check) => {
+    if (check.kind !== "ttl" || !isRetimed(registering.before, record, check)) return [];
+
+    const stateKey = keys.stateKey(ref, check.check);
+    const isReset = dueResets.some(({ part }) => part.key === stateKey);
+    return isReset ? [] : retime(registering, check, stateKey);
+  });
+}
+
+function retime(registering: Registering, check: TtlCheck, stateKey: ByteString): readonly Part[] {
+  const { registration, stored, isStrict, instanceLease } = registering;
+  const state = stored(stateKey);
+
+  // A lease gets its ttl and its region from a put. So a state with a lease of its own is written again.
+  const hasOwnLease = state !== null && state.lease !== instanceLease.id;
+  if (hasOwnLease) return [{ ...rewrite(state), ...underOwnLease(registration, check) }];
+
+  // A critical or missing state has no ttl to change. But a heartbeat since the read would have got the old ttl, so a
+  // strict command requires that the state is still as it was read.
+  if (!isStrict) return [];
+  if (state === null) return [stillAbsent(stateKey)];
+  return [{ ...rewrite(state), ...underInstanceLease(instanceLease) }];
+}
+
+/** Writes an entry's value again, on the condition that the entry has not changed. */
+const rewrite = (entry: Entry): Put => put(entry.key, entry.value, asRead(entry));
+
+/** Deletes the state and the index entry of each stored check that the new record lacks. */
+function droppedChecks({ registration: { ref, record }, before }: Registering): readonly Part[] {
+  const isListed = ({ check }: CheckDefinition): boolean => record.checks.some((each) => each.check === check);
+  const dropped = (before?.checks ?? []).filter((check) => !isListed(check));
+  return dropped.map(({ check }) => txn([], [deleteKey(keys.stateKey(ref, check)), ...unindex(ref, [check])]));
+}
+
+/** Gives a check the state that the request has for it, or else critical. A state that needs no key is a deletion. */
+function setRequestedState(registering: Registering, check: CheckDefinition): StateChange {
+  const { registration, instanceLease, storesExpiry } = registering;
+  const stateKey = keys.stateKey(registration.ref, check.check);
+  const state = registration.initial[check.check] ?? critical;
+  if (!needsKey(check, state, storesExpiry)) return remove(stateKey);
+
+  const canExpire = check.kind === "ttl" && state.status !== "critical";
+  const lease = canExpire ? underOwnLease(registration, check) : underInstanceLease(instanceLease);
+  return { ...put(stateKey, records.encodeState(state)), ...lease };
+}
+
+/** A state is not stored if a reader would conclude the same from a missing key. That saves a row for each check. */
+function needsKey(check: CheckDefinition, state: CheckState, storesExpiry: boolean): boolean {
+  // An alias check shows the status of another instance. Its key can only name that instance's service (its "pin").
+  if (check.kind === "alias") return pinOf(state) !== null;
+
+  const isUnreported = state.status === "critical" && state.output === "";
+  const missingMeansExpired = check.kind === "ttl" && !storesExpiry;
+  return !isUnreported || missingMeansExpired;
+}
+
+function underInstanceLease(lease: OwnLease): LeaseOfKey {
+  return { lease, needs: { lease: lease.id, renew: false } };
+}
+
+function underOwnLease({ ref, record }: Registration, check: TtlCheck): LeaseOfKey {
+  // The write of the record already renews the instance's lease.
+  const renewsInstance = false;
+  return tiedToOwnLease(ref, record, check, renewsInstance);
+}
 
 /** The time to live of instances without a ttl. They have a lease too, so that all of their keys are deleted together. */
 const unlimitedMs = limits.store.leaseSecondsMax * 1000;

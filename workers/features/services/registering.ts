@@ -1,11 +1,21 @@
 /**
- * Prepares one attempt at registering instances: reads the stored keys, notifies the Checkers (the objects that run
- * health checks, SPEC S9), and lets `src/services/register.ts` compute the commands. Writes nothing.
+ * Prepares one attempt at registering instances, and writes nothing. The steps are:
+ *
+ * 1. Read the stored keys, and merge each request with them.
+ * 2. Announce the requests' health checks to the Checkers, the objects that run them (`armCheckers`). A notified Checker
+ *    polls for new checks for a while. So it is told before the write, and no stored check is left without one (S9).
+ * 3. Let `src/services/register.ts` compute each request's command.
  */
+import type { Allowed } from "../../../src/services/checks/check-target.ts";
 import { uncalledState } from "../../../src/services/checks/check-results.ts";
 import { needsChecker } from "../../../src/services/health.ts";
 import { storedRecord } from "../../../src/services/instance-parts.ts";
-import type { InstanceRecord, NodeRegistration, Registration } from "../../../src/services/model.ts";
+import type {
+  InstanceRecord,
+  NodeCheckRegistration,
+  NodeRegistration,
+  Registration,
+} from "../../../src/services/model.ts";
 import { recordAfter, registerAll } from "../../../src/services/register.ts";
 import { isRejected } from "../../../src/services/validation.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -16,7 +26,15 @@ import { allowedIn, armCheckers, checkerUnavailable, isServedBy, type Announced 
 import { isSame, readStored, recordKeys, registrationsIn, type Stored } from "./stored-keys.ts";
 import { withPinnedAliases } from "./alias-pins.ts";
 
+/** What an attempt has learned before it computes its commands. */
+interface Findings {
+  readonly stored: Stored;
+  /** The regions whose Checkers have not answered the announcement. */
+  readonly silentRegions: ReadonlySet<string>;
+}
+
 /**
+ * @param attempt counts from 0.
  * @param trustsNearest whether the records of instances may come from the nearest replica (SPEC S30).
  * @returns the change of each request, or why it is refused.
  * @throws {Problem} if the keys cannot be read, or a request is invalid.
@@ -29,65 +47,111 @@ export async function prepare(
 ): Promise<readonly (ServiceChange | Problem)[]> {
   const storedKeys = await readStored(context, given, trustsNearest);
   const stored = storedKeys.get;
-  const requests = (await withPinnedAliases(context, given)).map((request) => completed(context, request, stored));
+  const withAliases = await withPinnedAliases(context, given);
+  const requests = withAliases.map((request) => mergeWithStored(request, stored, allowedIn(context.config)));
 
-  // S30: in an outage, the write could be applied after the Checker has stopped polling for its new check. So a
-  // linearizable read must find a majority first. It also keeps an old record from causing `checker-unavailable`.
+  // In an outage, the write could be applied after the Checker has stopped polling for its new check. So a linearizable
+  // read must find a majority first. It also keeps an old record from causing `checker-unavailable` (S30).
   const withNewChecks = registrationsIn(requests).filter((one) => isNewToChecker(one, stored));
-  const [silent, wasCurrent] = await Promise.all([
-    armCheckers(context, requests.flatMap(checksOf)),
+  const [silentRegions, wasCurrent] = await Promise.all([
+    armCheckers(context, requests.flatMap(allChecksOf)),
     storedKeys.confirm(recordKeys(withNewChecks)),
   ]);
+  // The nearest replica was behind. Begin again, without trusting it.
   if (!wasCurrent) return prepare(context, given, attempt, false);
 
-  const isUnarmed = (check: Announced): boolean => isServedBy(context, silent, check);
-  return requests.map((request) => {
-    // S9: a silent Checker cannot learn of new checks. So refuse the request unless its checks are already stored.
-    const known = (request.registrations ?? []).every(({ ref, record }) =>
-      announced(record)
-        .filter(isUnarmed)
-        .every((check) => announced(storedRecord(stored, ref)).some((one) => isSame(one, check))),
-    );
-    if (!known || checksOf({ ...request, registrations: [] }).some(isUnarmed)) return checkerUnavailable(silent);
-    const isStrict = attempt < limits.services.strictChangeAttempts || checksOf(request).some(isUnarmed);
-    const [first] = request.registrations ?? [];
-    const operation = registerAll(request, { stored, isStrict });
-    return { operation, problem: () => null, ...(first === undefined ? {} : { record: first.record }) };
-  });
+  return requests.map((request) => changeOf(context, request, attempt, { stored, silentRegions }));
 }
 
+function changeOf(
+  context: RequestContext,
+  request: NodeRegistration,
+  attempt: number,
+  { stored, silentRegions }: Findings,
+): ServiceChange | Problem {
+  // A silent Checker cannot learn of a new check, but it will find those that are already stored (S9).
+  const hasSilentChecker = (check: Announced): boolean => isServedBy(context, silentRegions, check);
+  const needsSilentChecker = allChecksOf(request).some(hasSilentChecker);
+  if (needsSilentChecker && newChecksOf(request, stored).some(hasSilentChecker)) {
+    return checkerUnavailable(silentRegions);
+  }
+
+  // A strict command is refused if the stored keys have changed. Later attempts are lenient, so that they succeed
+  // among concurrent writers. But with a silent Checker, the command is safe only while its checks are still stored.
+  const isStrict = attempt < limits.services.strictChangeAttempts || needsSilentChecker;
+  const operation = registerAll(request, { stored, isStrict });
+
+  const change: ServiceChange = { operation, problem: () => null };
+  const [firstInstance] = request.registrations ?? [];
+  return firstInstance === undefined ? change : { ...change, record: firstInstance.record };
+}
+
+/** The checks of an instance as they are announced to Checkers: each with the instance's region. */
+export const announced = (record: InstanceRecord | null): readonly Announced[] =>
+  record?.checks.map((definition) => ({ region: record.region, definition })) ?? [];
+
+const nodeChecksOf = ({ checks = [] }: NodeRegistration): readonly Announced[] =>
+  checks.map(({ definition }) => ({ region: null, definition }));
+
+function allChecksOf(request: NodeRegistration): readonly Announced[] {
+  const { registrations = [] } = request;
+  return [...nodeChecksOf(request), ...registrations.flatMap(({ record }) => announced(record))];
+}
+
+/** The checks that are not stored in exactly this form. The checks of the node itself always count as new. */
+function newChecksOf(request: NodeRegistration, stored: Stored): readonly Announced[] {
+  const { registrations = [] } = request;
+  const ofInstances = registrations.flatMap(({ ref, record }) => {
+    const storedChecks = announced(storedRecord(stored, ref));
+    const isStored = (check: Announced): boolean => storedChecks.some((one) => isSame(one, check));
+    return announced(record).filter((check) => !isStored(check));
+  });
+  return [...nodeChecksOf(request), ...ofInstances];
+}
+
+/** Whether the instance has checks for a Checker, and its checks or its region differ from the stored ones. */
 function isNewToChecker({ ref, record }: Registration, stored: Stored): boolean {
   return record.checks.some(needsChecker) && !isSame(announced(storedRecord(stored, ref)), announced(record));
 }
 
-export const announced = (record: InstanceRecord | null): readonly Announced[] =>
-  record?.checks.map((definition) => ({ region: record.region, definition })) ?? [];
+/** @param allowed which targets this deployment's health checks may call. */
+function mergeWithStored(request: NodeRegistration, stored: Stored, allowed: Allowed): NodeRegistration {
+  const { checks = [], registrations = [] } = request;
+  return {
+    ...request,
+    checks: checks.map((check) => markUncalledNodeCheck(check, allowed)),
+    registrations: registrations.map((one) => markUncalledChecks(withMergedRecord(one, stored), allowed)),
+  };
+}
 
-const checksOf = ({ checks = [], registrations = [] }: NodeRegistration): readonly Announced[] => [
-  ...checks.map(({ definition }) => ({ region: null, definition })),
-  ...registrations.flatMap(({ record }) => announced(record)),
-];
+/** Adds what the registration keeps of the stored record. @throws {Problem} if the result is no valid instance. */
+function withMergedRecord(registration: Registration, stored: Stored): Registration {
+  const { ref, keepsSettings } = registration;
+  const before = storedRecord(stored, ref);
+  if (before === null && keepsSettings === true) {
+    throw new Problem("instance-not-found", `the instance ${ref.instance} does not exist`);
+  }
 
-/** Merges each registration with its stored record. A check whose target Synod may not call gets a state saying so. */
-function completed({ config }: RequestContext, request: NodeRegistration, stored: Stored): NodeRegistration {
-  const allowed = allowedIn(config);
-  const checks = (request.checks ?? []).map((check) => {
-    const state = uncalledState(check.definition, allowed);
-    return state === null ? check : { ...check, state, isStated: true };
+  const record = recordAfter(before, registration);
+  if (isRejected(record)) throw new Problem("invalid-body", record.reason);
+  return { ...registration, record };
+}
+
+/**
+ * A check is "uncalled" if this deployment may not call its target, such as a private address. It gets a state that
+ * says so. That state is "stated": it replaces the check's stored state, which a registration otherwise keeps.
+ */
+function markUncalledChecks(registration: Registration, allowed: Allowed): Registration {
+  const uncalled = registration.record.checks.flatMap((definition) => {
+    const state = uncalledState(definition, allowed);
+    return state === null ? [] : [[definition.check, state] as const];
   });
-  const registrations = (request.registrations ?? []).map((one): Registration => {
-    const before = storedRecord(stored, one.ref);
-    if (before === null && one.keepsSettings === true) {
-      throw new Problem("instance-not-found", `the instance ${one.ref.instance} does not exist`);
-    }
-    const record = recordAfter(before, one);
-    if (isRejected(record)) throw new Problem("invalid-body", record.reason);
-    const uncalled = record.checks.flatMap((check) => {
-      const state = uncalledState(check, allowed);
-      return state === null ? [] : [[check.check, state] as const];
-    });
-    const initial = { ...one.initial, ...Object.fromEntries(uncalled) };
-    return { ...one, record, initial, stated: [...(one.stated ?? []), ...uncalled.map(([check]) => check)] };
-  });
-  return { ...request, checks, registrations };
+  const initial = { ...registration.initial, ...Object.fromEntries(uncalled) };
+  const stated = [...(registration.stated ?? []), ...uncalled.map(([name]) => name)];
+  return { ...registration, initial, stated };
+}
+
+function markUncalledNodeCheck(check: NodeCheckRegistration, allowed: Allowed): NodeCheckRegistration {
+  const state = uncalledState(check.definition, allowed);
+  return state === null ? check : { ...check, state, isStated: true };
 }

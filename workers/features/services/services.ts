@@ -40,8 +40,17 @@ export type Task =
   | ({ readonly type: "renew" } & Owned)
   | ({ readonly type: "deregister" } & Owned);
 
+type TaskOf<Type extends Task["type"]> = Extract<Task, { readonly type: Type }>;
+
+/** What planning has made of a task: the change to send to a replica, or the reason why the task is refused. */
+type Plan = ServiceChange | Problem;
+type PlannedTask = readonly [task: Task, plan: Plan];
+
 /**
  * Applies all tasks in one message to a replica, if they fit. This is normally one slot of the log.
+ *
+ * Each attempt reads what is stored, plans a change for each task, and sends the changes. If another client changes an
+ * instance in between, that task fails, and `changeByReads` gives it to the next attempt.
  * @returns the result of each task, in order. @throws {Problem} if no replica answered at all.
  */
 export async function applyTasks(
@@ -49,26 +58,50 @@ export async function applyTasks(
   tasks: readonly Task[],
   author?: Author,
 ): Promise<readonly Result[]> {
-  return changeByReads(context, tasks, author, async (open, attempt) => {
-    const requests = open.flatMap((task) =>
-      task.type === "register" ? [{ node: task.registration.ref.node, registrations: [task.registration] }] : [],
-    );
-    const registrations = [...(await prepare(context, requests, attempt))];
-    const [first] = registrations;
-    if (first instanceof Problem && registrations.filter((one) => one instanceof Problem).length === open.length)
-      throw first;
-    const removed = open.filter((task) => task.type === "deregister");
-    const removals = await removalsOf(context, removed, attempt === lastAttempt);
-    const renewed = open.filter((task) => task.type === "renew");
-    const replaced = await replacedLately(context, renewed);
-    return open.map((task) => {
-      if (task.type === "renew")
-        return replaced.get(task) ?? { operation: renew(task.ref), problem: (outcome) => missing(outcome, task.ref) };
-      const change = (task.type === "register" ? registrations : removals).shift();
-      assert(change !== undefined, "every task has a change");
-      return change;
-    });
+  return changeByReads(context, tasks, author, (unfinished, attempt) => planTasks(context, unfinished, attempt));
+}
+
+/** Plans the tasks kind by kind, so that all tasks of a kind share their reads. @returns each task's plan, in order. */
+async function planTasks(context: RequestContext, tasks: readonly Task[], attempt: number): Promise<readonly Plan[]> {
+  const toRegister = tasks.filter((task) => task.type === "register");
+  const registrations = withPlans(toRegister, await prepare(context, toRegister.map(asNodeRegistration), attempt));
+
+  // If every task is refused already, the request fails as a whole, and not with the same problem for each task.
+  const refusals = registrations.map(([, plan]) => plan).filter((plan) => plan instanceof Problem);
+  const [firstRefusal] = refusals;
+  if (firstRefusal !== undefined && refusals.length === tasks.length) throw firstRefusal;
+
+  const toRemove = tasks.filter((task) => task.type === "deregister");
+  const removals = await planRemovals(context, toRemove, attempt);
+
+  // A process may not renew an instance that another process has registered since (S15).
+  const toRenew = tasks.filter((task) => task.type === "renew");
+  const refusalsForOwner = await replacedLately(context, toRenew);
+  const renewals = toRenew.map((task): PlannedTask => [task, refusalsForOwner.get(task) ?? renewalOf(task.ref)]);
+
+  const plans = new Map([...registrations, ...removals, ...renewals]);
+  return tasks.map((task) => {
+    const plan = plans.get(task);
+    assert(plan !== undefined, "every task has a plan");
+    return plan;
   });
+}
+
+function asNodeRegistration({ registration }: TaskOf<"register">): NodeRegistration {
+  return { node: registration.ref.node, registrations: [registration] };
+}
+
+/** @param plans one for each task, in the same order. */
+function withPlans(tasks: readonly Task[], plans: readonly Plan[]): readonly PlannedTask[] {
+  return tasks.map((task, at) => {
+    const plan = plans[at];
+    assert(plan !== undefined, "every registration has a plan");
+    return [task, plan];
+  });
+}
+
+function renewalOf(ref: InstanceRef): ServiceChange {
+  return { operation: renew(ref), problem: (outcome) => missing(outcome, ref) };
 }
 
 /** `instance-not-found` if the outcome shows a missing instance: its lease is gone, or its transaction failed. */
@@ -81,34 +114,52 @@ export function missing(outcome: Outcome, { instance }: Pick<InstanceRef, "insta
 /** True if a removal found its instance. */
 export const existed = (outcome: Outcome): boolean => outcome.type === "txn" && outcome.succeeded;
 
+/** Each check can have two keys under its instance's lease: its state, and its entry in the index of check names. */
+const keysPerLease = 2 * limits.services.checksPerInstance;
+
 /**
- * Builds the removals. Reads each instance's lease linearizably, because its keys name the checks to delete.
- * @param isLast on the last attempt, a removal applies even if the instance has changed. @throws {Problem} like `read`.
+ * A removal must also delete the instance's entries in the index of check names. They are keys of the instance's lease,
+ * so this reads each lease, together with the instance's owner. @throws {Problem} like `read`.
  */
-async function removalsOf(
+async function planRemovals(
   context: RequestContext,
-  tasks: readonly Extract<Task, { readonly type: "deregister" }>[],
-  isLast: boolean,
-): Promise<(ServiceChange | Problem)[]> {
-  const most = 2 * limits.services.checksPerInstance;
-  const leases = tasks.map(({ ref }): Query => ({ type: "lease", lease: keys.instanceLease(ref), keys: most }));
-  const answers = await readAll(context, { type: "linearizable" }, [...leases, ...ownerQueries(tasks)]);
-  const replaced = replacedIn(tasks, answers.slice(leases.length));
+  tasks: readonly TaskOf<"deregister">[],
+  attempt: number,
+): Promise<readonly PlannedTask[]> {
+  const leaseQueries = tasks.map(({ ref }): Query => ({
+    type: "lease",
+    lease: keys.instanceLease(ref),
+    keys: keysPerLease,
+  }));
+  const answers = await readAll(context, { type: "linearizable" }, [...leaseQueries, ...ownerQueries(tasks)]);
 
-  // S31: the answers can have different revisions. With the oldest, a change after any of the reads refuses the removal.
+  // A process may not remove an instance that another process has registered since (S15).
+  const ownerAnswers = answers.slice(leaseQueries.length);
+  const refusalsForOwner = replacedIn(tasks, ownerAnswers);
+
+  // A removal is refused if its instance has changed after any of these reads, so the oldest revision counts (S31).
+  // The last attempt has no such condition. Otherwise an instance that keeps changing could never be removed.
   const revisions = answers.flatMap((answer) => (answer instanceof Problem ? [] : [answer.revision]));
-  const readAt = isLast ? null : Math.min(...revisions);
+  const unchangedSince = attempt === lastAttempt ? null : Math.min(...revisions);
 
-  return tasks.map((task, at) => {
-    const [refusal, answer] = [replaced.get(task), answers[at]];
-    if (refusal !== undefined) return refusal;
-    if (answer instanceof Problem) throw answer;
-    assert(answer?.result.type === "lease", "a read is answered with its result");
-    const named = answer.result.keys.map(keys.indexedCheck).filter((check) => check !== null);
-    return { operation: deregister(task.ref, named, readAt), problem: changedSinceRead };
+  return tasks.map((task, at): PlannedTask => {
+    const refusal = refusalsForOwner.get(task);
+    if (refusal !== undefined) return [task, refusal];
+
+    const leaseAnswer = answers[at];
+    if (leaseAnswer instanceof Problem) throw leaseAnswer;
+    assert(leaseAnswer?.result.type === "lease", "a read is answered with its result");
+
+    const indexedChecks = leaseAnswer.result.keys.map(keys.indexedCheck).filter((check) => check !== null);
+    const operation = deregister(task.ref, indexedChecks, unchangedSince);
+    return [task, { operation, problem: changedSinceRead }];
   });
 }
 
+/**
+ * A removal whose instance has changed makes itself fail, by using a key that never exists (`refuseUnless`). So the
+ * store reports `key-not-found`. `precondition-failed` then leads to another attempt.
+ */
 const changedSinceRead = (outcome: Outcome): Problem | null =>
   outcome.type === "refused" && outcome.why === "key-not-found"
     ? new Problem("precondition-failed", "the instance has changed")
@@ -126,8 +177,12 @@ export async function setMaintenance(
 }
 
 /** Writes a node, its checks and its instances as one command. All of it is applied, or nothing (SPEC V5). */
-export const putNode = async (context: RequestContext, request: NodeRegistration, author?: Author): Promise<Done> =>
-  onlyResult(await changeByReads(context, [request], author, async (open, attempt) => prepare(context, open, attempt)));
+export async function putNode(context: RequestContext, request: NodeRegistration, author?: Author): Promise<Done> {
+  const results = await changeByReads(context, [request], author, async (unfinished, attempt) =>
+    prepare(context, unfinished, attempt),
+  );
+  return onlyResult(results);
+}
 
 /**
  * Removes a node with its instances. This is one command, unless that would be too large: then the instances are
@@ -139,18 +194,19 @@ export async function deregisterNode(context: RequestContext, node: NodeName): P
     for (;;) {
       const { result, revision } = await read(context, { type: "linearizable" }, { type: "node", node }, "node");
       const { instances } = result;
-      const all = removeNode(node, instances, revision);
-      if (!result.more && sizeOf(all.transaction).parts <= limits.services.nodeRemovalParts) {
-        const { outcome } = await changeOne(context, plainly(all));
+      const removal = removeNode(node, instances, revision);
+      const fitsOneCommand = !result.more && sizeOf(removal.transaction).parts <= limits.services.nodeRemovalParts;
+      if (fitsOneCommand) {
+        const { outcome } = await changeOne(context, plainly(removal));
         if (existed(outcome)) return removed + instances.length;
+        // A check was added to the node since the read, so the list of instances may be incomplete.
         continue;
       }
-      const results = await applyTasks(
-        context,
-        instances.map((ref) => ({ type: "deregister", ref })),
-      );
-      const failed = results.find((one) => one.type === "problem");
+
+      const tasks = instances.map((ref): Task => ({ type: "deregister", ref }));
+      const results = await applyTasks(context, tasks);
       removed += results.filter((one) => one.type === "done").length;
+      const failed = results.find((one) => one.type === "problem");
       if (failed !== undefined) throw failed.problem;
     }
   } catch (error) {
