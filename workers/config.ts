@@ -1,10 +1,10 @@
 /** The configuration of this deployment, such as its cluster and regions. It is parsed once from the variables. */
 import type { ReplicaIdentity } from "../src/replica/consensus/acceptor-group.ts";
-import type { ExpiryGuard } from "../src/store/shared/command.ts";
 import { limits } from "../src/support/limits.ts";
 import { isLocationHint, locationHints, type LocationHint } from "../src/support/names/location-hints.ts";
+import { textIn, tuningIn, type Tuning, type TuningVariables } from "../src/support/tuning.ts";
 
-export interface Variables {
+export interface Variables extends TuningVariables {
   /**
    * The regions of new namespaces, comma-separated: three or five of the platform's location hints. The lists that the
    * deployment had before follow after semicolons, the newest first (SPEC M13).
@@ -20,25 +20,12 @@ export interface Variables {
   readonly SYNOD_CHECK_PRIVATE?: string;
   /** "true": HTTP checks may name an IP address, as in the local runtime. */
   readonly SYNOD_CHECK_ADDRESSES?: string;
-  /**
-   * If at least this percentage of a region's service instances miss their lease renewals together, Synod suspects an
-   * outage, and delays the expiry of their leases (SPEC H1). 100: never.
-   */
-  readonly SYNOD_MASS_EXPIRY_PERCENT?: string;
-  /** Mass expiry is delayed only in a region with at least this many instances. */
-  readonly SYNOD_MASS_EXPIRY_LEAST?: string;
-  /** In a suspected outage, a lease is kept for this many times its time to live. */
-  readonly SYNOD_MASS_EXPIRY_HOLD_TTLS?: string;
-  /** How many calls to Durable Objects the platform allows in one request. */
-  readonly SYNOD_SUBREQUESTS?: string;
-  /** Which lease renewals the leader may delay to commit them together (SPEC E10): "asked", "all" or "never". */
-  readonly SYNOD_RENEWALS_WAIT?: string;
 }
 
 export { isLocationHint, locationHints };
 export type { LocationHint };
 
-export interface Config {
+export interface Config extends Tuning {
   readonly cluster: string;
   /** The data centre's name for Consul and DNS clients, in lower case. */
   readonly datacenter: string;
@@ -49,16 +36,10 @@ export interface Config {
   /** Where a removed list may have left data (SPEC F15). Absent on a local server, whose launcher checks the lists. */
   readonly possibleRegions?: readonly LocationHint[];
   readonly home: LocationHint | null;
-  /** When to delay the expiry of many leases at once, which suggests an outage (SPEC H1). Null: never. */
-  readonly expiryGuard: ExpiryGuard | null;
   /** Health checks may connect to loopback and private networks. */
   readonly checkPrivate: boolean;
   /** HTTP checks may name an IP address. */
   readonly checkAddresses: boolean;
-  /** How many calls one request may make. A long stream ends before it reaches this limit. */
-  readonly subrequests: number;
-  /** Which lease renewals may be delayed: those that ask for it, all that do not opt out, or none. */
-  readonly renewalsWait: "asked" | "all" | "never";
 }
 
 const configs = new WeakMap<Variables, Config>();
@@ -90,12 +71,6 @@ function requiredIn(env: Partial<Variables>, name: "SYNOD_REGIONS" | "SYNOD_CLUS
   );
 }
 
-/** Wrangler passes a number or a list in `vars` on as it is. */
-const textIn = (
-  env: Partial<Record<keyof Variables, string | number | readonly string[]>>,
-  name: keyof Variables,
-): string => String(env[name] ?? "");
-
 function configIn(env: Variables): Config {
   const [regions = [], ...earlierRegions] = requiredIn(env, "SYNOD_REGIONS").split(";").map(regionsIn);
   if (earlierRegions.length >= limits.regions.regionLists) {
@@ -109,19 +84,10 @@ function configIn(env: Variables): Config {
     earlierRegions,
     ...(home === null && { possibleRegions: locationHints }),
     home,
-    expiryGuard: expiryGuardIn(env),
     checkPrivate: env.SYNOD_CHECK_PRIVATE === "true",
     checkAddresses: env.SYNOD_CHECK_ADDRESSES === "true",
-    // The default is the limit of Cloudflare's free plan. A paid plan allows 10,000, or as many as are configured.
-    subrequests: wholeIn(env, "SYNOD_SUBREQUESTS", 1000, 2 * limits.gateway.reservedCalls, 10_000_000),
-    renewalsWait: renewalsWaitIn(env),
+    ...tuningIn(env),
   };
-}
-
-function renewalsWaitIn(env: Variables): Config["renewalsWait"] {
-  const text = textIn(env, "SYNOD_RENEWALS_WAIT").trim().toLowerCase() || "asked";
-  if (text === "asked" || text === "all" || text === "never") return text;
-  throw new Error("SYNOD_RENEWALS_WAIT must be asked, all or never");
 }
 
 function datacenterIn(env: Variables): string {
@@ -131,27 +97,6 @@ function datacenterIn(env: Variables): string {
     throw new Error("SYNOD_DATACENTER must have 1 to 63 letters, digits and inner hyphens: it is part of DNS names");
   }
   return own.toLowerCase();
-}
-
-function expiryGuardIn(env: Variables): ExpiryGuard | null {
-  const percent = wholeIn(env, "SYNOD_MASS_EXPIRY_PERCENT", 85, 1, 100);
-  const atLeast = wholeIn(env, "SYNOD_MASS_EXPIRY_LEAST", 10, 1, limits.store.guardLeasesMax);
-  const holdTtls = wholeIn(env, "SYNOD_MASS_EXPIRY_HOLD_TTLS", 3, 1, limits.store.holdTtlsMax);
-  return percent === 100 ? null : { percent, atLeast, holdTtls };
-}
-
-function wholeIn(
-  env: Variables,
-  name: "SYNOD_MASS_EXPIRY_PERCENT" | "SYNOD_MASS_EXPIRY_LEAST" | "SYNOD_MASS_EXPIRY_HOLD_TTLS" | "SYNOD_SUBREQUESTS",
-  without: number,
-  low: number,
-  high: number,
-): number {
-  const text = textIn(env, name).trim();
-  if (text === "") return without;
-  const value = /^[0-9]{1,9}$/.test(text) ? Number(text) : -1;
-  if (value < low || value > high) throw new Error(`${name} must be a whole number from ${low} to ${high}`);
-  return value;
 }
 
 /**

@@ -1,6 +1,6 @@
-/** Checks which regions a cluster may have. `workers/config.ts` lists all possible ones. Pure. */
-import { isLocationHint, locationHints } from "../../workers/config.ts";
+/** Checks which regions a cluster may have. `location-hints.ts` lists all possible ones. Pure. */
 import { UsageError } from "../program/errors.ts";
+import { isLocationHint, locationHints } from "../support/names/location-hints.ts";
 
 export const defaultRegions: readonly string[] = ["wnam", "enam", "weur"];
 

@@ -2,8 +2,8 @@
  * Turns the settings of a local Synod, except its regions, into the variables of a deployment. Most settings, such as
  * the root token, are read from environment variables with the same names.
  */
-import { configOf } from "../../workers/config.ts";
 import { UsageError } from "../program/errors.ts";
+import { tuningIn } from "../support/tuning.ts";
 
 export interface LauncherSettings {
   /** Health checks may connect to loopback and private networks. */
@@ -55,7 +55,7 @@ export function settingsBindings({
     ...Object.fromEntries(given),
   };
   try {
-    configOf({ SYNOD_REGIONS: "wnam,enam,weur", SYNOD_CLUSTER: "any", ...bindings });
+    tuningIn(bindings);
   } catch (error) {
     throw new UsageError((error as Error).message);
   }

@@ -54,6 +54,7 @@ describe("import direction", () => {
     ["workers/features/locks/any.ts", "./routes/locks.ts"],
     ["src/bridges/dns/server.ts", "../../cli/flags.ts"],
     ["src/launcher/launch.ts", "../cli/flags.ts"],
+    ["src/launcher/settings.ts", "../../workers/config.ts"],
     ["src/program/listening.ts", "../cli/flags.ts"],
     ["workers/replica-client/reads.ts", "../features/jobs/queues.ts"],
     ["workers/http/guards.ts", "../replica-client/reads.ts"],
