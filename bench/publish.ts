@@ -39,7 +39,7 @@ const fullFlags: Readonly<Record<string, readonly string[]>> = {
   fleet: ["--instances", "1000", "--minutes", "1"],
 };
 /** These parts run only in virtual time, so other programs cannot change their figures. */
-const virtualParts = new Set(["clock"]);
+const virtualParts = new Set(["cold", "clock"]);
 /** A commit that changes none of these leaves the saved results valid. */
 const measuredPaths = ["src", "workers", "bench", "scripts", "test/support", "package-lock.json"];
 const directory = ".cache/bench";
@@ -52,7 +52,7 @@ Needs the npm registry, and: apt-get install etcd-server etcd-client wrk redis-s
 A part whose result is in ${directory}, from the same code and machine, does not run again.
 
   --only A,B   run these parts, even if they have a result: ${parts.join(", ")}
-  --alone A    run one part, and write only its tables, each with a note on this run. The chart of rates stays
+  --alone A    run one part, and write only its tables, with a note on this run. The chart of rates stays
   --readme     measure nothing, and renew the table of the README from the page on performance
   --quick      a short run that only shows whether the parts work. It changes no page and no saved result`;
 

@@ -65,16 +65,31 @@ function originOf(words: string, { commit, machine }: Conditions, parts: readonl
   return programs === "" ? origin : `${origin} It compared Synod with ${programs}.`;
 }
 
-/** @returns the new text of each page. Only the tables of this part change, and each names the run that it is from. */
+/** Replaces the tables of one part. Tables that follow each other share one note, below the first of them. */
+function withTablesOf({ tables }: Report, origin: string, page: string): string {
+  const names = Array.from(page.matchAll(block), ([, , name = ""]) => name);
+  const isNew = (at: number): boolean => tables[names[at] ?? ""] !== undefined;
+
+  return page.replaceAll(block, (old: string, start: string, name: string, end: string): string => {
+    const rows = tables[name];
+    if (rows === undefined) return old;
+
+    const at = names.indexOf(name);
+    if (isNew(at - 1)) return [start, markdownOf(rows), end].join("\n\n");
+
+    let further = 0;
+    while (isNew(at + further + 1)) further += 1;
+    const next = further === 1 ? "the next table" : `the next ${further} tables`;
+    const note = further === 0 ? origin : `${origin} That run also gave ${next}.`;
+    return [start, markdownOf(rows), wrapped(note), end].join("\n\n");
+  });
+}
+
+/** @returns the new text of each page. Only the tables of this part change, and a note names the run that they are from. */
 export function filesOfPart(name: string, part: Part, read: (path: string) => string): ReadonlyMap<string, string> {
   const { conditions, report } = part;
-  const origin = originOf(`publish --alone ${name}`, conditions, [part]);
-  const note = wrapped(`This table is from a separate run. ${origin} ${warningOf([part])}`);
-  const fill = (old: string, start: string, table: string, end: string): string => {
-    const rows = report.tables[table];
-    return rows === undefined ? old : [start, markdownOf(rows), note, end].join("\n\n");
-  };
-  const files = new Map(pages.map((path) => [path, read(path).replaceAll(block, fill)]));
+  const origin = `${originOf(`publish --alone ${name}`, conditions, [part])} ${warningOf([part])}`.trimEnd();
+  const files = new Map(pages.map((path) => [path, withTablesOf(report, origin, read(path))]));
   if (report.pauses !== undefined) files.set(outageImage, outageChart(report.pauses, warningOf([part])));
   if (name === "latency") files.set(latencyImage, drawLatencies(files, warningOf([part])));
   return withHeadline(files, read);

@@ -90,6 +90,20 @@ test("a part that runs alone replaces only its table, and names its run", () => 
   expect(own.exec(text)?.[0]).toMatch(/\| new \|[^]*--alone lookups` measured commit abc[^]*rough/);
 });
 
+test("only tables that follow each other share the note on their run", () => {
+  const page = "docs/operating/performance.md";
+  const { proposals, lookups, "distant-lookups": distant } = tables;
+  const part = { conditions, wasBusy: false, report: { tables: { proposals, "distant-lookups": distant, lookups } } };
+  const text = filesOfPart("some", part, readPage).get(page) ?? "";
+  const blockOf = (name: string): string =>
+    new RegExp(`<!-- measured: ${name} -->[^]*?<!-- end -->`).exec(text)?.[0].replaceAll("\n", " ") ?? "";
+
+  expect(blockOf("proposals")).toMatch(/--alone some` measured commit abc.* That run also gave the next table\./);
+  expect(blockOf("distant-lookups")).not.toContain("--alone");
+  expect(blockOf("lookups")).toContain("--alone some` measured commit abc");
+  expect(blockOf("lookups")).not.toContain("also gave");
+});
+
 test("the part on latency redraws its chart if it runs alone", () => {
   const { proposals, latency, "distant-lookups": lookups } = tables;
   const part = { conditions, wasBusy: false, report: { tables: { proposals, latency, "distant-lookups": lookups } } };
