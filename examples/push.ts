@@ -42,7 +42,7 @@ const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/jobs`;
 await synod.queue("welcome").update({ push: { url, secret, strict: true } });
 
 // 4. Add a job, and wait for its result.
-const { id } = await synod.enqueue("welcome", { to: "ada@example.com" });
+const { id } = await synod.enqueue("welcome", { to: "user-17" });
 const job = await synod.job(id, { wait: 30 });
 console.log(job.state, job.result);
 

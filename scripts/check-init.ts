@@ -67,7 +67,7 @@ async function checkConsole(url: string): Promise<void> {
 async function checkMail(synod: Synod, id: string): Promise<void> {
   await until("the mail", async () => ["done", "dead"].includes((await synod.job(id)).state));
   const { state, result, errors = [] } = await synod.job(id);
-  assert.deepEqual([state, result], ["done", "sent to ada@example.com"]);
+  assert.deepEqual([state, result], ["done", "sent to user-17"]);
   assert.match(errors.map(({ message }) => message).join(), /the mail server is busy/);
 }
 
@@ -91,7 +91,7 @@ async function useApp(url: string, lastTicket: number): Promise<Made> {
   const startedAt = new Date().toISOString();
   const { ticket } = await post<{ readonly ticket: number }>(`${url}/tickets`);
   assert.ok(ticket > lastTicket, `the ticket ${ticket} follows the ticket ${lastTicket}`);
-  const { job } = await post<{ readonly job: string }>(`${url}/mail/ada@example.com?fail`);
+  const { job } = await post<{ readonly job: string }>(`${url}/mail/user-17?fail`);
   const { run: order } = await post<{ readonly run: string }>(`${url}/orders/book`);
   await checkMail(synod, job);
   await checkOrder(synod, order, "book");

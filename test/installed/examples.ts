@@ -92,7 +92,7 @@ export const examples: Scenarios = {
   async "examples of jobs"(shell) {
     await shell.run(`synod enqueue mail '{"to":"ada"}'`);
     await runUntil(shell, "node mailer.mjs", /sent to ada/);
-    await shell.run("node push.js", /^sending a mail to ada@example.com\ndone { sent: true }$/);
+    await shell.run("node push.js", /^sending a mail to user-17\ndone { sent: true }$/);
     shell.write("text.txt", "tea or tea");
     const worker = shell.start("node word-count.js");
     await shell.run("node word-count.js text.txt counts.tsv");

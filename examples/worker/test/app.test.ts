@@ -60,8 +60,8 @@ it("refuses a user's sixth login, and says when to try again", async () => {
 });
 
 it("sends a mail", async () => {
-  const { job } = await post<{ job: string }>("/mail/ada@example.com");
-  expect(await synod.job(job, { wait: 60 })).toMatchObject({ state: "done", result: "sent to ada@example.com" });
+  const { job } = await post<{ job: string }>("/mail/user-17");
+  expect(await synod.job(job, { wait: 60 })).toMatchObject({ state: "done", result: "sent to user-17" });
 });
 
 it("charges for an order, and ships it", async () => {
