@@ -87,7 +87,9 @@ function methodPart(homes: Homes, title: string, item: Item): Part {
   const homeOf = ({ owner, place, isOptional }: Member): string | undefined =>
     commonOptions.includes(owner) ? anchorOf(owner) : isOptional ? homes.get(`option ${place}`) : undefined;
   const own = options.filter((one) => homeOf(one) === undefined);
-  const links = options.filter((one) => !own.includes(one)).map((one) => `[${code(one.name)}](#${homeOf(one)})`);
+  // The head of the page names `signal` for all methods.
+  const linked = options.filter((one) => !own.includes(one) && one.owner !== "CallOptions");
+  const links = linked.map((one) => `[${code(one.name)}](#${homeOf(one)})`);
   for (const { place } of own) homes.set(`option ${place}`, anchorOf(title));
   // The table describes the types of the options, so they need no link and no entry of their own.
   for (const type of types) {
