@@ -67,7 +67,7 @@ const targets: Readonly<Record<Need["scope"], readonly Target[]>> = {
     [/^jobs:manage .*\/attempts/, "on that job's queue"],
     [
       / \/schedules\//,
-      "on the queue or workflow that the schedule starts, and on each queue that such a workflow uses. [Jobs](#jobs) describes one further case",
+      "on the queue or workflow that the schedule starts, and on each queue that such a workflow uses",
     ],
     [/ \/(workflows|runs)\//, "on each queue that the workflow uses"],
     [
