@@ -1,33 +1,42 @@
 /**
- * Lets a request wait only once for a hanging region (SPEC L38). A region that was late in one namespace is a suspect
- * in the next. That is a guess, because the first replica may only have slept. No safety rule depends on this.
+ * Lets a request wait only once for a hanging region (SPEC L38). No safety rule depends on this.
+ *
+ * A request with an API token uses two namespaces: first the system namespace to look up the token, and then its own.
+ * If a region was late in the first, its replica in the second becomes a suspect, and is asked last. That is a guess,
+ * because the late replica may only have slept. So the gateway probes a suspect before a write names it as late.
  */
 import { limits } from "../../src/support/limits.ts";
 import type { RequestContext } from "../context.ts";
 import { replicasOf } from "./current-regions.ts";
+import { replicaStatesOf } from "./memory/replica-states.ts";
 import { anyRead, withoutWaiting } from "./renewing.ts";
-import { answerTimesOf, firstOf } from "./stages/answer-wait.ts";
-import { avoid, inOrder, isAvoided } from "./stages/replica-order.ts";
+import { firstOf } from "./stages/first-of.ts";
+import { avoid, inOrder } from "./stages/replica-order.ts";
 import type { SendToOne } from "./stages/stage.ts";
 
-/** @param earlier the request's context in the first namespace. */
+/** Makes suspects of the regions that were late before. @param earlier the request's context in the first namespace. */
 export function avoidLateRegions(context: RequestContext, earlier: RequestContext): void {
-  for (const region of replicasOf(earlier).filter((one) => isAvoided(earlier, one))) {
-    const times = answerTimesOf(context, region);
-    if (times.heardAt >= answerTimesOf(earlier, region).missedAt) continue;
+  const earlierStates = replicaStatesOf(earlier);
+  const avoided = replicasOf(earlier).filter((region) => earlierStates.isAvoided(region, earlier.now()));
+
+  for (const region of avoided) {
+    const states = replicaStatesOf(context);
+    // No suspicion arises if this replica has spoken since, or if the other one only failed a call and was not late.
+    const hasSpokenSince = states.heardAt(region) >= earlierStates.lateSince(region);
+    if (hasSpokenSince) continue;
     avoid(context, region);
-    times.isSuspect = true;
+    states.suspect(region);
   }
 }
 
 export function nearestSuspect(context: RequestContext): string | undefined {
-  if (context.memory.unreachable.size === 0) return undefined;
-  return replicasOf(context).find((region) => isAvoided(context, region) && answerTimesOf(context, region).isSuspect);
+  return replicaStatesOf(context).nearestSuspect(replicasOf(context), context.now());
 }
 
 /**
- * A write that names a late leader deposes it (L33), so a guess is not enough. The suspect counts as late only if it
- * answers a local read clearly later than the next replica. Any answer ends the suspicion.
+ * Sends the same cheap read to the suspect and to the next replica. The suspect counts as late only if it answers
+ * clearly later. A guess is not enough, because a write that names the leader as late makes another replica take over
+ * (L33).
  */
 export async function probeSuspect(send: SendToOne, context: RequestContext, suspect: string): Promise<void> {
   const until = context.now() + limits.gateway.localHedgeMs;
@@ -35,10 +44,13 @@ export async function probeSuspect(send: SendToOne, context: RequestContext, sus
   const suspectRead = send(withoutWaiting(context), anyRead, until, suspect);
   const nextRead = send(withoutWaiting(context), anyRead, until, next);
   context.afterwards(Promise.all([suspectRead, nextRead]));
+
+  // After the first of the two answers, the suspect gets a short margin for its own.
   await firstOf(context, [suspectRead, nextRead], () => until, until);
-  const dueAt = context.now() + limits.log.silenceMarginMs;
-  await firstOf(context, [suspectRead], () => dueAt, until);
-  const times = answerTimesOf(context, suspect);
-  if (times.isSuspect) times.missedAt = context.now();
-  times.isSuspect = false;
+  const marginEndsAt = context.now() + limits.log.silenceMarginMs;
+  await firstOf(context, [suspectRead], () => marginEndsAt, until);
+
+  // The replies are not needed here. `stages/call.ts` reports each as `heard`, which ends the suspicion. A replica
+  // that is still a suspect now becomes late, and the following write names it.
+  replicaStatesOf(context).probeEnded(suspect, context.now());
 }

@@ -14,7 +14,7 @@ import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client
 import type { RequestContext } from "../../../workers/context.ts";
 import { Driver, expire, startTime } from "../store/driver.ts";
 import { contextWith, regions } from "./context.ts";
-import { answerTimesOf } from "../../../workers/replica-client/stages/answer-wait.ts";
+import { replicaStatesOf } from "../../../workers/replica-client/memory/replica-states.ts";
 
 /** How the store handles a request. */
 export type Handling =
@@ -68,7 +68,7 @@ export class OneStore {
     // The gateway already knows the semantics of every replica, and that it gives no signs of life.
     for (const region of regions) {
       context.memory.semantics.set(this.context, region, SEMANTICS);
-      answerTimesOf(this.context, region).givesSignsOfLife = false;
+      replicaStatesOf(this.context).announcedSigns(region, false);
     }
   }
 

@@ -6,7 +6,7 @@ import type { ClientReply, ClientRequest } from "../../../src/replica/messages.t
 import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client-codec.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { contextWith } from "../../support/gateway/context.ts";
-import { answerTimesOf } from "../../../workers/replica-client/stages/answer-wait.ts";
+import { replicaStatesOf } from "../../../workers/replica-client/memory/replica-states.ts";
 
 interface Call {
   readonly request: ClientRequest;
@@ -43,7 +43,7 @@ export class Fixture {
         return () => this.#timers.delete(timer);
       },
     };
-    for (const region of context.regions) answerTimesOf(context, region).givesSignsOfLife = false;
+    for (const region of context.regions) replicaStatesOf(context).announcedSigns(region, false);
   }
 
   call(at: number): Call {

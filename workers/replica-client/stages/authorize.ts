@@ -69,11 +69,7 @@ export function batchOfAuthorized(requests: BatchRequest["requests"]): BatchRequ
   return batch;
 }
 
-/**
- * Z35: some writes need no permission, such as the renewal of an own lease, or a cancellation (`empty-writes.ts`). Each
- * takes a slot of the log and stores an outcome, even if it fails. So a shared token that may only read is
- * asked for a permission that it lacks.
- */
+/** True for an API token that is marked as shared among many holders, and that may only read in this namespace. */
 function isSharedReader({ access, namespace }: RequestContext): boolean {
   const principal = access?.token.principal;
   if (principal === undefined || !isStored(principal) || principal.credential.token.shared !== true) return false;
@@ -81,6 +77,14 @@ function isSharedReader({ access, namespace }: RequestContext): boolean {
     ({ ns, may }) => !coversNamespace(ns, namespace) || may.every((verb) => verb === "read"),
   );
 }
+
+/**
+ * Some writes need no permission, such as the renewal of an own lease. Each still takes a slot of the log and stores an
+ * outcome, even if it fails. The holders of a shared token that may only read must not cause that load. So each of their
+ * writes needs a permission that the token lacks, and is refused (Z35).
+ */
+const needsOfAnyWrite = (context: RequestContext): readonly Need[] =>
+  isSharedReader(context) ? [somewhere("keys:write")] : [];
 
 /** The message as it will be sent, and the permissions that it needs beyond those that the route has declared. */
 function withNeeds<Request extends ClientRequest>(
@@ -91,14 +95,20 @@ function withNeeds<Request extends ClientRequest>(
     const unchecked = authorized.has(request) ? [] : request.requests;
     return { request, needs: unchecked.flatMap((one) => withNeeds(context, one).needs) };
   }
-  const ofWriter = request.type === "write" && isSharedReader(context) ? [somewhere("keys:write")] : [];
+
+  const writerNeeds = request.type === "write" ? needsOfAnyWrite(context) : [];
   if (request.type === "write") {
-    const empty = asEmptyWrite(request.operation);
-    if (empty !== null)
-      return { request: { ...request, operation: empty }, needs: [...needsOfGuard(request.guard), ...ofWriter] };
+    // The library cancels a write by sending one whose condition never holds. That operation needs no permission.
+    const emptyOperation = asEmptyWrite(request.operation);
+    if (emptyOperation !== null) {
+      const needs = [...needsOfGuard(request.guard), ...writerNeeds];
+      return { request: { ...request, operation: emptyOperation }, needs };
+    }
   }
-  const own = withOwnLeases(context, request);
-  return { request: own, needs: [...beyondDeclared(context, needsOf(own)), ...ofWriter] };
+
+  // Each token has its own lease ids, so the ids in the message are replaced first.
+  const sent = withOwnLeases(context, request);
+  return { request: sent, needs: [...beyondDeclared(context, needsOf(sent)), ...writerNeeds] };
 }
 
 /** The permissions for one operation on clients' keys or leases. Routes use it to declare their needs. */
@@ -106,11 +116,14 @@ export function needsOfWrite(context: RequestContext, operation: Operation): rea
   return asEmptyWrite(operation) === null ? needsOfOperation(withOwnLeasesOf(context, operation)) : [];
 }
 
+/** Those of the needs that must still be checked, because the permissions that the route declared do not imply them. */
 export function beyondDeclared(context: RequestContext, needs: readonly Need[]): readonly Need[] {
   const { access } = context;
   if (access === null || access.permitted.length === 0) return needs;
 
-  // The route may have been checked only for a renewal, or while the token was confirmed. So the message decides (Z12).
+  // A token that no majority confirms at present may only read and renew. The route's check does not settle that: it
+  // may have covered only a renewal, or have run while the token was confirmed. So the needs for anything else are
+  // returned even if they were declared. Their check then refuses the message, whatever else it needs (Z12).
   if (isUnconfirmed(context) && needs.some(needsConfirmedToken)) return needs.filter(needsConfirmedToken);
   return needs.filter((need) => !access.permitted.some((checked) => implies(checked, need)));
 }

@@ -1,8 +1,13 @@
 /**
- * A lane: the queue in which the items of concurrent requests wait to be sent as one group. The first waiting request
- * sends the group, at the pace of `CallPacing`, and another one steps in if that request was cancelled. Used for calls
- * to replicas (`coalesce.ts`) and for proposals (`features/decisions/proposing/sharing.ts`). Requires the runtime's
- * `handle_cross_request_promise_resolution` (default since 2024-10-14), which resumes each request in its own context.
+ * A lane: the queue in which the items of concurrent requests wait to be sent as one group. Used for calls to replicas
+ * (`coalesce.ts`) and for proposals (`features/decisions/proposing/sharing.ts`).
+ *
+ * A Worker can do I/O only within a request, so one of the waiting requests sends the group for all. That duty falls to
+ * the first in the queue, at the time that `CallPacing` chooses. The platform may cancel any request without notice, so
+ * another one steps in if the group has not left in time.
+ *
+ * Requires the runtime's `handle_cross_request_promise_resolution` (default since 2024-10-14), which resumes each
+ * request in its own context.
  */
 import { limits } from "../../../src/support/limits.ts";
 import { CallPacing } from "../../../src/support/timing/call-pacing.ts";
@@ -31,15 +36,27 @@ export type SendGroup<Item, Result> = (
   settle: (at: number, result: Result) => void,
 ) => void;
 
+/** What a waiting request must do about the next group. */
+type Duty =
+  /** The group is due. Any request with an item in it sends it. */
+  | { readonly type: "send-now" }
+  /** The request is the first in the queue, and sends the group at this time. */
+  | { readonly type: "send-later"; readonly at: number }
+  /** The first request should have sent the group before this time. If it has not, it was cancelled. */
+  | { readonly type: "step-in"; readonly at: number }
+  /** The request only waits for results: its items have left, or other requests see to the group. */
+  | { readonly type: "none" };
+
 export class Lane<Item, Result> {
   readonly #maxItems: number;
   readonly #sendGroup: SendGroup<Item, Result>;
   readonly #pace = new CallPacing(limits.gateway.coalescingMs);
-  /** The groups without a result. */
+  /** The groups that were sent, and have no result for any of their items yet. */
   readonly #underWay = new Set<{ readonly until: number }>();
+  /** The items of the next group, and their size. */
   #waiting: Entry<Item, Result>[] = [];
   #bytes = 0;
-  /** When the waiting items are sent, even if the previous group has no result. */
+  /** When the waiting items are sent, even if the previous group is still under way. */
   #latestAt = 0;
 
   constructor(maxItems: number, sendGroup: SendGroup<Item, Result>) {
@@ -55,8 +72,9 @@ export class Lane<Item, Result> {
     this.#waiting.push(entry);
     this.#bytes += bytes;
     this.#pace.requestsArrived(now);
-    if (this.#waiting.length >= this.#maxItems || this.#bytes >= limits.gateway.coalescedGroupBytes)
-      this.#send(context);
+
+    const isFull = this.#waiting.length >= this.#maxItems || this.#bytes >= limits.gateway.coalescedGroupBytes;
+    if (isFull) this.#send(context);
     return entry;
   }
 
@@ -65,62 +83,98 @@ export class Lane<Item, Result> {
    * @param endsAt when to stop waiting for other requests, which may be cancelled. A request's own group ends by itself.
    */
   async wait(context: RequestContext, entries: readonly Entry<Item, Result>[], endsAt = Infinity): Promise<void> {
+    // Each turn of the loop sleeps on a new promise, and points `wake` at it.
     let wake = (): void => undefined;
     for (const entry of entries) entry.wakes.push(() => wake());
+
     while (entries.some(({ result }) => result === null)) {
       const now = context.now();
-      const dueAt = this.#dueAt(now, entries, endsAt < Infinity);
-      if (dueAt <= now) {
+      const duty = this.#dutyOf(entries, now, endsAt);
+      if (duty.type === "send-now") {
         this.#send(context);
         continue;
       }
-      const needsOthers = entries.some(({ result, sender }) => result === null && sender !== context);
-      if (needsOthers && now >= endsAt) return;
+
+      const awaitsOnlyOwnGroups = entries.every(({ result, sender }) => result !== null || sender === context);
+      if (!awaitsOnlyOwnGroups && now >= endsAt) return;
+
       // With `new Promise` instead, a busy runtime may resume this request in the context of the group's sender.
       const { promise, resolve } = Promise.withResolvers<void>();
       wake = resolve;
-      const onTimer = (): void => {
-        if (dueAt < endsAt) this.#pace.timerFired(context.now() - dueAt);
-        resolve();
-      };
-      const wakeAt = needsOthers ? Math.min(dueAt, endsAt) : Infinity;
-      const cancel = wakeAt < Infinity ? context.after(wakeAt - now, onTimer) : null;
+      const cancelTimer = awaitsOnlyOwnGroups ? null : this.#setTimer(context, duty, now, endsAt, resolve);
       await promise;
-      cancel?.();
+      cancelTimer?.();
     }
   }
 
-  /** When a request with these entries must send the next group. @param hasTimer it sets a timer in any case. */
-  #dueAt(now: number, entries: readonly Entry<Item, Result>[], hasTimer: boolean): number {
-    if (entries.every(({ sender }) => sender !== null)) return Infinity;
-    // If the sender of a group was cancelled, the end of that group is never reported.
-    for (const group of this.#underWay) if (group.until < now) this.#underWay.delete(group);
-    const nextAt = Math.min(this.#latestAt, this.#pace.nextAt(this.#underWay.size, this.#waiting.length));
+  #dutyOf(entries: readonly Entry<Item, Result>[], now: number, endsAt: number): Duty {
+    const areAllSent = entries.every(({ sender }) => sender !== null);
+    if (areAllSent) return { type: "none" };
+
+    const sendAt = this.#nextGroupAt(now);
+    if (sendAt <= now) return { type: "send-now" };
+
     const [first, second] = this.#waiting;
-    if (nextAt <= now || entries.some((entry) => entry === first)) return nextAt;
-    // Timers are costly, so only the second request sets one just to see that the first was not cancelled.
-    return hasTimer || entries.some((entry) => entry === second) ? this.#latestAt + 1 : Infinity;
+    if (entries.some((entry) => entry === first)) return { type: "send-later", at: sendAt };
+
+    // Timers are costly. So only the second request watches the first, besides those that need a timer anyway.
+    const isSecond = entries.some((entry) => entry === second);
+    const needsTimerAnyway = endsAt < Infinity;
+    const justAfterLatest = this.#latestAt + 1;
+    if (isSecond || needsTimerAnyway) return { type: "step-in", at: justAfterLatest };
+    return { type: "none" };
   }
 
+  #nextGroupAt(now: number): number {
+    // If the sender of a group was cancelled, the end of that group is never reported.
+    for (const group of this.#underWay) if (group.until < now) this.#underWay.delete(group);
+
+    const pacedAt = this.#pace.nextAt(this.#underWay.size, this.#waiting.length);
+    return Math.min(pacedAt, this.#latestAt);
+  }
+
+  /** Wakes the request for its duty or at `endsAt`, whichever is first. @returns null if it needs no timer. */
+  #setTimer(context: RequestContext, duty: Duty, now: number, endsAt: number, wake: () => void): (() => void) | null {
+    const hasTimedDuty = duty.type === "send-later" || duty.type === "step-in";
+    if (hasTimedDuty && duty.at < endsAt) {
+      return context.after(duty.at - now, () => {
+        // A late timer shows that the gateway is overloaded. The pacing then forms larger groups.
+        this.#pace.timerFired(context.now() - duty.at);
+        wake();
+      });
+    }
+    return endsAt < Infinity ? context.after(endsAt - now, wake) : null;
+  }
+
+  /** Sends all waiting items as one group, in the request `context`. */
   #send(context: RequestContext): void {
-    const [entries, sentAt] = [this.#waiting, context.now()];
-    [this.#waiting, this.#bytes] = [[], 0];
+    const entries = this.#waiting;
+    this.#waiting = [];
+    this.#bytes = 0;
     for (const entry of entries) entry.sender = context;
+
+    const sentAt = context.now();
     const group = { until: Math.max(...entries.map(({ until }) => until)) };
     this.#underWay.add(group);
     this.#pace.callSent(sentAt, entries.length);
-    let isFirst = true;
+
+    let hasResult = false;
     const items = entries.map(({ item }) => item);
     this.#sendGroup(context, items, group.until, (at, result) => {
       const entry = entries[at];
       if (entry !== undefined) entry.result = result;
-      for (const wake of entry?.wakes ?? []) wake();
-      if (!isFirst) return;
+      wakeRequestsOf(entry);
+      if (hasResult) return;
+
       // The next group follows the first result, so that it does not wait for the slowest item of this group.
-      isFirst = false;
+      hasResult = true;
       this.#underWay.delete(group);
       this.#pace.callAnswered(context.now(), context.now() - sentAt, this.#waiting.length);
-      for (const wake of this.#waiting[0]?.wakes ?? []) wake();
+      wakeRequestsOf(this.#waiting[0]);
     });
   }
+}
+
+function wakeRequestsOf(entry: Entry<unknown, unknown> | undefined): void {
+  for (const wake of entry?.wakes ?? []) wake();
 }

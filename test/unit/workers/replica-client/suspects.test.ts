@@ -1,6 +1,6 @@
 /** Which replicas become suspects. `test/sim/gray/quiet-app.test.ts` tests the times and the takeovers. */
 import { expect, it } from "vitest";
-import { answerTimesOf } from "../../../../workers/replica-client/stages/answer-wait.ts";
+import { replicaStatesOf } from "../../../../workers/replica-client/memory/replica-states.ts";
 import { avoid } from "../../../../workers/replica-client/stages/replica-order.ts";
 import { avoidLateRegions, nearestSuspect } from "../../../../workers/replica-client/suspects.ts";
 import { systemContext } from "../../../../workers/replica-client/system.ts";
@@ -13,8 +13,8 @@ it.each([
   const context = contextWith(async () => Promise.resolve(null));
   const system = systemContext(context);
   avoid(system, "wnam");
-  answerTimesOf(system, "wnam").missedAt = context.now() - 100;
-  answerTimesOf(context, "wnam").heard(context.now() - agoMs);
+  replicaStatesOf(system).late("wnam", context.now() - 100);
+  replicaStatesOf(context).heard("wnam", context.now() - agoMs);
   avoidLateRegions(context, system);
   expect(nearestSuspect(context)).toBe(suspect);
 });

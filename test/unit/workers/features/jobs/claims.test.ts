@@ -11,7 +11,7 @@ import { claimResponse } from "../../../../../workers/features/jobs/routes/claim
 import { claim, reportAndClaim, type Claim } from "../../../../../workers/features/jobs/claims.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
 import { contextWithTimers, regions } from "../../../../support/gateway/context.ts";
-import { answerTimesOf } from "../../../../../workers/replica-client/stages/answer-wait.ts";
+import { replicaStatesOf } from "../../../../../workers/replica-client/memory/replica-states.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -33,7 +33,7 @@ class Replicas {
   readonly #withdrawn = new Set<string>();
 
   constructor() {
-    for (const region of regions) answerTimesOf(this.context, region).givesSignsOfLife = false;
+    for (const region of regions) replicaStatesOf(this.context).announcedSigns(region, false);
   }
 
   wanted(parts: Partial<Claim> = {}): Claim {
