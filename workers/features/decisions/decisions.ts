@@ -1,96 +1,122 @@
 /**
- * Proposes and looks up decisions (write-once values), with this gateway's cache in front of the acceptors. A failure
- * after the value was chosen does not change the response (SPEC U1).
+ * Proposes and looks up decisions (values that are chosen once) for the routes. It answers from this gateway's cache
+ * where it can, and otherwise asks the namespace's acceptors, which together are called its "set".
+ *
+ * A failure after the value was chosen does not change the response (SPEC U1).
  */
-import { decisionSubject } from "../../../src/paxos/messages.ts";
 import { assert } from "../../../src/support/assert.ts";
 import { jsonOfNeed, onName } from "../../../src/tokens/needs.ts";
-import { encodeProposal, type Decided, type Proposal } from "../../../src/wire/decision-value.ts";
+import type { Decided, Proposal } from "../../../src/wire/decision-value.ts";
 import type { RequestContext, Wait } from "../../context.ts";
+import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
 import { audit } from "../../http/permissions/audit.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { findSet, rememberedSet } from "./acceptor-set/acceptors.ts";
-import { confirmCache } from "./reading/confirming.ts";
-import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
-import { decisionDeadline, inquire, inquireAll, type Learned } from "./proposing/decide.ts";
-import { rememberDecision, rememberedDecision } from "./reading/decision-cache.ts";
+import type { Learned } from "./proposing/agenda.ts";
+import { decisionDeadline, inquire, inquireAll } from "./proposing/decide.ts";
+import type { DecisionProposal } from "./proposing/proposal.ts";
 import { noRoomIn, refreshQuota } from "./proposing/quota.ts";
-import { inquireShared } from "./reading/shared-reads.ts";
 import { propose } from "./proposing/sharing.ts";
+import { confirmCache } from "./reading/confirming.ts";
+import { rememberDecision, rememberedDecision } from "./reading/decision-cache.ts";
+import { inquireShared } from "./reading/shared-reads.ts";
 import { awaitDecision } from "./reading/waiting.ts";
 
-/** A proposal, and the id of its decision. */
-export interface Proposed {
-  readonly id: string;
-  readonly proposal: Proposal;
-}
+/** For each proposal: the value that was chosen for its decision, or its failure. */
+type Results = Map<DecisionProposal, Decided | Error>;
 
-type Results = Map<Proposed, Decided | Error>;
-
-/** @returns the chosen value. @throws {Problem} whose outcome says if the proposal may still be chosen. */
+/**
+ * Proposes one value.
+ * @returns the chosen value, which can be that of another proposal.
+ * @throws {Problem} whose outcome says if the proposal may still be chosen.
+ */
 export async function decide(context: RequestContext, id: string, proposal: Proposal): Promise<Decided> {
-  const proposed = { id, proposal };
-  const result = (await decideAll(context, [proposed])).get(proposed);
+  const onlyProposal = { id, proposal };
+  const results = await decideAll(context, [onlyProposal]);
+
+  const result = results.get(onlyProposal);
   assert(result !== undefined, "each proposal has a result");
   if (result instanceof Error) throw result;
   return result;
 }
 
 /**
- * @param all at most `groupDecisions` proposals. @returns for each the chosen value, or its failure.
+ * Proposes several values, at most `limits.decisions.groupDecisions`.
+ * @returns for each proposal the chosen value, or its failure.
  * @throws {Problem} only before any value was sent.
  */
 export async function decideAll(
   context: RequestContext,
-  all: readonly Proposed[],
-): Promise<ReadonlyMap<Proposed, Decided | Error>> {
-  if (all.length === 0) return new Map();
+  proposals: readonly DecisionProposal[],
+): Promise<ReadonlyMap<DecisionProposal, Decided | Error>> {
+  if (proposals.length === 0) return new Map();
+  // The time for which the request has already waited to read its body counts against its deadline.
   const until = decisionDeadline(context) - waitedMsOf(context);
-  // F14: without a set, the gateway knows no decision and no quota. The proposals' group then searches for the set.
-  const known = rememberedSet(context) === null ? null : await findSet(context, "initialize", until);
-  const results: Results = known === null ? new Map() : await answerWithoutBallot(context, known, all, until);
-  const open = all.filter((one) => !results.has(one));
-  const offers = open.map(({ id, proposal }) => ({ subject: decisionSubject(id), own: encodeProposal(proposal) }));
-  const proposed = await propose(context, known, offers, until);
-  const set = known ?? context.memory.sets.get(context);
-  if (set === null) throwFailedSearch(proposed);
-  else refreshQuota(context, set);
-  open.forEach((one, at) => {
-    const result = proposed[at];
-    assert(result !== undefined, "each offer has a result");
-    auditProposal(context, one.id, result);
-    results.set(one, result instanceof Error ? result : remember(context, one.id, result));
-  });
+
+  // A gateway that knows no set has no cached decision and no quota to check. It leaves the search for the set to
+  // `propose`, which saves a round trip by sending its first Paxos messages with that search (F14).
+  const knowsSet = rememberedSet(context) !== null;
+  const setBefore = knowsSet ? await findSet(context, "initialize", until) : null;
+  const results: Results =
+    setBefore === null ? new Map() : await answerWithoutProposing(context, setBefore, proposals, until);
+
+  const unanswered = proposals.filter((proposal) => !results.has(proposal));
+  const ballotResults = await propose(context, setBefore, unanswered, until);
+
+  const setAfter = setBefore ?? context.memory.sets.get(context);
+  if (setAfter === null) throwIfSearchFailed([...ballotResults.values()]);
+  else refreshQuota(context, setAfter);
+
+  for (const [proposal, result] of ballotResults) {
+    auditProposal(context, proposal.id, result);
+    results.set(proposal, result instanceof Error ? result : remember(context, proposal.id, result));
+  }
   return results;
 }
 
-/** Answers the proposals whose decision is cached, and all of them if the namespace has no room for new decisions. */
-async function answerWithoutBallot(
+/** Answers the proposals whose decision is cached. If there is no room for new decisions, answers the others too. */
+async function answerWithoutProposing(
   context: RequestContext,
   set: KnownSet,
-  all: readonly Proposed[],
+  proposals: readonly DecisionProposal[],
   until: number,
 ): Promise<Results> {
   const results: Results = new Map();
-  for (const one of all) {
-    const kept = rememberedDecision(context, set, one.id);
-    if (kept !== null) results.set(one, kept);
+  for (const proposal of proposals) {
+    const cached = rememberedDecision(context, set, proposal.id);
+    if (cached !== null) results.set(proposal, cached);
   }
-  if (results.size > 0 && !(await confirmCache(context, set))) results.clear();
-  if (noRoomIn(context, set) === null) return results;
-  // O9, O10: an earlier decision is still returned. Reading it also refreshes what `noRoomIn` knows.
-  const unanswered = all.filter((one) => !results.has(one));
-  const earlier = await inquireAll(context, [...new Set(unanswered.map(({ id }) => id))], until);
-  for (const one of unanswered) {
-    const result = earlier.get(one.id) ?? noRoomIn(context, set);
-    if (result !== null) results.set(one, result instanceof Error ? result : remember(context, one.id, result));
+
+  // A recovery from a backup can lose decisions, so the cache counts only while its set is still in use (P11).
+  if (results.size > 0) {
+    const isCacheValid = await confirmCache(context, set);
+    if (!isCacheValid) results.clear();
+  }
+
+  const hasRoom = noRoomIn(context, set) === null;
+  if (hasRoom) return results;
+
+  // A full namespace gets no new decision, but still returns those that were chosen earlier (O9, O10).
+  const unanswered = proposals.filter((proposal) => !results.has(proposal));
+  const ids = new Set(unanswered.map(({ id }) => id));
+  const chosenEarlier = await inquireAll(context, [...ids], until);
+
+  for (const proposal of unanswered) {
+    const learned = chosenEarlier.get(proposal.id);
+    if (learned !== undefined) {
+      results.set(proposal, remember(context, proposal.id, learned));
+      continue;
+    }
+    // The replies to the read may have shown that there is room again. The caller then proposes the value.
+    const refusal = noRoomIn(context, set);
+    if (refusal !== null) results.set(proposal, refusal);
   }
   return results;
 }
 
 /** A failed search for the set fails the whole request. No value was sent, so the audit log gets no line. */
-function throwFailedSearch(results: readonly (Learned | Error)[]): void {
+function throwIfSearchFailed(results: readonly (Learned | Error)[]): void {
   const [first] = results;
   const isNotApplied = (result: Learned | Error): boolean =>
     result instanceof Problem && result.options.outcome === "not-applied";
@@ -100,30 +126,47 @@ function throwFailedSearch(results: readonly (Learned | Error)[]): void {
 function auditProposal(context: RequestContext, id: string, result: Learned | Error): void {
   if (context.client?.isAudited !== true) return;
   const resources = [jsonOfNeed(context.namespace, onName("decisions:write", id))];
-  const failure = result instanceof Problem ? (result.options.outcome ?? "not-applied") : "unknown";
-  const outcome = result instanceof Error ? failure : "applied";
-  audit(context, { audit: "write", operation: "propose", resources, outcome });
+  audit(context, { audit: "write", operation: "propose", resources, outcome: auditedOutcome(result) });
+}
+
+function auditedOutcome(result: Learned | Error): "applied" | "not-applied" | "unknown" {
+  if (result instanceof Problem) return result.options.outcome ?? "not-applied";
+  // Any other error is a bug, which may have struck after the value was sent.
+  if (result instanceof Error) return "unknown";
+  return "applied";
 }
 
 /**
- * @param wait how long to wait for a value.
- * @returns null if no value was chosen. @throws {Problem} if it is unknown whether a value was chosen.
+ * Reads a decision.
+ * @param wait how long to wait for a value. Without it, the answer comes at once.
+ * @returns null if no value was chosen. `wasCached` is true if the value comes from this gateway's cache.
+ * @throws {Problem} if it is unknown whether a value was chosen.
  */
 export async function lookUp(
   context: RequestContext,
   id: string,
   wait?: Wait,
-): Promise<{ readonly decided: Decided; readonly wasKept: boolean } | null> {
+): Promise<{ readonly decided: Decided; readonly wasCached: boolean } | null> {
   const until = decisionDeadline(context);
+  // A namespace has no set before its first write.
   const set = await findSet(context, "lookup", until);
-  const kept = set === null ? null : rememberedDecision(context, set, id);
-  if (set !== null && kept !== null && (await confirmCache(context, set))) return { decided: kept, wasKept: true };
+
+  if (set !== null) {
+    const cached = rememberedDecision(context, set, id);
+    if (cached !== null && (await confirmCache(context, set))) return { decided: cached, wasCached: true };
+  }
+
   let learned: Learned | null = null;
   if (wait !== undefined) {
     learned = await awaitDecision(context, id, wait);
+    // The wait can miss a value, so only an ordinary read at its end may report that there is none (P9).
     learned ??= await inquire(context, id, decisionDeadline(context));
-  } else if (set !== null) learned = await inquireShared(context, set, id, until);
-  return learned === null ? null : { decided: remember(context, id, learned), wasKept: false };
+  } else if (set !== null) {
+    learned = await inquireShared(context, set, id, until);
+  }
+
+  if (learned === null) return null;
+  return { decided: remember(context, id, learned), wasCached: false };
 }
 
 /** Caches the decision under the set of acceptors that chose it. The gateway may know another set by now. */

@@ -8,7 +8,8 @@ import { system } from "../../../http/permissions/principal.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { read } from "../../../replica-client/reads.ts";
-import { findSet, type PendingIdentities } from "./acceptors.ts";
+import { findSet } from "./acceptors.ts";
+import type { PendingIdentities } from "./search.ts";
 import { recoverCommand } from "../../../../src/support/text/phrases.ts";
 
 /** The sets of acceptors that are known not to wait for a restore. Only a new log waits, so one check is enough. */

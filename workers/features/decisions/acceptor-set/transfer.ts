@@ -11,7 +11,8 @@ import type { RequestContext } from "../../../context.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { askRegionForSet, silentAcceptor } from "./acceptors.ts";
 import { affordableHandovers } from "../proposing/call-budget.ts";
-import { decidedBy, decisionDeadline, inquireAll } from "../proposing/decide.ts";
+import { decidedBy } from "../proposing/agenda.ts";
+import { decisionDeadline, inquireAll } from "../proposing/decide.ts";
 import { callAcceptor } from "./driving.ts";
 import { askMajority, askMember, pagesIn, shortestPage, type Majority } from "./majority.ts";
 

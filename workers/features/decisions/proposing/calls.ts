@@ -1,6 +1,6 @@
 /**
- * Sends messages about decisions to one acceptor of a set, with the address that SPEC F3-F5 require. Several messages
- * share a call (P6).
+ * Sends messages about decisions to one acceptor of a set, and updates what the gateway knows of the set from the reply.
+ * Several messages share a call (SPEC P6).
  */
 import { fitting } from "../../../../src/paxos/change/pages.ts";
 import { incarnationOf, setDigest } from "../../../../src/paxos/membership.ts";
@@ -14,7 +14,16 @@ import { callAcceptor, heal } from "../acceptor-set/driving.ts";
 /** In the order of the requests. Null for a request that the acceptor has refused, or has not answered in time. */
 export type Replies = readonly (ProtocolReply | null)[];
 
-/** @param holdMs for a single inquiry: how long the acceptor may delay its reply while it has no vote. */
+/** An acceptor's answer to one message (`protocol`), or to several (`group`). Each other reply is a refusal. */
+type Answer = Extract<AcceptorReply, { type: "protocol" | "group" }>;
+
+/** Whether the acceptor has answered at least one of the requests. */
+export const isAnswer = (replies: Replies): boolean => replies.some((reply) => reply !== null);
+
+/**
+ * Sends the requests to a region's acceptor, in as few calls as the size of their values allows.
+ * @param holdMs for a single inquiry: how long the acceptor may delay its reply while it has no vote. Otherwise 0.
+ */
 export async function askGroup(
   context: RequestContext,
   set: KnownSet,
@@ -23,37 +32,58 @@ export async function askGroup(
   until: number,
   holdMs: number,
 ): Promise<Replies> {
+  // A single request has a message type of its own, which is the only one that an acceptor can hold.
   const askAlone = async (body: ProtocolRequest): Promise<ProtocolReply | null> => {
     const address = addressOf(context, set, region);
-    const replies = await call(context, set, { type: "protocol", address, body, ...(holdMs > 0 && { holdMs }) }, until);
+    const hold = holdMs > 0 ? { holdMs } : {};
+    const replies = await call(context, set, { type: "protocol", address, body, ...hold }, until);
     return replies?.[0] ?? null;
   };
-  if (requests.length < 2) return Promise.all(requests.map(askAlone));
-  const calls: Promise<Replies>[] = [];
-  for (const rest = [...requests]; rest.length > 0;) {
-    const steps = rest.splice(0, fitting(rest.map((step) => valueIn(step) ?? "")));
-    const sent = callGroup(context, set, region, { type: "steps", steps }, until);
-    calls.push(sent.then((replies) => steps.map((_, at) => replies?.[at] ?? null)));
-  }
-  return (await Promise.all(calls)).flat();
+  if (requests.length <= 1) return Promise.all(requests.map(askAlone));
+
+  const askTogether = async (steps: readonly ProtocolRequest[]): Promise<Replies> => {
+    const replies = await callGroup(context, set, region, { type: "steps", steps }, until);
+    return steps.map((_, at) => replies?.[at] ?? null);
+  };
+  const repliesByCall = await Promise.all(splitBySize(requests).map(askTogether));
+  return repliesByCall.flat();
 }
 
-/** @returns null if the acceptor has refused, or has not answered in time. */
-export const callGroup = (
+/** Splits the requests into lists whose values fit one call. */
+function splitBySize(requests: readonly ProtocolRequest[]): readonly (readonly ProtocolRequest[])[] {
+  const lists: ProtocolRequest[][] = [];
+  const remaining = [...requests];
+  while (remaining.length > 0) {
+    const values = remaining.map((request) => valueIn(request) ?? "");
+    const count = fitting(values);
+    lists.push(remaining.splice(0, count));
+  }
+  return lists;
+}
+
+/** Makes one call about several decisions. @returns null if the acceptor has refused, or has not answered in time. */
+export function callGroup(
   context: RequestContext,
   set: KnownSet,
   region: string,
   body: GroupRequest,
   until: number,
-): Promise<Replies | null> =>
-  call(context, set, { type: "group", address: addressOf(context, set, region), body }, until);
+): Promise<Replies | null> {
+  const address = addressOf(context, set, region);
+  return call(context, set, { type: "group", address, body }, until);
+}
 
-const addressOf = (context: RequestContext, { members, seen }: KnownSet, region: string): Address => ({
-  ...context.address(region),
-  set: setDigest(members),
-  incarnation: incarnationOf(members, region) ?? "none",
-  seen: seen.get(region) ?? 0,
-});
+/** Says which acceptor the gateway expects. An acceptor that has forgotten votes sees that from this, and refuses. */
+function addressOf(context: RequestContext, { members, seen }: KnownSet, region: string): Address {
+  return {
+    ...context.address(region),
+    // An acceptor of another set, or one that has lost its storage, differs in one of these two (F4).
+    set: setDigest(members),
+    incarnation: incarnationOf(members, region) ?? "none",
+    // An acceptor counts its writes. If its count is below this one, it was restored to an earlier state (F5).
+    seen: seen.get(region) ?? 0,
+  };
+}
 
 async function call(
   context: RequestContext,
@@ -67,7 +97,10 @@ async function call(
   return noteReply(context, set, region, sentAt, reply);
 }
 
-/** Updates what this gateway knows of the set. @returns null if the acceptor has refused, or has not answered. */
+/**
+ * Updates what this gateway knows of the set, and unpacks the reply.
+ * @returns null if the acceptor has refused the whole call, or has not answered.
+ */
 export function noteReply(
   context: RequestContext,
   set: KnownSet,
@@ -80,13 +113,29 @@ export function noteReply(
     noteRefusal(context, set, reply);
     return null;
   }
-  set.seen.set(region, Math.max(reply.counter, set.seen.get(region) ?? 0));
-  set.confirmedAt.set(region, Math.max(sentAt, set.confirmedAt.get(region) ?? sentAt));
-  if (reply.full === true) set.full.add(region);
-  else set.full.delete(region);
-  if (reply.decisionBytes !== undefined) set.decisionBytes = Math.max(reply.decisionBytes, set.decisionBytes ?? 0);
+
+  noteAcceptorState(set, region, sentAt, reply);
+  // Another gateway has left a change of the acceptors unfinished. This one completes it in the background (M26).
   if (reply.abandoned !== undefined) heal(context, set, reply.abandoned);
   if (reply.type === "protocol") return [reply.body];
-  if (reply.replies.includes(null)) noteRefusal(context, set, { type: "inheriting", set: set.current });
+
+  // A new acceptor leaves out the decisions whose votes it has not yet copied ("inherited") from the previous set.
+  const isIncomplete = reply.replies.includes(null);
+  if (isIncomplete) noteRefusal(context, set, { type: "inheriting", set: set.current });
   return reply.replies;
+}
+
+/** Replies can arrive out of order, so the numbers only grow. */
+function noteAcceptorState(set: KnownSet, region: string, sentAt: number, answer: Answer): void {
+  const counterBefore = set.seen.get(region) ?? 0;
+  set.seen.set(region, Math.max(answer.counter, counterBefore));
+
+  // The answer shows that the set was still in use at `sentAt`, which keeps the cache of decisions valid (P11).
+  const confirmedBefore = set.confirmedAt.get(region) ?? sentAt;
+  set.confirmedAt.set(region, Math.max(sentAt, confirmedBefore));
+
+  // From these two, `quota.ts` knows whether there is room for new decisions.
+  if (answer.full === true) set.full.add(region);
+  else set.full.delete(region);
+  if (answer.decisionBytes !== undefined) set.decisionBytes = Math.max(answer.decisionBytes, set.decisionBytes ?? 0);
 }

@@ -10,7 +10,8 @@ import type { Subject } from "../../../../src/paxos/messages.ts";
 import type { RequestContext } from "../../../context.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { requireRestored } from "../acceptor-set/restoring.ts";
-import { inquiryOf, Rounds, type Finding, type Listener } from "./rounds.ts";
+import type { Finding } from "./known-votes.ts";
+import { inquiryOf, Rounds, type Listener } from "./rounds.ts";
 import { pageOf } from "../acceptor-set/transfer.ts";
 
 /** @returns the decisions that need nothing more: the region has the chosen value, or none is chosen. */
@@ -30,11 +31,11 @@ export async function catchUp(
   const listener: Listener = { onFound: (subject, finding) => void findings.set(subject, finding) };
   const isDone = (subject: Subject): boolean => {
     const finding = findings.get(subject);
-    return finding !== undefined && (finding.type === "nothing" || rounds.holds(region, subject, finding.ballot));
+    return finding !== undefined && (finding.type === "nothing" || rounds.votes.holds(region, subject, finding.ballot));
   };
   await rounds.read(answered, listener);
-  const motions = answered.filter((subject) => !isDone(subject)).map((subject) => ({ subject, own: null }));
-  await rounds.runBallot(motions, "vote-again", listener);
+  const lacking = answered.filter((subject) => !isDone(subject)).map((subject) => ({ subject, own: null }));
+  await rounds.runBallot(lacking, "vote-again", listener);
   await rounds.waitForCalls();
   return answered.filter(isDone);
 }

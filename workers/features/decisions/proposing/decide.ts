@@ -1,51 +1,88 @@
 /**
- * Chooses decisions (write-once values) by single-decree Paxos between this gateway and the acceptors (Lamport 2001,
- * section 2.2). `rounds.ts` runs one ballot for a group of decisions. This file repeats ballots until each decision has
- * a result, and yields to rival proposers in between. Upholds U1, P5 and P8.
+ * Chooses and reads decisions (values that are chosen once) by single-decree Paxos between this gateway and the
+ * namespace's acceptors, which together are called its "set" (Lamport 2001, section 2.2).
+ *
+ * The decisions of one group form an agenda (`agenda.ts`). This file finds the set, and repeats ballots (`rounds.ts`)
+ * until the agenda is empty or the time is up. After each ballot it does one of four things:
+ *
+ * - If new acceptors have replaced the set, it starts again with those.
+ * - If new acceptors still lack the votes of their predecessors, it has these votes copied.
+ * - If a rival proposer has interrupted the ballot, it lets the rival finish.
+ * - If the ballot has achieved nothing, it pauses.
+ *
+ * Upholds U1, P5 and P8.
  */
 import { sameBallot, type Ballot } from "../../../../src/paxos/ballot.ts";
 import { startDecisionHandover } from "../../../../src/paxos/change/driver.ts";
-import type { Motion } from "../../../../src/paxos/decision-group.ts";
-import type { Chosen } from "../../../../src/paxos/learner.ts";
 import { decisionSubject, type Subject } from "../../../../src/paxos/messages.ts";
-import { pauseAfter } from "../../../../src/support/timing/back-off.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { decodeProposal, type Decided } from "../../../../src/wire/decision-value.ts";
+import { pauseAfter } from "../../../../src/support/timing/back-off.ts";
 import { pause, type RequestContext } from "../../../context.ts";
-import { outcomeOf } from "../../../http/responses/outcome.ts";
-import { Problem, withOutcome } from "../../../http/responses/problems.ts";
+import { Problem } from "../../../http/responses/problems.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
-import { doubtSet, followSet, rememberedSet } from "../acceptor-set/acceptors.ts";
-import { affordableHandovers } from "./call-budget.ts";
-import { drive, placeOf } from "../acceptor-set/driving.ts";
-import { reportMissed } from "./missed.ts";
-import { sendPiggyback } from "./piggyback.ts";
-import { findOpenSet } from "../acceptor-set/restoring.ts";
-import { Rounds, type Finding, type Listener } from "./rounds.ts";
 import { refuseDeleted } from "../../namespaces/deleted.ts";
+import { doubtSet, followSet, rememberedSet } from "../acceptor-set/acceptors.ts";
+import { drive, placeOf } from "../acceptor-set/driving.ts";
+import { findOpenSet } from "../acceptor-set/restoring.ts";
+import type { SearchMode } from "../acceptor-set/search.ts";
+import { Agenda, type Learned, type ReadResult } from "./agenda.ts";
+import { affordableHandovers } from "./call-budget.ts";
+import { reportMissedVotes } from "./missed.ts";
+import { sendPiggyback } from "./piggyback.ts";
+import type { EncodedProposal } from "./proposal.ts";
+import { Rounds, type Listener } from "./rounds.ts";
 
-/** A chosen value, and the set of acceptors that chose it. */
-export interface Learned extends Decided {
-  readonly set: KnownSet;
-}
-
-/** A proposal or a read that waits for its result. */
-export interface Question extends Motion {
-  /** Called once: with the chosen value, with null if a read has found none, or with the failure. */
-  answer(result: Learned | Error | null): void;
+/** The work on one agenda. */
+interface Work {
+  readonly context: RequestContext;
+  readonly agenda: Agenda;
+  /** `initialize` for proposals, which create the set of a new namespace. `lookup` for reads, which never do. */
+  readonly mode: SearchMode;
+  readonly until: number;
 }
 
 export const decisionDeadline = (context: RequestContext): number => context.now() + limits.log.decisionMs;
 
-/** @param mayApply whether the proposal was sent. Once sent, it may be chosen at any later time (U1). */
-export function noMajority(mayApply: boolean): Problem {
+/** @param outcome `unknown` if the proposal may have been sent. It can then be chosen at any later time (U1). */
+export function noMajority(outcome: "unknown" | "not-applied"): Problem {
   const detail = `no majority of the acceptors answered within ${limits.log.decisionMs} ms`;
-  return new Problem("no-quorum", detail, { outcome: outcomeOf(mayApply) });
+  return new Problem("no-quorum", detail, { outcome });
 }
 
 /**
- * Reads at most one group of different decisions. Completes proposals that only some acceptors have accepted.
- * @returns the chosen values by id. @throws {Problem} if it is unknown whether one of the decisions has a value.
+ * Proposes one group of values, each for another decision. Never throws.
+ * @param onResult is called once for each proposal, with its position, as soon as its result is known.
+ */
+export function proposeGroup(
+  context: RequestContext,
+  proposals: readonly EncodedProposal[],
+  until: number,
+  onResult: (at: number, result: Learned | Error) => void,
+): Promise<void> {
+  const agenda = new Agenda();
+  for (const [at, proposal] of proposals.entries()) agenda.addProposal(proposal, (result) => onResult(at, result));
+  return completeAgenda({ context, agenda, mode: "initialize", until });
+}
+
+/**
+ * Reads one group of different decisions. Completes proposals that only some acceptors have accepted. Never throws.
+ * @param onResult is called once for each decision, as soon as its result is known.
+ */
+export function readGroup(
+  context: RequestContext,
+  ids: readonly string[],
+  until: number,
+  onResult: (id: string, result: ReadResult) => void,
+): Promise<void> {
+  const agenda = new Agenda();
+  for (const id of ids) agenda.addRead(decisionSubject(id), (result) => onResult(id, result));
+  return completeAgenda({ context, agenda, mode: "lookup", until });
+}
+
+/**
+ * Like `readGroup`, but waits for all results.
+ * @returns the chosen values by id.
+ * @throws {Problem} if it is unknown whether one of the decisions has a value.
  */
 export async function inquireAll(
   context: RequestContext,
@@ -54,184 +91,141 @@ export async function inquireAll(
 ): Promise<ReadonlyMap<string, Learned>> {
   const found = new Map<string, Learned>();
   const failures: Error[] = [];
-  const questions = ids.map((id): Question => ({
-    subject: decisionSubject(id),
-    own: null,
-    answer(result) {
-      if (result instanceof Error) failures.push(result);
-      else if (result !== null) found.set(id, result);
-    },
-  }));
-  await answerAll(context, questions, "lookup", until);
+  await readGroup(context, ids, until, (id, result) => {
+    if (result instanceof Error) failures.push(result);
+    else if (result !== null) found.set(id, result);
+  });
+
   if (failures[0] !== undefined) throw failures[0];
   return found;
 }
 
-/** Like `inquireAll`. @returns null if the decision has no value. */
-export const inquire = async (context: RequestContext, id: string, until: number): Promise<Learned | null> =>
-  (await inquireAll(context, [id], until)).get(id) ?? null;
+/** Like `inquireAll`, for one decision. @returns null if the decision has no value. */
+export async function inquire(context: RequestContext, id: string, until: number): Promise<Learned | null> {
+  const found = await inquireAll(context, [id], until);
+  return found.get(id) ?? null;
+}
 
-/**
- * Answers each question as soon as its result is known. Never throws.
- * @param questions at most one group, each for another decision. @param mode `initialize` for proposals.
- */
-export async function answerAll(
-  context: RequestContext,
-  questions: readonly Question[],
-  mode: "lookup" | "initialize",
-  until: number,
-): Promise<void> {
-  const agenda = new Agenda(questions);
+/** Gives each decision of the agenda a result. Each turn of the loop works with one set of acceptors. */
+async function completeAgenda(work: Work): Promise<void> {
+  const { context, agenda, mode, until } = work;
   try {
-    while (agenda.size > 0) {
+    while (!agenda.isEmpty) {
       if (context.now() >= until) {
+        // The acceptors may be silent because they were replaced, so the next request searches for them again.
         doubtSet(context);
-        throw noMajority(false);
+        return agenda.failAll(noMajority("not-applied"));
       }
+
+      // A gateway that knows no set sends its first prepares with the search, which saves a round trip (F14).
       const mayPiggyback = mode === "initialize" && rememberedSet(context) === null;
       const piggyback = mayPiggyback ? sendPiggyback(context, agenda.subjects, until) : null;
+
       const set = await findOpenSet(context, mode, until, piggyback?.identities);
-      if (set === null) return agenda.end(null);
-      await askSet(context, new Rounds(context, set, until, piggyback), agenda, mode, until);
+      // A namespace without a set has never been written to.
+      if (set === null) return agenda.answerAllWithNothing();
+
+      await askSet(work, new Rounds(context, set, until, piggyback));
     }
   } catch (error) {
-    agenda.end(error instanceof Error ? error : new Error(String(error)));
+    agenda.failAll(error instanceof Error ? error : new Error(String(error)));
   }
 }
 
-/** The questions that have no answer yet. */
-class Agenda {
-  readonly #open: Map<Subject, Question>;
-  /** The decisions for which the question's own value was sent. */
-  readonly #sent = new Set<Subject>();
-
-  constructor(questions: readonly Question[]) {
-    this.#open = new Map(questions.map((question) => [question.subject, question]));
-  }
-
-  get size(): number {
-    return this.#open.size;
-  }
-  get motions(): readonly Motion[] {
-    return [...this.#open.values()];
-  }
-  get subjects(): readonly Subject[] {
-    return [...this.#open.keys()];
-  }
-
-  noteSent(subject: Subject, value: string): void {
-    if (value === this.#open.get(subject)?.own) this.#sent.add(subject);
-  }
-
-  answer(subject: Subject, finding: Finding, set: KnownSet): void {
-    const question = this.#open.get(subject);
-    if (question === undefined || (finding.type === "nothing" && question.own !== null)) return;
-    question.answer(finding.type === "nothing" ? null : { ...decidedBy(finding), set });
-    this.#open.delete(subject);
-  }
-
-  /** Ends the proposals after the first `most` with `overloaded`. Their own requests may have calls left for them. */
-  limitProposals(most: number): void {
-    if (this.size <= most) return;
-    const rest = [...this.#open.values()].filter(({ own }) => own !== null).slice(most);
-    this.end(new Problem("overloaded", "the request has too few calls left for this proposal: send it again"), rest);
-  }
-
-  end(failure: Error | null, questions: Iterable<Question> = this.#open.values()): void {
-    for (const question of questions) {
-      const { subject } = question;
-      question.answer(failure instanceof Problem ? withOutcome(failure, outcomeOf(this.#sent.has(subject))) : failure);
-      this.#open.delete(subject);
-    }
-  }
-}
-
-/** Runs ballots until all questions are answered, the time is up, or another set of acceptors replaces this one. */
-async function askSet(
-  context: RequestContext,
-  rounds: Rounds,
-  agenda: Agenda,
-  mode: "lookup" | "initialize",
-  until: number,
-): Promise<void> {
+/** Runs ballots until the agenda is empty, the time is up, or another set of acceptors replaces this one. */
+async function askSet(work: Work, rounds: Rounds): Promise<void> {
+  const { context, agenda, mode, until } = work;
   const { set } = rounds;
-  const chosen = new Map<Subject, Ballot>();
+  const chosenUnder = new Map<Subject, Ballot>();
   const listener: Listener = {
     onSending: (subject, value) => agenda.noteSent(subject, value),
     onFound(subject, finding) {
-      if (finding.type === "chosen") chosen.set(subject, finding.ballot);
+      if (finding.type === "chosen") chosenUnder.set(subject, finding.ballot);
       agenda.answer(subject, finding, set);
     },
   };
+
+  // The stored votes answer most reads. A read needs a ballot only to complete an unfinished proposal.
   if (mode === "lookup") await rounds.read(agenda.subjects, listener);
-  if (agenda.size === 0) return;
+  if (agenda.isEmpty) return;
+
   try {
-    for (let failures = 0; agenda.size > 0 && context.now() < until;) {
+    let failedBallots = 0;
+    while (!agenda.isEmpty && context.now() < until) {
       refuseDeleted(context);
-      if ((await findOpenSet(context, mode, until)) !== set) return;
-      const [{ inheriting }, { size }] = [set, agenda];
-      const hasRival = await rounds.runBallot(agenda.motions, "learn", listener);
-      if (agenda.size === 0 || set.sealed) return;
-      if (set.inheriting > inheriting && (await handOver(context, set, agenda, until))) continue;
-      if (hasRival) await yieldToRivals(context, rounds, agenda, listener, until);
-      // A ballot that has answered some questions is no failure: large values need several replies.
-      else if (agenda.size === size) await backOff(context, failures++, limits.log.backOffMaxMs, until);
+      const latestSet = await findOpenSet(context, mode, until);
+      if (latestSet !== set) return;
+
+      const ballot = await rounds.runBallot(agenda.ownValues, "learn", listener);
+      // A set is sealed when new acceptors have replaced it.
+      if (agenda.isEmpty || set.sealed) return;
+
+      let refusedProposals = 0;
+      if (ballot.needsHandover) {
+        // Each handover takes calls of its own, and a request may make only so many.
+        refusedProposals = agenda.limitProposals(affordableHandovers(context, set));
+        const handover = await handOver(work, set);
+        if (handover === "advanced") continue;
+      }
+
+      // Large values need several ballots, so a ballot that has shortened the agenda is no failure.
+      const hasProgress = ballot.answered > 0 || refusedProposals > 0;
+      if (ballot.hasRival) {
+        await yieldToRivals(work, rounds, listener);
+      } else if (!hasProgress) {
+        await backOff(work, failedBallots, limits.log.backOffMaxMs);
+        failedBallots += 1;
+      }
     }
   } finally {
-    // P5: the response leaves after a majority's votes, and the runtime may then cancel the remaining calls.
-    context.afterwards(rounds.waitForCalls().then(async () => reportLacking(context, rounds, chosen)));
+    // The response leaves after a majority's votes. Without this, the runtime could cancel the remaining calls (P5).
+    const callsEnded = rounds.waitForCalls();
+    context.afterwards(callsEnded.then(async () => reportMissedVotes(context, rounds, chosenUnder)));
   }
 }
 
-/** P8: reads the votes, which unlike a new ballot interrupts nobody, until the rivals have finished or seem dead. */
-async function yieldToRivals(
-  context: RequestContext,
-  rounds: Rounds,
-  agenda: Agenda,
-  listener: Listener,
-  until: number,
-): Promise<void> {
+/**
+ * Waits until the rival proposers have finished, or seem dead because no new ballot has appeared for a while. Meanwhile
+ * it only reads the votes, which unlike a new ballot interrupts nobody (P8).
+ */
+async function yieldToRivals(work: Work, rounds: Rounds, listener: Listener): Promise<void> {
+  const { context, agenda, until } = work;
+  // The time is random, so that the waiting proposers do not all return at once.
   const quietMs = limits.decisions.rivalMs * (1 + context.random.next());
-  let endsAt = context.now() + quietMs;
-  for (let reads = 0; agenda.size > 0 && !rounds.set.sealed && context.now() < Math.min(endsAt, until); reads += 1) {
-    const before = rounds.promised;
-    await backOff(context, reads, limits.log.openSlotWaitMs, until);
+  let rivalsDeadAt = context.now() + quietMs;
+
+  for (let reads = 0; context.now() < Math.min(rivalsDeadAt, until); reads += 1) {
+    if (agenda.isEmpty || rounds.set.sealed) return;
+
+    const ballotBefore = rounds.votes.highestPromise;
+    await backOff(work, reads, limits.log.openSlotWaitMs);
     await rounds.read(agenda.subjects, listener);
-    if (before !== null && !sameBallot(before, rounds.promised)) endsAt = context.now() + quietMs;
+
+    const hasNewBallot = ballotBefore !== null && !sameBallot(ballotBefore, rounds.votes.highestPromise);
+    if (hasNewBallot) rivalsDeadAt = context.now() + quietMs;
   }
 }
 
-async function backOff(context: RequestContext, failures: number, maxMs: number, until: number): Promise<void> {
-  const pauseMs = pauseAfter(failures, limits.log.backOffMinMs, maxMs) * (0.5 + context.random.next());
+/** Pauses for a random time that grows with the number of tries, but not beyond the deadline. */
+async function backOff({ context, until }: Work, tries: number, maxMs: number): Promise<void> {
+  const meanMs = pauseAfter(tries, limits.log.backOffMinMs, maxMs);
+  const pauseMs = meanMs * (0.5 + context.random.next());
   await pause(context, Math.min(pauseMs, until - context.now()));
 }
 
-/** P10: reports each region that is not known to have voted for a chosen value. */
-async function reportLacking(
-  context: RequestContext,
-  rounds: Rounds,
-  chosen: ReadonlyMap<Subject, Ballot>,
-): Promise<void> {
-  for (const { region } of rounds.set.members) {
-    const subjects = [...chosen].flatMap(([subject, under]) => (rounds.holds(region, subject, under) ? [] : [subject]));
-    await reportMissed(context, rounds.set, { region, subjects, wasSilent: rounds.silent.has(region) });
-  }
-}
-
-/** M15: has new acceptors copy these decisions' votes from the old ones now. @returns whether to retry at once. */
-async function handOver(context: RequestContext, set: KnownSet, agenda: Agenda, until: number): Promise<boolean> {
-  agenda.limitProposals(affordableHandovers(context, set));
+/**
+ * A handover copies a decision's votes from the previous acceptors to the new ones, which cannot vote on it before.
+ * This runs the handovers of the agenda's decisions now, ahead of all others (M15).
+ * @returns `stalled` if none of them has come to an end.
+ */
+async function handOver({ context, agenda, until }: Work, set: KnownSet): Promise<"advanced" | "stalled"> {
   const handovers = agenda.subjects.map(async (subject) => {
-    const result = await drive(context, startDecisionHandover(placeOf(context), set.current, subject), until);
+    const firstStep = startDecisionHandover(placeOf(context), set.current, subject);
+    const result = await drive(context, firstStep, until);
     if (result.type === "superseded") followSet(context, result.set);
-    return result.type !== "stalled";
+    return result;
   });
-  return (await Promise.all(handovers)).includes(true);
-}
 
-export function decidedBy({ value, ballot, acceptors }: Omit<Chosen, "slot">): Decided {
-  const proposal = decodeProposal(value);
-  if (proposal === null) throw new Error("a chosen value that no gateway wrote");
-  const { round, proposer } = ballot;
-  return { proposal, ballot: { round, proposer }, acceptors: acceptors.toSorted() };
+  const results = await Promise.all(handovers);
+  return results.every(({ type }) => type === "stalled") ? "stalled" : "advanced";
 }

@@ -1,14 +1,35 @@
 /**
- * Reports decisions that a region has missed. Another region's acceptor stores the report, and acts on it (SPEC P10).
+ * Reports decisions that a region has missed. A value is chosen once a majority has voted, so the other acceptors may
+ * lack it. The acceptor of another region stores the report, and later gives the region those values (SPEC P10).
  *
  * A report lists ids, because with random ids a range would soon cover all decisions. A gateway that dies before its
  * report leaves a gap, which the next list or backup finds. Closing that gap would cost an alarm for every decision.
  */
+import type { Ballot } from "../../../../src/paxos/ballot.ts";
 import { incarnationOf } from "../../../../src/paxos/membership.ts";
-import type { Missed } from "../../../../src/paxos/messages.ts";
+import type { Missed, Subject } from "../../../../src/paxos/messages.ts";
 import type { RequestContext } from "../../../context.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { callGroup } from "./calls.ts";
+import type { Rounds } from "./rounds.ts";
+
+/**
+ * Reports each region that is not known to have voted for a chosen value.
+ * @param chosenUnder for each decision with a value, the ballot under which that value was chosen.
+ */
+export async function reportMissedVotes(
+  context: RequestContext,
+  { set, votes, silent }: Rounds,
+  chosenUnder: ReadonlyMap<Subject, Ballot>,
+): Promise<void> {
+  for (const { region } of set.members) {
+    const subjects: Subject[] = [];
+    for (const [subject, ballot] of chosenUnder) {
+      if (!votes.holds(region, subject, ballot)) subjects.push(subject);
+    }
+    await reportMissed(context, set, { region, subjects, wasSilent: silent.has(region) });
+  }
+}
 
 /** Tries the other acceptors, nearest first, until one has stored the report. */
 export async function reportMissed(
@@ -16,10 +37,22 @@ export async function reportMissed(
   set: KnownSet,
   missed: Omit<Missed, "type">,
 ): Promise<void> {
-  // An acceptor that has lost its storage never votes again. Its replacement inherits all decisions.
-  if (missed.subjects.length === 0 || set.lost.has(missed.region)) return;
-  for (const keeper of new Set([...context.regions, ...set.members.map(({ region }) => region)])) {
-    if (set.sealed || keeper === missed.region || incarnationOf(set.members, keeper) === null) continue;
-    if ((await callGroup(context, set, keeper, { type: "missed", ...missed }, Infinity)) !== null) return;
+  if (missed.subjects.length === 0) return;
+  // An acceptor that has lost its storage never votes again. Its replacement copies all decisions.
+  if (set.lost.has(missed.region)) return;
+
+  // `context.regions` is sorted by distance, but may lack some regions of the set.
+  const memberRegions = set.members.map(({ region }) => region);
+  const nearestFirst = new Set([...context.regions, ...memberRegions]);
+
+  for (const region of nearestFirst) {
+    // New acceptors have replaced a sealed set, and they too copy all decisions.
+    if (set.sealed) return;
+    const isMember = incarnationOf(set.members, region) !== null;
+    if (!isMember || region === missed.region) continue;
+
+    const replies = await callGroup(context, set, region, { type: "missed", ...missed }, Infinity);
+    const isStored = replies !== null;
+    if (isStored) return;
   }
 }

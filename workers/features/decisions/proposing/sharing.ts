@@ -1,104 +1,116 @@
 /**
- * Combines the concurrent proposals of this isolate into groups (SPEC P6). One of the requests runs the group, and
- * stays alive for the others. A decision has one proposal in progress, and its rivals wait for that result.
+ * Lets the concurrent proposals of this gateway share their calls to the acceptors (SPEC P6). Each proposal joins a lane
+ * (`proposal-lane.ts`): a queue whose proposals are sent as one group, by one of the waiting requests.
+ *
+ * So a proposal can fail for a reason that belongs to another request, such as that request's earlier deadline. This
+ * file decides whether such a proposal is tried again, and makes each failure say if the proposal may still be chosen.
  */
-import type { Subject } from "../../../../src/paxos/messages.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { memoryPart, type RequestContext } from "../../../context.ts";
-import { actingAs } from "../../../http/permissions/permit.ts";
-import { system } from "../../../http/permissions/principal.ts";
+import type { RequestContext } from "../../../context.ts";
 import { Problem, withOutcome } from "../../../http/responses/problems.ts";
-import { ByNamespace, type KnownSet } from "../../../replica-client/memory.ts";
-import { Lane, type Entry } from "../../../replica-client/stages/lane.ts";
-import { answerAll, noMajority, type Learned, type Question } from "./decide.ts";
+import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { Learned } from "./agenda.ts";
+import { noMajority } from "./decide.ts";
+import { ProposalLane, sharedLane, type LaneEntry } from "./proposal-lane.ts";
+import { encodeForAcceptors, type DecisionProposal, type EncodedProposal } from "./proposal.ts";
 
-/** A decision, and the encoded proposal for it. */
-export interface Offer {
-  readonly subject: Subject;
-  readonly own: string;
+/** How far one proposal of this request has got. */
+interface Progress {
+  readonly proposal: DecisionProposal;
+  readonly encoded: EncodedProposal;
+  /** Null while the proposal needs another try. */
+  result: Learned | Error | null;
+  /** True once a failed try may have sent the value. The value can then be chosen at any later time. */
+  mayBeChosen: boolean;
 }
 
-type Proposal = Entry<Offer, Learned | Error>;
-
-class ProposalLane extends Lane<Offer, Learned | Error> {
-  /** The proposal that is in progress for each decision. */
-  readonly #proposals = new Map<Subject, Proposal>();
-
-  constructor() {
-    super(limits.decisions.groupDecisions, (context, offers, until, settle) => {
-      const questionOf = ({ subject, own }: Offer, at: number): Question => ({
-        subject,
-        own,
-        answer: (result) => settle(at, result ?? new Error("an attempt that proposes a value ends with one")),
-      });
-      // Each proposal has passed its own permission check. The sender's token must not decide the fate of the others.
-      context.afterwards(answerAll(actingAs(context, system), offers.map(questionOf), "initialize", until));
-    });
-  }
-
-  /** @returns the offer's own proposal, or that of the rival which came first. */
-  join(context: RequestContext, offer: Offer, until: number): Proposal {
-    const { subject, own } = offer;
-    const rival = this.#proposals.get(subject);
-    // A proposal stays beyond its time only if the request that ran it was cancelled.
-    if (rival !== undefined && (context.now() < rival.until || rival.sender === null)) return rival;
-    const proposal = this.add(context, offer, own.length, until);
-    if (proposal.result === null) this.#proposals.set(subject, proposal);
-    proposal.wakes.push(() => {
-      if (proposal.result !== null && this.#proposals.get(subject) === proposal) this.#proposals.delete(subject);
-    });
-    return proposal;
-  }
-}
-
-/** Each namespace's lane, and the set for which it was last used. */
-const lanesOf = memoryPart(() => new ByNamespace<{ readonly set: KnownSet | null; readonly lane: ProposalLane }>());
-
-/** Each set gets a new lane, except the first: that takes over the lane whose proposals have searched for it. */
-function chooseLane(context: RequestContext, set: KnownSet | null): ProposalLane {
-  const last = lanesOf(context).get(context);
-  if (last !== null && last.set === set) return last.lane;
-  const lane = last !== null && last.set === null ? last.lane : new ProposalLane();
-  lanesOf(context).set(context, "", { set, lane });
-  return lane;
-}
+/** What happens to a proposal after its wait in a lane. */
+type NextStep =
+  /** The result is final. */
+  | "finish"
+  /** The proposal is tried again in a lane that only this request uses. */
+  | "send-alone"
+  /** The proposal is tried again, in the time that it has left. */
+  | "join-again";
 
 /**
- * @param set null if the gateway knows none. The group then searches for it.
- * @returns for each offer the chosen value, or a failure whose outcome is true of that offer (U1).
+ * @param set the namespace's acceptors. Null if the gateway knows none, in which case the group searches for them.
+ * @returns for each proposal the chosen value, or a failure that says whether this proposal may still be chosen (U1).
  */
 export async function propose(
   context: RequestContext,
   set: KnownSet | null,
-  offers: readonly Offer[],
+  proposals: readonly DecisionProposal[],
   until: number,
-): Promise<readonly (Learned | Error)[]> {
-  const firstLane = context.coalesces ? chooseLane(context, set) : new ProposalLane();
-  let ownLane: ProposalLane | undefined;
-  const results = new Map<Offer, Learned | Error>();
-  const inDoubt = new Set<Offer>();
-  for (let open = offers; open.length > 0 && context.now() < until; open = open.filter((one) => !results.has(one))) {
-    const lane = ownLane ?? firstLane;
-    const entries = open.map((offer) => lane.join(context, offer, until));
-    // A group has the deadline of its latest proposal, which may have joined a moment after these entries.
-    const endsAt = Math.min(until, Math.max(...entries.map((entry) => entry.until))) + limits.gateway.coalescingWaitMs;
-    const work = lane.wait(context, entries, endsAt);
-    // The runtime logs a warning if another request resolves a promise of a request that has ended.
-    context.afterwards(work);
-    await work;
-    open.forEach((offer, at) => {
-      const entry = entries[at];
-      const result = entry?.result ?? noMajority(true);
-      if (!(result instanceof Problem)) return void results.set(offer, result);
-      if (entry?.item.own === offer.own && result.options.outcome === "unknown") inDoubt.add(offer);
-      // The group's sender had too few calls for this offer. So this request sends it once more, with its own calls.
-      if (result.code === "overloaded" && lane === firstLane) ownLane ??= new ProposalLane();
-      // An offer that has only waited for an earlier request gets its own turn in the time that it has left.
-      else if (entry?.until === until) results.set(offer, result);
-    });
+): Promise<ReadonlyMap<DecisionProposal, Learned | Error>> {
+  const all = proposals.map(startProgress);
+  // `coalesces` is false for a request that must not share calls with others.
+  const firstLane = context.coalesces ? sharedLane(context, set) : new ProposalLane();
+  let lane = firstLane;
+  let unfinished = all;
+
+  while (unfinished.length > 0 && context.now() < until) {
+    const joined = unfinished.map((progress) => ({ progress, entry: lane.join(context, progress.encoded, until) }));
+    const entries = joined.map(({ entry }) => entry);
+
+    const waiting = lane.wait(context, entries, endOfWait(entries, until));
+    // Keeps this request alive during the wait. The runtime logs a warning if another request wakes one that has ended.
+    context.afterwards(waiting);
+    await waiting;
+
+    const isAlone = lane !== firstLane;
+    let mustSendAlone = false;
+    for (const { progress, entry } of joined) {
+      // An entry has no result if its sender was cancelled or is late. That sender may have sent the value.
+      const result = entry.result ?? noMajority("unknown");
+      if (mayHaveSent(progress.encoded, entry, result)) progress.mayBeChosen = true;
+
+      const step = nextStep(result, entry, until, isAlone);
+      if (step === "finish") progress.result = result;
+      if (step === "send-alone") mustSendAlone = true;
+    }
+
+    if (mustSendAlone) lane = new ProposalLane();
+    unfinished = unfinished.filter(({ result }) => result === null);
   }
-  return offers.map((offer) => {
-    const result = results.get(offer) ?? noMajority(false);
-    return result instanceof Problem ? withOutcome(result, inDoubt.has(offer) ? "unknown" : "not-applied") : result;
-  });
+
+  return new Map(all.map((progress) => [progress.proposal, finalResult(progress)]));
+}
+
+function startProgress(proposal: DecisionProposal): Progress {
+  return { proposal, encoded: encodeForAcceptors(proposal), result: null, mayBeChosen: false };
+}
+
+/** When a request stops waiting for the request that sends its entries, because that one may have been cancelled. */
+function endOfWait(entries: readonly LaneEntry[], until: number): number {
+  const lastEntryDeadline = Math.max(...entries.map((entry) => entry.until));
+  // A group has the deadline of its latest proposal, which may have joined this much later than these entries.
+  const marginMs = limits.gateway.coalescingWaitMs;
+  return Math.min(until, lastEntryDeadline) + marginMs;
+}
+
+/** Whether a failed try may have sent this proposal's value. The entry can instead be a rival's, with another value. */
+function mayHaveSent(proposal: EncodedProposal, entry: LaneEntry, result: Learned | Error): boolean {
+  const isOutcomeUnknown = result instanceof Problem && result.options.outcome === "unknown";
+  return isOutcomeUnknown && entry.item.value === proposal.value;
+}
+
+function nextStep(result: Learned | Error, entry: LaneEntry, until: number, isAlone: boolean): NextStep {
+  // Another try would change neither a chosen value nor an unexpected error.
+  if (!(result instanceof Problem)) return "finish";
+
+  // A request may make only so many calls. The group's sender has run out of them, but this request has its own.
+  if (result.code === "overloaded" && !isAlone) return "send-alone";
+
+  // An entry with another deadline is that of a rival request. This proposal has only waited, and now gets its turn.
+  if (entry.until !== until) return "join-again";
+
+  return "finish";
+}
+
+/** A failure gets the outcome of all tries of this proposal, in place of the outcome of the last entry. */
+function finalResult({ result, mayBeChosen }: Progress): Learned | Error {
+  const outcome = mayBeChosen ? "unknown" : "not-applied";
+  if (result === null) return noMajority(outcome);
+  return result instanceof Problem ? withOutcome(result, outcome) : result;
 }

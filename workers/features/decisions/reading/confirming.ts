@@ -12,7 +12,8 @@ import { Problem } from "../../../http/responses/problems.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { read } from "../../../replica-client/reads.ts";
 import { refuseDeleted } from "../../namespaces/deleted.ts";
-import { askIdentity, doubtSet, followSet, findSet } from "../acceptor-set/acceptors.ts";
+import { doubtSet, followSet, findSet } from "../acceptor-set/acceptors.ts";
+import { askIdentity } from "../acceptor-set/search.ts";
 import { decisionDeadline } from "../proposing/decide.ts";
 
 function isConfirmed(context: RequestContext, { members, confirmedAt }: KnownSet): boolean {

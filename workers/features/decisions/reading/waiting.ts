@@ -11,9 +11,11 @@ import { system } from "../../../http/permissions/principal.ts";
 import { whilePermitted } from "../../../http/permissions/supervision.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { refuseDeleted } from "../../namespaces/deleted.ts";
-import { decidedBy, decisionDeadline, inquire, type Learned } from "../proposing/decide.ts";
+import { decidedBy, type Learned } from "../proposing/agenda.ts";
+import { decisionDeadline, inquire } from "../proposing/decide.ts";
 import { findOpenSet } from "../acceptor-set/restoring.ts";
-import { Rounds, type Finding } from "../proposing/rounds.ts";
+import type { Finding } from "../proposing/known-votes.ts";
+import { Rounds } from "../proposing/rounds.ts";
 
 /** `not-held`: the acceptors have no vote, and have answered without waiting for one, because they hold too many calls. */
 type Watched = Learned | "not-held" | null;
@@ -86,7 +88,7 @@ async function heldRead(context: RequestContext, id: string, holdMs: number): Pr
   const [finding] = findings;
   if (finding?.type === "chosen") return { ...decidedBy(finding), set };
   // An ordinary read completes an unfinished proposal, and finds the acceptors that have replaced these.
-  const needsRead = rounds.hasSeenVote || set.sealed || rounds.silent.size === set.members.length;
+  const needsRead = rounds.votes.hasAnyVote || set.sealed || rounds.silent.size === set.members.length;
   if (needsRead) return finding === undefined ? inquire(context, id, decisionDeadline(context)) : null;
   if (isMajority(set.members, rounds.silent)) return null;
   return context.now() - sentAt < holdMs / 2 ? "not-held" : null;

@@ -88,31 +88,37 @@ export const decisionRoutes: readonly Served[] = [
 
 async function put({
   params: { id },
-  checked: key,
+  checked: clientKey,
   body: value,
   context,
 }: Call<typeof putRoute>): Responds<typeof putRoute> {
-  const proposal = proposalOf(context, key, value);
+  // `clientKey` is the header `Idempotency-Key`, which the route's `precheck` has read. It identifies a retry.
+  const proposal = proposalOf(context, clientKey, value);
   const decided = await decide(context, id, proposal);
+
   const yours = isChosen(proposal, decided);
+  // A client that has used its idempotency key for another value gets an error, and not an ordinary loss.
   if (!yours) refuseReusedKey(proposal, decided);
   return jsonResponse({ ...toJson(id, decided), yours }, yours ? 201 : 200, { "cache-control": "no-store" });
 }
 
 async function get({ request, params, query, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
   const { id } = params;
-  const known = knownTags(request.headers);
+  const clientTags = knownTags(request.headers);
   const waitMs = 1000 * (query.get(waitParameter) ?? 0);
   const wait = waitMs === 0 ? undefined : { until: context.now() + waitMs, signal: request.signal };
+
   const found = await lookUp(context, id, wait);
   if (found === null) throw new Problem("decision-not-found", "no value was chosen for this decision");
-  const { decided, wasKept } = found;
+
+  const { decided, wasCached } = found;
+  const digest = await hexDigest(utf8(encodeProposal(decided.proposal)));
   const headers = {
     // The ETag is weak: another gateway may know the same value with a later ballot.
-    etag: `W/"${(await hexDigest(utf8(encodeProposal(decided.proposal)))).slice(0, 32)}"`,
+    etag: `W/"${digest.slice(0, 32)}"`,
     "cache-control": decisionCacheControl(context),
-    "synod-cache": wasKept ? "hit" : "miss",
+    "synod-cache": wasCached ? "hit" : "miss",
   };
-  if (isKnown(known, headers.etag)) return new Response(null, { status: 304, headers });
+  if (isKnown(clientTags, headers.etag)) return new Response(null, { status: 304, headers });
   return jsonResponse(toJson(id, decided), 200, headers);
 }

@@ -15,7 +15,8 @@ import { jsonResponse } from "../../../http/responses/responses.ts";
 import { decisionIdOf } from "../../../http/routing/names.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { decideAll, type Proposed } from "../decisions.ts";
+import { decideAll } from "../decisions.ts";
+import type { DecisionProposal } from "../proposing/proposal.ts";
 import { codes, decisionFields, example, isChosen, proposalOf, refuseReusedKey, toJson } from "./decision-json.ts";
 
 const { groupDecisions, responseBytes } = limits.decisions;
@@ -79,12 +80,12 @@ function orProblem<Result>(work: () => Result): Result | Problem {
   }
 }
 
-function proposedIn(
+function proposalIn(
   context: RequestContext,
   json: v.InferOutput<typeof proposalSchema>,
   defaultKey: string | null,
   at: string,
-): Proposed {
+): DecisionProposal {
   const id = decisionIdOf(bytesFrom(json.id, undefined, `${at}.id`));
   if (id === "." || id === "..")
     throw new Problem("invalid-name", `${at}.id: no URL can name the decision "${id}", so nobody could read it`);
@@ -101,7 +102,7 @@ async function proposeMany({
   context,
 }: Call<typeof proposeRoute>): Responds<typeof proposeRoute> {
   const items = body.value.proposals.map(
-    (json, at) => refusals[at] ?? orProblem(() => proposedIn(context, json, key, `proposals.${at}`)),
+    (json, at) => refusals[at] ?? orProblem(() => proposalIn(context, json, key, `proposals.${at}`)),
   );
   const valid = items.filter((item) => "proposal" in item);
   // A limited API token reaches the acceptors only through a context that has passed a check.
@@ -111,7 +112,7 @@ async function proposeMany({
   );
   const decided = await decideAll(permitted, valid);
   let foreignBytes = 0;
-  const resultOf = (item: Proposed): Json<typeof resultSchema> => {
+  const resultOf = (item: DecisionProposal): Json<typeof resultSchema> => {
     const result = decided.get(item);
     assert(result !== undefined, "each proposal has a result");
     if (result instanceof Error) throw result;

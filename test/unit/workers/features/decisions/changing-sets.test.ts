@@ -52,7 +52,7 @@ test("[M3] a gateway that slept through changes follows without a pause, and kee
   expect(await winner(context, "new", "c")).toBe("c");
   expect(context.now()).toBe(began);
   expect((await findSet(context, "lookup", Infinity))?.current).toEqual(third);
-  expect((await lookUp(context, "cached"))?.wasKept).toBe(true);
+  expect((await lookUp(context, "cached"))?.wasCached).toBe(true);
   expect([await winner(context, "other", "x"), await known(context, "none")]).toEqual(["b", undefined]);
 });
 
