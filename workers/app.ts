@@ -3,7 +3,7 @@
  * It authenticates each request, and routes it to Synod's own API or to the APIs of etcd and Consul.
  */
 import type { Bindings } from "./bindings.ts";
-import { newApp, serve, serveDirectly } from "./http/routing/dispatch.ts";
+import { newApp, serve, serveDirectly, type App } from "./http/routing/dispatch.ts";
 import { partsOf } from "./http/routing/paths.ts";
 import { notFound } from "./http/routing/unmatched.ts";
 import { answerProblem } from "./http/responses/problems.ts";
@@ -23,8 +23,7 @@ type Enter = (
 
 type Handler = (request: Request, env: Bindings, execution: ExecutionContext) => Promise<Response> | Response;
 
-/** @param page serves the web console at `/`, before `enter`. It returns null to leave the request to the API. */
-export function createHandler(enter: Enter, page?: (request: Request) => Response | null): Handler {
+function createRouter(enter: Enter): App {
   const app = newApp();
 
   app.use((c, next) => {
@@ -45,12 +44,20 @@ export function createHandler(enter: Enter, page?: (request: Request) => Respons
 
   app.notFound(({ req }) => answerProblem(notFound(routes, req.method, req.path), req.method));
   app.onError(errorResponse);
+  return app;
+}
 
+/** @param page serves the web console at `/`, before `enter`. It returns null to leave the request to the API. */
+export function createHandler(enter: Enter, page?: (request: Request) => Response | null): Handler {
   const answerAtKey = serveDirectly(oneKeyRoutes);
+  // The first request that needs the router creates it. An isolate that runs only Durable Objects never does.
+  let router: App | undefined;
 
   return (request, env, execution) => {
     const { path } = partsOf(request.url);
-    if (!path.startsWith(keyPath)) return (path === "/" ? page?.(request) : null) ?? app.fetch(request, env, execution);
-    return answerAtKey(request, path, env, () => enter(request, env, execution));
+    if (path.startsWith(keyPath)) return answerAtKey(request, path, env, () => enter(request, env, execution));
+
+    const pageResponse = path === "/" ? page?.(request) : null;
+    return pageResponse ?? (router ??= createRouter(enter)).fetch(request, env, execution);
   };
 }
