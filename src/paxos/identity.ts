@@ -2,11 +2,11 @@
  * An acceptor's stored identity, and the check that every Paxos message passes before `acceptor.ts` handles it. An
  * incarnation is the random id that an acceptor draws (mints) at initialization. An acceptor is sealed, and never votes
  * again, once it knows a successor to its set. Called only by the acceptor's storage shell and by tests. A Paxos
- * message never initializes an acceptor. Upholds F1-F5, M3.
+ * message never initializes an acceptor. Upholds F1-F5, M3, M10, M14.
  */
-import { assertNever } from "../support/assert.ts";
+import { assert, assertNever } from "../support/assert.ts";
 import type { Missing } from "./change/messages.ts";
-import { incarnationOf, setDigest, type AcceptorSet, type Members } from "./membership.ts";
+import { incarnationOf, isLater, setDigest, type AcceptorSet, type Members } from "./membership.ts";
 import type { Address, InitializationRequest, Identity, ListHistory, NotMember, Sealed } from "./messages.ts";
 
 /** An acceptor's identity as stored: one row, written only at initialization, at retirement and in a change of the set. */
@@ -63,6 +63,20 @@ export function reportedIdentity(storedIdentity: StoredIdentity | null): Identit
   return storedIdentity.incarnation === "" ? { type: "empty" } : { type: "retired", reason: storedIdentity.retired };
 }
 
+/** Checks that a step has kept the permanent facts of an identity. It demands nothing of the stored row itself. */
+export function assertKeepsIdentity(before: StoredIdentity | null, after: StoredIdentity | null): void {
+  if (before === null) return;
+  assert(after !== null && after.incarnation === before.incarnation, "F2 an acceptor keeps its incarnation");
+  assert(before.members === null || after.members === before.members, "F2 an acceptor keeps its set");
+  assert(before.retired === null || after.retired !== null, "F5 an acceptor retires for ever");
+  assert(before.discarded !== true || after.discarded === true, "M10 an acceptor remembers that it deletes its votes");
+
+  if (before.pointer === undefined) return;
+  assert(after.pointer !== undefined, "M3 a seal is final");
+  const isKeptOrLater = after.pointer === before.pointer || isLater(after.pointer, before.pointer);
+  assert(isKeptOrLater, "M14 a pointer only moves to later sets");
+}
+
 /** What to store (null: nothing), and the identity to answer with once that is durable. */
 export interface IdentityStep {
   readonly persist: StoredIdentity | null;
@@ -81,6 +95,17 @@ const sameSet = (a: Members, b: Members): boolean => JSON.stringify(a) === JSON.
 
 /** @param fresh 128 random bits, used only if an incarnation is minted now. */
 export function stepIdentity(
+  storedIdentity: StoredIdentity | null,
+  where: { readonly namespace: string; readonly region: string },
+  request: InitializationRequest,
+  fresh: string,
+): IdentityStep {
+  const step = handleInitialization(storedIdentity, where, request, fresh);
+  if (step.persist !== null) assertKeepsIdentity(storedIdentity, step.persist);
+  return step;
+}
+
+function handleInitialization(
   storedIdentity: StoredIdentity | null,
   where: { readonly namespace: string; readonly region: string },
   request: InitializationRequest,

@@ -5,6 +5,7 @@
  * initializes anything. After a change of the set, an object answers `moved` with a pointer, the newest set that it
  * knows. Upholds F1-F3, F6, F15, M13, M14, M29.
  */
+import { assert } from "../support/assert.ts";
 import { limits } from "../support/limits.ts";
 import { firstSet, incarnationOf, latestOf, majorityOf, membersOf } from "./membership.ts";
 import type { AcceptorSet, Members } from "./membership.ts";
@@ -85,6 +86,12 @@ export function startInitialization(
   );
 }
 
+function newestList({ lists }: Initialization): readonly string[] {
+  const [newest] = lists;
+  assert(newest !== undefined, "M13 a search knows at least one list of regions");
+  return newest;
+}
+
 const historyOf = (identity: Identity | null | undefined): ListHistory | undefined =>
   identity?.type === "minted" || identity?.type === "enrolled" ? identity.history : undefined;
 
@@ -127,15 +134,15 @@ function setIn(identity: Identity | null): readonly AcceptorSet[] {
 }
 
 /** The regions of the newest list whose answers name a set with the same `origin` as this set. */
-const namersOf = ({ lists: [newest = []], answers }: Initialization, { origin }: AcceptorSet): readonly string[] =>
-  newest.filter((region) => setIn(answers.get(region) ?? null).some((set) => set.origin === origin));
+const namersOf = (state: Initialization, { origin }: AcceptorSet): readonly string[] =>
+  newestList(state).filter((region) => setIn(state.answers.get(region) ?? null).some((set) => set.origin === origin));
 
 /**
  * M14: a single pointer may be stale, and name a set that is gone. A majority of the pointers includes the current set,
  * so the lookup may wait for more answers.
  */
 function found(state: Initialization, latest: AcceptorSet): InitializationStep {
-  const [newest = []] = state.lists;
+  const newest = newestList(state);
   const knows = (region: string): boolean => namersOf(state, latest).includes(region);
   const step =
     latest.epoch === 0
@@ -189,7 +196,8 @@ function initialize(state: Initialization): InitializationStep {
   if (state.answers.size < state.regions.length) return { state, send: [], result: null };
   const identities = state.regions.map((region) => state.answers.get(region) ?? null);
   const hasAnswered = (region: string): boolean => (state.answers.get(region) ?? null) !== null;
-  const [newest = [], ...earlier] = state.round === "enrol" ? [state.regions] : state.lists;
+  const newest = state.round === "enrol" ? state.regions : newestList(state);
+  const earlier = state.round === "enrol" ? [] : state.lists.slice(1);
   // The regions of an earlier list may have a minority that is gone for good.
   if (!newest.every(hasAnswered) || !earlier.every((list) => isMajorityOf(list, hasAnswered)))
     return unreachable(state);
@@ -212,23 +220,20 @@ function initialize(state: Initialization): InitializationStep {
         const identity = state.answers.get(region);
         return identity?.type === "minted" ? { region, incarnation: identity.incarnation } : null;
       });
-      const refused = incarnations.indexOf(null);
-      if (refused >= 0) return end(state, { type: "conflict", region: regions[refused] ?? "" });
+      const refusing = regions.find((_, at) => incarnations[at] === null);
+      if (refusing !== undefined) return end(state, { type: "conflict", region: refusing });
       return askUnlisted({ ...state, members: membersOf(incarnations.filter((m) => m !== null)) });
     }
     case "unlisted":
       return judgeUnlisted(state);
     case "enrol": {
       const { members } = state;
+      assert(members !== null, "F2 acceptors are only asked to store a complete set");
       const refusing = state.regions.find((region) => {
         const identity = state.answers.get(region);
-        return !(
-          identity?.type === "enrolled" &&
-          members !== null &&
-          JSON.stringify(identity.members) === JSON.stringify(members)
-        );
+        return identity?.type !== "enrolled" || JSON.stringify(identity.members) !== JSON.stringify(members);
       });
-      if (members === null || refusing !== undefined) return end(state, { type: "conflict", region: refusing ?? "" });
+      if (refusing !== undefined) return end(state, { type: "conflict", region: refusing });
       const opened = done(state, members);
       return { ...opened, send: state.regions.map((to) => ({ to, body: { type: "open", members } })) };
     }

@@ -44,12 +44,10 @@ export interface Proposal {
   readonly value: string;
 }
 
-export const startPreparing = (ballot: Ballot, from: Slot): Preparing => ({
-  phase: "preparing",
-  ballot,
-  from,
-  answers: new Map(),
-});
+export function startPreparing(ballot: Ballot, from: Slot): Preparing {
+  assert(from >= 1, "L1 the first slot is 1");
+  return { phase: "preparing", ballot, from, answers: new Map() };
+}
 
 export type PromiseOutcome =
   /** Late, duplicated or for another ballot (Q2). */
@@ -115,6 +113,7 @@ function lead(state: Preparing, answers: readonly AcceptorReply[], hole: string 
     assert(value !== null, "P3 a decision has one slot and no holes");
     open.set(at, value);
   }
+  assert(state.from + open.size === last + 1, "P3 phase 1 leaves no gap before the first new slot");
   return {
     type: "leading",
     state: { phase: "leading", ballot: state.ballot, next: slot(last + 1), open },

@@ -11,7 +11,7 @@ import { nextSlot, slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { stepAcceptor, type AcceptorChange, type AcceptorView } from "../acceptor.ts";
 import { lowestBallot, outranks, survivorBallot } from "../ballot.ts";
-import { sealedBy, type StoredIdentity } from "../identity.ts";
+import { assertKeepsIdentity, sealedBy, type StoredIdentity } from "../identity.ts";
 import { firstSet, incarnationOf, isLater, setDigest, type AcceptorSet } from "../membership.ts";
 import { LOG, SUCCESSOR, type Inheriting, type Sealed, type Subject } from "../messages.ts";
 import { successorIn } from "./choice.ts";
@@ -134,6 +134,18 @@ export function abandonedPlan(view: AcceptorView, stored: Stored, clock: number)
 
 /** Computes the changes and the reply for a request. @param clock the acceptor's, in ms. Safety does not need it. */
 export function stepChange(
+  view: ChangeView,
+  stored: Stored,
+  where: Where,
+  request: ChangeRequest,
+  clock: number,
+): ChangeOutcome {
+  const outcome = handleChange(view, stored, where, request, clock);
+  assertKeepsIdentity(stored, outcome.identity);
+  return outcome;
+}
+
+function handleChange(
   view: ChangeView,
   stored: Stored,
   where: Where,

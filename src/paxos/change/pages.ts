@@ -19,8 +19,10 @@ export const isComplete = ({ log, decisions }: Missing): boolean => log === null
 /** Compares as SQLite does, by UTF-8 bytes. The operator `<` compares UTF-16, which orders emoji differently. */
 export function compareSubjects(a: string, b: string): number {
   for (let at = 0; at < a.length && at < b.length; at += 1) {
-    const difference = (a.codePointAt(at) ?? 0) - (b.codePointAt(at) ?? 0);
-    if (difference !== 0) return difference;
+    const inA = a.codePointAt(at);
+    const inB = b.codePointAt(at);
+    assert(inA !== undefined && inB !== undefined, "the position lies within both subjects");
+    if (inA !== inB) return inA - inB;
   }
   return a.length - b.length;
 }
@@ -42,26 +44,35 @@ export function fitting(
 const higherVote = (a: Vote | null, b: Vote | null): Vote | null =>
   a === null || (b !== null && outranks(b.ballot, a.ballot)) ? b : a;
 
+/** The row at which a page ends that had no room for all rows. The next page begins after it. */
+function lastOfCutPage<Row>(rows: readonly Row[]): Row {
+  const last = rows.at(-1);
+  assert(last !== undefined, "M4 a page has room for at least one row");
+  return last;
+}
+
 function mergeLog(first: LogPage, pages: readonly LogPage[]): LogPage {
   const floor = slot(Math.max(...pages.map((page) => page.floor)));
   // Beyond the end of the shortest page, the votes of one acceptor are unknown.
   const end = Math.min(...pages.map((page) => page.upTo ?? Infinity));
   const bySlot = new Map<number, Vote>();
   for (const vote of pages.flatMap((page) => page.votes)) {
-    if (vote.slot > floor && vote.slot <= end)
-      bySlot.set(vote.slot, higherVote(bySlot.get(vote.slot) ?? null, vote) ?? vote);
+    if (vote.slot <= floor || vote.slot > end) continue;
+    const highest = higherVote(bySlot.get(vote.slot) ?? null, vote);
+    assert(highest !== null, "M5 a slot with a vote inherits a vote");
+    bySlot.set(vote.slot, highest);
   }
   const all = [...bySlot.values()].toSorted((a, b) => a.slot - b.slot);
   const votes = all.slice(0, fitting(all.map((vote) => vote.value)));
   const known = end === Infinity ? null : slot(Math.max(end, floor));
-  const upTo = votes.length < all.length ? (votes.at(-1)?.slot ?? null) : known;
+  const upTo = votes.length < all.length ? lastOfCutPage(votes).slot : known;
   const promised = pages.map((page) => page.promised).reduce(higherBallot);
   return { kind: "log", after: first.after, upTo, floor, promised, votes };
 }
 
 const mergeRows = (a: DecisionRow, b: DecisionRow): DecisionRow => ({
   subject: a.subject,
-  promised: higherBallot(a.promised, b.promised) ?? a.promised,
+  promised: outranks(a.promised, b.promised) ? a.promised : b.promised,
   vote: higherVote(a.vote, b.vote),
 });
 
@@ -75,7 +86,7 @@ export function mergeDecisions(after: Subject, pages: readonly DecisionsPage[], 
   const all = [...bySubject.values()].toSorted((a, b) => compareSubjects(a.subject, b.subject));
   const values = all.map((row) => row.vote?.value);
   const rows = all.slice(0, fitting(values, mostRows));
-  return { kind: "decisions", after, upTo: rows.length < all.length ? (rows.at(-1)?.subject ?? null) : end, rows };
+  return { kind: "decisions", after, upTo: rows.length < all.length ? lastOfCutPage(rows).subject : end, rows };
 }
 
 /**

@@ -5,9 +5,10 @@
  * target is chosen, further nearby acceptors are asked. They have either voted for the target, or form a majority with
  * a lower target. Upholds R1, R2, R4, R7.
  */
+import { assert } from "../../support/assert.ts";
 import { slot, type Instant, type Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import { isMajority, majorityOf } from "../../paxos/membership.ts";
+import { isMajority, majorityOf, type Members } from "../../paxos/membership.ts";
 import { LOG, type ProtocolReply } from "../../paxos/messages.ts";
 import type { AcceptorGroup } from "../consensus/acceptor-group.ts";
 import type { Log } from "../consensus/log.ts";
@@ -106,6 +107,7 @@ export class Barriers<Reader> {
     const { members } = this.#group;
     if (members === null || this.#waiting.length === 0 || this.unanswered >= limits.log.barriersInFlight) return;
     const nearest = this.#nextAsksAll ? this.#everybody : this.#acceptorLatency.nearest(members, step.now);
+    assert(nearest.length >= majorityOf(members.length), "R1 a barrier asks at least a majority");
     this.#nextAsksAll = false;
     const asksAll = nearest.length === members.length;
     const barrier: Barrier<Reader> = {
@@ -167,12 +169,20 @@ export class Barriers<Reader> {
     }
   }
 
+  /** No barrier starts before the replica knows the set, and the replica never forgets the set. */
+  get #members(): Members {
+    const { members } = this.#group;
+    assert(members !== null, "F3 a barrier needs the stored set");
+    return members;
+  }
+
   get #everybody(): readonly string[] {
-    return (this.#group.members ?? []).map(({ region }) => region);
+    return this.#members.map(({ region }) => region);
   }
 
   /** Asks acceptors for their votes, by default all. With `barrier` 0 the answers count for no barrier. */
   inquire(step: Step, barrier: number, applied: Slot, regions: readonly string[] = this.#everybody): void {
+    assert(barrier !== ended, "M20 a barrier of an earlier set asks no acceptor of the new one");
     for (const region of regions) {
       this.#group.ask(step, { type: "inquire", region, barrier }, region, {
         type: "inquire",
@@ -192,21 +202,23 @@ export class Barriers<Reader> {
     reply: ProtocolReply | null,
     applied: Slot,
   ): "answered" | "nothing" | Completed<Reader> {
-    const { members } = this.#group;
+    const members = this.#members;
     if (reply?.type === "standing") {
       this.#log.noteBallot(reply.promised);
       this.#reported = Math.max(this.#reported, reply.highest, reply.floor);
       for (const vote of reply.votes) this.#log.countVote(region, vote, applied);
     }
     const barrier = this.#active.find((b) => b.id === id);
-    if (members === null || barrier === undefined) return "nothing";
+    if (barrier === undefined) return "nothing";
     const isFirst = barrier.target === null;
     if (reply?.type === "standing") {
       barrier.answers.set(region, slot(Math.max(reply.highest, reply.floor)));
       if (!isMajority(members, barrier.answers.keys())) return "nothing";
       // R7: any majority will do, so the one with the lowest reports counts.
       const reports = [...barrier.answers.values()].toSorted((a, b) => a - b);
-      barrier.target = reports[majorityOf(members.length) - 1] ?? barrier.target;
+      const target = reports[majorityOf(members.length) - 1];
+      assert(target !== undefined, "R1 a target rests on the reports of a majority");
+      barrier.target = target;
       return isFirst ? "answered" : "nothing";
     }
     if (!isFirst) return "nothing";

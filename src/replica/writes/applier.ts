@@ -2,6 +2,7 @@
  * Applies chosen values from the log to the store, in order, and records the age of the store's state. Stops
  * permanently at a value that it cannot apply. Upholds L1, L4, L11 and R4.
  */
+import { assert } from "../../support/assert.ts";
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { decodeBatch } from "../../store/commands/batch-codec.ts";
@@ -56,15 +57,20 @@ export class Applier {
       this.#halted = `slot ${next.slot} cannot be applied: ${why}`;
       return false;
     }
+
     const { examined } = this.#store;
     const outcomes = this.#store.apply(next.slot, next.value, batch);
+    assert(this.#store.appliedSlot === next.slot, "L1 a batch advances the store by one slot");
     step.examined += this.#store.examined - examined;
     this.#onApplied(step);
+
     const sentAt = this.#log.applied(next.slot);
     if (sentAt !== null) this.confirm(sentAt);
+
     batch.commands.forEach((command, i) => {
       const outcome = outcomes[i];
-      if (outcome !== undefined) onOutcome(command, outcome);
+      assert(outcome !== undefined, "L1 each command of an applied batch has an outcome");
+      onOutcome(command, outcome);
     });
     return true;
   }

@@ -7,7 +7,7 @@ import type { AcceptorGroup, ReplicaIdentity } from "../../../src/replica/consen
 import { Log, type LogCall, type LogEvent } from "../../../src/replica/consensus/log.ts";
 import type { ChosenValue } from "../../../src/replica/messages.ts";
 import type { Step } from "../../../src/replica/step.ts";
-import { slot, type Slot } from "../../../src/support/brand.ts";
+import { slot, type Instant, type Slot } from "../../../src/support/brand.ts";
 import { enrolledStorage } from "../../support/memory-acceptor.ts";
 import { members, regions } from "./bounds.ts";
 import type { Roles } from "./roles.ts";
@@ -113,6 +113,11 @@ class AppliesAcrossHoles extends Log {
     const [next = null, ...rest] = this.waiting;
     this.waiting = rest;
     return next === null ? null : { slot: slot(applied + 1), value: next.value };
+  }
+  /** The log's own assertion would stop the replica before the model sees the wrong value. */
+  override applied(at: Slot): Instant | null {
+    const isChosen = super.nextChosen(slot(at - 1)) !== null;
+    return isChosen ? super.applied(at) : null;
   }
 }
 

@@ -1,6 +1,7 @@
 /** An acceptor's identity, and which messages it admits. */
 import { expect, test } from "vitest";
-import { membersOf, setDigest } from "../../../src/paxos/membership.ts";
+import { assertKeepsIdentity, type StoredIdentity } from "../../../src/paxos/identity.ts";
+import { firstSet, membersOf, setDigest } from "../../../src/paxos/membership.ts";
 import type { AcceptorReply, Address, InitializationRequest, Identity } from "../../../src/paxos/messages.ts";
 import { addressOf, emptyStorage, enrolledStorage, MemoryAcceptor, namespace } from "../../support/memory-acceptor.ts";
 import { accept, high, low, members, prepare } from "./builders.ts";
@@ -135,4 +136,23 @@ test("[F5] a message that was meant for another acceptor does not make this one 
   const acceptor = enrolled();
   say(acceptor, { seen: 1_000, incarnation: "another-one" });
   expect(acceptor.storage.storedIdentity?.retired).toBeNull();
+});
+
+test("[F2, F5, M3, M10, M14] a step that undoes a permanent fact of the identity stops the acceptor", () => {
+  const pointer = { ...firstSet(members), epoch: 1 };
+  const joined = { cluster: "test", namespace, region: "a", incarnation: "first", members, open: true };
+  const unsealed: StoredIdentity = { ...joined, retired: "restored", discarded: true };
+  const sealed: StoredIdentity = { ...unsealed, pointer };
+  const stepTo = (after: StoredIdentity | null) => (): void => assertKeepsIdentity(sealed, after);
+
+  expect(stepTo(sealed)).not.toThrow();
+  expect(stepTo({ ...sealed, pointer: { ...pointer, epoch: 2 } })).not.toThrow();
+
+  expect(stepTo(null)).toThrow("F2 an acceptor keeps its incarnation");
+  expect(stepTo({ ...sealed, incarnation: "second" })).toThrow("F2 an acceptor keeps its incarnation");
+  expect(stepTo({ ...sealed, members: null })).toThrow("F2 an acceptor keeps its set");
+  expect(stepTo({ ...sealed, retired: null })).toThrow("F5");
+  expect(stepTo({ ...joined, retired: "restored", pointer })).toThrow("M10");
+  expect(stepTo(unsealed)).toThrow("M3");
+  expect(stepTo({ ...sealed, pointer: firstSet(members) })).toThrow("M14");
 });

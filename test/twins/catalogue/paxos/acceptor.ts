@@ -1,8 +1,15 @@
 /** Twins of the acceptor: what it promises and votes for. */
-import type { Twin } from "../../twin.ts";
+import type { Edit, Twin } from "../../twin.ts";
 
 const area = "acceptor";
 const file = "src/paxos/acceptor.ts";
+
+/** The acceptor's own assertion would stop it before the simulator's checkers see the mistake. */
+const withoutAssertion: Edit = {
+  file,
+  find: 'assert(outranks(ballot, promised), "A1 a promise only rises");',
+  replace: "",
+};
 
 export const acceptor: readonly Twin[] = [
   {
@@ -16,6 +23,7 @@ export const acceptor: readonly Twin[] = [
     replace: `is completing.
   if (false) {`,
     also: [
+      withoutAssertion,
       {
         file: "workers/adapters/acceptor-storage.ts",
         find: "higherBallot(subjectState.promised, change.ballot)",
@@ -35,6 +43,7 @@ export const acceptor: readonly Twin[] = [
   if (subjectState.promised !== null && outranks(subjectState.promised, request.ballot)) {`,
     replace: `found this slot empty.
   if (false) {`,
+    also: [withoutAssertion],
     check: "simulation",
     expected: /\[(A[23]|C2)\]/,
   },

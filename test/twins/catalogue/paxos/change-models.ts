@@ -57,6 +57,8 @@ export const changeModels: readonly Twin[] = [
         find: `cluster: "", ...where,`,
         replace: `cluster: "", namespace: where.namespace, region: where.region,`,
       },
+      // The acceptor's own assertion would stop it before the model sees the mistake.
+      { file: acceptor, find: "assertKeepsIdentity(stored, outcome.identity);", replace: "" },
     ],
     check: chain,
     expected: /a pointer was deleted/,
