@@ -58,7 +58,7 @@ export function adaptAnswer(
 
 /**
  * Turns an old answer into the stale answer to a query, whose flags may differ from those of the first query. If the query
- * uses EDNS, the answer gets the extended error "Stale Answer" (RFC 8914).
+ * uses EDNS, the answer gets the extended error "Stale Answer" or "Stale NXDOMAIN Answer" (RFC 8914).
  */
 export function markStale(
   bytes: Uint8Array,
@@ -70,10 +70,8 @@ export function markStale(
   const additionals = layout.additionals.filter((record) => record.start < start);
 
   // A reply without a question and without records has only its OPT record after the header.
-  const empty = encodeReply(
-    { header, question: null, edns },
-    { ...emptyReply(dnsCodes.NOERROR), extendedError: "stale" },
-  );
+  const code = codeOf(bytes) === dnsCodes.NXDOMAIN ? dnsCodes.NXDOMAIN : dnsCodes.NOERROR;
+  const empty = encodeReply({ header, question: null, edns }, { ...emptyReply(code), extendedError: "stale" });
   const opt = empty.subarray(headerBytes);
   const end = start + opt.length;
   if (edns !== null) additionals.push({ start, type: dnsTypes.OPT, ttlAt: start + 5, end });

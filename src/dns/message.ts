@@ -125,7 +125,7 @@ export interface DnsRecord {
 }
 
 /** Extended errors (RFC 8914). Sent only to resolvers that use EDNS. */
-export const extendedErrors = { stale: 3, noReachableAuthority: 22 } as const;
+export const extendedErrors = { stale: 3, staleNxdomain: 19, noReachableAuthority: 22 } as const;
 
 /** An answer without the parts that repeat the query. */
 export interface DnsReply {

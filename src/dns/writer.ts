@@ -135,7 +135,8 @@ class Writer {
     if (extendedError === undefined) return;
     this.#uint16(extendedErrorOption);
     this.#uint16(2);
-    this.#uint16(extendedErrors[extendedError]);
+    const isStaleNxdomain = extendedError === "stale" && code === dnsCodes.NXDOMAIN;
+    this.#uint16(extendedErrors[isStaleNxdomain ? "staleNxdomain" : extendedError]);
   }
 
   #data(data: DnsData): void {

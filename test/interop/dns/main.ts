@@ -3,9 +3,9 @@
  * `scenarios.ts` in a network namespace that has only loopback, so that no resolver can ask a root server. The manual's
  * ports are free there, and all processes end with the namespace. Needs Linux with user namespaces.
  */
-import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { hasProgram } from "../../support/missing.ts";
+import { runWithoutNetwork } from "../../support/network-namespace.ts";
 
 // Only root has the daemons on the PATH.
 process.env["PATH"] += ":/usr/sbin";
@@ -21,14 +21,6 @@ const debianPackages = {
   unbound: "unbound",
 };
 
-const flags = [
-  ["--net", "--pid", "--kill-child", "--mount-proc"],
-  // As root, the daemons would change to users that the namespace lacks. Resolvers still need port 53.
-  ["--map-user=1000", "--map-group=1000", "--keep-caps"],
-].flat();
-
 if (Object.entries(debianPackages).every(([program, name]) => hasProgram(program, name))) {
-  const scenarios = [process.execPath, ...process.execArgv, join(import.meta.dirname, "scenarios.ts")];
-  const command = ["sh", "-c", 'ip link set lo up && exec "$@"', "sh", ...scenarios];
-  process.exitCode = spawnSync("unshare", [...flags, ...command], { stdio: "inherit" }).status ?? 1;
+  process.exitCode = runWithoutNetwork(join(import.meta.dirname, "scenarios.ts"));
 }

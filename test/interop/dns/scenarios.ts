@@ -1,16 +1,16 @@
 /** The scenarios of `main.ts`. Callers call a service without a pause, through each recipe of the manual. No call may fail. */
 import assert from "node:assert/strict";
-import { networkInterfaces } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../../scripts/package/new-project.ts";
 import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
+import { assertNoNetwork } from "../../support/network-namespace.ts";
 import { run } from "../services/programs.ts";
 import { startCaller, type Caller } from "./callers.ts";
 import { launchInstance, type Instance } from "./instances.ts";
 import { manual, replaced, startBridge, startDnsmasq, startHaproxy, startNginx, startUnbound } from "./recipes.ts";
 
-assert.deepEqual(Object.keys(networkInterfaces()), ["lo"], "resolvers may run only where there is no network");
+assertNoNetwork();
 
 const [unbound, dnsmasq] = ["127.0.0.2", "127.0.0.3"];
 const ports = { nginx: 8001, haproxy: 8002, defaultHolds: 8003, withoutFlag: 8004 };
@@ -78,9 +78,18 @@ async function hang(regions: readonly string[], ms: number): Promise<void> {
   for (const region of regions) await send("POST", `/_local/regions/${region}/resume`);
 }
 
+/** A bridge that has never reached Synod refuses a company's own name, and resolves the target of an SRV record. */
+async function checkOwnReplies(): Promise<void> {
+  const port = (await startBridge()).usedBy("5300");
+  const dig = async (name: string): Promise<string> => (await run("dig", ["@127.0.0.1", "-p", port, name])).stdout;
+
+  assert.match(await dig("payroll.corp.test"), /status: REFUSED/);
+  assert.match(await dig("7f000009.addr.synod"), /\sA\s+127\.0\.0\.9$/m);
+}
+
 async function standstill(): Promise<void> {
   process.kill(synod.pid, "SIGSTOP");
-  await sleep(standstillMs);
+  await Promise.all([sleep(standstillMs), checkOwnReplies()]);
   process.kill(synod.pid, "SIGCONT");
 
   // A new instance shows that the callers get current answers again.

@@ -73,9 +73,10 @@ async function bridgeWithExpiredAnswers(staleMs = hourMs, ask: AskUpstream = dep
     while (results.length === 0) await vi.advanceTimersByTimeAsync(100);
 
     const bytes = Buffer.from(results[0] ?? []);
-    // The option 15 with a length of 2 and the code 3 is the extended error "Stale Answer".
+    // The option 15 with a length of 2 and the code 3 is the extended error "Stale Answer". 19 is that for NXDOMAIN.
     const isStale = bytes.toString("hex").endsWith("000f00020003");
-    return { ...packet.decode(bytes), isStale, size: bytes.length, waitedMs: Date.now() - began };
+    const isStaleNxdomain = bytes.toString("hex").endsWith("000f00020013");
+    return { ...packet.decode(bytes), isStale, isStaleNxdomain, size: bytes.length, waitedMs: Date.now() - began };
   }
 
   await resolve(db);
@@ -237,7 +238,7 @@ describe("with --serve-stale", () => {
     await resolve(web, { edns: null });
 
     upstream.ask = deployments.unreachable;
-    expect(await resolve(web)).toMatchObject({ rcode: "NXDOMAIN", isStale: true });
+    expect(await resolve(web)).toMatchObject({ rcode: "NXDOMAIN", isStaleNxdomain: true });
     expect(await resolve(db, { edns: null })).toMatchObject({ ...stale, isStale: false, additionals: [] });
     expect(
       await resolve("DB.service.synod", { edns: { ...edns, dnssecOk: true }, checkingDisabled: true }),
