@@ -116,6 +116,7 @@ function singleAttempts(from: string, token: string | undefined, failed: (what: 
       const isPage = response.headers.get("content-type")?.startsWith("text/html") === true;
       const answer = `${response.status}${isPage ? " with a web page" : ""}`;
       if (!response.ok || isPage) failed(`${from}${pathname} answers ${answer}${redirectAdvice(from, response)}`);
+      else deployment.recognise();
       return response;
     } catch (error) {
       if (SynodError.is(error)) failed(error.message);

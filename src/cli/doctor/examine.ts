@@ -2,6 +2,7 @@
 import * as v from "valibot";
 import { causeOf } from "../../client/errors/call-site.ts";
 import { SynodError, withTokenHint } from "../../client/error.ts";
+import { namesProxy } from "../../client/errors/forward-proxy.ts";
 import { redirectPhrase } from "../../client/errors/intermediaries.ts";
 import { doctorNamespace } from "../../support/names/doctor-namespace.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
@@ -40,6 +41,8 @@ const addressAdvice =
 
 const redirectedAdvice = "Check that the URL begins with https://, and that no login page stands before Synod.";
 
+const proxyAdvice = `See "Through a company's proxy" in the manual's guide to the library, docs/guides/client.md.`;
+
 const adviceByCode: Readonly<Record<string, string>> = {
   unauthorized: "Set SYNOD_TOKEN to the API token of the deployment.",
   forbidden: "The checks write to a namespace of their own. Set SYNOD_TOKEN to the root token, or use `synod status`.",
@@ -75,6 +78,7 @@ export function findingOf(error: unknown, advice: string = platformAdvice): Find
   if (!SynodError.is(error)) throw error;
   const text = `${withTokenHint(causeOf(error), "")} (${error.code})`;
   if (error.message.includes(redirectPhrase)) return failed(text, redirectedAdvice);
+  if (namesProxy(error.message)) return failed(text, proxyAdvice);
   return failed(
     text,
     (error.code === "network" ? adviceByStatus[error.status ?? 0] : undefined) ?? adviceByCode[error.code] ?? advice,

@@ -1,0 +1,24 @@
+/** Lets the bridge's agents take the proxy that `fetch` takes in the other commands. Upholds I25. */
+import http from "node:http";
+import https from "node:https";
+import { isLoopback, proxyVariable } from "../../client/errors/forward-proxy.ts";
+
+interface ProxyOptions {
+  readonly proxyEnv?: NodeJS.ProcessEnv;
+}
+
+const hasProxy = (agent: object): boolean =>
+  (agent as { readonly options?: ProxyOptions }).options?.proxyEnv !== undefined;
+
+/** @returns options for an agent that calls `url`. They are empty without Node's opt-in, such as NODE_USE_ENV_PROXY=1. */
+export function proxyOptionsFor(url: string): ProxyOptions {
+  const hasOptedIn = [http.globalAgent, https.globalAgent].some(hasProxy);
+  const variable = proxyVariable(url);
+  if (!hasOptedIn || variable === undefined || isLoopback(url)) return {};
+
+  const { [variable]: proxy, no_proxy: lower, NO_PROXY: upper } = process.env;
+  const hosts = (lower ?? upper ?? "").split(/[,\s]+/).filter(Boolean);
+  // For `fetch`, `corp.example` includes its subdomains. An agent needs a dot before it.
+  const direct = hosts.flatMap((host) => [host, `.${host}`]);
+  return { proxyEnv: { http_proxy: proxy, https_proxy: proxy, no_proxy: direct.join() } };
+}
