@@ -3,6 +3,7 @@
  * faults of the network run on the repository's Node. Needs the npm registry.
  *
  *   --faults        runs the long scenarios with faults instead, on Node and Deno
+ *   --squid         runs all scenarios of `company.ts` instead, behind Debian's squid and without a network
  *   --only TEXT     runs the scenarios whose name contains the text
  *   --node VERSION  runs the faults on that version of Node, such as `latest`
  *   --tarball FILE  tests that package instead
@@ -17,16 +18,19 @@ import { install, withServer, type Shell } from "../installed/installation.ts";
 import platforms from "../platforms/package.json" with { type: "json" };
 import { certificateAuthority } from "../support/certificates.ts";
 import { isInstalled } from "../support/missing.ts";
+import { runWithoutNetwork } from "../support/network-namespace.ts";
 import { longFaults, shortFaults } from "./faults.ts";
 import { nginxProgram, startNginx } from "./nginx.ts";
 import { recipePackages, writePrograms } from "./project.ts";
 import { waiting, withApiToken, working, type Scenarios, type Setting } from "./scenarios.ts";
+import { squidProgram } from "./squid.ts";
 
 type Named = readonly [name: string, scenario: Scenarios[string]];
 
 const { values } = parseArgs({
   options: {
     faults: { type: "boolean", default: false },
+    squid: { type: "boolean", default: false },
     only: { type: "string", default: "" },
     node: { type: "string" },
     tarball: { type: "string" },
@@ -37,6 +41,7 @@ const chosen = (scenarios: Scenarios): readonly Named[] =>
 const groups = values.faults ? longFaults : [waiting, shortFaults, working];
 if (groups.flatMap(chosen).length === 0) throw new RangeError(`no scenario has "${values.only}" in its name`);
 if (!isInstalled(existsSync(nginxProgram), "nginx")) process.exit();
+if (values.squid && !isInstalled(existsSync(squidProgram), "squid")) process.exit();
 
 const scratch = mkdtempSync(join(tmpdir(), "synod-proxy-"));
 process.setMaxListeners(Infinity);
@@ -68,6 +73,9 @@ function pathWithRuntimes({ env }: Shell): string {
 
 const project = await install(scratch, resolve(values.tarball ?? (await pack(scratch)).tarball), recipePackages);
 writePrograms(project);
+if (values.squid)
+  process.exit(runWithoutNetwork(join(import.meta.dirname, "company.ts"), [project.directory], project.env));
+
 const PATH = pathWithRuntimes(project);
 await withServer(project, "", async (direct) => {
   const authority = certificateAuthority(scratch);
