@@ -2,19 +2,30 @@
  * Builds the deployment, and the example of a user's Worker, like `wrangler deploy`, without uploading them. Warnings
  * count as failures, because wrangler only warns about a misspelt binding and then deploys without it.
  * Each build gets its root token by the steps of the manual's page on deploying. Arguments name other folders to build
- * instead.
+ * instead. Their bundles have no limit of size.
  */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
+/**
+ * Each new isolate loads the whole bundle before its first request, and each 100 kB add about 6 ms of processor time to
+ * that load. Before you raise a limit, look for code to leave out, and measure the load with `npm run bench -- start`.
+ */
+const standaloneMaxKB = 3_750;
+const appMaxKB = 4_550;
+
 const given = process.argv.slice(2);
-for (const folder of given.length > 0 ? given : [root, join(root, "examples/worker")]) build(folder);
+for (const folder of given) build(folder, Infinity);
+if (given.length === 0) {
+  build(root, standaloneMaxKB);
+  build(join(root, "examples/worker"), appMaxKB);
+}
 
 /** Runs the page's steps before the upload, repeatedly. @returns the path of the secrets file, and the token in it. */
 function writeSecrets(directory: string): { readonly file: string; readonly token: string } {
@@ -34,7 +45,20 @@ function writeSecrets(directory: string): { readonly file: string; readonly toke
   return { file, token };
 }
 
-function build(folder: string): void {
+function checkSize(output: string, maxKB: number): void {
+  const modules = readdirSync(output).filter((name) => name.endsWith(".js"));
+  assert.ok(modules.length > 0, "wrangler has written no bundle");
+  const kB = Math.ceil(modules.reduce((sum, name) => sum + statSync(join(output, name)).size, 0) / 1_000);
+
+  process.stdout.write(`The bundle has ${kB} kB${Number.isFinite(maxKB) ? `, and its limit is ${maxKB} kB` : ""}.\n`);
+  if (kB <= maxKB) return;
+  process.stderr.write(
+    "The bundle is too large: each new isolate must load it. See the limit in scripts/dry-run.ts.\n",
+  );
+  process.exitCode = 1;
+}
+
+function build(folder: string, maxKB: number): void {
   const output = mkdtempSync(join(tmpdir(), "synod-dry-run-"));
   try {
     const { file, token } = writeSecrets(output);
@@ -63,6 +87,7 @@ function build(folder: string): void {
     } else {
       assert.match(text, /env\.SYNOD_TOKEN /, "the deployment has no root token");
       assert.ok(!text.includes(token), "wrangler has printed the root token");
+      checkSize(output, maxKB);
     }
   } finally {
     rmSync(output, { recursive: true, force: true });
