@@ -1,33 +1,91 @@
-/** `npm run bench -- start`: how long a region's process needs to start, and how long its first requests take. */
-import { startCluster } from "../src/launcher/cluster.ts";
-import { median } from "../test/support/measuring/report.ts";
-import { putKey, urlOf } from "../test/support/processes/gateway.ts";
-import { runBenchmark, timed, whole, type Report, type Run } from "./run.ts";
+/** `npm run bench -- start`: what a new isolate costs, and how soon the command starts, beside the last release. */
+import { statSync } from "node:fs";
+import { join } from "node:path";
+import { bundleWorker } from "../src/launcher/bundle.ts";
+import { findPort } from "../src/launcher/ports.ts";
+import { CommandError } from "../src/program/errors.ts";
+import { checkoutOf, MissingHistory } from "../test/released/checkout.ts";
+import { released, type Release } from "../test/released/versions.ts";
+import type { Resources } from "../test/support/measuring/resources.ts";
+import { inTurns, type Turn } from "./comparison.ts";
+import { progress, runBenchmark, times, type Report, type Run } from "./run.ts";
+import { commandTable, type Packages } from "./start/command.ts";
+import { copies, prepareRounds, type Sample } from "./start/isolates.ts";
+import { Installation, type Site } from "./start/processes.ts";
+import { buildPackageOf, emptyWorker, minimalApp, projectOf, repository, type Subject } from "./start/subjects.ts";
+import { sharesTable, timesTable, type Measured } from "./start/tables.ts";
 
-async function measure({ resources, rounds }: Run): Promise<Report> {
-  const cluster = await startCluster({ links: false, dataDir: resources.subdirectory("synod") });
-  resources.add(cluster.stop);
-  const put = async (namespace: string): Promise<void> => {
-    const { type } = await putKey(`${urlOf(cluster, "wnam")}/ns/${namespace}`, "key", "value");
-    if (type !== "acknowledged") throw new Error(`a put has ended as ${type}`);
+async function buildPackages(resources: Resources, version: Release): Promise<Packages> {
+  const checkout = await checkoutOf(version).catch((error: unknown) => {
+    throw error instanceof MissingHistory ? new CommandError(error.message) : error;
+  });
+  const packages = { own: resources.subdirectory("own"), release: resources.subdirectory("release") };
+  await buildPackageOf(repository, packages.own);
+  await buildPackageOf(checkout, packages.release);
+  return packages;
+}
+
+async function createSite(resources: Resources): Promise<Site> {
+  const relay = join(resources.directory, "relay.js");
+  await bundleWorker(join(repository, "bench/worker/relay.ts"), relay);
+  const relays = {
+    gateway: await findPort(),
+    acceptor: await findPort(),
+    replica: await findPort(),
+    rest: await findPort(),
   };
-  await put("old");
-  const steps = new Map<string, readonly number[]>();
-  const step = async (title: string, work: () => Promise<unknown>): Promise<void> =>
-    void steps.set(title, [...(steps.get(title) ?? []), await timed(work)]);
-  for (let round = 0; round < rounds; round += 1) {
-    for (const { region } of cluster.regions) await cluster.kill(region);
-    for (const { region } of cluster.regions) await step("one process starts", async () => cluster.restart(region));
-    await step("the first put", async () => put("old"));
-    await step("the second put", async () => put("old"));
-    await step("the first put to a new namespace", async () => put(`new-${round}`));
-  }
-  return { tables: { start: [["Step", "ms"], ...[...steps].map(([title, all]) => [title, whole(median(all))])] } };
+  return { resources, relay, ports: { relays, gateways: await Promise.all(times(copies, findPort)) } };
+}
+
+/** A Worker, and the samples that its turns have added. */
+interface Contender extends Measured {
+  readonly turn: Turn<void>;
+}
+
+async function measure(run: Run): Promise<Report> {
+  if (process.platform !== "linux") throw new CommandError("this benchmark needs Linux, for exact processor times");
+  const { resources, rounds } = run;
+  const version = released.at(-1) ?? released[0];
+  progress(`building this version and ${version}`);
+  const packages = await buildPackages(resources, version);
+
+  const site = await createSite(resources);
+  const empty = new Installation(site, emptyWorker(resources.directory), "rest", copies);
+  const contenderOf = async (title: string, subject: Subject): Promise<Contender> => {
+    const measureRound = await prepareRounds(site, subject, empty);
+    const samples: Sample[] = [];
+    const turn = async (round: number): Promise<void> => {
+      progress(`round ${round + 1}: ${title}`);
+      samples.push(await measureRound(round));
+    };
+    return { title, bytes: statSync(subject.bundle).size, samples, turn };
+  };
+  const pairOf = async (title: string, template: "standalone" | "app"): Promise<readonly [Contender, Contender]> => {
+    const project = (side: keyof Packages): Subject =>
+      projectOf(packages[side], template, resources.subdirectory(`${side}-${template}`));
+    return [await contenderOf(title, project("own")), await contenderOf(`${title} of ${version}`, project("release"))];
+  };
+
+  progress("bundling the Workers, and storing their data");
+  const hono = await contenderOf("Hono with one object", await minimalApp(resources.directory));
+  const pairs = [await pairOf("`init --standalone`", "standalone"), await pairOf("`init`", "app")];
+  const turns = [hono, ...pairs.flat()].map(({ turn }) => turn);
+  await inTurns(rounds, turns);
+
+  return {
+    tables: {
+      isolates: timesTable([hono, ...pairs.map(([own]) => own)]),
+      start: sharesTable(version, pairs),
+      command: await commandTable(run, packages, version),
+    },
+  };
 }
 
 await runBenchmark({
   name: "start",
-  method: "Three region processes are killed and started again.",
-  rounds: 9,
+  method: `The projects of \`synod init\` run in workerd, with an API token and stored data. Each request meets only new isolates.
+A cell with three figures gives the gateway, the nearest acceptors and the nearest replicas, which each have a process.
+The load is the time of a start above that of an empty Worker. First requests include a small relay between the processes.`,
+  rounds: 5,
   measure,
 });
