@@ -96,15 +96,14 @@ export function isRetimed(before: InstanceRecord | null, record: InstanceRecord,
 }
 
 export function instanceParts(registration: Registration, { stored, isStrict }: Basis): InstanceParts {
-  const { ref, record, indexed, stated = [], keepsChecks } = registration;
+  const { ref, record, stated = [], keepsChecks } = registration;
   const before = storedRecord(stored, ref);
-  // Consul's API (`indexed`) shows when each check was created, which only a stored state tells. Without the flag, the
-  // first state of a ttl check is always stored.
-  const storesExpiry = !indexed && record.checks.some(({ kind }) => kind === "ttl");
+  const storesExpiry = storesExpiryFor(registration);
   const instanceLease = leaseOf(ref, record);
   const registering: Registering = { registration, stored, isStrict, before, instanceLease, storesExpiry };
 
   const unstated = record.checks.filter(({ check }) => !stated.includes(check));
+  // Every unstated check has a reset. It is "due" if the check is new or changed, judged by the record as it was read.
   const resets = resetsOf(registering, unstated);
   const dueResets = dueFallbacks(resets, (key) => stored(key)?.value);
   const retimed = retimedStates(registering, unstated, dueResets);
@@ -126,13 +125,25 @@ export function instanceParts(registration: Registration, { stored, isStrict }: 
   // If the record may have changed since the read, it may have further checks, whose states must go too.
   if (!needsUnchangedRecord) required.push(deleteUnlisted(ref, record.checks));
 
-  // A heartbeat since the read refuses a strict command. In a lenient one, that check keeps its old ttl for now.
+  // A retimed state is written on the condition that it has not changed since the read, as a heartbeat would do. If it
+  // has, a strict command is refused. A lenient one is applied without that part, so the check keeps its old ttl for now.
   if (isStrict) required.push(...retimed);
   else optional.push(...retimed);
 
-  // With an unchanged record, it is known now which resets are due. Otherwise the store decides when it applies them.
-  if (needsUnchangedRecord) return { ...withFallbacks({ required, optional }, dueResets), fallbacks: [] };
-  return { required, optional, fallbacks: resets };
+  // If the record may have changed, the store gets all resets as fallbacks, and finds the due ones itself.
+  if (!needsUnchangedRecord) return { required, optional, fallbacks: resets };
+
+  // Otherwise the due resets are known now. They become required parts, in place of optional parts for the same keys.
+  return { ...withFallbacks({ required, optional }, dueResets), fallbacks: [] };
+}
+
+/**
+ * With this flag, a ttl check needs no key before its first heartbeat, which saves a row (`needsKey`). An instance of
+ * Consul's API (`indexed`) cannot save that row, because the API shows when the key of each check was created.
+ */
+function storesExpiryFor({ record, indexed }: Registration): boolean {
+  if (indexed) return false;
+  return record.checks.some(({ kind }) => kind === "ttl");
 }
 
 /** A name such as `service:web-1` tells its instance, and so needs no entry. */

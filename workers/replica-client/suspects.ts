@@ -21,9 +21,15 @@ export function avoidLateRegions(context: RequestContext, earlier: RequestContex
 
   for (const region of avoided) {
     const states = replicaStatesOf(context);
-    // No suspicion arises if this replica has spoken since, or if the other one only failed a call and was not late.
-    const hasSpokenSince = states.heardAt(region) >= earlierStates.lateSince(region);
+    const lateSince = earlierStates.lateSince(region);
+
+    // A replica is also avoided after a failed call. Only a late answer suggests that its whole region hangs.
+    const wasLate = lateSince > -Infinity;
+    if (!wasLate) continue;
+
+    const hasSpokenSince = states.heardAt(region) >= lateSince;
     if (hasSpokenSince) continue;
+
     avoid(context, region);
     states.suspect(region);
   }
@@ -40,6 +46,7 @@ export function nearestSuspect(context: RequestContext): string | undefined {
  */
 export async function probeSuspect(send: SendToOne, context: RequestContext, suspect: string): Promise<void> {
   const until = context.now() + limits.gateway.localHedgeMs;
+  // A suspect is asked last, so the first in the order is the replica that would get the write.
   const [next = suspect] = inOrder(context, null);
   const suspectRead = send(withoutWaiting(context), anyRead, until, suspect);
   const nextRead = send(withoutWaiting(context), anyRead, until, next);

@@ -50,12 +50,14 @@ export async function prepare(
   const withAliases = await withPinnedAliases(context, given);
   const requests = withAliases.map((request) => mergeWithStored(request, stored, allowedIn(context.config)));
 
-  // In an outage, the write could be applied after the Checker has stopped polling for its new check. So a linearizable
-  // read must find a majority first. It also keeps an old record from causing `checker-unavailable` (S30).
-  const withNewChecks = registrationsIn(requests).filter((one) => isNewToChecker(one, stored));
+  // Two things happen at once, and both before the write. The Checkers are notified. And where a Checker's work changes,
+  // the record is read again linearizably, for two reasons (S30):
+  // - That read fails in an outage, in which the write could be applied after the Checker has stopped polling.
+  // - An old record could make a stored check look new, and so cause `checker-unavailable`.
+  const withChangedWork = registrationsIn(requests).filter((one) => changesCheckersWork(one, stored));
   const [silentRegions, wasCurrent] = await Promise.all([
     armCheckers(context, requests.flatMap(allChecksOf)),
-    storedKeys.confirm(recordKeys(withNewChecks)),
+    storedKeys.confirm(recordKeys(withChangedWork)),
   ]);
   // The nearest replica was behind. Begin again, without trusting it.
   if (!wasCurrent) return prepare(context, given, attempt, false);
@@ -81,6 +83,7 @@ function changeOf(
   const isStrict = attempt < limits.services.strictChangeAttempts || needsSilentChecker;
   const operation = registerAll(request, { stored, isStrict });
 
+  // Synod's own API registers one instance in each request, and its response shows the merged record.
   const change: ServiceChange = { operation, problem: () => null };
   const [firstInstance] = request.registrations ?? [];
   return firstInstance === undefined ? change : { ...change, record: firstInstance.record };
@@ -110,7 +113,7 @@ function newChecksOf(request: NodeRegistration, stored: Stored): readonly Announ
 }
 
 /** Whether the instance has checks for a Checker, and its checks or its region differ from the stored ones. */
-function isNewToChecker({ ref, record }: Registration, stored: Stored): boolean {
+function changesCheckersWork({ ref, record }: Registration, stored: Stored): boolean {
   return record.checks.some(needsChecker) && !isSame(announced(storedRecord(stored, ref)), announced(record));
 }
 

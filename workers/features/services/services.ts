@@ -197,9 +197,11 @@ export async function deregisterNode(context: RequestContext, node: NodeName): P
       const removal = removeNode(node, instances, revision);
       const fitsOneCommand = !result.more && sizeOf(removal.transaction).parts <= limits.services.nodeRemovalParts;
       if (fitsOneCommand) {
+        // The removal fails if the node's index of check names has grown since the read. The new check may belong to
+        // an instance that the read has missed, so the loop then reads again.
         const { outcome } = await changeOne(context, plainly(removal));
-        if (existed(outcome)) return removed + instances.length;
-        // A check was added to the node since the read, so the list of instances may be incomplete.
+        const isRemoved = outcome.type === "txn" && outcome.succeeded;
+        if (isRemoved) return removed + instances.length;
         continue;
       }
 

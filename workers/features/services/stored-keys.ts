@@ -70,7 +70,8 @@ export async function readStored(
   const registrations = registrationsIn(requests);
   if (trustsNearest) await stored.readNearest(recordKeys(registrations));
 
-  const untrusted = trustsNearest ? registrations.filter((one) => mayBeInvalid(one, stored.get)) : registrations;
+  // A refusal by the gateway never reaches the log, so nothing would notice that it rests on an old record.
+  const untrusted = trustsNearest ? registrations.filter((one) => mayBeRefused(one, stored.get)) : registrations;
   await stored.readCurrent([...recordKeys(untrusted), ...requests.flatMap(nodeCheckKeys)]);
 
   await stored.readCurrent(registrations.flatMap((one) => retimedStateKeys(one, stored.get)));
@@ -89,9 +90,14 @@ const nodeCheckKeys = ({ node, checks = [] }: NodeRegistration): readonly ByteSt
 export const isSame = (a: object | null, b: object): boolean => JSON.stringify(a) === JSON.stringify(b);
 
 /** Whether the gateway may refuse the registration because of checks or settings that it keeps from the stored record. */
-function mayBeInvalid(registration: Registration, stored: Stored): boolean {
+function mayBeRefused(registration: Registration, stored: Stored): boolean {
   const before = storedRecord(stored, registration.ref);
+
+  // With `keepsSettings`, a request only changes the checks of an existing instance. It is refused without one.
   if (before === null) return registration.keepsSettings === true;
+
+  // With `keepsChecks`, the stored checks are merged with the request's. The result may be invalid, for example with too
+  // many checks. Only a result that equals the stored record is sure to be valid.
   return registration.keepsChecks === true && !isSame(before, recordAfter(before, registration));
 }
 

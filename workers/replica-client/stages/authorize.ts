@@ -35,8 +35,10 @@ async function sendIfPermitted<Answer extends Settled>(
   if (isOutdated(context)) await recheck(context);
   const { request, needs } = withNeeds(context, given);
   demand(context, needs);
-  // Until a check has passed, the context of a limited API token has a transport that refuses every call.
-  const { transport } = context.access?.token ?? context;
+
+  // The context of a limited API token has a transport that refuses every call, so that no check can be forgotten. The
+  // token keeps the real transport. The check has passed, so the later stages get that one.
+  const transport = context.access?.token.transport ?? context.transport;
   const permitted = transport === context.transport ? context : { ...context, transport };
   return audited(permitted, request, next(permitted, request, until));
 }
@@ -121,9 +123,12 @@ export function beyondDeclared(context: RequestContext, needs: readonly Need[]):
   const { access } = context;
   if (access === null || access.permitted.length === 0) return needs;
 
-  // A token that no majority confirms at present may only read and renew. The route's check does not settle that: it
-  // may have covered only a renewal, or have run while the token was confirmed. So the needs for anything else are
-  // returned even if they were declared. Their check then refuses the message, whatever else it needs (Z12).
-  if (isUnconfirmed(context) && needs.some(needsConfirmedToken)) return needs.filter(needsConfirmedToken);
+  // A token that no majority confirms at present may only read and renew. It may have been confirmed when the route
+  // checked its needs, so each need for anything else is checked again, and that check refuses the message (Z12).
+  if (isUnconfirmed(context)) {
+    const needsToRefuse = needs.filter(needsConfirmedToken);
+    if (needsToRefuse.length > 0) return needsToRefuse;
+  }
+
   return needs.filter((need) => !access.permitted.some((checked) => implies(checked, need)));
 }

@@ -2,6 +2,9 @@
  * Lets the concurrent proposals of this gateway share their calls to the acceptors (SPEC P6). Each proposal joins a lane
  * (`proposal-lane.ts`): a queue whose proposals are sent as one group, by one of the waiting requests.
  *
+ * A lane has one entry for each decision. If another request is already proposing for a decision, this request waits for
+ * that rival's entry instead of adding its own. Such an entry has the rival's value and the rival's deadline.
+ *
  * So a proposal can fail for a reason that belongs to another request, such as that request's earlier deadline. This
  * file decides whether such a proposal is tried again, and makes each failure say if the proposal may still be chosen.
  */
@@ -83,10 +86,12 @@ function startProgress(proposal: DecisionProposal): Progress {
 
 /** When a request stops waiting for the request that sends its entries, because that one may have been cancelled. */
 function endOfWait(entries: readonly LaneEntry[], until: number): number {
-  const lastEntryDeadline = Math.max(...entries.map((entry) => entry.until));
-  // A group has the deadline of its latest proposal, which may have joined this much later than these entries.
-  const marginMs = limits.gateway.coalescingWaitMs;
-  return Math.min(until, lastEntryDeadline) + marginMs;
+  // The request's own entries end at `until`. If it waits only for rivals, their entries may all end sooner.
+  const lastEntryEndsAt = Math.max(...entries.map((entry) => entry.until));
+  const deadline = Math.min(until, lastEntryEndsAt);
+
+  // The sender works until the last deadline of its group. Proposals join a group for this long, so that can be later.
+  return deadline + limits.gateway.coalescingWaitMs;
 }
 
 /** Whether a failed try may have sent this proposal's value. The entry can instead be a rival's, with another value. */
@@ -102,10 +107,11 @@ function nextStep(result: Learned | Error, entry: LaneEntry, until: number, isAl
   // A request may make only so many calls. The group's sender has run out of them, but this request has its own.
   if (result.code === "overloaded" && !isAlone) return "send-alone";
 
-  // An entry with another deadline is that of a rival request. This proposal has only waited, and now gets its turn.
-  if (entry.until !== until) return "join-again";
+  // A try that had this request's deadline has used all of its time, even if the entry was a rival's.
+  if (entry.until === until) return "finish";
 
-  return "finish";
+  // The try had a rival's deadline. This proposal has only waited, and now gets its turn.
+  return "join-again";
 }
 
 /** A failure gets the outcome of all tries of this proposal, in place of the outcome of the last entry. */
