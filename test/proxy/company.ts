@@ -61,13 +61,12 @@ const scenarios: Readonly<Record<string, (setting: Setting) => Promise<void>>> =
   },
 
   async "the doctor names a missing opt-in"({ current, node20 }) {
-    const hint = /set NODE_USE_ENV_PROXY=1, which needs Node 22\.21.*\n.*Through a company's proxy/;
-    await fails(current, "synod doctor", hint);
-    await fails(node20, `${manual.optIn} synod doctor`, hint);
+    await fails(current, "synod doctor", /set NODE_USE_ENV_PROXY=1.*\n.*Through a company's proxy/);
+    await fails(node20, `${manual.optIn} synod doctor`, /run Node 22\.21.*\n.*Through a company's proxy/);
   },
 
   async "a wrong password"({ current, node20 }) {
-    const cause = /the proxy in HTTPS_PROXY answered 407: check the user/;
+    const cause = /the proxy in HTTPS_PROXY answered 407: check the login/;
     for (const command of ["doctor", "kv put a b", "lock a -- true", "time"]) {
       await fails(withProxy(current, "s3cret@old"), `${manual.optIn} synod ${command}`, cause);
     }

@@ -16,9 +16,7 @@ export function proxyOptionsFor(url: string): ProxyOptions {
   const variable = proxyVariable(url);
   if (!hasOptedIn || variable === undefined || isLoopback(url)) return {};
 
-  const { [variable]: proxy, no_proxy: lower, NO_PROXY: upper } = process.env;
-  const hosts = (lower ?? upper ?? "").split(/[,\s]+/).filter(Boolean);
-  // For `fetch`, `corp.example` includes its subdomains. An agent needs a dot before it.
-  const direct = hosts.flatMap((host) => [host, `.${host}`]);
-  return { proxyEnv: { http_proxy: proxy, https_proxy: proxy, no_proxy: direct.join() } };
+  // `proxyVariable` has already applied NO_PROXY. An agent would read that list differently than `fetch` does.
+  const proxy = process.env[variable];
+  return { proxyEnv: { http_proxy: proxy, https_proxy: proxy } };
 }

@@ -78,7 +78,10 @@ export function findingOf(error: unknown, advice: string = platformAdvice): Find
   if (!SynodError.is(error)) throw error;
   const text = `${withTokenHint(causeOf(error), "")} (${error.code})`;
   if (error.message.includes(redirectPhrase)) return failed(text, redirectedAdvice);
-  if (namesProxy(error.message)) return failed(text, proxyAdvice);
+  if (namesProxy(error.message)) {
+    // A page that is not Synod's can come from the proxy, or from a wrong address behind it.
+    return failed(text, error.code === "not-synod" ? `${addressAdvice} ${proxyAdvice}` : proxyAdvice);
+  }
   return failed(
     text,
     (error.code === "network" ? adviceByStatus[error.status ?? 0] : undefined) ?? adviceByCode[error.code] ?? advice,

@@ -24,7 +24,8 @@ export function tunnelFailure(base: string, status: number): TunnelFailure {
   const answer = `the proxy${variable === undefined ? "" : ` in ${variable}`} answered ${status}`;
   // tinyproxy answers a wrong password with 401.
   if (status === 407 || status === 401) {
-    return { text: `${answer}: check the user and the percent-encoded password in its URL`, isRefusal: true };
+    const remedy = "check the login in its URL, http://USER:PASSWORD@HOST:PORT, and percent-encode the password";
+    return { text: `${answer}: ${remedy}`, isRefusal: true };
   }
 
   const isRefusal = status >= 400 && status < 500 && status !== 408 && status !== 429;
@@ -46,7 +47,7 @@ const causeOf = (error: unknown): unknown => (Object(error) as { readonly cause?
 
 /**
  * @param hasConnected whether Synod has responded, or a server at least. A missing proxy is then not the cause.
- * @returns sentences for the end of the message of a failed request. Empty without a proxy's variable.
+ * @returns sentences for the end of the message of a failed request. Empty if no proxy is set for this host.
  */
 export function proxyHint(base: string, hasConnected: boolean): string {
   const variable = proxyVariable(base);
@@ -54,7 +55,10 @@ export function proxyHint(base: string, hasConnected: boolean): string {
   if (usesProxy()) return `. Check the proxy in ${variable}, which Node uses unless NO_PROXY lists the host`;
 
   if (hasConnected || isLoopback(base)) return "";
-  return `. Node ignores the proxy in ${variable}: to use it, set NODE_USE_ENV_PROXY=1, which needs Node 22.21 or newer`;
+
+  const hasOptedIn = (globalThis as Platform).process?.env["NODE_USE_ENV_PROXY"] === "1";
+  const remedy = hasOptedIn ? "run Node 22.21, 24.5 or newer" : "set NODE_USE_ENV_PROXY=1";
+  return `. This Node ignores the proxy in ${variable}: to use it, ${remedy}`;
 }
 
 /** The same for a response that is not Synod's. With HTTPS, it has come through the tunnel, and so not from the proxy. */
@@ -65,16 +69,29 @@ export const namesProxy = (message: string): boolean => /the proxy in https?_pro
 
 export const isLoopback = (url: string): boolean => /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(url).hostname);
 
-/** The name of the variable from which Node's `fetch` would take the proxy. Undefined in other runtimes. */
+/** The name of the variable from which Node's `fetch` would take the proxy for `base`, if any. Undefined in other runtimes. */
 export function proxyVariable(base: string): string | undefined {
   const { Deno, process } = globalThis as Platform;
   // Deno and Bun need no opt-in, and Deno would ask for a permission to read a variable.
   if (Deno !== undefined || !process?.versions?.undici) return undefined;
 
   const { env } = process;
+  if (isListed(new URL(base), env["no_proxy"] ?? env["NO_PROXY"] ?? "")) return undefined;
+
   const schemes = base.startsWith("https:") ? ["https_proxy", "http_proxy"] : ["http_proxy"];
   // The name in lower case wins, even with an empty value.
   return schemes.map((name) => (name in env ? name : name.toUpperCase())).find((name) => env[name]);
+}
+
+/** Reads NO_PROXY as `fetch` does: a name includes its subdomains, may begin with `.` or `*.`, and may have a port. */
+function isListed({ hostname, port, protocol }: URL, noProxy: string): boolean {
+  const hostAndPort = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
+  const entries = noProxy.toLowerCase().match(/[^,\s]+/g) ?? [];
+  return entries.some((entry) => {
+    if (entry === "*") return true;
+    const ending = `.${entry.replace(/^\*?\./, "")}`;
+    return `.${hostname}`.endsWith(ending) || `.${hostAndPort}`.endsWith(ending);
+  });
 }
 
 /** Node's opt-in and the package `undici` both install a global dispatcher, under the key of their version. */

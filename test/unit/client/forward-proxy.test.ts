@@ -93,9 +93,11 @@ async function etcdCall(from: string) {
   return { result, lines };
 }
 
+const loginRemedy = "check the login in its URL, http://USER:PASSWORD@HOST:PORT, and percent-encode the password";
+
 describe.each([
-  [407, "the proxy in HTTPS_PROXY answered 407: check the user and the percent-encoded password in its URL"],
-  [401, "the proxy in HTTPS_PROXY answered 401: check the user and the percent-encoded password in its URL"],
+  [407, `the proxy in HTTPS_PROXY answered 407: ${loginRemedy}`],
+  [401, `the proxy in HTTPS_PROXY answered 401: ${loginRemedy}`],
   [403, "the proxy in HTTPS_PROXY answered 403: let it allow this host and port, or list the host in NO_PROXY"],
 ])("a refusal with %i", (status, text) => {
   it.each<[string, (synod: Synod) => Promise<unknown>]>([
@@ -153,6 +155,12 @@ describe("the library", () => {
     expect(logins).toHaveLength(statuses.length);
   });
 
+  it("[G55] ends at a refusal that follows a busy proxy, because Synod has still not been reached", async () => {
+    const { logins } = await behindProxy([503, 407]);
+    await expect(new Synod(url).put("a", "b")).rejects.toMatchObject({ code: "network", outcome: "not-applied" });
+    expect(logins).toHaveLength(2);
+  });
+
   it("names the variable that Node has used", async () => {
     vi.stubEnv("HTTPS_PROXY", "http://127.0.0.1:1");
     await behindProxy([407], "https_proxy");
@@ -202,6 +210,16 @@ describe("HTTPS_PROXY without Node's opt-in", () => {
     expect(new Transport("https://localhost", {}).unreachable(unknownHost).message).not.toContain("PROXY");
   });
 
+  it("is not named after a failure of TLS, which shows a direct connection", () => {
+    const expired = new TypeError("fetch failed", { cause: { code: "CERT_HAS_EXPIRED" } });
+    expect(new Transport(url, {}).unreachable(expired).message).not.toContain("PROXY");
+  });
+
+  it("blames Node's version if the opt-in has had no effect", () => {
+    vi.stubEnv("NODE_USE_ENV_PROXY", "1");
+    expect(new Transport(url, {}).unreachable(unknownHost).message).toContain("to use it, run Node 22.21");
+  });
+
   it("[I25] gives the bridge for etcd no proxy", () => {
     expect(proxyOptionsFor(url)).toEqual({});
   });
@@ -227,8 +245,28 @@ describe("the bridge for etcd under Node's opt-in", () => {
     expect(logins).toEqual([]);
   });
 
-  it("lets a name in NO_PROXY include its subdomains", () => {
-    optIn({ HTTPS_PROXY: "http://127.0.0.1:1", NO_PROXY: "a.test b.test" });
-    expect(proxyOptionsFor(url).proxyEnv?.["no_proxy"]).toBe("a.test,.a.test,b.test,.b.test");
+  it.each([
+    ["*", false],
+    ["other.test, Synod.Test", false],
+    [".synod.test", false],
+    ["*.synod.test", false],
+    ["synod.test:443", false],
+    ["eu.synod.test", false],
+    ["synod.test:8443", true],
+    ["u.synod.test", true],
+    ["", true],
+  ])("reads NO_PROXY=%s as fetch does, which takes the proxy: %s", async (list, takesProxy) => {
+    const host = "https://eu.synod.test";
+    vi.stubEnv("NO_PROXY", list);
+    const { logins } = await behindProxy([403]);
+    vi.mocked(dns.lookup).mockImplementation((...args) => {
+      const callback = args.at(-1) as (error: Error) => void;
+      callback(Object.assign(new Error("unknown host"), { code: "ENOTFOUND" }));
+    });
+    const error = await errorOf(new Synod(host).get("a"));
+
+    expect(logins.length > 0).toBe(takesProxy);
+    expect(error.message.includes("proxy")).toBe(takesProxy);
+    expect("proxyEnv" in proxyOptionsFor(host)).toBe(takesProxy);
   });
 });

@@ -211,7 +211,7 @@ export class ReplicaStates {
   /**
    * The replica that a write to `receiver` names as late, because it has just been late for another request. A lock's
    * renewal, for example, is a read and then a write. If the write did not name the late leader, the receiver would
-   * wait for that leader again.
+   * wait for that leader again. Nobody is named while the gateway avoids no replica in any namespace.
    */
   justLate(regions: readonly string[], receiver: string, now: number): string | undefined {
     if (this.#isAllWell) return undefined;
