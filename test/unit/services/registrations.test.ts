@@ -1,11 +1,12 @@
 /** S8: results of checks belong to one registration of an instance, and to one kind of check. */
 import { describe, expect, test } from "vitest";
-import { checkLease, statesRange } from "../../../src/services/keys.ts";
+import type { Basis } from "../../../src/services/instance-parts.ts";
+import { checkLease, stateKey, statesRange } from "../../../src/services/keys.ts";
 import { findCheck, findInstance, findServices } from "../../../src/services/lookup.ts";
 import type { CheckDefinition, CheckStatus } from "../../../src/services/model.ts";
 import { setMaintenance, setState } from "../../../src/services/checks/states.ts";
 import { deregister } from "../../../src/services/deregister.ts";
-import { Registry, checkOf, checks, recordOf, refOf } from "../../support/store/service-examples.ts";
+import { Registry, checkOf, checks, recordOf, refOf, register } from "../../support/store/service-examples.ts";
 
 const [ttl, http, , , plain] = checks;
 const web1 = refOf("web", "web-1");
@@ -71,6 +72,24 @@ describe("results of checks", () => {
     });
     expect(storedResults(registry)).toEqual(["same"]);
     expect(registry.statuses("web")).toEqual({ "web-1": "critical" });
+  });
+
+  test("[S8] are only reset if a ttl check gets both another address and another ttl", () => {
+    const registry = new Registry();
+    const { store } = registry.driver;
+    registry.register(web1, { checks: [ttl] });
+    set(registry, ttl, "passing");
+
+    const record = recordOf({ address: "10.0.0.9", checks: [long] });
+    const initial = { [ttl.check]: { status: "warning", output: "" } } as const;
+    // Only a lenient command could show both parts. In a strict one, the reset replaces any other write of the state.
+    const basis: Basis = { stored: (key) => store.get(key), isStrict: false };
+    const command = register({ ref: web1, record, initial, indexed: false }, basis);
+    expect(command).toMatchObject({ optional: [], fallbacks: [{ part: { key: stateKey(web1, ttl.check) } }] });
+
+    registry.do(command);
+    expect(registry.statuses("web")).toEqual({ "web-1": "warning" });
+    expect(store.lease(checkLease(web1, ttl.check))?.ttlMs).toBe(long.ttlMs);
   });
 
   test("[S8] do not count for the next registration after the instance was gone", () => {

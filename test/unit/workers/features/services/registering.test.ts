@@ -105,6 +105,25 @@ describe("while no Checker answers", () => {
     expect(result).toMatchObject({ type: "problem", problem: { code: "checker-unavailable" } });
     expect(findInstance(store.driver.store, ref.node, ref.instance).instance).toBeNull();
   });
+
+  it("[S9] even the last attempt is refused if the stored check is removed after its read", async () => {
+    const store = new OneStore();
+    const registration = web("web-1", [http]);
+    store.do(register(registration));
+    store.before = (request) => {
+      if (request.type === "write") store.do(register(web("web-1", [])));
+      return "answered";
+    };
+
+    // A request with a sequence number makes only the last attempt.
+    const identity = { id: requestId("ordered"), order: { session: "s", sequence: 1 } };
+    const context = withCheckers(store, () => false);
+    const results = await registerAll(context, [registration], { guard: null, identify: () => identity });
+
+    expect(results).toMatchObject([{ type: "problem", problem: { code: "precondition-failed" } }]);
+    const { node, instance } = registration.ref;
+    expect(findInstance(store.driver.store, node, instance).instance?.checks).toEqual([]);
+  });
 });
 
 describe("a replica that is behind", () => {

@@ -55,3 +55,20 @@ it("a result wakes both requests that wait for its item", async () => {
   await fixture.pass(1);
   expect(ended).toEqual(["first", "second"]);
 });
+
+it("a third request with a time limit sends the group if the first two were cancelled", async () => {
+  const [fixture, { lane, groups }] = [new Fixture(), laneOf(10)];
+  const { context } = fixture;
+  const endsAt = context.now() + 9_000;
+  // A group is under way, so the next one is not due at once.
+  lane.add(context, "earlier", limits.gateway.coalescedGroupBytes, endsAt);
+
+  // The cancelled requests have added their items, but do not wait.
+  for (const item of ["a", "b"]) lane.add({ ...context }, item, 1, endsAt);
+  void lane.wait(context, [lane.add(context, "c", 1, endsAt)], endsAt);
+
+  await fixture.pass(limits.gateway.coalescingWaitMs);
+  expect(groups).toHaveLength(1);
+  await fixture.pass(1);
+  expect(groups[1]?.items).toEqual(["a", "b", "c"]);
+});
