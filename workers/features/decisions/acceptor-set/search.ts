@@ -70,14 +70,14 @@ export async function runSearch(
   let roundBeganAt = context.now();
 
   function carryOut(step: InitializationStep, alreadyAsked?: PendingIdentities): void {
+    const now = context.now();
     state = step.state;
-    if (step.send.length > 0) beginRound(step, alreadyAsked);
+    if (step.send.length > 0) beginRound(step, now, alreadyAsked);
     if (step.result !== null) resolve(step.result);
   }
 
-  function beginRound(step: InitializationStep, alreadyAsked?: PendingIdentities): void {
+  function beginRound(step: InitializationStep, now: number, alreadyAsked?: PendingIdentities): void {
     const { round } = step.state;
-    const now = context.now();
     const previousRoundMs = now - roundBeganAt;
     roundBeganAt = now;
 

@@ -83,6 +83,7 @@ export class Agenda {
     this.#open.clear();
   }
 
+  /** The outcome of a `Problem` is replaced for each decision: it is `unknown` if the own value was sent. */
   failAll(failure: Error): void {
     for (const [subject, decision] of this.#open) this.#fail(subject, decision, failure);
   }
