@@ -72,6 +72,9 @@ export async function cpuMsWhenIdle(runtimes: readonly Runtime[]): Promise<reado
   return latest;
 }
 
+/** workerd keeps alarms in this file. They would wake the replicas before their first request. */
+const hasNoAlarms = (path: string): boolean => !path.includes("metadata.sqlite");
+
 /** The files of a process that holds `copies` copies of a Worker. It can be started repeatedly. */
 export class Installation {
   readonly #resources: Resources;
@@ -99,7 +102,7 @@ export class Installation {
       const data = this.#dataOf(copy);
       rmSync(data, { recursive: true, force: true });
       if (source === undefined) mkdirSync(data, { recursive: true });
-      else cpSync(source.#dataOf(0), data, { recursive: true });
+      else cpSync(source.#dataOf(0), data, { recursive: true, filter: hasNoAlarms });
     }
     return Runtime.start(this.#resources, join(this.#directory, "config.bin"));
   }

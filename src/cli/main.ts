@@ -44,7 +44,7 @@ async function main([name, ...args]: readonly string[]): Promise<number> {
   return invoke(found, args);
 }
 
-/** `synod lock` runs a program, so `synod lock show` is probably a mistake for `synod locks show`. */
+/** `synod lock` runs a program, so `synod lock list` is probably a mistake for `synod locks list`. */
 async function refuseVerbOfPlural(name: string, verb: string): Promise<void> {
   const plural = await loadCommand(`${name}s`);
   if (plural?.verbs?.includes(verb) !== true) return;

@@ -99,5 +99,6 @@ it("loads each command by its own name, and none by the name of an object's prop
   expect(await Promise.all(commands.map(async ({ name }) => (await loadCommand(name))?.name))).toEqual(
     commands.map(({ name }) => name),
   );
+  expect(new Set(commands.map(({ name }) => name)).size).toBe(commands.length);
   expect(await loadCommand("constructor")).toBeUndefined();
 });

@@ -93,6 +93,12 @@ async function etcdCall(from: string) {
   return { result, lines };
 }
 
+const zoneQuery = {
+  header: { id: 7, opcode: 0, recursionDesired: true, checkingDisabled: false },
+  question: { name: ["synod"], type: 1, class: 1 },
+  edns: null,
+};
+
 const loginRemedy = "check the login in its URL, http://USER:PASSWORD@HOST:PORT, and percent-encode the password";
 
 describe.each([
@@ -130,15 +136,17 @@ describe.each([
   it("is logged by the bridge for DNS, which does not repeat the request", async () => {
     const { logins } = await behindProxy([status]);
     const lines: string[] = [];
-    await upstreamOf({ urls: [url], token: undefined, log: (line) => lines.push(line) })({
-      header: { id: 7, opcode: 0, recursionDesired: true, checkingDisabled: false },
-      question: { name: ["synod"], type: 1, class: 1 },
-      edns: null,
-    });
+    await upstreamOf({ urls: [url], token: undefined, log: (line) => lines.push(line) })(zoneQuery);
 
     expect(lines).toEqual([`${url} cannot be reached: ${text}`]);
     expect(logins).toHaveLength(1);
   });
+});
+
+it("the bridge for DNS repeats a request after a busy proxy", async () => {
+  const { logins } = await behindProxy([503]);
+  await upstreamOf({ urls: [url], token: undefined, log: () => undefined })(zoneQuery);
+  expect(logins).toHaveLength(2);
 });
 
 describe("the library", () => {
@@ -243,6 +251,16 @@ describe("the bridge for etcd under Node's opt-in", () => {
 
     expect(await etcdCall(local.url)).toEqual({ result: {}, lines: [] });
     expect(logins).toEqual([]);
+    expect(proxyOptionsFor("http://[::1]:8787")).toEqual({});
+  });
+
+  it("[G55] logs its own words for a proxy that hangs up, because Node's may quote the password", async () => {
+    const proxy = await served(createServer().on("connect", (_, socket: Socket) => socket.end()));
+    onTestFinished(proxy.stop);
+    optIn({ HTTPS_PROXY: proxy.url.replace("//", "//ann:s3cret@") });
+
+    const { lines } = await etcdCall(url);
+    expect(lines).toEqual([expect.stringContaining("cannot be reached: the proxy has opened no tunnel. Check the")]);
   });
 
   it.each([
