@@ -5,7 +5,9 @@ import type { RequestContext } from "../../../workers/context.ts";
 import { OneStore } from "../../support/gateway/one-store.ts";
 
 interface App {
-  readonly createHandler: (enter: () => RequestContext) => (request: Request) => Promise<Response>;
+  readonly createHandler: (
+    enter: () => RequestContext,
+  ) => (request: Request, env: object, execution: object) => Promise<Response>;
 }
 
 /** The path is a variable so that the compiler skips the import: the types of Node and of Workers conflict. */
@@ -19,7 +21,7 @@ it("creates the router at the first request, and only once", async () => {
   const handler = createHandler(() => context);
   expect(addRoute).not.toHaveBeenCalled();
 
-  const ask = async (): Promise<Response> => handler(new Request("http://synod.test/no-such-path"));
+  const ask = async (): Promise<Response> => handler(new Request("http://synod.test/no-such-path"), {}, {});
   expect([(await ask()).status, (await ask()).status]).toEqual([404, 404]);
   expect(new Set(addRoute.mock.contexts).size).toBe(1);
 });
