@@ -24,3 +24,11 @@ describe.each(kinds)("the simulation of %s", (kind) => {
     expect((await simulate(kind, 3)).events).toBeGreaterThan(0);
   });
 });
+
+it(
+  "[L35] a replica answers after a pause of its loads that has begun after the repair",
+  { tags: "repeat" },
+  async () => {
+    expect((await simulate("keys", 9_140_002)).events).toBeGreaterThan(0);
+  },
+);

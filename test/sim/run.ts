@@ -41,7 +41,7 @@ import { ChosenLog } from "./checkers/chosen-log.ts";
 import { Cluster } from "./cluster.ts";
 import { enableFaults, faultNames, heal, injectFault } from "./faults/all.ts";
 import { setClocks } from "./faults/clocks.ts";
-import { breakMinority, snapshotPauseMs } from "./faults/minority.ts";
+import { breakMinority, hasFailedLoads, snapshotPauseMs } from "./faults/minority.ts";
 import { platformFaults } from "./faults/platform.ts";
 import { injectSleep } from "./faults/sleep.ts";
 import { digestAtOnce, drawUuids } from "../support/gateway/http.ts";
@@ -215,6 +215,8 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   repairMinority();
   await pass(snapshotPauseMs(cluster));
   await pass(isPlatform ? restMs + lateAlarmMs : restMs);
+  // A load that began before the repair can still fail, and so begin one more pause. The rest must follow that pause.
+  if (hasFailedLoads(cluster)) await pass(snapshotPauseMs(cluster) + restMs);
   runState.instances.stop();
   runState.watchers.stop();
   readers?.stop();

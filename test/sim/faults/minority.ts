@@ -60,6 +60,10 @@ export function snapshotPauseMs({ memberReplicas }: Cluster): number {
   return Math.max(0, ...pauses);
 }
 
+/** True if a replica has not caught up since its loads of snapshots have failed repeatedly (L35). */
+export const hasFailedLoads = ({ memberReplicas }: Cluster): boolean =>
+  memberReplicas.some(({ store }) => store.loadAttempts.failures(store.ownSlot) !== null);
+
 /** A largest minority that leaves a sound majority. Empty if there is none. */
 function dispensableRegions(cluster: Cluster): readonly string[] {
   const { world, regions, dataLossRegions } = cluster;
