@@ -143,8 +143,15 @@ const groups = [
   ...Map.groupBy(attempts, ({ writes, title, before }) => (writes ? title : JSON.stringify(before))).values(),
 ].map((group) => ({ ...(group[0] as Attempt), group, more: group.length > 1 ? ` and ${group.length - 1} more` : "" }));
 
+/**
+ * These tests initialize more than 100 namespaces, and a stalled machine can miss the gateway's deadline for several in a
+ * row. Such a test starts again in a fresh namespace. The condition has the words of Synod, etcd and Consul for a missed
+ * deadline, so any other failure is final.
+ */
+const retry = { count: 10, condition: /answered in time|request timed out|No cluster leader/ };
+
 for (const { title, more, group, before: preparation, writes } of groups) {
-  it(`[Z34] [Z35] a shared token that may only read changes nothing with ${title}${more}`, async () => {
+  it(`[Z34] [Z35] a shared token that may only read changes nothing with ${title}${more}`, { retry }, async () => {
     const ns = freshNamespace();
     const fillIn = await prepare(ns, preparation);
     const requests = group.map((one) => ({ ...one, url: fillIn(one.url) }));
