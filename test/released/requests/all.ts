@@ -106,6 +106,7 @@ export const requestsSince: GroupsByRelease = {
   "0.9.0": {},
   "0.10.0": { "consul locality": consulLocality },
   "0.11.0": {},
+  "0.12.0": {},
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -121,4 +122,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.9.0": {},
   "0.10.0": { "shared token": async (client) => readSharedToken(client, await writeSharedToken(client)) },
   "0.11.0": {},
+  "0.12.0": {},
 };
