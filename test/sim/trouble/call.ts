@@ -19,7 +19,7 @@ export interface Scene {
   readonly name: string;
   /** Aborts if the cell's ending is a signal. It is for calls that get their signal before the fault. */
   readonly options: Options;
-  /** The ending `close()` also closes this pipeline. */
+  /** The endings `close` and `dispose` also close this pipeline. */
   readonly pipeline: (options?: Partial<PipelineOptions>) => Pipeline;
   /** Runs another program, which then dies. What that program holds stays until its ttl ends. */
   readonly elsewhere: (main: (synod: Synod) => Promise<unknown>) => Promise<unknown>;

@@ -171,6 +171,19 @@ const locks = [
     },
     { isHeld: holdsOnce },
   ),
+  callsOn(
+    async ({ synod, name, options }) => {
+      const started = Promise.withResolvers<void>();
+      const result = synod.once(name, { ttl: 60, ...options }, async (signal) => {
+        started.resolve();
+        return untilAborted(signal);
+      });
+      await started.promise;
+      return { result };
+    },
+    { "synod.once, whose work runs until its signal aborts": ({ result }) => result },
+    { isHeld: holdsOnce },
+  ),
   callsOn(given.client, {
     "synod.lockInfo": (synod, options, name) => synod.lockInfo(name, options),
     "synod.electionInfo": (synod, options, name) => synod.electionInfo(name, options),

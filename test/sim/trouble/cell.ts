@@ -4,11 +4,11 @@ import { Shown, type Call, type Library, type Scene } from "./call.ts";
 import type { Fault } from "./line.ts";
 import { url, type Program, type Stage } from "./stage.ts";
 
-export const endings = ["signal", "abort", "close", "timeout"] as const;
+export const endings = ["signal", "abort", "close", "dispose", "timeout"] as const;
 export type Ending = (typeof endings)[number];
 
 /** The abort comes after a first late response, so it hits the second request of a call. */
-export const endsAfterMs = { signal: 200, abort: 2_800, close: 800 } as const;
+export const endsAfterMs = { signal: 200, abort: 2_800, close: 800, dispose: 800 } as const;
 export const watchedMs = 60_000;
 export const probedAfterMs = 2_500;
 
@@ -21,13 +21,16 @@ export interface Cell {
   readonly lastRequestMs: number;
   /** Until then the process had a timer or an open request. */
   readonly busyMs: number;
+  /** When the program got past the end of its `await using`. Null if it has not disposed of the client. */
+  readonly disposedMs: number | null;
   readonly isHeld: boolean;
 }
 
 /** What a program needs for its set-up, and what ends its call. */
 export interface Setting {
   readonly scene: Scene;
-  readonly end: (ending: Ending) => void;
+  /** Resolves when the program can go on. */
+  readonly end: (ending: Ending) => Promise<void>;
 }
 
 export function settingOf(
@@ -54,15 +57,19 @@ export function settingOf(
     sleep: async (ms) => process.sleep(ms),
   };
 
-  const end = (ending: Ending): void => {
+  const end = async (ending: Ending): Promise<void> => {
     if (ending === "signal") controller.abort(new DOMException("The operation timed out", "TimeoutError"));
     if (ending === "abort") controller.abort();
     if (ending === "close") for (const client of [synod, ...pipelines]) client.close();
+    if (ending === "dispose") {
+      for (const pipeline of pipelines) pipeline.close();
+      await synod[Symbol.asyncDispose]();
+    }
   };
   return { scene, end };
 }
 
-/** @returns null if the call cannot have this ending. */
+/** @returns null if the call cannot have this fault or this ending. */
 export async function measure(
   stage: Stage,
   library: Library,
@@ -79,9 +86,13 @@ export async function measure(
   const { scene, end } = process.enter(() => settingOf(stage, library, program, hasSignal, call.timeout));
   const makeCall = await process.enter(async () => {
     // Before Synod's first response, the library takes some failures for a wrong address.
-    await scene.synod.now();
+    if (fault !== "new") await scene.synod.now();
     return call.prepare(scene);
   });
+  if (fault === "new" && line.wasUsed) {
+    process.die();
+    return null;
+  }
 
   const began = process.steadyMs;
   let seen = { outcome: "goes on", endMs: Infinity, isHeld: false };
@@ -100,9 +111,17 @@ export async function measure(
     );
   };
 
+  let disposedMs = null as number | null;
+  const endCall = async (): Promise<void> => {
+    if (ending !== "dispose") return end(ending);
+    disposedMs = Infinity;
+    await end(ending);
+    disposedMs = process.steadyMs - began;
+  };
+
   line.begin(fault);
   const followed = follow();
-  if (ending !== "timeout") process.receive(endsAfterMs[ending], () => end(ending));
+  if (ending !== "timeout") process.receive(endsAfterMs[ending], () => void endCall());
   const untilIdle = async (): Promise<void> => {
     await followed;
     while (process.busyUntilMs === Infinity) await stage.sleep(1_000);
@@ -110,7 +129,8 @@ export async function measure(
   await Promise.race([untilIdle(), stage.sleep(watchedMs)]);
 
   const lastRequestMs = (line.sentAt.at(-1) ?? began) - began;
-  const cell = { ...seen, requests: line.sentAt.length, lastRequestMs, busyMs: process.busyUntilMs - began };
+  const busyMs = process.busyUntilMs - began;
+  const cell = { ...seen, requests: line.sentAt.length, lastRequestMs, busyMs, disposedMs };
   process.die();
   return cell;
 }

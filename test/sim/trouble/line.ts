@@ -12,8 +12,14 @@ import { Exchange } from "../library/exchange.ts";
 import type { GatewayNode } from "../nodes/gateway-node.ts";
 import type { World } from "../world.ts";
 
-export const faults = ["hang", "502", "reset", "lost", "late"] as const;
+export const faults = ["hang", "502", "reset", "lost", "late", "brief", "new"] as const;
 export type Fault = (typeof faults)[number];
+
+/** What happens to the requests and responses of one connection. */
+type Effect = Exclude<Fault, "brief" | "new"> | "refused" | "none";
+
+/** The faults `brief` and `new` end after this time. */
+export const briefMs = 7_000;
 
 /** Every response arrives a whole number of these times after its request. */
 const roundTripMs = 50;
@@ -30,7 +36,8 @@ export class Line {
   readonly #world: World;
   readonly #gateway: GatewayNode;
   readonly #process: ClientProcess;
-  #fault: Fault | null = null;
+  #fault: { readonly type: Fault; readonly beganAt: number } | null = null;
+  #wasUsed = false;
 
   constructor(world: World, gateway: GatewayNode, process: ClientProcess) {
     this.#world = world;
@@ -38,8 +45,23 @@ export class Line {
     this.#process = process;
   }
 
+  /** Whether the program has sent a request. */
+  get wasUsed(): boolean {
+    return this.#wasUsed;
+  }
+
   begin(fault: Fault): void {
-    this.#fault = fault;
+    this.#fault = { type: fault, beganAt: this.#world.now };
+  }
+
+  /** A connection that a fault has hit stays dead when the fault ends. */
+  #effectOn(openedAt: number): Effect {
+    if (this.#fault === null) return "none";
+    const { type, beganAt } = this.#fault;
+    if (type !== "brief" && type !== "new") return type;
+
+    if (openedAt >= beganAt + briefMs) return "none";
+    return type === "brief" ? "hang" : "refused";
   }
 
   /** The library's `fetch`. */
@@ -48,9 +70,11 @@ export class Line {
     const exchange = new Exchange(this.#process, init.signal);
     this.#count();
 
-    if (this.#fault === "502") exchange.respond(roundTripMs, badGateway, "error code: 502");
-    else if (this.#fault === "reset") exchange.fail(roundTripMs, "ECONNRESET");
-    else if (this.#fault !== "hang") this.#forward(url, init, exchange);
+    const effect = this.#effectOn(this.#world.now);
+    if (effect === "502") exchange.respond(roundTripMs, badGateway, "error code: 502");
+    else if (effect === "reset") exchange.fail(roundTripMs, "ECONNRESET");
+    else if (effect === "refused") exchange.fail(roundTripMs, "ECONNREFUSED");
+    else if (effect !== "hang") this.#forward(url, init, exchange);
     return exchange.response;
   };
 
@@ -58,7 +82,8 @@ export class Line {
   readonly openSocket = (): PipelineSocket => {
     let server: Pipeline | undefined;
     let isClosed = false;
-    let lastSent = this.#world.now;
+    const openedAt = this.#world.now;
+    let lastSent = openedAt;
 
     const close = (): void => {
       if (isClosed) return;
@@ -69,11 +94,12 @@ export class Line {
     const send = (arrive: () => void): void => {
       this.#count();
       lastSent = this.#world.now;
-      if (this.#fault === "502" || this.#fault === "reset") close();
-      else if (this.#fault !== "hang") this.#toServer(arrive);
+      const effect = this.#effectOn(openedAt);
+      if (effect === "502" || effect === "reset" || effect === "refused") close();
+      else if (effect !== "hang") this.#toServer(arrive);
     };
     const reply = (deliver: () => void): void =>
-      this.#toClient(lastSent, (ms) => this.#process.receive(ms, () => (isClosed ? undefined : deliver())));
+      this.#toClient(lastSent, (ms) => this.#process.receive(ms, () => (isClosed ? undefined : deliver())), openedAt);
 
     const socket: PipelineSocket = {
       send: (frame) => send(() => server?.take(frame)),
@@ -101,6 +127,7 @@ export class Line {
   };
 
   #count(): void {
+    this.#wasUsed = true;
     if (this.#fault !== null) this.sentAt.push(this.#process.steadyMs);
   }
 
@@ -152,10 +179,11 @@ export class Line {
   }
 
   /** Calls `deliver` with the delay of what the gateway sends now, unless the fault drops that. */
-  #toClient(requestSent: number, deliver: (ms: number) => void): void {
+  #toClient(requestSent: number, deliver: (ms: number) => void, openedAt = requestSent): void {
     const untilRoundTripMs = roundTripMs - ((this.#world.now - requestSent) % roundTripMs);
-    if (this.#fault === null) deliver(untilRoundTripMs);
-    if (this.#fault === "late") deliver(untilRoundTripMs + lateMs);
+    const effect = this.#effectOn(openedAt);
+    if (effect === "none") deliver(untilRoundTripMs);
+    if (effect === "late") deliver(untilRoundTripMs + lateMs);
   }
 }
 

@@ -4,7 +4,7 @@ import { Synod } from "../../../src/client/index.ts";
 import { Pipeline } from "../../../src/client/pipeline.ts";
 import type { Call, Library } from "./call.ts";
 import { endings, endsAfterMs, measure, probedAfterMs, watchedMs, type Cell, type Ending } from "./cell.ts";
-import { faults, type Fault } from "./line.ts";
+import { briefMs, faults, type Fault } from "./line.ts";
 import { Stage } from "./stage.ts";
 
 export const tableFile: string = join(import.meta.dirname, "table.md");
@@ -47,11 +47,12 @@ const seconds = (ms: number): string => (Math.round(ms / 100) / 10).toFixed(1);
 
 export function cellText(cell: Cell | null): string {
   if (cell === null) return "";
-  const { outcome, endMs, requests, lastRequestMs, busyMs, isHeld } = cell;
+  const { outcome, endMs, requests, lastRequestMs, busyMs, disposedMs, isHeld } = cell;
 
   const parts = [endMs === Infinity ? outcome : `${outcome} ${seconds(endMs)}`];
   parts.push(lastRequestMs === 0 ? `${requests} sent` : `${requests} sent by ${seconds(lastRequestMs)}`);
   if (busyMs > endMs) parts.push(busyMs === Infinity ? "stays busy" : `busy to ${seconds(busyMs)}`);
+  if (disposedMs !== null) parts.push(disposedMs === Infinity ? "never disposed" : `disposed ${seconds(disposedMs)}`);
   if (isHeld) parts.push("HELD");
   return parts.join(", ");
 }
@@ -66,13 +67,14 @@ function gridOf({ entries }: Row): string {
     entries.filter((entry) => entry.fault === fault && entry.cell !== null).map(({ cell }) => cellText(cell));
 
   const rule = `|---|${"---|".repeat(used.length)}`;
-  return [lineOf("", used), rule, ...faults.map((fault) => lineOf(fault, cellsOf(fault)))].join("\n");
+  const lines = faults.filter((fault) => cellsOf(fault).length > 0).map((fault) => lineOf(fault, cellsOf(fault)));
+  return [lineOf("", used), rule, ...lines].join("\n");
 }
 
 const introduction = `# The library in trouble
 
-\`npm run trouble\` writes this file, and \`npm test\` fails if it is stale. A fault begins just before the call, and does not end.
-The client has had a response before. A round trip takes 0.05 s. All times are in seconds since the call began.
+\`npm run trouble\` writes this file, and \`npm test\` fails if it is stale. A fault begins just before the call. Unless its line says
+otherwise, it does not end, and the client has had a response before. A round trip takes 0.05 s. All times are in seconds since the call began.
 
 | Fault | What happens to each request |
 |---|---|
@@ -81,12 +83,15 @@ The client has had a response before. A round trip takes 0.05 s. All times are i
 | reset | Its connection is reset before it reaches Synod |
 | lost | Synod executes it, and the response never arrives |
 | late | Synod executes it, and the response is 2.5 s late |
+| brief | As \`hang\`, but the fault ends after ${briefMs / 1000} s. Streams and sockets that it has hit stay dead |
+| new | The client has had no response yet, and its connections are refused for ${briefMs / 1000} s. A call that needs an earlier request lacks this line |
 
 | Ending | What the program does |
 |---|---|
 | signal | Its signal times out at ${seconds(endsAfterMs.signal)} s. A call that takes no signal lacks this column and the next |
 | abort | It aborts its signal at ${seconds(endsAfterMs.abort)} s |
 | close | It closes the client at ${seconds(endsAfterMs.close)} s |
+| dispose | It leaves the client's \`await using\` block at ${seconds(endsAfterMs.dispose)} s |
 | timeout | Nothing. The client's \`timeout\` is the default of 15 s, unless the title names another |
 
 | In a cell | Meaning |
@@ -95,6 +100,7 @@ The client has had a response before. A round trip takes 0.05 s. All times are i
 | \`goes on\` | The call has not ended after ${watchedMs / 1000} s |
 | \`3 sent by 10.1\` | The number of requests, and the time of the last one. After a call that returns a lock or the like, none is counted |
 | \`busy to 17.0\` | A timer or an open request outlasts the call, and keeps a Node process alive until then |
+| \`disposed 2.8\` | The program gets past the end of its \`await using\` block at that time |
 | \`HELD\` | ${probedAfterMs / 1000} s after the call has ended, Synod still has the program's lock, place in a wait list, lease, registration or running job |
 `;
 
