@@ -6,6 +6,9 @@ import { startProgram } from "../../../test/sim/gray/library.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { changesIn } from "../../../workers/replica-client/watching/read-until.ts";
 import { fromNow, readEvents } from "../../../workers/replica-client/watching/watching.ts";
+import type { Figures } from "../comparison.ts";
+import { mean } from "../statistics.ts";
+import { failCalls } from "./failing-calls.ts";
 import { withLibrary, type Scenario, type Scenarios } from "./scenario.ts";
 import { proposals, Site, underTraffic, writers, writersAndReaders } from "./site.ts";
 
@@ -25,6 +28,24 @@ function growingLag(ms: number, overMs: number): Fault {
   return ({ world, cluster }) => {
     for (let step = 1; step <= steps; step += 1)
       world.after((overMs * step) / steps, () => cluster.network.lag("wnam", (ms * step) / steps));
+  };
+}
+
+/** The leader's region hangs, and 5 % of the calls to the other regions fail. */
+const hangBesideErrors: Fault = (site) => {
+  site.hang("wnam", true);
+  const others = site.cluster.objects.filter(({ region }) => region !== "wnam");
+  failCalls(site.world, others, 0.05);
+};
+
+/** Gives the means of `count` runs, for a harm that most single runs escape. */
+function repeated(count: number, scenario: Scenario): Scenario {
+  return async (seed) => {
+    const runs: Figures[] = [];
+    for (let run = 0; run < count; run += 1) runs.push(await scenario(seed * count + run));
+
+    const meanOf = (name: string): number => mean(runs.map((figures) => figures[name] ?? Number.NaN));
+    return Object.fromEntries(Object.keys(runs[0] ?? {}).map((name) => [name, meanOf(name)]));
   };
 }
 
@@ -102,6 +123,10 @@ export const faultScenarios: Scenarios = {
     hasNewGateways: true,
     traffic: writersAndReaders(three, 500),
   }),
+  "hang, the leader's region, while 5 % of the other calls fail": repeated(
+    150,
+    underTraffic({ traffic: [writers(["enam"], 500)], warmUpMs: 1_000, fault: hangBesideErrors, measuredMs: 6_000 }),
+  ),
   "hang, a follower's region": underTraffic({ traffic: everywhere, fault: hang("weur"), measuredMs: 4_000 }),
   "hang, the leader and its relay of five regions": underTraffic({
     layout: "worldwide",

@@ -4,6 +4,7 @@ import { home, QuietApp } from "../../../test/sim/gray/quiet-app.ts";
 import { replace } from "../../../test/sim/library/globals.ts";
 import type { Figures } from "../comparison.ts";
 import { sum } from "../statistics.ts";
+import { failCalls } from "./failing-calls.ts";
 import { Programs, type LibraryCall } from "./programs.ts";
 import { timesByKind, withLibrary, type Scenario, type Scenarios } from "./scenario.ts";
 
@@ -108,22 +109,7 @@ const slowSystem: Fault = (app) => {
   return delayCalls(app, (object) => acceptors.has(object));
 };
 
-type Port = (message: string, answer: (reply: string | null) => void, ...rest: never[]) => void;
-
-/** One call in five fails at once, and does not reach its object. */
-const errors: Fault = ({ world, objects }) => {
-  const spoil = <Name extends string>(object: Record<Name, Port>, name: Name): (() => void) => {
-    const take = object[name].bind(object);
-    const takeOrFail: Port = (message, answer, ...rest) =>
-      world.chance(0.2) ? answer(null) : take(message, answer, ...rest);
-    return replace(object, name, takeOrFail);
-  };
-
-  const restorers = objects.flatMap((object) =>
-    "receive" in object ? [spoil(object, "receive")] : [spoil(object, "fromClient"), spoil(object, "fromPeer")],
-  );
-  return () => restorers.forEach((restore) => restore());
-};
+const errors: Fault = ({ world, objects }) => failCalls(world, objects, 0.2);
 
 export const platformScenarios: Scenarios = {
   "slow platform, commits of 1 s": during(slowDisks),
