@@ -62,6 +62,17 @@ export const slowCommits: readonly Twin[] = [
     expected: /\[L46\] the put with a lost prepare/,
   },
   {
+    name: "never-repeats-a-failed-prepare",
+    area,
+    rule: "L46",
+    wrong: "Beside a hung region, one refused call delays a takeover by 4 s, so the waiting writes fail.",
+    file: "src/replica/consensus/log.ts",
+    find: "if (!answers.has(region)) this.#askPromise",
+    replace: "if (!answers.has(region) && !this.#refusing.has(region)) this.#askPromise",
+    check,
+    expected: /\[L46\] the put with a failed prepare/,
+  },
+  {
     name: "asks-about-an-open-slot-at-a-fixed-rate",
     area,
     rule: "L43",
