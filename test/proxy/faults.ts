@@ -169,6 +169,10 @@ export const longFaults: readonly Scenarios[] = [
     "all that Node holds after a reset": async (setting) => survive(setting, "Node", "holdings.js", "reset"),
     "all that Deno holds after a reset": async (setting) => survive(setting, "Deno", "holdings.js", "reset"),
   },
+  {
+    "a lock after the program's own upload and a silent death": async (setting) =>
+      survive(setting, "Node", "own-upload.js", "silence"),
+  },
   { "the commands after a silent death": keepCommands },
   { "the DNS bridge after a silent death": keepResolving },
   {
