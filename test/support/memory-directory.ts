@@ -8,6 +8,10 @@ import { freemem } from "node:os";
 /** Several times what the databases of all tests need at once. */
 const roomBytes = 8 * 2 ** 30;
 
+const diskNotice =
+  "The tests keep their data on disk, because /dev/shm is missing, has less than 8 GiB free, or cannot run programs. " +
+  "On a slow disk, the first write of a namespace can fail with 503.";
+
 /** @returns null if there is no large file system in memory that can run programs. */
 function directoryInMemory(): string | null {
   try {
@@ -21,8 +25,10 @@ function directoryInMemory(): string | null {
 
 /** Sets `TMPDIR` for this process and its children, unless the user has set it. Removes the directory at the exit. */
 export function keepTemporaryFilesInMemory(): void {
-  const directory = process.env["TMPDIR"] === undefined ? directoryInMemory() : null;
-  if (directory === null) return;
+  if (process.env["TMPDIR"] !== undefined) return;
+
+  const directory = directoryInMemory();
+  if (directory === null) return console.log(diskNotice);
   process.env["TMPDIR"] = directory;
   process.on("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
 }

@@ -144,9 +144,9 @@ const groups = [
 ].map((group) => ({ ...(group[0] as Attempt), group, more: group.length > 1 ? ` and ${group.length - 1} more` : "" }));
 
 /**
- * These tests initialize more than 100 namespaces, and a stalled machine can miss the gateway's deadline for several in a
- * row. Such a test starts again in a fresh namespace. The condition has the words of Synod, etcd and Consul for a missed
- * deadline, so any other failure is final.
+ * These tests initialize more than 100 namespaces, and each needs about 57 calls of `fsync`. On a disk that takes 50 ms for
+ * each, several in a row miss the gateway's deadline. Such a test starts again in a fresh namespace. The condition has the
+ * words of Synod, etcd and Consul for a missed deadline, so any other failure is final.
  */
 const retry = { count: 10, condition: /answered in time|request timed out|No cluster leader/ };
 
