@@ -3,9 +3,16 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { differing } from "../../compatibility/differing.ts";
 import { testsIn, withRepeatsSkipped } from "../../compatibility/repeats.ts";
 import { testFilesOf } from "../../compatibility/selection.ts";
 import { faultsIn, type Differing, type Result } from "../../compatibility/verdict.ts";
+import { includes } from "../../released/versions.ts";
+
+it("each excuse for 0.11.0 or a later release says what a user would notice", () => {
+  const recent = differing.filter(({ versions }) => versions.some((version) => includes(version, "0.11.0")));
+  expect(recent.filter(({ noticed }) => noticed === undefined)).toEqual([]);
+});
 
 describe("the verdict", () => {
   const file = "test/processes/client.test.ts";
