@@ -105,6 +105,8 @@ export class Replay {
     const proposer = log.get("#proposer") as Proposer;
     // These fields are only read until a majority has promised, and are cleared before the next attempt.
     if (proposer.phase !== "preparing") for (const field of ["#leads", "#clocks", "#refusing"]) log.delete(field);
+    // No time passes in the model, so it never calls `repeatPrepares`. A repeat is a duplicate, which the model has.
+    log.delete("#askAgainAt");
     const barriers = machine.asks ? fieldsOf(machine.barriers) : new Map<string, unknown>();
     // The model never reads these fields.
     for (const field of ["#reported", "#stuck"]) barriers.delete(field);
