@@ -1,5 +1,5 @@
 /**
- * Repairs the set-up of a release's test that imitates the runtime in a way that the real one never behaves. An excuse in
+ * Repairs the set-up of a release's test that no longer reaches the state that the test is about. An excuse in
  * `differing.ts` would switch off the test's assertions too. No assertion may be changed here.
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -15,7 +15,7 @@ interface Repair {
 
 const repairs: readonly Repair[] = [
   {
-    // The test announces its imitated connection while no request is open. Node announces a new one during a request.
+    // The tests need a connection that the library knows, but announce it before the library has sent or holds anything.
     version: "0.11.0",
     file: "test/unit/client/connections.test.ts",
     from: "  session.send();\n  await pass(roundTripMs);\n",

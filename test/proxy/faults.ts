@@ -43,9 +43,15 @@ function startCued(shell: Shell, runtime: Runtime, file: string): Cued {
   };
 }
 
-async function survive(setting: Setting, runtime: Runtime, file: string, fault: "silence" | "reset"): Promise<void> {
+async function survive(
+  setting: Setting,
+  runtime: Runtime,
+  file: string,
+  fault: "silence" | "reset",
+  env = {},
+): Promise<void> {
   await using relay = await Relay.to(urlOf(setting.operator));
-  const program = startCued(await shellAt(setting, relay.url), runtime, file);
+  const program = startCued((await shellAt(setting, relay.url)).with(env), runtime, file);
   await program.onCue("fault", () => relay[fault]());
   await program.ends();
 }
@@ -172,6 +178,8 @@ export const longFaults: readonly Scenarios[] = [
   {
     "a lock after the program's own upload and a silent death": async (setting) =>
       survive(setting, "Node", "own-upload.js", "silence"),
+    "a lock after the program's own upload on a new connection": async (setting) =>
+      survive(setting, "Node", "own-upload.js", "silence", { NEW_CONNECTION: "yes" }),
   },
   { "the commands after a silent death": keepCommands },
   { "the DNS bridge after a silent death": keepResolving },

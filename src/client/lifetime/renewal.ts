@@ -4,8 +4,8 @@
  * after a blocked event loop or a sleep of the machine, when no timer has fired yet.
  */
 import { SynodError } from "../error.ts";
-import { after, checkOnRead, msSince, type Lifetime, type Moment } from "./limited.ts";
-import { backOff } from "../transport/transport.ts";
+import { after, checkOnRead, msSince, type Moment } from "./limited.ts";
+import { backOff, type Transport } from "../transport/transport.ts";
 
 export interface Renewed {
   readonly ttlMs: number;
@@ -28,6 +28,7 @@ export class Renewal {
   readonly #renewed: Renewed;
   readonly #controller = new AbortController();
   readonly #forget: () => void;
+  readonly #stopFollowing: () => void;
   #sent: Moment;
   #isExpired = false;
   #isOver = false;
@@ -37,10 +38,11 @@ export class Renewal {
   #cancelRenewal = (): void => undefined;
 
   /** @throws {SynodError} when the client is closed. */
-  constructor(lifetime: Lifetime, renewed: Renewed) {
+  constructor(transport: Transport, renewed: Renewed) {
     this.#renewed = renewed;
     this.#sent = renewed.sent;
-    this.#forget = lifetime.add((reason) => this.end(reason));
+    this.#forget = transport.lifetime.add((reason) => this.end(reason));
+    this.#stopFollowing = transport.followConnections();
     checkOnRead(this.signal, () => this.#check());
     this.#watch();
     this.#renewAfter(this.#dueMs);
@@ -80,6 +82,7 @@ export class Renewal {
     this.#cancelExpiry();
     this.#cancelRenewal();
     this.#forget();
+    this.#stopFollowing();
     this.#controller.abort(reason);
   }
 

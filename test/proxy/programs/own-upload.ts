@@ -9,6 +9,9 @@ const afterFaultMs = 17_000;
 
 const lock = await synod.lock("deploy");
 
+// Node closes an idle connection after 4 s, and the first renewal follows after 5 s.
+if (process.env["NEW_CONNECTION"] !== undefined) await sleep(4_300);
+
 // No request of the library is open meanwhile.
 const headers = { authorization: `Bearer ${process.env["SYNOD_TOKEN"]}` };
 const upload = await fetch(`${process.env["SYNOD_URL"]}/kv/photo`, {

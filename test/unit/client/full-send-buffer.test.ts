@@ -62,8 +62,8 @@ it("[G53] a dead connection whose send buffer is full is replaced", async () => 
 
   const { url, silence } = await startRelay(await startServer());
   const tester = nodeTester(url);
-  const noteEnd = tester?.noteRequest?.();
-  onTestFinished(() => noteEnd?.());
+  const stopFollowing = tester?.follow?.();
+  onTestFinished(() => stopFollowing?.());
   const portOfConnection = async (): Promise<string> => (await fetch(url)).text();
   const firstPort = await portOfConnection();
   silence();
