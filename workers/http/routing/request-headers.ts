@@ -81,7 +81,7 @@ const meanings = {
   },
   "Synod-Renewal": {
     about:
-      "With `wait`, Synod may delay the renewal of a lease, a lock or another resource by up to 1 s. Synod can then store several renewals in one write, which costs less. With `now`, Synod does not delay the renewal. With either value, the renewal waits only 2 s for a slow check of its API token",
+      "With `wait`, Synod may delay the renewal of a lease, a lock or another resource by up to 1 s. Synod can then store several renewals in one write, which costs less. With `now`, Synod does not delay the renewal. With either value, a request without a body, or to `POST /services`, waits only 2 s for a slow check of its API token",
     code: null,
   },
   "Synod-Waited": {
