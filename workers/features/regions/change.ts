@@ -90,7 +90,7 @@ export async function changeRegions(context: RequestContext, request: ChangeRequ
 async function currentSet(context: RequestContext, until: number): Promise<AcceptorSet> {
   const known = await findSet(context, "lookup", until);
   if (known === null) throw refusal("nothing was ever written in this namespace, so it has no regions yet");
-  const [{ set }] = await survey(context, false, async () => Promise.resolve());
+  const [{ set }] = await survey(context, async () => Promise.resolve());
   return set ?? known.current;
 }
 

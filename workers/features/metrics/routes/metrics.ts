@@ -34,7 +34,7 @@ synod_up{namespace="default"} 1
 export const metricsServed: Served = served(metricsRoute, metrics);
 
 async function metrics({ request, context, env }: Call<typeof metricsRoute>): Responds<typeof metricsRoute> {
-  const surveyed = namespaceStatus(context, env, false, true);
+  const surveyed = namespaceStatus(context, env, true);
   const [status, queues, ...reasons] = await Promise.all([
     surveyed,
     surveyed.then(async (found) => scrapeQueues(context, found)),

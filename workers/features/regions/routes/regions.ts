@@ -120,7 +120,7 @@ export const regionRoutes: readonly Served[] = [served(showRoute, show), served(
 async function show({ context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   // `findSet` throws if too few acceptors answer, so that an outage does not make the namespace look unused.
   const known = await findSet(context, "lookup", context.now() + limits.log.callMs);
-  const [found] = await survey(context, false, async () => Promise.resolve());
+  const [found] = await survey(context, async () => Promise.resolve());
   if (known === null && found.wrongList !== undefined)
     throw new Problem("wrong-regions", describeWrongRegions(found.wrongList));
   const set = setToJson({ ...found, set: found.set ?? known?.current ?? null });

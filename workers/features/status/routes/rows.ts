@@ -4,6 +4,7 @@ import type { ReplicaDetails } from "../../../../src/replica/messages.ts";
 import type { ReloadReason } from "../../../../src/store/engine/meta/reload.ts";
 import { warningPhrases } from "../../../../src/support/text/phrases.ts";
 import { loadWarning } from "../../regions/load-warning.ts";
+import type { StatusJson } from "./schema.ts";
 
 const hidden = ["usage", "unfinishedCopies"] as const;
 
@@ -24,10 +25,10 @@ const causes: Readonly<Record<ReloadReason, string>> = {
   requested: "synod doctor has requested it",
 };
 
-type ReplicaJson = DetailsJson & { readonly region: string; readonly applied?: number; readonly digest?: string };
+type ReplicaJson = DetailsJson & { readonly region: string };
 
 /** Warns if the replicas' hashes of their rows differ. Only replicas at the same slot and version are compared. */
-function digestWarnings(replicas: readonly ReplicaJson[]): readonly string[] {
+export function digestWarnings(replicas: StatusJson["replicas"]): readonly string[] {
   const hashed = replicas.filter((one) => one.digest !== undefined && one.version !== undefined && one.applied !== 0);
   return [...Map.groupBy(hashed, ({ version, applied }) => `${version} ${applied}`).values()].flatMap((comparable) => {
     const groups = [...Map.groupBy(comparable, ({ digest }) => digest)].map(
@@ -57,5 +58,5 @@ export function rowWarnings(replicas: readonly ReplicaJson[], now: number): read
     if (disputed !== undefined)
       warnings.add(`the rows of the replicas in ${disputed.regions.join(", ")} ${warningPhrases.disputed} agrees`);
   }
-  return [...warnings, ...digestWarnings(replicas)];
+  return [...warnings];
 }

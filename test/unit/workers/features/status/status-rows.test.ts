@@ -1,17 +1,14 @@
 /** The warning of `/status?digest=true` about replicas whose complete digests differ. */
 import { expect, it } from "vitest";
-import { rowWarnings } from "../../../../../workers/features/status/routes/rows.ts";
+import { digestWarnings } from "../../../../../workers/features/status/routes/rows.ts";
 
 const sound = { version: "0.3.0", applied: 7, digest: "a" };
 const warningsWith = (third: object): readonly string[] =>
-  rowWarnings(
-    [
-      { region: "wnam", ...sound },
-      { region: "enam", ...sound },
-      { region: "weur", ...third },
-    ],
-    0,
-  );
+  digestWarnings([
+    { region: "wnam", reachable: true, ...sound },
+    { region: "enam", reachable: true, ...sound },
+    { region: "weur", reachable: true, ...third },
+  ]);
 
 it("[L2] names the replicas that have other rows after the same slot", () => {
   expect(warningsWith({ ...sound, digest: "b" })).toEqual([
@@ -30,7 +27,7 @@ it.for([
 
 it("does not compare replicas without data, or those that report no version", () => {
   for (const same of [{ version: "0.3.0", applied: 0 }, { applied: 7 }]) {
-    const replicas = ["wnam", "enam"].map((region) => ({ region, digest: region, ...same }));
-    expect(rowWarnings(replicas, 0)).toEqual([]);
+    const replicas = ["wnam", "enam"].map((region) => ({ region, reachable: true, digest: region, ...same }));
+    expect(digestWarnings(replicas)).toEqual([]);
   }
 });
