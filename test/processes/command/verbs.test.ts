@@ -223,6 +223,29 @@ describe("wait lists", () => {
   });
 });
 
+it("prints only the sick ones of 1,900 instances, with the counts of all", async () => {
+  const statuses: Readonly<Record<number, string>> = { 134: "warning", 1_734: "critical" };
+  for (let first = 0; first < 1_900; first += 475) {
+    const register = Array.from({ length: 475 }, (_, at) => ({
+      ...{ service: "api", instance: `api-${first + at}`, address: "127.0.0.1", port: 80, ttl: 3_600 },
+      checks: [{ kind: "plain", status: statuses[first + at] ?? "passing", output: "why" }],
+    }));
+    const headers = { "content-type": "application/json" };
+    await fetch(`${url()}/ns/sick/services`, { method: "POST", headers, body: JSON.stringify({ register }) });
+  }
+  const options = { env: { SYNOD_NAMESPACE: "sick" } };
+  await json("instance disable api api-1 upgrade", options);
+
+  const { code, stdout, stderr } = await run(["services", "api", "--health", "critical"], options);
+  const critical = [{ instance: "api-1734", checks: [{ output: "why" }] }, { instance: "api-1" }];
+  expect([code, ...linesIn(stdout)]).toMatchObject([0, ...critical]);
+  expect(stderr).toBe("synod: all instances of api: 1 critical, 1 warning, 1 in maintenance, 1,897 passing\n");
+  expect(await json("services api --health warning", options)).toMatchObject([0, { instance: "api-134" }]);
+  expect(await json("services api --health critical --tags other", options)).toEqual([1]);
+  expect(await json("services api --health any", options)).toHaveLength(1 + 1_900);
+  await expect.poll(follow("services api --health critical --watch", options).lines).toMatchObject([critical]);
+});
+
 it("registers, finds, changes and removes an instance", async () => {
   const checks = [{ kind: "plain", id: "c" }];
   const input = JSON.stringify({
