@@ -2,10 +2,12 @@
 import { spawnSync } from "node:child_process";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
+import type { ClaimJson } from "../../../src/client/json-types.ts";
 import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
 import type { Rule } from "../../../src/tokens/rules.ts";
 import { servedSynod, type Served } from "../../support/served.ts";
+import { steeredSynod } from "../../support/steered-synod.ts";
 import { commandFixture } from "./fixture.ts";
 import { isInstalled } from "../../support/missing.ts";
 
@@ -49,6 +51,31 @@ async function onTerminal(line: string, token: string): Promise<{ code: number |
 
 const paused = "  warning: 1 job waits. The queue mail is paused\n    synod queue resume mail\n";
 const filtered = "This list is filtered: it has only what the API token may read.\n";
+
+itOnTerminal("status lists a new warning before old dead jobs", async () => {
+  const { url, skip, stop } = await steeredSynod();
+  onTestFinished(stop);
+  const list = async (): Promise<string> => {
+    const { stdout } = await startProgram(["script", "-qec", "$SYNOD status", "/dev/null"], { url, input: null }).ended;
+    return stdout.replaceAll("\r\n", "\n");
+  };
+  const send = async <Json>(path: string, body: object): Promise<Json> => {
+    const headers = { "content-type": "application/json" };
+    return (await fetch(url + path, { method: "POST", headers, body: JSON.stringify(body) })).json() as Json;
+  };
+  await run(["enqueue", "old", "1"], { url });
+  const { jobs } = await send<ClaimJson>("/queues/old/claims", {});
+  await send("/attempts", {
+    attempts: jobs.map(({ id, token }) => ({ id, token, failed: { message: "", retry: false } })),
+  });
+  await skip(2 * 3_600_000);
+
+  const older = "\nOlder than an hour:\n  critical: the queue old has 1 dead job";
+  await expect.poll(list).toContain(`\nNothing new needs attention.\n${older}`);
+  await run(["queue", "pause", "mail"], { url });
+  await run(["enqueue", "mail", "1"], { url });
+  await expect.poll(list).toContain(`\nNeeds attention:\n${paused}${older}`);
+});
 
 itOnTerminal("status ends with the list as text, unless JSON was asked for or a program reads it", async () => {
   const { code, text } = await onTerminal("status", rootToken);
