@@ -9,7 +9,7 @@ import { Boundary, Empty } from "./parts/panel.tsx";
 import { focusTitle, View } from "./parts/view.tsx";
 import { groups, sections } from "./sections.ts";
 import { followShortcuts } from "./shortcuts.ts";
-import { address, linkTo } from "./state/address.ts";
+import { address, linkTo, viewIdOf } from "./state/address.ts";
 import { nameOf } from "./state/names.ts";
 import { session, setToken, settings } from "./state/settings.ts";
 import { useShared } from "./state/shared.ts";
@@ -37,18 +37,18 @@ export function App(): VNode {
   const [{ theme }, { token, refusal }] = [useShared(settings), useShared(session)];
   const [dialog, setDialog] = useState<"namespace" | "settings" | null>(null);
   const [hasMenu, setMenu] = useState(false);
-  const place = `${namespace} ${view} ${name?.encoded}`;
+  const viewId = viewIdOf(address.value);
   const isSignedIn = refusal === null;
-  const first = useRef<string | null>(place);
+  const first = useRef<string | null>(viewId);
   useLayoutEffect(() => void (document.documentElement.dataset["theme"] = theme), [theme]);
   useEffect(() => followShortcuts(() => setDialog("settings")), []);
   useEffect(() => {
-    if (first.current === place) return;
+    if (first.current === viewId) return;
     first.current = null;
     setMenu(false);
     scrollTo(0, 0);
     focusTitle();
-  }, [place]);
+  }, [viewId]);
   // A sign-in removes the form that had the focus, so the cleanup moves the focus to the title.
   useEffect(() => (isSignedIn ? undefined : focusTitle), [isSignedIn]);
 
@@ -100,7 +100,7 @@ export function App(): VNode {
             )}
           </div>
         </header>
-        <main key={place}>
+        <main key={viewId}>
           <Boundary>{Detail === undefined ? <List /> : <Detail name={name ?? nameOf("")} />}</Boundary>
         </main>
       </div>

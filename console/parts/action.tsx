@@ -27,8 +27,8 @@ interface Step {
     /** @returns the body, or what is wrong with the input. */
     readonly bodyOf: (field: (name: string) => string) => Body | string;
   };
-  /** Announced after the success. */
-  readonly done: string;
+  /** Announced after the success. A function gets the response, if the request can succeed without its usual effect. */
+  readonly done: string | ((response: unknown) => string);
   readonly after?: (response: unknown) => void;
   readonly kind?: "primary" | "danger";
 }
@@ -52,7 +52,7 @@ async function perform(step: Step, body: Body = {}): Promise<void> {
   try {
     const response = await write({ ...step.request, ...body });
     close();
-    announce(step.done);
+    announce(typeof step.done === "string" ? step.done : step.done(response));
     if (address.value === from) step.after?.(response);
   } catch (thrown) {
     const error = failureOf(thrown);

@@ -18,6 +18,16 @@ const freshMs = 5_000;
 /** A title with more characters gets a smaller font. */
 const longTitle = 60;
 
+/** What the top bar says while all works. A stream from a region that is cut off stays open, so it is never "Live". */
+const workingLabels = {
+  polled: ["good", "Live"],
+  streamed: ["busy", "Connected"],
+  never: ["off", "Loaded"],
+} as const;
+
+/** The description of a view whose page has `isFixed`. */
+export const fixedPageNote = "This page shows the same revision as the first one. Only that one is live.";
+
 interface Props {
   /** A `Name` is the name of a key, job or other resource, and is shown as code. */
   readonly title: string | Name;
@@ -27,15 +37,15 @@ interface Props {
   readonly tools?: ComponentChildren;
   /** The data whose age and state the top bar shows. Null if the view loads none. */
   readonly source: Resource<unknown> | null;
-  /** True if the data does not update by itself. The top bar then says "Loaded" instead of "Live". */
-  readonly isFixed?: boolean;
+  /** How the data stays current. The default is `polled`. */
+  readonly updates?: keyof typeof workingLabels;
   readonly children: ComponentChildren;
 }
 
 /** Tells keyboards and screen readers where the view begins. */
 export const focusTitle = (): void => document.querySelector<HTMLElement>("main h1")?.focus({ preventScroll: true });
 
-export function View({ title, above = [], about, tools, source, isFixed = false, children }: Props): VNode {
+export function View({ title, above = [], about, tools, source, updates = "polled", children }: Props): VNode {
   const text = typeof title === "string" ? title : title.text;
   useEffect(() => void (document.title = `${visible(text)} · Synod`), [text]);
   useEffect(checkHold);
@@ -48,7 +58,7 @@ export function View({ title, above = [], about, tools, source, isFixed = false,
             <a href={href}>{label}</a>
           ))}
         </nav>
-        {source !== null && <Freshness source={source} isFixed={isFixed} />}
+        {source !== null && <Freshness source={source} updates={updates} />}
       </div>
       <div class="page">
         <div class="page-head">
@@ -88,10 +98,10 @@ function LocalState(): VNode | null {
 
 function Freshness({
   source: { at, error },
-  isFixed,
+  updates,
 }: {
   readonly source: Resource<unknown>;
-  readonly isFixed: boolean;
+  readonly updates: keyof typeof workingLabels;
 }): VNode {
   const { isPaused, isHeld, isHidden, pace } = useShared(activity);
   const { isLocal } = useShared(localState);
@@ -108,7 +118,7 @@ function Freshness({
     if (error !== undefined && error.status !== 404) return [error.status === 403 ? "off" : "bad", "Not updating"];
     if (at === undefined) return ["off", "Loading"];
     if (isLocal) return ["warn", "Local state"];
-    return isFixed ? ["off", "Loaded"] : ["good", "Live"];
+    return workingLabels[updates];
   })();
   const [day, ...time] = at === undefined ? [] : timeText(at, settings.value.zone).split(" ");
   return (
@@ -117,7 +127,8 @@ function Freshness({
         <span class={`state ${tone}`}>{state}</span>{" "}
         {at !== undefined && (
           <span class="muted" title={day}>
-            as of <time dateTime={new Date(at).toISOString()}>{time.join(" ")}</time>
+            {updates === "streamed" ? "last message at" : "as of"}{" "}
+            <time dateTime={new Date(at).toISOString()}>{time.join(" ")}</time>
             {isOld && `, ${relativeText(at, Date.now()).replaceAll(" ", "\u00a0")}`}
           </span>
         )}

@@ -4,12 +4,16 @@ import type { LeaseJson, LeasePageJson } from "../../src/client/json-types.ts";
 import { Action } from "../parts/action.tsx";
 import { Code, Meter } from "../parts/inline.tsx";
 import { Empty, Facts, Loaded, Panel } from "../parts/panel.tsx";
-import { ListPanel, usePages } from "../parts/table.tsx";
+import { ListPanel } from "../parts/table.tsx";
 import { View } from "../parts/view.tsx";
 import { go, linkTo } from "../state/address.ts";
 import { countText, durationText } from "../state/format.ts";
 import { nameOf, path, type Name } from "../state/names.ts";
-import { useJson, useList } from "../state/resource.ts";
+import { useList, usePages } from "../state/lists.ts";
+import { useJson } from "../state/resource.ts";
+
+/** The API lists at most this many keys of a lease, and does not count the others. */
+const listedKeys = 10_000;
 
 const remainingOf = ({ ttl, remaining }: Pick<LeaseJson, "ttl" | "remaining">): VNode => (
   <span class="named">
@@ -41,13 +45,15 @@ export function Leases(): VNode {
 export function Lease({ name }: { readonly name: Name }): VNode {
   const lease = useJson<LeaseJson>(path`/leases/${name}?keys=true`);
   const keys = lease.data?.keys ?? [];
-  const list = usePages(keys);
+  const list = usePages({ data: keys }, 500);
+  const isCut = keys.length >= listedKeys;
+  const count = `${isCut ? "at least " : ""}${countText(keys.length)}`;
   const revoke = lease.data !== undefined && (
     <Action
       label="Revoke"
       kind="danger"
       request={{ method: "DELETE", path: path`/leases/${name}` }}
-      question={`Revoke lease ${name.text}, and delete all keys tied to it (${countText(keys.length)} at present)?`}
+      question={`Revoke lease ${name.text}, and delete all keys tied to it (${count} at present)?`}
       done="The lease is revoked"
       after={() => go(linkTo("leases"))}
     />
@@ -61,7 +67,7 @@ export function Lease({ name }: { readonly name: Name }): VNode {
       </Panel>
       {lease.data !== undefined && (
         <ListPanel
-          title="Keys"
+          title={isCut ? `The first ${countText(keys.length)} keys` : "Keys"}
           list={list}
           empty={<Empty>No key is tied to this lease.</Empty>}
           idOf={({ key, keyEncoding }) => `${keyEncoding} ${key}`}

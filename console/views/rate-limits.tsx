@@ -11,7 +11,7 @@ import { View } from "../parts/view.tsx";
 import { parameter } from "../state/address.ts";
 import { countText, durationText } from "../state/format.ts";
 import { nameOf, path } from "../state/names.ts";
-import { useList } from "../state/resource.ts";
+import { useList } from "../state/lists.ts";
 
 type Listed = LimitPageJson["limits"][number];
 

@@ -1,6 +1,5 @@
 /** The reference of the HTTP API, from the server's own `/openapi.json`. */
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
 import { Code, Muted } from "../parts/inline.tsx";
 import { Empty, Loaded, Panel } from "../parts/panel.tsx";
 import { Table } from "../parts/table.tsx";
@@ -9,6 +8,7 @@ import { View } from "../parts/view.tsx";
 import { linkTo, serverUrl } from "../state/address.ts";
 import { capitalized } from "../state/format.ts";
 import type { Name } from "../state/names.ts";
+import { useFilterText } from "../state/place.ts";
 import { useJson } from "../state/resource.ts";
 import { Copy } from "../parts/controls.tsx";
 import { session } from "../state/settings.ts";
@@ -20,7 +20,7 @@ const prose = (text = ""): (VNode | string)[] =>
 
 export function Reference(): VNode {
   const document = useJson<Document>("/openapi.json", Infinity);
-  const [filter, setFilter] = useState("");
+  const [filter, setFilter] = useFilterText();
   const matches = ({ method, path, summary }: Operation): boolean =>
     `${method} ${path} ${summary}`.toLowerCase().includes(filter.trim().toLowerCase());
   const found = document.data === undefined ? [] : operationsOf(document.data).filter(matches);
@@ -43,7 +43,7 @@ export function Reference(): VNode {
       title="API reference"
       about="Every route of this server, from /openapi.json"
       source={document}
-      isFixed
+      updates="never"
       tools={search}
     >
       {(found.length === 0 || document.error !== undefined) && (
@@ -99,7 +99,7 @@ export function Route({ name }: { readonly name: Name }): VNode {
       above={[["API reference", linkTo("api")]]}
       about={prose(operation?.summary)}
       source={document}
-      isFixed
+      updates="never"
     >
       {data === undefined || operation === undefined ? (
         <Panel title="Route">

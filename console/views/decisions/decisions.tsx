@@ -16,7 +16,8 @@ import { send } from "../../state/api.ts";
 import { storageText } from "../../state/format.ts";
 import { noteMajority } from "../../state/local-state.ts";
 import { path, type Name } from "../../state/names.ts";
-import { defaultIntervalMs, useJson, useList, useResource, type Page, type Resource } from "../../state/resource.ts";
+import { useList, type Page } from "../../state/lists.ts";
+import { defaultIntervalMs, useJson, useResource, type Resource } from "../../state/resource.ts";
 import { Majority, useRegions } from "./majority.tsx";
 import { ChosenValue, Proposal } from "./proposal.tsx";
 
@@ -51,12 +52,9 @@ function intervalOf(page: Page<DecisionJson> | undefined): number {
 export function Decisions(): VNode {
   const mayReadSize = useRules("store", "read")?.length !== 0;
   const prefix = parameter("prefix");
-  const list = useList(
-    "/decisions",
-    { prefix, limit: 100 },
-    ({ decisions }: DecisionPageJson) => decisions,
-    intervalOf,
-  );
+  const list = useList("/decisions", { prefix, limit: 100 }, ({ decisions }: DecisionPageJson) => decisions, {
+    intervalMs: intervalOf,
+  });
   // Only a majority can list decisions, so a new list ends an outage that another view has noted.
   useEffect(() => {
     if (list.data !== undefined) noteMajority();
@@ -116,7 +114,7 @@ export function Decision({ name }: { readonly name: Name }): VNode {
       above={[["Decisions", linkTo("decisions")]]}
       about={about}
       source={decision}
-      isFixed={error?.code !== "decision-not-found"}
+      updates={error?.code === "decision-not-found" ? "polled" : "never"}
     >
       <Panel title="Decision" tools={lookup(name.text)}>
         {error?.code === "decision-not-found" ? (

@@ -1,6 +1,6 @@
 /** One job: its state, its attempts, its data and its result. */
 import type { VNode } from "preact";
-import type { JobJson } from "../../../src/client/json-types.ts";
+import type { JobChangedJson, JobJson } from "../../../src/client/json-types.ts";
 import { Action } from "../../parts/action.tsx";
 import { Copy } from "../../parts/controls.tsx";
 import { Code, Meter, State, Time } from "../../parts/inline.tsx";
@@ -11,6 +11,7 @@ import { linkTo } from "../../state/address.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useJson } from "../../state/resource.ts";
 import { Attempts } from "./attempts.tsx";
+import { cancellationText, restartText } from "./confirmations.ts";
 import { WaitingNotice } from "./waiting.tsx";
 
 /** @param progress from 0 to 1. */
@@ -32,13 +33,17 @@ export function JobAction({ job }: { readonly job: Pick<JobJson, "id" | "state" 
         kind="danger"
         request={request}
         question={`Cancel the job ${id}?`}
-        done="The job is cancelled"
+        done={(json) => cancellationText("job", (json as JobChangedJson).state)}
       />
     );
   }
   if (run === undefined) {
     return (
-      <Action label="Retry" request={{ method: "POST", path: path`/jobs/${id}/retry` }} done={`${id} will run again`} />
+      <Action
+        label="Retry"
+        request={{ method: "POST", path: path`/jobs/${id}/retry` }}
+        done={(json) => restartText(json as JobChangedJson, "will run again")}
+      />
     );
   }
   // A job of a workflow run can only be retried by retrying the run.

@@ -10,7 +10,8 @@ import { View } from "../../parts/view.tsx";
 import { linkTo } from "../../state/address.ts";
 import { capitalized, countText, durationText } from "../../state/format.ts";
 import { path, type Name } from "../../state/names.ts";
-import { useJson, useList } from "../../state/resource.ts";
+import { useList } from "../../state/lists.ts";
+import { useJson } from "../../state/resource.ts";
 import { JsonPanel } from "./job.tsx";
 
 type Listed = SchedulePageJson["schedules"][number];
@@ -80,7 +81,7 @@ export function Schedule({ name }: { readonly name: Name }): VNode {
         kind="primary"
         request={{ method: "POST", path: `${at}/start` }}
         question={`Start the ${data.job === undefined ? "run" : "job"} of ${name.text} now, besides its planned times?`}
-        done="It has started"
+        done={data.job === undefined ? "The run has started" : "The job is added to its queue"}
       />
     </>
   );

@@ -1,6 +1,6 @@
 /** Why a job, a queue or a run waits. The words are the server's, so the API and the command say the same. */
 import type { ComponentChildren, VNode } from "preact";
-import type { WaitingJson } from "../../../src/client/json-types.ts";
+import type { JobChangedJson, WaitingJson } from "../../../src/client/json-types.ts";
 import { Action } from "../../parts/action.tsx";
 import { Icon } from "../../parts/icon.tsx";
 import { Badge, type Tone } from "../../parts/inline.tsx";
@@ -9,6 +9,7 @@ import { commandIn, relativeText, timeText } from "../../state/format.ts";
 import { path } from "../../state/names.ts";
 import { settings } from "../../state/settings.ts";
 import { missingHandlerPhrase } from "../../../src/support/text/phrases.ts";
+import { restartText } from "./confirmations.ts";
 
 interface Props {
   readonly of: WaitingJson | undefined;
@@ -61,7 +62,7 @@ export function WaitingNotice({ of, tools }: Props & { readonly tools?: Componen
           <Action
             label="Try now"
             request={{ method: "POST", path: path`/jobs/${job}/retry` }}
-            done={`${job} is ready`}
+            done={(json) => restartText(json as JobChangedJson, "is ready")}
           />
         )}
         {reason === "delay" && job !== undefined && (
@@ -69,7 +70,7 @@ export function WaitingNotice({ of, tools }: Props & { readonly tools?: Componen
             label="Run now"
             request={{ method: "POST", path: path`/jobs/${job}/promote` }}
             question={`Run the job ${job} now?`}
-            done={`${job} starts as soon as it can`}
+            done={(json) => restartText(json as JobChangedJson, "starts as soon as it can")}
           />
         )}
         {job !== undefined && job !== name?.text && (

@@ -1,6 +1,5 @@
 /** Workflows, and one workflow with its steps and its runs by state. */
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
 import type { RunPageJson, WorkflowJson, WorkflowPageJson } from "../../../src/client/json-types.ts";
 import { Tabs } from "../../parts/controls.tsx";
 import { Code, State, Time, timeForms } from "../../parts/inline.tsx";
@@ -11,7 +10,9 @@ import { View } from "../../parts/view.tsx";
 import { linkTo, parameter } from "../../state/address.ts";
 import { capitalized, durationText } from "../../state/format.ts";
 import { path, type Name } from "../../state/names.ts";
-import { useJson, useList } from "../../state/resource.ts";
+import { useList } from "../../state/lists.ts";
+import { useDefaultTab } from "../../state/place.ts";
+import { useJson } from "../../state/resource.ts";
 import { Graph } from "./graph.tsx";
 import { chosenOrder, IdLookup, OrderSwitch, useSearch } from "./search.tsx";
 import { Why } from "./waiting.tsx";
@@ -65,11 +66,11 @@ export function Workflow({ name }: { readonly name: Name }): VNode {
 }
 
 function Runs({ name, counts }: { readonly name: Name; readonly counts: WorkflowJson["runs"] | undefined }): VNode {
-  const [first] = useState(states.find((one) => counts?.[one] !== 0) ?? "running");
+  const first = useDefaultTab(states.find((one) => counts?.[one] !== 0) ?? "running");
   const state = states.find((one) => one === parameter("state").text) ?? first;
   const at = path`/workflows/${name}/runs`;
   const list = useList(at, { state, order: chosenOrder(), limit: 100 }, ({ runs }: RunPageJson) => runs);
-  const search = useSearch<RunPageJson["runs"][number]>("runs", at, name.text);
+  const found = useSearch<RunPageJson["runs"][number]>("runs", at, name.text);
   return (
     <>
       <div class="list-tabs">
@@ -80,7 +81,7 @@ function Runs({ name, counts }: { readonly name: Name; readonly counts: Workflow
         key={state}
         title={state === "running" ? "Runs in progress" : `${capitalized(state)} runs`}
         list={list}
-        search={search}
+        found={found}
         empty={<Empty>No run of this workflow is {state}.</Empty>}
         idOf={({ id }) => id}
         textOf={({ id, key, error, waiting, createdAt }) =>

@@ -7,11 +7,11 @@ import { Icon } from "../../parts/icon.tsx";
 import { Code, Time } from "../../parts/inline.tsx";
 import { Empty } from "../../parts/panel.tsx";
 import { ListPanel } from "../../parts/table.tsx";
-import { View } from "../../parts/view.tsx";
+import { fixedPageNote, View } from "../../parts/view.tsx";
 import { linkTo, linkWith, parameter } from "../../state/address.ts";
 import { bytesText } from "../../state/format.ts";
 import { nameOf, nameOfBytes, type Name } from "../../state/names.ts";
-import { useList } from "../../state/resource.ts";
+import { useList } from "../../state/lists.ts";
 
 /** A row without `entry` is a folder. */
 interface Row {
@@ -39,10 +39,9 @@ const rowsOf = ({ keys, folders = [] }: KeyPageJson): readonly Row[] => [
 
 export function Keys(): VNode {
   const [prefix, show] = [parameter("prefix"), parameter("show").text === "flat" ? "flat" : "folders"];
-  const list = useList("/kv", { prefix, separator: show === "flat" ? "" : "/", keysOnly: true, limit: 200 }, rowsOf);
+  const query = { prefix, separator: show === "flat" ? "" : "/", keysOnly: true, limit: 200 };
+  const list = useList("/kv", query, rowsOf, { keepsRevision: true });
   const isRoot = prefix.text === "";
-  // Later pages do not update, because a cursor reads at the revision of the first page.
-  const isFixed = list.cursors.length > 0;
   const about = isRoot ? "Values with revisions and history" : "The keys that begin with this prefix";
   const nameCell = ({ name, entry }: Row): VNode => (
     <span class="named">
@@ -66,8 +65,8 @@ export function Keys(): VNode {
     <View
       title={isRoot ? "Keys" : prefix}
       above={isRoot ? [] : foldersAbove(prefix)}
-      about={isFixed ? "This page shows the same revision as the first one. Only that one is live." : about}
-      isFixed={isFixed}
+      about={list.isFixed ? fixedPageNote : about}
+      updates={list.isFixed ? "never" : "polled"}
       source={list}
       tools={tools}
     >

@@ -123,7 +123,8 @@ export function Watch(): VNode {
   return (
     <View
       title="Watch"
-      about={`Changes of keys as they happen. The last ${keptRows} stay on this page.`}
+      about={`The last ${keptRows} changes of keys that have arrived. They arrive late while the serving region is cut off.`}
+      updates="streamed"
       source={feed}
       tools={[<PrefixLookup />, <Copy label="Copy as curl" text={() => curlOf(prefix)} />]}
     >
@@ -137,7 +138,7 @@ export function Watch(): VNode {
         list={list}
         empty={
           <Empty command={prefix.text === "" ? "synod kv put greeting hello" : undefined}>
-            No key has changed since this page was opened.
+            No change has arrived since this page was opened.
           </Empty>
         }
         idOf={({ id }) => id}

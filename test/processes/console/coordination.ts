@@ -108,7 +108,7 @@ it("counts instances by health, and starts and ends a maintenance", async () => 
   await show("services/web");
   expect(await rows.count()).toBe(6);
   expect(await rows.first().innerText()).toContain("[2001:db8::1]:80");
-  await confirm("Start maintenance", rows.first());
+  await confirm("Start maintenance", rows.filter({ hasText: "web-0" }));
   expect(await healthy()).toBe(2);
   await button("End maintenance").click();
   await expect.poll(healthy).toBe(3);

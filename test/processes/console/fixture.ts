@@ -188,3 +188,14 @@ export async function violationsOf(page: Page): Promise<readonly string[]> {
   }
   return found;
 }
+
+/** The page keeps an announcement only for some seconds. */
+export async function announcements({ page }: Fixture): Promise<() => Promise<string>> {
+  const texts = await page.locator(".announcer").evaluateHandle((region) => {
+    const all: string[] = [];
+    const changes = { subtree: true, childList: true, characterData: true };
+    new MutationObserver(() => all.push(region.textContent)).observe(region, changes);
+    return all;
+  });
+  return async () => (await texts.jsonValue()).join("\n");
+}

@@ -1,6 +1,6 @@
 /** The user goes on while a question is open, or a write is under way. */
 import { expect } from "vitest";
-import { createFixture, it, loaded, type Fixture } from "./fixture.ts";
+import { announcements, createFixture, it, loaded, type Fixture } from "./fixture.ts";
 
 /** Holds the requests with this method. @returns a function that lets them go on. */
 async function holdRequests({ page }: Fixture, method: string): Promise<() => void> {
@@ -10,17 +10,6 @@ async function holdRequests({ page }: Fixture, method: string): Promise<() => vo
     await route.continue();
   });
   return resolve;
-}
-
-/** The page keeps an announcement only for some seconds. */
-async function announcements({ page }: Fixture): Promise<() => Promise<string>> {
-  const texts = await page.locator(".announcer").evaluateHandle((region) => {
-    const all: string[] = [];
-    const changes = { subtree: true, childList: true, characterData: true };
-    new MutationObserver(() => all.push(region.textContent)).observe(region, changes);
-    return all;
-  });
-  return async () => (await texts.jsonValue()).join("\n");
 }
 
 it("names the namespace in a question, and withdraws the question in another namespace", async () => {

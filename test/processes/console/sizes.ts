@@ -77,6 +77,19 @@ it("shows the first 64 KiB of a large value, and typing stays smooth", async () 
   expect(await page.getByRole("textbox").inputValue()).toBe(text);
 });
 
+it("does not take the 10,000 listed keys of a lease for all of them", async () => {
+  const { page, show, ask, sees, button } = await createFixture();
+  await ask("POST", "/leases", { id: "7", ttl: 7_200 });
+  for (let first = 0; first < 11_000; first += 1_000) {
+    const puts = Array.from({ length: 1_000 }, (_, at) => ({ put: { key: `${first + at}`, value: "", lease: "7" } }));
+    await ask("POST", "/batch", { operations: puts });
+  }
+  await show("leases/7");
+  await sees("The first 10,000 keys 500 on this page");
+  await button("Revoke").click();
+  expect(await page.getByRole("dialog").innerText()).toContain("(at least 10,000 at present)");
+});
+
 it("has a row for each of 300 services that the heading counts", async () => {
   const { page, show, rows, ask } = await createFixture();
   const register = Array.from({ length: 300 }, (_, at) => ({

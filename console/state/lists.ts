@@ -1,0 +1,77 @@
+/** Lists in pages. The current page is part of the user's place, so Back and a reload keep it. */
+import { send } from "./api.ts";
+import { queryOf, type Query } from "./names.ts";
+import { usePlace } from "./place.ts";
+import { useResource, type Interval, type Resource } from "./resource.ts";
+
+export interface Page<Row> {
+  readonly rows: readonly Row[];
+  /** Continues the list. Null on the last page. */
+  readonly cursor: string | null;
+}
+
+export interface List<Row> extends Resource<Page<Row>> {
+  /** The cursors of the pages from the second to this one. */
+  readonly cursors: readonly string[];
+  readonly turnTo: (cursors: readonly string[]) => void;
+  /** True if this page does not update. */
+  readonly isFixed?: boolean;
+}
+
+interface Turned {
+  /** The path and query to which the cursors belong. */
+  readonly list: string;
+  readonly cursors: readonly string[];
+  /** When the first page was last loaded, in ms since 1970. */
+  readonly firstAt?: number | undefined;
+}
+
+interface ListOptions<Row> {
+  readonly intervalMs?: Interval<Page<Row>>;
+  /** True if the server reads later pages at the revision of the first one, as for keys, locks and elections. */
+  readonly keepsRevision?: boolean;
+}
+
+/** The server may return fewer rows than requested. The console sends at most this many requests to fill a page. */
+const requestsPerPage = 10;
+
+/** Loads one page of a list. @param query its `limit` is the page size. */
+export function useList<Json extends { readonly cursor: string | null }, Row>(
+  path: string,
+  query: Query & { readonly limit: number },
+  rowsOf: (json: Json) => readonly Row[],
+  { intervalMs, keepsRevision = false }: ListOptions<Row> = {},
+): List<Row> {
+  const list = path + queryOf(query);
+  const [turned, setTurned] = usePlace<Turned>("pages", { list, cursors: [] });
+  const cursors = turned.list === list ? turned.cursors : [];
+  const isFixed = keepsRevision && cursors.length > 0;
+
+  async function loadPage(signal: AbortSignal): Promise<Page<Row>> {
+    const rows: Row[] = [];
+    let cursor = cursors.at(-1) ?? null;
+    for (let requests = 1; ; requests += 1) {
+      const json = await send<Json>(
+        { method: "GET", path: path + queryOf({ ...query, limit: query.limit - rows.length, cursor }) },
+        signal,
+      );
+      rows.push(...rowsOf(json));
+      cursor = json.cursor;
+      if (cursor === null || rows.length >= query.limit || requests === requestsPerPage) return { rows, cursor };
+    }
+  }
+  const page = useResource(`${list} ${cursors.at(-1)}`, loadPage, isFixed ? Infinity : intervalMs);
+
+  // A fixed page is as old as the first page, however late it was loaded.
+  const firstAt = cursors.length === 0 ? page.at : turned.firstAt;
+  const at = isFixed && page.at !== undefined ? firstAt : page.at;
+  return { ...page, at, isFixed, cursors, turnTo: (to) => setTurned({ list, cursors: to, firstAt }) };
+}
+
+/** Splits rows that are already loaded into pages, in the browser. */
+export function usePages<Row>({ data: all, ...source }: Resource<readonly Row[]>, pageRows: number): List<Row> {
+  const [cursors, turnTo] = usePlace<readonly string[]>("loaded pages", []);
+  const end = (cursors.length + 1) * pageRows;
+  const data = all && { rows: all.slice(end - pageRows, end), cursor: end < all.length ? "" : null };
+  return { ...source, data, cursors, turnTo };
+}
