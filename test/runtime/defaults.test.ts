@@ -51,6 +51,7 @@ it.each([
     'cloudflare.config.ts instead, add to its "exports": Replica: exports.durableObject({ storage: "sqlite" })',
   ],
   ["cannot be found without ctx.exports", undefined, 'add "enable_ctx_exports"'],
+  ["cannot be found during a framework's build", undefined, "export const prerender = false"],
 ])("the first response has the line to add if a class %s", async (_, exports, line) => {
   const logged = vi.spyOn(console, "error").mockReturnValue();
   onTestFinished(() => logged.mockRestore());
