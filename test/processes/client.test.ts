@@ -8,6 +8,7 @@ import "./client/jobs.ts";
 import "./client/late-copies.ts";
 import "./client/leases.ts";
 import "./client/locks.ts";
+import "./client/page-data.ts";
 import "./client/reads.ts";
 import "./client/registrations.ts";
 import "./client/settings.ts";
