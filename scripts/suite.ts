@@ -21,6 +21,10 @@ runMenu("suite", {
     summary: "the package with Deno, Bun, frameworks and other versions of npm; installs more than 1 GB",
     command: "npm ci --prefix test/platforms && tsc -p test/platforms && vitest run --root test/platforms",
   },
+  sveltekit: {
+    summary: "the guide for frameworks, with SvelteKit's dev command and its built Worker",
+    command: "vitest run --root test/platforms frameworks.test.ts --testNamePattern sveltekit-3",
+  },
   recipes: {
     summary: "the manual's recipes for other packages",
     command: "npm ci --prefix test/recipes --ignore-scripts --prefer-offline && npm test --prefix test/recipes --",

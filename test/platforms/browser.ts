@@ -1,4 +1,4 @@
-/** Serves a project's files on loopback, and opens a page in the Chromium of this machine. */
+/** Opens a page in the Chromium of this machine. */
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
@@ -7,9 +7,19 @@ import { onTestFinished } from "vitest";
 import { served } from "../support/served.ts";
 import { onPath } from "./project.ts";
 
-export async function browse(project: string): Promise<{ readonly page: Page; readonly origin: string }> {
+export async function openPage(): Promise<Page> {
   const executablePath = process.env["SYNOD_CHROMIUM"] ?? onPath("chromium");
   if (executablePath === undefined) throw new Error("install Debian's package chromium, or set SYNOD_CHROMIUM");
+
+  // The browser's own services must not leave this machine.
+  const args = ["--disable-quic", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
+  const browser = await chromium.launch({ executablePath, args });
+  onTestFinished(async () => browser.close());
+  return browser.newPage({ viewport: { width: 800, height: 500 } });
+}
+
+/** Also serves a project's files on loopback. */
+export async function browse(project: string): Promise<{ readonly page: Page; readonly origin: string }> {
   const files = await served(
     createServer(({ url = "" }, response) => {
       const { pathname } = new URL(url, "http://localhost");
@@ -21,9 +31,5 @@ export async function browse(project: string): Promise<{ readonly page: Page; re
     }),
   );
   onTestFinished(files.stop);
-  // The browser's own services must not leave this machine.
-  const args = ["--disable-quic", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-  const browser = await chromium.launch({ executablePath, args });
-  onTestFinished(async () => browser.close());
-  return { page: await browser.newPage({ viewport: { width: 800, height: 500 } }), origin: files.url };
+  return { page: await openPage(), origin: files.url };
 }

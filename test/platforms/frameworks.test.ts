@@ -1,229 +1,141 @@
-/** Runs the files of docs/guides/frameworks.md with the packed package and the real tools. Needs the npm registry. */
-import { spawn } from "node:child_process";
+/** Follows docs/guides/frameworks.md with the packed package and the real frameworks. Needs the npm registry and Chromium. */
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename, delimiter, dirname, join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, describe, expect, it, onTestFinished } from "vitest";
-import { userEnvironment } from "../../scripts/package/new-project.ts";
-import { Synod } from "../../src/client/index.ts";
+import { cpSync, globSync, mkdtempSync, readFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { beforeAll, describe, expect, it } from "vitest";
 import { freePort } from "../interop/etcd/servers.ts";
-import { blocksOf } from "../processes/support/manual-page.ts";
-import { servedSynod } from "../support/served.ts";
-import { emptyProject, installedProject, run, tool } from "./project.ts";
+import { blockWith, codeInRow, guide, setupWith, tokenCommand } from "./frameworks/guide.ts";
+import { frameworks, type Framework } from "./frameworks/list.ts";
+import { expectLunchPage } from "./frameworks/lunch-page.ts";
+import { emptyProject, installedProject, run, toolEnvironment, write } from "./project.ts";
+import { serving, type Server } from "./serving.ts";
 
-type Files = Readonly<Record<string, string>>;
-
-const { tarball } = await installedProject();
-const server = await servedSynod({ checkPrivate: true });
-afterAll(server.stop);
-const synod = new Synod(server.url, { timeout: 120 });
-
-/** The apps are folders of this project, and share its packages. */
-const project = emptyProject("frameworks");
-const user = userEnvironment(emptyProject("scratch"));
-const env = {
-  ...user,
-  PATH: [join(project, "node_modules/.bin"), dirname(process.execPath), user["PATH"]].join(delimiter),
-  SYNOD_URL: server.url,
-  // Vitest sets these two.
-  NODE_ENV: undefined,
-  NODE_PATH: undefined,
-  NEXT_TELEMETRY_DISABLED: "1",
-  NEXT_IGNORE_INCORRECT_LOCKFILE: "1",
-  DENO_NO_UPDATE_CHECK: "1",
-  DO_NOT_TRACK: "1",
-  pnpm_config_update_notifier: "false",
-  // A cached list of versions may be older than the lockfile.
-  npm_config_prefer_offline: "false",
+const { project: clone } = await installedProject();
+const synodProject = join(clone, "../my-synod");
+const tools = toolEnvironment();
+const online = {
+  ...tools,
+  PATH: [join(clone, "node_modules/.bin"), tools["PATH"]].join(delimiter),
+  CLOUDFLARE_DEV_REGISTRY_PATH: emptyProject("dev-registry"),
 };
-cpSync(join(import.meta.dirname, "frameworks"), project, { recursive: true });
-await run(project, ["npm", "install", tarball], env);
+/** `next dev` has no switch for its check for updates. A proxy that does not exist stops such requests. */
+const offline = {
+  ...online,
+  NODE_USE_ENV_PROXY: "1",
+  HTTPS_PROXY: `http://127.0.0.1:${await freePort()}`,
+  NO_PROXY: "127.0.0.1,localhost",
+};
 
-function write(folder: string, files: Files): string {
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), text);
-  }
-  return folder;
+async function shell(cwd: string, script: string, env: NodeJS.ProcessEnv = offline): Promise<string> {
+  return run(cwd, ["sh", "-ec", script], env);
 }
 
-/** The blocks of the guide whose first line is a comment with one of these paths. */
-const fromGuide = (...paths: readonly string[]): Files =>
-  Object.fromEntries(
-    paths.map((path) => {
-      const block = blocksOf("docs/guides/frameworks.md").find(({ text }) => text.split(/\s/)[1] === path);
-      if (block === undefined) throw new Error(`the guide has no file ${path}`);
-      return [path, block.text];
-    }),
-  );
+await shell(clone, setupWith("synod init"), online);
 
-/** Starts a tool's server, and waits until it has printed its address. */
-async function serving(cwd: string, [file = "", ...args]: readonly string[], more: NodeJS.ProcessEnv = {}) {
-  const port = await freePort();
-  const url = `http://127.0.0.1:${port}`;
-  const child = spawn(file, [...args, "--port", String(port)], { cwd, env: { ...env, ...more } });
-  const closed = once(child, "close");
-  const stop = async (): Promise<void> => {
-    child.kill();
-    await closed;
-  };
-  onTestFinished(stop);
-  let log = "";
-  for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (log += String(chunk)));
-  await expect.poll(() => log.includes(url) || child.exitCode !== null).toBe(true);
-  expect(child.exitCode, log).toBeNull();
-  const text = async (path: string, method = "GET"): Promise<string> => (await fetch(url + path, { method })).text();
-  return { url, stop, text, log: () => log };
+const wranglerDev = ["npx", "--no", "--", "wrangler", "dev"];
+const onLoopback = ["--ip", "127.0.0.1", "--inspector-port", "0"];
+
+/** Starts the guide's Synod without data. @param command is run in Synod's project. */
+async function startSynod(...command: readonly string[]): Promise<Server> {
+  const data = mkdtempSync(join(synodProject, "data-"));
+  return serving(synodProject, [...command, ...onLoopback, "--persist-to", data], offline);
 }
 
-it("npm ci works on another machine after the documented installation", async () => {
-  const [clone, first, second] = [emptyProject("clone"), emptyProject("first"), emptyProject("second")];
-  cpSync(tarball, join(clone, basename(tarball)));
-  const steps = blocksOf("docs/guides/getting-started.md").find(({ text }) => text.includes("npm install"))?.text;
-  await run(first, ["sh", "-ec", String(steps).replaceAll("/path/to/clone", clone)], env);
-  cpSync(first, second, { recursive: true, filter: (path) => basename(path) !== "node_modules" });
-  for (const folder of [clone, first]) rmSync(folder, { recursive: true });
-  await run(second, ["npm", "ci", "--offline", "--cache", join(second, "cache")], env);
-  expect(await run(second, ["node", "--print", 'typeof require("synod").Synod'], env)).toBe("function\n");
-});
+/** Runs the guide's call of curl. Synod's project accepts only the host name `localhost` without a token. */
+async function registerKitchen({ url }: Server, rootToken?: string): Promise<void> {
+  const command = blockWith("/services/kitchen")
+    .trim()
+    .replace(":8787", `:${new URL(url).port}`);
+  const authorization = rootToken === undefined ? "" : `--oauth2-bearer ${rootToken}`;
+  await shell(clone, `${command} --ipv4 --fail --retry 5 ${authorization}`);
+}
 
-it("Jest requires the library without configuration", async () => {
-  const app = write(join(project, "jest"), {
-    "package.json": "{}",
-    "app.test.js": `
-      const { json, Synod, SynodError } = require("synod");
-      require("synod/pipeline");
-      require("synod/time");
-      test("keys, locks, jobs and errors", async () => {
-        const synod = new Synod(process.env.SYNOD_URL, { timeout: 120 });
-        for (const value of [Buffer.from("[1]"), new TextEncoder().encode("[1]"), json([1])]) {
-          await synod.put("jest", value);
-          expect((await synod.get("jest")).json()).toStrictEqual([1]);
-        }
-        const lock = await synod.lock("jest", { ttl: 120 });
-        await expect(synod.lock("jest")).rejects.toThrow(SynodError);
-        await lock.enqueue("jest", structuredClone({ a: 1 }));
-        await lock.release();
-      }, 120_000);
-      test("synod/testing", async () => {
-        const own = await require("synod/testing").startSynod();
-        try {
-          await own.synod.put("a", "1", { ttl: 3600 });
-          await expect(own.synod.put("a", "2", { if: "absent" })).rejects.toThrow(SynodError);
-          await own.advance(7200);
-          expect(await own.synod.get("a")).toBeNull();
-        } finally {
-          await own.stop();
-        }
-      }, 120_000);`,
+/** Copies the framework's app beside Synod's project, and connects the two as the guide says. */
+async function createApp({ folder, files }: Framework): Promise<string> {
+  const app = emptyProject(folder);
+  cpSync(join(import.meta.dirname, "apps", folder), app, { recursive: true });
+  const config = readFileSync(join(app, "wrangler.jsonc"), "utf8").replace("{", `{ ${blockWith('"services"')}`);
+  write(app, { ...files, "wrangler.jsonc": config });
+  await shell(app, setupWith(".dev.vars"), online);
+  return app;
+}
+
+async function startDev(app: string, { hostFlag }: Framework): Promise<Server> {
+  const server = await serving(app, ["npm", "run", "dev", "--", hostFlag, "127.0.0.1"], offline);
+  // Nuxt answers with this status while it starts.
+  await expect.poll(async () => (await fetch(server.url)).status).not.toBe(503);
+  return server;
+}
+
+async function expectQuotedError(server: Server, path: string, error: string): Promise<void> {
+  expect(guide).toContain(`\`${error}\``);
+  await expect.poll(async () => (await server.text(path)) + server.log()).toContain(error);
+}
+
+describe.each(frameworks)("$folder", (framework) => {
+  const source = join(import.meta.dirname, "apps", framework.folder);
+  let app = "";
+  beforeAll(async () => {
+    app = await createApp(framework);
   });
-  expect(JSON.parse(await run(app, ["jest", "--json"], env))).toMatchObject({ numPassedTests: 2 });
-});
 
-describe("Next.js", () => {
-  const start = ["next", "start", "--hostname", "127.0.0.1"];
-  /** By default, a build asks the npm registry for updates. */
-  const configWith = (settings: object): string =>
-    `export default ${JSON.stringify({ ...settings, experimental: { agentUpgrade: false } })};`;
-  const files: Files = {
-    "next.config.js": configWith({}),
-    ...fromGuide("app/synod.ts", "app/page.tsx", "app/jobs/route.ts"),
-    "app/layout.js": `import { Suspense } from "react";
-      export default ({ children }) => <html><body><Suspense>{children}</Suspense></body></html>;`,
-  };
-  const page = String(files["app/page.tsx"]);
-
-  async function expectFresh(text: (path: string) => Promise<string>): Promise<void> {
-    for (const value of ["first", "second"]) {
-      await synod.put("flag", value);
-      expect(await text("/")).toContain(`<p>${value}</p>`);
+  it("has the versions and the code that the guide's tables name", () => {
+    const { devDependencies } = JSON.parse(readFileSync(join(source, "package.json"), "utf8")) as {
+      readonly devDependencies: Readonly<Record<string, string>>;
+    };
+    for (const name of [...framework.packages, "wrangler"]) {
+      expect(guide).toContain(`\`${name}\` ${devDependencies[name]}`);
     }
+
+    const own = globSync("**/*.{ts,tsx,astro}", { cwd: source }).map((path) =>
+      readFileSync(join(source, path), "utf8"),
+    );
+    const code = [...own, ...Object.values(framework.files)].join("\n");
+    expect(codeInRow(framework.name)).not.toEqual([]);
+    for (const piece of codeInRow(framework.name)) expect(code).toContain(piece);
+  });
+
+  it("compiles in strict mode", async () => {
+    await shell(app, "npm run check");
+  });
+
+  it("serves the page in its dev command", async () => {
+    await registerKitchen(await startSynod("npm", "run", "dev", "--"));
+    await expectLunchPage((await startDev(app, framework)).url);
+  });
+
+  it("serves the page from its built Worker, and keeps the API token on the server", async () => {
+    const rootToken = randomBytes(32).toString("hex");
+    const synod = await startSynod(...wranglerDev, "--var", `SYNOD_TOKEN:${rootToken}`);
+    const token = (
+      await shell(clone, tokenCommand, { ...offline, SYNOD_URL: synod.url, SYNOD_TOKEN: rootToken })
+    ).trim();
+    write(app, { ".dev.vars": `SYNOD_TOKEN=${token}\n` });
+
+    expect(guide).toContain(framework.build);
+    const dryRun = blockWith("--dry-run").replace("npm run build", framework.build);
+    expect(await shell(app, dryRun)).toContain("env.SYNOD (my-synod)");
+
+    // A page that was rendered during the build lacks this kitchen.
+    await registerKitchen(synod, rootToken);
+    const { url } = await serving(app, [...wranglerDev, ...onLoopback], offline);
+    expect(await expectLunchPage(url)).not.toContain(token);
+  });
+
+  // The error comes from Cloudflare's tools, and takes 15 s. So one framework is enough.
+  if (framework.folder === "react-router") {
+    it("gives the guide's error while Synod is not running", async () => {
+      await expectQuotedError(await startDev(app, framework), "/", "not found. Make sure it is running locally.");
+    });
   }
 
-  it("builds without Synod and secret, shows fresh values, and runs a pushed job", async () => {
-    const app = write(join(project, "next"), {
-      ...files,
-      "app/shares/route.js": `import { synod } from "../synod";
-        export const GET = () => Response.json(synod[Symbol.for("synod.transport")].shares);`,
+  const { embedding } = framework;
+  if (embedding !== undefined) {
+    // This test breaks the app, so it comes last.
+    it("gives the guide's error if a route imports synod/worker", async () => {
+      await startSynod("npm", "run", "dev", "--");
+      write(app, { ...embedding.files, ".dev.vars": "" });
+      await expectQuotedError(await startDev(app, framework), "/embedded", embedding.error);
     });
-    await run(app, ["next", "build"], { ...env, SYNOD_URL: `http://127.0.0.1:${await freePort()}` });
-    const secret = `whsec_${randomBytes(32).toString("base64")}`;
-    const { url, text } = await serving(app, start, { PUSH_SECRET: secret });
-    await expectFresh(text);
-    await synod.queue("welcome").update({ push: { url: `${url}/jobs`, secret, strict: true } });
-    const { id } = await synod.enqueue("welcome", { to: "ada" });
-    await expect.poll(async () => synod.job(id)).toMatchObject({ result: "sent to ada" });
-    expect(await text("/shares")).toBe("false");
-  });
-
-  it("gives a static page the current value in each build", async () => {
-    const settings = 'export const dynamic = "force-static";\nexport const revalidate = 60;';
-    const app = write(join(project, "next-static"), { ...files, "app/page.tsx": page + settings });
-    await expectFresh(async () => {
-      await run(app, ["next", "build"], env);
-      return readFileSync(join(app, ".next/server/app/index.html"), "utf8");
-    });
-  });
-
-  it("shows fresh values with cacheComponents", async () => {
-    const app = write(join(project, "next-components"), {
-      ...files,
-      "next.config.js": configWith({ cacheComponents: true }),
-      "app/page.tsx": `import { connection } from "next/server";\n${page.replace("const flag", "await connection(); $&")}`,
-    });
-    await run(app, ["next", "build"], env);
-    await expectFresh((await serving(app, start)).text);
-  });
-});
-
-it("Vite runs the starter and a Workflow, restarts on its data without a warning, and builds", async () => {
-  const app = join(project, "vite");
-  await run(project, ["synod", "init", app], env);
-  const read = (path: string): string => readFileSync(join(app, path), "utf8");
-  const workflows = [{ name: "invoice", binding: "INVOICE", class_name: "Invoice" }];
-  write(app, {
-    ...fromGuide("vite.config.js", ".dev.vars", "src/invoice.js"),
-    "wrangler.jsonc": read("wrangler.jsonc").replace("{", `{ "workflows": ${JSON.stringify(workflows)},`),
-    "src/index.ts": `${read("src/index.ts")}
-      export { Invoice } from "./invoice.js";
-      app.post("/invoices", async (c) => c.text((await c.env.INVOICE.create()).id));
-      app.get("/invoices/:id", async (c) => c.json(await (await c.env.INVOICE.get(c.req.param("id"))).status()));`,
-  });
-  const vite = async (mode: string) => serving(app, ["vite", mode, "--host", "127.0.0.1"]);
-  const clientOf = ({ url }: { readonly url: string }): Synod => new Synod(`${url}/synod`, { timeout: 120 });
-
-  const first = await vite("dev");
-  const ids = await Promise.all([1, 2].map(async () => first.text("/invoices", "POST")));
-  for (const id of ids) await expect.poll(async () => first.text(`/invoices/${id}`)).toContain('"complete"');
-  expect((await clientOf(first).get("last-invoice"))?.json()).toBe(2);
-  const { id } = await clientOf(first).enqueue("mail", { to: "ada" }, { delay: 3 });
-  await first.stop();
-
-  // The job's alarm is due when Vite starts.
-  await sleep(3_000);
-  const second = await vite("dev");
-  await expect.poll(async () => clientOf(second).job(id)).toMatchObject({ result: "sent to ada" });
-  await second.stop();
-  expect(second.log()).not.toContain("No job will reach");
-
-  await run(app, ["vite", "build"], env);
-  expect(await (await vite("preview")).text("/tickets", "POST")).toBe('{"ticket":1}');
-});
-
-it("pnpm installs the starter, whose tests and types pass", async () => {
-  const app = join(emptyProject("pnpm"), "app");
-  await run(project, ["synod", "init", app], env);
-  await run(app, ["pnpm", "install"], env);
-  expect(await run(app, ["pnpm", "test"], env)).toContain("passed");
-  await run(app, ["pnpm", "typecheck"], env);
-});
-
-it.each([
-  ["Bun", [tool("bun/bin/bun.exe"), "--no-install"]],
-  ["Deno", [tool("deno/deno"), "run", "--allow-net=127.0.0.1", "--allow-env=SYNOD_URL"]],
-])("%s runs the guide's program", async (name, runtime) => {
-  await run(write(project, fromGuide("src/visit.ts")), [...runtime, "src/visit.ts"], env);
-  expect((await synod.get("visitor"))?.text()).toContain(name);
+  }
 });

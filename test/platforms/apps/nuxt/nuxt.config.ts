@@ -1,0 +1,6 @@
+export default defineNuxtConfig({
+  compatibilityDate: "2026-11-17",
+  devtools: { enabled: false },
+  nitro: { preset: "cloudflare_module", cloudflare: { deployConfig: true, nodeCompat: true } },
+  routeRules: { "/": { prerender: false } },
+});

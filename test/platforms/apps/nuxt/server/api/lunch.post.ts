@@ -1,0 +1,1 @@
+export default defineEventHandler(async (event) => proposeLunch(synodFor(event), await readFormData(event)));

@@ -1,0 +1,5 @@
+declare namespace App {
+  interface Platform {
+    env: Env;
+  }
+}
