@@ -10,10 +10,18 @@ import type { Resources } from "../test/support/measuring/resources.ts";
 import { inTurns, type Turn } from "./comparison.ts";
 import { progress, runBenchmark, times, type Report, type Run } from "./run.ts";
 import { commandTable, type Packages } from "./start/command.ts";
-import { copies, prepareRounds, type Sample } from "./start/isolates.ts";
+import { copies, prepareLoads, prepareRounds, type Sample } from "./start/isolates.ts";
 import { Installation, type Site } from "./start/processes.ts";
-import { buildPackageOf, emptyWorker, minimalApp, projectOf, repository, type Subject } from "./start/subjects.ts";
-import { sharesTable, timesTable, type Measured } from "./start/tables.ts";
+import {
+  boundApp,
+  buildPackageOf,
+  emptyWorker,
+  minimalApp,
+  projectOf,
+  repository,
+  type Subject,
+} from "./start/subjects.ts";
+import { bindingTable, sharesTable, timesTable, type Measured } from "./start/tables.ts";
 
 async function buildPackages(resources: Resources, version: Release): Promise<Packages> {
   const checkout = await checkoutOf(version).catch((error: unknown) => {
@@ -68,13 +76,22 @@ async function measure(run: Run): Promise<Report> {
 
   progress("bundling the Workers, and storing their data");
   const hono = await contenderOf("Hono with one object", await minimalApp(resources.directory));
-  const pairs = [await pairOf("`init --standalone`", "standalone"), await pairOf("`init`", "app")];
-  const turns = [hono, ...pairs.flat()].map(({ turn }) => turn);
-  await inTurns(rounds, turns);
+  const standalone = await pairOf("`init --standalone`", "standalone");
+  const embedded = await pairOf("`init`", "app");
+  const pairs = [standalone, embedded];
+  const measureBound = prepareLoads(site, boundApp(packages.own, resources.subdirectory("bound")), empty);
+
+  const boundLoadsMs: number[] = [];
+  const boundTurn = async (round: number): Promise<void> => {
+    progress(`round ${round + 1}: the client and a binding`);
+    boundLoadsMs.push(await measureBound(round));
+  };
+  await inTurns(rounds, [...[hono, ...pairs.flat()].map(({ turn }) => turn), boundTurn]);
 
   return {
     tables: {
       isolates: timesTable([hono, ...pairs.map(([own]) => own)]),
+      binding: bindingTable(boundLoadsMs, embedded[0]),
       start: sharesTable(version, pairs),
       command: await commandTable(run, packages, version),
     },

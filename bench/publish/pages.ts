@@ -21,7 +21,12 @@ export interface Part {
 export const outageRounds = 6;
 
 const performancePage = "docs/operating/performance.md";
-const pages = [performancePage, "docs/internals/measurements.md", "docs/operating/deploying.md"];
+const pages = [
+  performancePage,
+  "docs/internals/measurements.md",
+  "docs/operating/deploying.md",
+  "docs/guides/frameworks.md",
+];
 const outageImage = "docs/images/outage.svg";
 const latencyImage = "docs/images/latency.svg";
 const block = /^(<!-- measured: (\S+) -->)$[^]*?^(<!-- end -->)$/gm;

@@ -84,19 +84,38 @@ async function storeData(site: Site, subject: Subject, installations: readonly I
   return (JSON.parse(created) as { readonly secret?: string }).secret ?? rootToken;
 }
 
-/** @param empty a process with as many copies of a Worker without code. @returns a function that measures one round. */
+/** Starts the installations, and measures the load of one copy. @param empty has as many copies of a Worker without code. */
+async function load(
+  empty: Installation,
+  installations: readonly Installation[],
+  sources: readonly Installation[] = [],
+): Promise<{ readonly runtimes: readonly Runtime[]; readonly loadMs: number }> {
+  const emptyRuntime = await empty.start();
+  const emptyMs = emptyRuntime.cpuMs();
+  await emptyRuntime.kill();
+
+  const runtimes = await startAll(installations, sources);
+  return { runtimes, loadMs: (median(runtimes.map((runtime) => runtime.cpuMs())) - emptyMs) / copies };
+}
+
+/** @returns a function that measures only the load, in milliseconds. */
+export function prepareLoads(site: Site, subject: Subject, empty: Installation): Turn<number> {
+  const installations = processNames.map((name) => new Installation(site, subject, name, copies));
+  return async () => {
+    const { runtimes, loadMs } = await load(empty, installations);
+    await killAll(runtimes);
+    return loadMs;
+  };
+}
+
+/** @returns a function that measures one round. */
 export async function prepareRounds(site: Site, subject: Subject, empty: Installation): Promise<Turn<Sample>> {
   const sources = processNames.map((name) => new Installation(site, subject, name, 1));
   const installations = processNames.map((name) => new Installation(site, subject, name, copies));
   const token = await storeData(site, subject, sources);
 
   return async () => {
-    const emptyRuntime = await empty.start();
-    const emptyMs = emptyRuntime.cpuMs();
-    await emptyRuntime.kill();
-
-    const runtimes = await startAll(installations, sources);
-    const loadMs = (median(runtimes.map((runtime) => runtime.cpuMs())) - emptyMs) / copies;
+    const { runtimes, loadMs } = await load(empty, installations, sources);
     for (const kind of kinds) await send(site, subject, 0, calls[kind], token);
 
     const firstMs: Record<Kind, readonly number[]> = { proposal: [], lookup: [], time: [] };

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "nod
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { buildPackage } from "../../scripts/package/build.ts";
-import type { Templates } from "../../src/cli/init/project.ts";
+import type { Files, Templates } from "../../src/cli/init/project.ts";
 import { bundleWorker, compatibilityDate } from "../../src/launcher/bundle.ts";
 
 export const repository: string = resolve(import.meta.dirname, "../..");
@@ -30,7 +30,33 @@ export async function buildPackageOf(checkout: string, directory: string): Promi
 /** Writes a project of `synod init` into `directory`, and bundles it with wrangler. */
 export function projectOf(builtPackage: string, template: keyof Templates, directory: string): Subject {
   const templates = JSON.parse(readFileSync(join(builtPackage, "dist/templates.json"), "utf8")) as Templates;
-  for (const [path, text] of Object.entries(templates[template])) {
+  return {
+    ...bundleProject(builtPackage, templates[template], directory),
+    classes: ["Acceptor", "Replica", "Clock", "Checker"],
+    mount: template === "app" ? "/synod" : "",
+  };
+}
+
+/** An app that has only the client and a service binding. It keeps wrangler's defaults, as a framework's app does. */
+export function boundApp(builtPackage: string, directory: string): Subject {
+  const config = `{
+    "name": "bound-app",
+    "main": "index.ts",
+    "compatibility_date": "${compatibilityDate()}",
+    "compatibility_flags": [],
+    "services": [{ "binding": "SYNOD", "service": "my-synod" }],
+  }`;
+  const source = readFileSync(join(repository, "bench/worker/bound-app.ts"), "utf8");
+  const files = { "wrangler.jsonc": config, "index.ts": source.replace("../../src/client/index.ts", "synod") };
+  return { ...bundleProject(builtPackage, files, directory), classes: [], mount: "" };
+}
+
+function bundleProject(
+  builtPackage: string,
+  files: Files,
+  directory: string,
+): Pick<Subject, "bundle" | "date" | "flags"> {
+  for (const [path, text] of Object.entries(files)) {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), text);
   }
@@ -56,8 +82,6 @@ export function projectOf(builtPackage: string, template: keyof Templates, direc
     bundle: join(directory, "out/index.js"),
     date: settingIn(config, "compatibility_date") as string,
     flags: settingIn(config, "compatibility_flags") as readonly string[],
-    classes: ["Acceptor", "Replica", "Clock", "Checker"],
-    mount: template === "app" ? "/synod" : "",
   };
 }
 

@@ -36,6 +36,15 @@ export function timesTable(all: readonly Measured[]): Table {
   ];
 }
 
+/** @param boundLoadsMs the loads of an app with a binding, by round. */
+export function bindingTable(boundLoadsMs: readonly number[], embedded: Measured): Table {
+  const share = medianRatio(boundLoadsMs, loadsOf(embedded));
+  return [
+    ["Processor time", "Load, ms", "Share of the load of `synod init`'s Worker"],
+    ["An app with only the client and a binding", whole(median(boundLoadsMs)), share.toFixed(2)],
+  ];
+}
+
 export function sharesTable(version: string, pairs: readonly (readonly [own: Measured, release: Measured])[]): Table {
   const rows = pairs.map(([own, release]) => {
     const withLoad = ({ samples }: Measured, kind: Kind, role: number): readonly number[] =>
