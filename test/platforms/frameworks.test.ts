@@ -1,6 +1,6 @@
 /** Follows docs/guides/frameworks.md with the packed package and the real frameworks. Needs the npm registry and Chromium. */
 import { randomBytes } from "node:crypto";
-import { cpSync, globSync, mkdtempSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, mkdtempSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { freePort } from "../interop/etcd/servers.ts";
@@ -50,12 +50,18 @@ async function registerKitchen({ url }: Server, rootToken?: string): Promise<voi
   await shell(clone, `${command} --ipv4 --fail --retry 5 ${authorization}`);
 }
 
+/** @returns the app's configuration with the guide's binding, or the guide's whole file if the app has none. */
+function configWithBinding(path: string): string {
+  const given = blockWith('"services"');
+  const services = given.split("\n").filter((line) => line.includes('"services"'));
+  return existsSync(path) ? readFileSync(path, "utf8").replace("{", `{${services.join("")}`) : given;
+}
+
 /** Copies the framework's app beside Synod's project, and connects the two as the guide says. */
 async function createApp({ folder, files }: Framework): Promise<string> {
   const app = emptyProject(folder);
   cpSync(join(import.meta.dirname, "apps", folder), app, { recursive: true });
-  const config = readFileSync(join(app, "wrangler.jsonc"), "utf8").replace("{", `{ ${blockWith('"services"')}`);
-  write(app, { ...files, "wrangler.jsonc": config });
+  write(app, { ...files, "wrangler.jsonc": configWithBinding(join(app, "wrangler.jsonc")) });
   await shell(app, setupWith(".dev.vars"), online);
   return app;
 }
