@@ -25,6 +25,8 @@ const offline = {
   HTTPS_PROXY: `http://127.0.0.1:${await freePort()}`,
   NO_PROXY: "127.0.0.1,localhost",
 };
+/** The binding finds no Worker, so a build fails if it renders the page. */
+const withoutSynod = { ...offline, CLOUDFLARE_DEV_REGISTRY_PATH: emptyProject("empty-registry") };
 
 async function shell(cwd: string, script: string, env: NodeJS.ProcessEnv = offline): Promise<string> {
   return run(cwd, ["sh", "-ec", script], env);
@@ -120,9 +122,8 @@ describe.each(frameworks)("$folder", (framework) => {
 
     expect(guide).toContain(framework.build);
     const dryRun = blockWith("--dry-run").replace("npm run build", framework.build);
-    expect(await shell(app, dryRun)).toContain("env.SYNOD (my-synod)");
+    expect(await shell(app, dryRun, withoutSynod)).toContain("env.SYNOD (my-synod)");
 
-    // A page that was rendered during the build lacks this kitchen.
     await registerKitchen(synod, rootToken);
     const { url } = await serving(app, [...wranglerDev, ...onLoopback], offline);
     expect(await expectLunchPage(url)).not.toContain(token);
