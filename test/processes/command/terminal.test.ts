@@ -75,6 +75,11 @@ itOnTerminal("status lists a new warning before old dead jobs", async () => {
   await run(["queue", "pause", "mail"], { url });
   await run(["enqueue", "mail", "1"], { url });
   await expect.poll(list).toContain(`\nNeeds attention:\n${paused}${older}`);
+  expect(await list()).toMatch(/without a retry\n$/);
+
+  const checks = [{ kind: "plain", status: "critical" }];
+  await send("/services", { register: [{ service: "web", instance: "a", address: "127.0.0.1", port: 9, checks }] });
+  await expect.poll(list).toContain("is critical\n    synod services --health critical web\n");
 });
 
 itOnTerminal("status ends with the list as text, unless JSON was asked for or a program reads it", async () => {
