@@ -79,7 +79,9 @@ async function measure(run: Run): Promise<Report> {
   const standalone = await pairOf("`init --standalone`", "standalone");
   const embedded = await pairOf("`init`", "app");
   const pairs = [standalone, embedded];
-  const measureBound = prepareLoads(site, boundApp(packages.own, resources.subdirectory("bound")), empty);
+  // This app has no Durable Object, so the time to set one up must not be subtracted from its load.
+  const withoutClass = new Installation(site, { ...emptyWorker(resources.directory), classes: [] }, "rest", copies);
+  const measureBound = prepareLoads(site, boundApp(packages.own, resources.subdirectory("bound")), withoutClass);
 
   const boundLoadsMs: number[] = [];
   const boundTurn = async (round: number): Promise<void> => {
