@@ -6,26 +6,32 @@ import { openPage } from "../browser.ts";
 const daySeconds = 86_400;
 const dayNow = (): number => Math.floor(Date.now() / 1000 / daySeconds);
 
+/** Checks that the countdown shows the time left at some moment since `sentAt`, which is in seconds. */
+function expectCountdown(shown: string | null | undefined, sentAt: number): void {
+  // Synod runs on this machine. The margin covers the rounding, and the width of Synod's interval.
+  const marginSeconds = 5;
+  const secondsLeft = Number(shown);
+  expect(secondsLeft).toBeLessThanOrEqual(daySeconds);
+  const secondsFromSending = (2 * daySeconds - secondsLeft - (sentAt % daySeconds) + marginSeconds) % daySeconds;
+  expect(secondsFromSending).toBeLessThan(Date.now() / 1000 - sentAt + 2 * marginSeconds);
+}
+
 /** The page has the lookup and the countdown before any script runs. */
 async function expectRenderedOnServer(url: string): Promise<void> {
   const sentAt = Date.now() / 1000;
   const html = await (await fetch(url)).text();
-  const receivedAt = Date.now() / 1000;
   expect(html.replaceAll(/<!--.*?-->/g, "")).toContain("Kitchens: north");
-
-  // Synod runs on this machine. The margin covers the rounding, and the width of Synod's interval.
-  const marginSeconds = 5;
-  const secondsLeft = Number(/role="timer"[^>]*>(\d+)</.exec(html)?.[1]);
-  const secondsFromSending = (2 * daySeconds - secondsLeft - (sentAt % daySeconds) + marginSeconds) % daySeconds;
-  expect(secondsFromSending).toBeLessThan(receivedAt - sentAt + 2 * marginSeconds);
+  expectCountdown(/role="timer"[^>]*>(\d+)</.exec(html)?.[1], sentAt);
 }
 
 /** Opens the page, and waits until its countdown moves. Its scripts then run. */
 async function open(page: Page, url: string): Promise<void> {
+  const sentAt = Date.now() / 1000;
   await page.goto(url);
   const countdown = page.getByRole("timer");
   const first = await countdown.textContent();
   await expect.poll(async () => countdown.textContent()).not.toBe(first);
+  expectCountdown(await countdown.textContent(), sentAt);
 }
 
 /** @returns the page's answer. */
