@@ -8,10 +8,13 @@
  * the workload, the episode or the procedure that the seed would select otherwise.
  */
 import { randomInt } from "node:crypto";
+import os from "node:os";
 import { setImmediate } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { processName } from "../../src/client/transport/process-name.ts";
 import { checkers } from "./checkers/all.ts";
 import { faultNames } from "./faults/all.ts";
+import { replace } from "./library/globals.ts";
 import { allWorkloads } from "./library/run.ts";
 import {
   clientFlags,
@@ -139,8 +142,11 @@ function positive(text: string, name: string): number {
   return value;
 }
 
+/** The real function. The output of a simulated command goes to the trace, which must not be taken for more of it. */
+const write = process.stdout.write.bind(process.stdout);
+
 const say = (text: string): void => {
-  process.stdout.write(`${text}\n`);
+  write(`${text}\n`);
 };
 
 /** An error that no code catches fails this run, instead of ending the process. */
@@ -178,7 +184,15 @@ function summary(from: number, runs: readonly Run[], failures: ReadonlySet<Run>)
   return `${runs.length} seeds from ${from}, ${failed.length} failed${list}`;
 }
 
+/** The library sends `HOST:PID` in its requests, and reads it only once. With the real name, each run would have another hash. */
+function fixProcessName(): void {
+  const restorers = [replace(os, "hostname", () => "simulated"), replace(process, "pid", 1000)];
+  processName();
+  for (const restore of restorers) restore();
+}
+
 async function main(plan: Plan): Promise<number> {
+  fixProcessName();
   const began = performance.now();
   const totals: Record<string, number> = {};
   const runs: Run[] = [];
