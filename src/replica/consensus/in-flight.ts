@@ -57,7 +57,7 @@ export class InFlight {
   }
 
   /** Sends waiting values up to the limit, and repeats calls that are due. */
-  drive(step: Step, regions: readonly string[], ask: SendAccept): void {
+  sendDue(step: Step, regions: readonly string[], ask: SendAccept): void {
     // A call counts as failed after `callMs`. It stays open for longer, so that the vote of a slow acceptor still counts.
     const send: SendAccept = (region, at, flight) => {
       const lastPauseMs = flight.retries.get(region)?.pauseMs ?? 0;

@@ -67,7 +67,7 @@ export class SlowLeader {
   }
 
   /** Called once in each event. @param above the acceptors report only their votes above this slot. */
-  drive(step: Step, above: Slot): void {
+  measure(step: Step, above: Slot): void {
     const { now } = step;
     if (this.#series === null && this.#isSuspected && this.#hasProposed && now >= this.#notBefore) {
       this.#series = { beganAt: now, probe: probeAt(now), results: [] };

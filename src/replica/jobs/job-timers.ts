@@ -45,7 +45,7 @@ export class JobTimers {
   }
 
   /** Called after each event. @returns commands to propose, or "confirm": the caller must start a barrier. */
-  drive({ now, logNow }: Times): "confirm" | readonly Command[] {
+  dueCommands({ now, logNow }: Times): "confirm" | readonly Command[] {
     const due = this.#due;
     const isConfirmed = this.#isConfirmed;
     this.#isConfirmed = false;

@@ -8,7 +8,7 @@
 import { assert } from "../../support/assert.ts";
 import { slot, type Instant, type Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import { isMajority, majorityOf, type Members } from "../../paxos/membership.ts";
+import { isMajority, majorityOf } from "../../paxos/membership.ts";
 import { LOG, type ProtocolReply } from "../../paxos/messages.ts";
 import type { AcceptorGroup } from "../consensus/acceptor-group.ts";
 import type { Log } from "../consensus/log.ts";
@@ -23,8 +23,8 @@ interface Barrier<Reader> {
   readonly answers: Map<string, Slot>;
   readonly failed: Set<string>;
   readonly contacted: Set<string>;
-  /** The time at which the remaining acceptors are asked. */
-  othersAt: number;
+  /** When the contacted acceptors count as late, so that the others are asked. Null once all are contacted. */
+  lateAt: number | null;
   /** The slot that must be applied. Null until a majority has answered. */
   target: Slot | null;
 }
@@ -47,7 +47,7 @@ export class Barriers<Reader> {
   #active: Barrier<Reader>[] = [];
   #nextAsksAll = false;
   #nextId = 1;
-  #reported = 0;
+  #highestReported = 0;
   /** The applied slot when the oldest open target was last checked, and the time since which it has not changed. */
   #stuck: { readonly applied: Slot; readonly since: Instant } | null = null;
 
@@ -58,8 +58,8 @@ export class Barriers<Reader> {
   }
 
   /** The highest slot for which any acceptor has reported a vote. */
-  get reported(): number {
-    return this.#reported;
+  get highestReported(): number {
+    return this.#highestReported;
   }
   /** The number of readers that wait for a barrier to start or to end. */
   get readers(): number {
@@ -109,6 +109,7 @@ export class Barriers<Reader> {
     const nearest = this.#nextAsksAll ? this.#everybody : this.#acceptorLatency.nearest(members, step.now);
     assert(nearest.length >= majorityOf(members.length), "R1 a barrier asks at least a majority");
     this.#nextAsksAll = false;
+
     const asksAll = nearest.length === members.length;
     const barrier: Barrier<Reader> = {
       id: this.#nextId,
@@ -117,13 +118,14 @@ export class Barriers<Reader> {
       answers: new Map(),
       failed: new Set(),
       contacted: new Set(nearest),
-      othersAt: asksAll ? Infinity : step.now + this.#acceptorLatency.hedgeDelayMs(nearest),
+      lateAt: asksAll ? null : step.now + this.#acceptorLatency.hedgeDelayMs(nearest),
       target: null,
     };
     this.#nextId += 1;
     this.#active.push(barrier);
+
     this.inquire(step, barrier.id, applied, nearest);
-    if (!asksAll) step.wakeBy(barrier.othersAt);
+    if (barrier.lateAt !== null) step.wakeBy(barrier.lateAt);
   }
 
   /** M20: after a change of the acceptor set, restarts barriers without a majority, so two sets' answers never mix. */
@@ -138,16 +140,21 @@ export class Barriers<Reader> {
   /** Asks the remaining acceptors if one of the nearest is late or has failed. */
   askOthers(step: Step, applied: Slot): void {
     for (const barrier of this.#active) {
-      if (barrier.target !== null || barrier.othersAt === Infinity) continue;
-      if (barrier.othersAt > step.now) {
-        step.wakeBy(barrier.othersAt);
-        continue;
+      if (barrier.target !== null || barrier.lateAt === null) continue;
+
+      // After a failed call, the others are asked at once, and the remaining calls do not count as late.
+      if (barrier.failed.size === 0) {
+        if (step.now < barrier.lateAt) {
+          step.wakeBy(barrier.lateAt);
+          continue;
+        }
+        const late = [...barrier.contacted].filter((region) => !barrier.answers.has(region));
+        for (const region of late) this.#acceptorLatency.failed(region);
       }
-      const late = [...barrier.contacted].filter((region) => !barrier.answers.has(region));
-      if (barrier.othersAt > -Infinity) for (const region of late) this.#acceptorLatency.failed(region);
+
       const others = this.#everybody.filter((region) => !barrier.contacted.has(region));
       for (const region of others) barrier.contacted.add(region);
-      barrier.othersAt = Infinity;
+      barrier.lateAt = null;
       this.inquire(step, barrier.id, applied, others);
     }
   }
@@ -159,7 +166,9 @@ export class Barriers<Reader> {
   askAboutOpenSlots(step: Step, applied: Slot): void {
     if (this.#log.phase !== "idle") return;
     for (const { id, target, contacted } of this.#active) {
-      if (id === ended || target === null || target <= applied || target > applied + limits.log.slotsInFlight) continue;
+      const mayBeInFlight = target !== null && target > applied && target <= applied + limits.log.slotsInFlight;
+      if (id === ended || !mayBeInFlight) continue;
+
       const near = this.#everybody.filter(
         (region) =>
           !contacted.has(region) && (this.#acceptorLatency.measured(region) ?? Infinity) < limits.log.learnGapMs,
@@ -169,15 +178,8 @@ export class Barriers<Reader> {
     }
   }
 
-  /** No barrier starts before the replica knows the set, and the replica never forgets the set. */
-  get #members(): Members {
-    const { members } = this.#group;
-    assert(members !== null, "F3 a barrier needs the stored set");
-    return members;
-  }
-
   get #everybody(): readonly string[] {
-    return this.#members.map(({ region }) => region);
+    return this.#group.knownMembers.map(({ region }) => region);
   }
 
   /** Asks acceptors for their votes, by default all. With `barrier` 0 the answers count for no barrier. */
@@ -202,28 +204,31 @@ export class Barriers<Reader> {
     reply: ProtocolReply | null,
     applied: Slot,
   ): "answered" | "nothing" | Completed<Reader> {
-    const members = this.#members;
+    const members = this.#group.knownMembers;
     if (reply?.type === "standing") {
       this.#log.noteBallot(reply.promised);
-      this.#reported = Math.max(this.#reported, reply.highest, reply.floor);
+      this.#highestReported = Math.max(this.#highestReported, reply.highest, reply.floor);
       for (const vote of reply.votes) this.#log.countVote(region, vote, applied);
     }
+
     const barrier = this.#active.find((b) => b.id === id);
     if (barrier === undefined) return "nothing";
-    const isFirst = barrier.target === null;
+    const hadMajority = barrier.target !== null;
+
     if (reply?.type === "standing") {
       barrier.answers.set(region, slot(Math.max(reply.highest, reply.floor)));
       if (!isMajority(members, barrier.answers.keys())) return "nothing";
-      // R7: any majority will do, so the one with the lowest reports counts.
+      // Any majority will do, so the one with the lowest reports counts (R7).
       const reports = [...barrier.answers.values()].toSorted((a, b) => a - b);
       const target = reports[majorityOf(members.length) - 1];
       assert(target !== undefined, "R1 a target rests on the reports of a majority");
       barrier.target = target;
-      return isFirst ? "answered" : "nothing";
+      return hadMajority ? "nothing" : "answered";
     }
-    if (!isFirst) return "nothing";
+
+    // The call has failed.
+    if (hadMajority) return "nothing";
     barrier.failed.add(region);
-    if (barrier.othersAt < Infinity) barrier.othersAt = -Infinity;
     if (members.length - barrier.failed.size >= majorityOf(members.length)) return "nothing";
     this.#active = this.#active.filter((b) => b !== barrier);
     return { readers: barrier.readers, startedAt: null };

@@ -43,8 +43,8 @@ export type Reader =
   | { readonly type: "expiry" }
   /** Brings the state up to date before timers of jobs are fired. */
   | { readonly type: "timers"; readonly timers: Pick<JobTimers, "confirmed" | "postponed"> }
-  /** Watches wait here, so the replica must learn new values even if no peer sends them. */
-  | { readonly type: "watches" };
+  /** Only runs a barrier, so that the replica learns new slots even if no peer sends them. Nothing waits for its end. */
+  | { readonly type: "refresh" };
 
 const farBehind = "this replica was away and is fetching what it missed. Another one can answer";
 const stillExpiring = "the expired keys that this read covers are not deleted yet";
@@ -93,9 +93,11 @@ export class Readers {
     if (this.#store.loading) return this.#fail(step, handle, "catching-up", halfLoaded);
     if (request.type === "read" && !mayBeElsewhere && this.#freshEnough(step.now, request))
       return this.#serve(step, handle, request);
+
     if (this.#barriers.readers + this.#expiredReads.size >= limits.log.waitingReads) {
       return this.#fail(step, handle, "overloaded", "too many reads are waiting at this replica");
     }
+
     const reader = { type: "client", handle, request, until: instant(step.now + limits.log.readMs) } as const;
     if (!mayBeElsewhere && this.#follow(step, reader)) return;
     this.#pacing.requestArrived(step);
@@ -122,7 +124,7 @@ export class Readers {
    */
   confirmIfEmpty({ now }: Step): void {
     const isUnconfirmed = this.#store.appliedSlot === 0 && this.#applier.ageAt(now) === null;
-    if (isUnconfirmed && this.#barriers.readers === 0) this.#barriers.join({ type: "watches" });
+    if (isUnconfirmed && this.#barriers.readers === 0) this.#barriers.join({ type: "refresh" });
   }
 
   #freshEnough(now: Instant, { consistency, query }: ReadRequest): boolean {
@@ -140,8 +142,9 @@ export class Readers {
   }
 
   #serve(step: Step, handle: number, { query, consistency }: ReadRequest): void {
-    // D1: after a restart, a non-linearizable read here must not find an older state, so the rows must be durable.
+    // The rows must be durable. Otherwise such a read could find an older state here after a restart (D1).
     if (consistency.type !== "linearizable") step.restsOnRows = true;
+
     const { revision, examined } = this.#store;
     const result =
       step.examinedByReads < limits.store.readKeysPerEvent
@@ -151,6 +154,7 @@ export class Readers {
       return this.#fail(step, handle, "overloaded", "too many reads of large ranges are waiting at this replica");
     }
     step.reply(handle, { type: "result", result, revision, ageMs: this.#applier.ageAt(step.now) });
+
     step.examinedByReads += this.#store.examined - examined;
     step.readBytes += bytesRead(result);
     // Collecting now frees the results that exceed their batch's size limit, before further results are read.
@@ -165,14 +169,17 @@ export class Readers {
     this.#pacing.timerFired(lateMs);
   }
 
-  /** Starts a barrier for all waiting readers, if one may start. */
-  start(step: Step): void {
+  /** Asks further acceptors for the open barriers, and starts a barrier for all waiting readers, if one may start. */
+  startBarriers(step: Step): void {
+    // These reads have waited for the deletion of expired keys, and now need another barrier.
     for (const reader of this.#expiredReads.takeReady(step)) {
       if (step.now < reader.until) this.#barriers.join(reader);
       else this.#fail(step, reader.handle, "overloaded", stillExpiring);
     }
+
     this.#barriers.askOthers(step, this.#store.appliedSlot);
     this.#barriers.askAboutOpenSlots(step, this.#store.appliedSlot);
+
     const { waiting, unanswered } = this.#barriers;
     if (waiting === 0 || !this.#pacing.maySend(step, unanswered)) return;
     this.#barriers.start(step, this.#store.appliedSlot);
@@ -184,11 +191,12 @@ export class Readers {
    * @param othersMayHelp false if no peer could supply what this replica lacks. Clients then keep waiting here, because
    * only waiting readers make the replica ask the acceptors.
    */
-  finish(step: Step, othersMayHelp: boolean): void {
+  serveReady(step: Step, othersMayHelp: boolean): void {
     if (this.#store.loading) {
       const clients = this.#barriers.drop((reader) => reader.type === "client");
       return this.#endAll(step, clients, "catching-up", halfLoaded);
     }
+
     for (const { readers, startedAt } of this.#barriers.met(this.#store.appliedSlot)) {
       if (startedAt !== null) {
         this.#applier.confirm(startedAt);
@@ -198,24 +206,28 @@ export class Readers {
       this.#expiry.progressed();
       for (const reader of readers) this.#confirmed(step, reader);
     }
-    if (!othersMayHelp) return;
-    this.#sendElsewhere(step);
+
+    if (othersMayHelp) this.#sendElsewhere(step);
   }
 
+  /** Handles a reader whose barrier is met. */
   #confirmed(step: Step, reader: Reader): void {
-    if (reader.type === "client" && step.readBytes >= limits.memory.readBytesPerEvent && !isInBatch(reader.handle)) {
-      // L17: this event has read too many bytes, so the reader waits for the next barrier.
+    if (reader.type === "expiry") return this.#expiry.confirmed();
+    if (reader.type === "timers") return reader.timers.confirmed();
+    if (reader.type !== "client") return;
+
+    // If this event has read too many bytes, the reader waits for the next barrier (L17).
+    if (step.readBytes >= limits.memory.readBytesPerEvent && !isInBatch(reader.handle)) {
       this.#barriers.join(reader);
-      step.wakeBy(step.now);
-    } else if (reader.type === "client") this.#serveConfirmed(step, reader);
-    else if (reader.type === "expiry") this.#expiry.confirmed();
-    else if (reader.type === "timers") reader.timers.confirmed();
+      return step.wakeBy(step.now);
+    }
+    this.#serveConfirmed(step, reader);
   }
 
   /** Refuses reads for which this replica is too far behind, so that the gateway asks another replica. */
   #sendElsewhere(step: Step): void {
-    const most = this.#store.appliedSlot + limits.log.readBehindSlots;
-    const clients = this.#barriers.drop((reader, target) => reader.type === "client" && (target ?? 0) > most);
+    const farthestTarget = this.#store.appliedSlot + limits.log.readBehindSlots;
+    const clients = this.#barriers.drop((reader, target) => reader.type === "client" && (target ?? 0) > farthestTarget);
     this.#endAll(step, clients, "catching-up", farBehind);
   }
 
@@ -263,7 +275,7 @@ export class Readers {
   }
 
   /** Fails the readers of a barrier that has reached no majority. */
-  without(step: Step, barrier: Completed<Reader>): void {
+  barrierFailed(step: Step, barrier: Completed<Reader>): void {
     this.#wasSlow = true;
     this.#endAll(step, barrier.readers, "no-quorum", "no majority of acceptors answered");
   }
@@ -308,8 +320,8 @@ export class Readers {
         case "locate":
           this.#leadership.notLocated(step);
           break;
-        case "watches":
-          // The next watch request starts another barrier.
+        case "refresh":
+          // Nobody is told. The next request that needs a fresh state starts another barrier.
           break;
       }
     }

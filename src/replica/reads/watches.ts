@@ -72,15 +72,17 @@ export class Watches {
   }
 
   /** Called after every event. Answers watches whose keys have changed, and those whose time is over. */
-  drive(step: Step, ageMs: number | null): void {
+  answerDue(step: Step, ageMs: number | null): void {
     const touched = this.#store.takeTouched();
     if (this.#waiting.length === 0) return;
     if (this.#store.loading) return this.failAll(step, "catching-up", halfLoaded);
+
     const quiet = touched !== null && touched.length === 0;
     // Most events change nothing. Their cost must not grow with the number of watches.
     const compacted = this.#store.compactedRevision;
     const isSame = this.#revision === this.#store.revision && this.#compacted === compacted;
     if (quiet && isSame && step.now < this.#until) return step.wakeBy(this.#until);
+
     const sorted = touched?.toSorted() ?? null;
     const concerns = ({ request }: Waiting): boolean => sorted === null || isTouched(request.query, sorted);
     const end = startOf(this.#store.revision + 1);
@@ -93,6 +95,7 @@ export class Watches {
       if (waiting.until <= step.now || isOvertaken(waiting, compacted)) this.#answerNothing(step, waiting, ageMs);
       else left.push(waiting);
     }
+
     this.#waiting = left;
     this.#revision = this.#store.revision;
     this.#compacted = compacted;

@@ -19,7 +19,7 @@ export class Announcements {
     return [...this.#untold.keys()];
   }
 
-  drive(step: Step): void {
+  sendDue(step: Step): void {
     for (const [region, one] of this.#untold) {
       if (one.isAsked || !one.retries.isDue(step)) continue;
       one.isAsked = true;

@@ -23,7 +23,7 @@ export class Departure {
     this.#members = members;
   }
 
-  drive(step: Step, applied: Slot): void {
+  sendDue(step: Step, applied: Slot): void {
     if (this.#unanswered > 0 || !this.#retries.isDue(step)) return;
     [this.#unanswered, this.#having] = [this.#members.length, 0];
     for (const region of this.#members) {

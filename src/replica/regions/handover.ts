@@ -60,7 +60,7 @@ export class ReplicaHandover {
       this.#take(step, startCompletion(this.#place, plan, randomIdentity(random)));
   }
 
-  drive(step: Step, random: Random): void {
+  sendDue(step: Step, random: Random): void {
     this.#resume(step);
     if (!this.#isWanted || this.#driver !== null || !this.#retries.isDue(step)) return;
     this.#isWanted = false;

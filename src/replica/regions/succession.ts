@@ -215,14 +215,14 @@ export class Succession {
     return now < this.#planned.until ? this.#planned.upTo : null;
   }
 
-  /** Called after each event. */
-  drive(step: Step): void {
+  /** Called after each event. Sends the calls of the departure, the announcements and the handover that are due. */
+  continueChange(step: Step): void {
     if (this.#handover === null) return;
     // M27: until the handover is done, the new set may be replaced by one that needs this replica's rows.
     if (this.hasLeft && this.#handover.isDone && this.#store.exists)
-      this.#departure?.drive(step, this.#store.appliedSlot);
-    this.#announcements.drive(step);
-    this.#handover.drive(step, this.#random);
+      this.#departure?.sendDue(step, this.#store.appliedSlot);
+    this.#announcements.sendDue(step);
+    this.#handover.sendDue(step, this.#random);
   }
 }
 

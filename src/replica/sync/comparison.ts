@@ -56,9 +56,10 @@ export class Comparison {
     const round = message !== null && "round" in message ? message.round : undefined;
     // Rounds of another version are ignored, because that version may hash other columns.
     if (round?.version !== version) return;
-    const known = this.#round;
-    if (known === null || round.slot > known.slot) this.#begin(round);
-    else if (round.slot === known.slot && JSON.stringify(round.ranges) === JSON.stringify(known.ranges)) {
+
+    const current = this.#round;
+    if (current === null || round.slot > current.slot) this.#begin(round);
+    else if (round.slot === current.slot && JSON.stringify(round.ranges) === JSON.stringify(current.ranges)) {
       for (const [region, digest] of Object.entries(round.digests)) this.#add(region, digest);
     }
   }
@@ -88,14 +89,16 @@ export class Comparison {
    * one.
    * @returns true if digests differ. The peers should then get the round at once, because no more batches may follow.
    */
-  judge(): boolean {
+  compareDigests(): boolean {
     const [round, own] = [this.#round, this.#own];
     if (this.#store.loading) this.#own = null;
     if (round === null || own === null || !this.#hasNewDigests || this.#store.loading) return false;
     this.#hasNewDigests = false;
+
     const regions = this.#regions.filter((region) => region in round.digests);
     const groups = Map.groupBy(regions, (region) => round.digests[region]);
     const [agreed] = [...groups].find(([, same]) => same.length >= majorityOf(this.#regions.length)) ?? [];
+
     const { notes } = this.#store;
     if (agreed === own.digest) {
       // Stores where the next round continues. A store that fits one page needs no cursors.
@@ -115,8 +118,8 @@ export class Comparison {
     // A leader that wakes for a few writes seldom reaches the slot, so the ranges are read only shortly before it.
     if (this.#regions.length === 1 || applied % slots < slots / 2 || !this.#isOver(applied, now)) return;
     const cursors = JSON.parse(this.#store.notes.get("digest-cursors") ?? "[]") as readonly RowCursor[];
-    const at = slot(applied - (applied % slots) + slots);
-    this.#begin({ version, slot: at, ranges: this.#store.rangesAfter(cursors, rows), digests: {} });
+    const roundSlot = slot(applied - (applied % slots) + slots);
+    this.#begin({ version, slot: roundSlot, ranges: this.#store.rangesAfter(cursors, rows), digests: {} });
   }
 
   #isOver(applied: Slot, now: number): boolean {

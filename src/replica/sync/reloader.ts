@@ -52,13 +52,15 @@ export class Reloader {
     else this.#refusals.delete(region);
   }
 
-  drive(step: Step): void {
+  /** If a reload is under way, asks a peer for a snapshot, or keeps the own rows if no peer has better ones. */
+  requestSnapshot(step: Step): void {
     const { reload } = this.#store;
     if (reload === null) {
       this.#attempts = 0;
       return this.#refusals.clear();
     }
     if (this.#catchUp.isFetching) return;
+
     const others = [...this.#refusals]
       .filter(([region, { at }]) => this.#peers.has(region) && step.now - at <= limits.log.callMs * this.#peerCount)
       .map(([, refusal]) => refusal);
@@ -66,6 +68,7 @@ export class Reloader {
       this.#store.cancelReload();
       return this.#log.skipTo(this.#store.appliedSlot);
     }
+
     if (this.#attempts >= attemptsPerPeer * this.#peerCount) return;
     this.#catchUp.want(step, null);
     if (!this.#catchUp.isFetching) return;

@@ -30,7 +30,7 @@ export class BrokenTies {
   }
 
   /** Reads at most one page. @returns the commands to propose. */
-  drive(step: Pick<Step, "now" | "logNow" | "wakeBy">): readonly Command[] {
+  dueCommands(step: Pick<Step, "now" | "logNow" | "wakeBy">): readonly Command[] {
     const store = this.#store;
     if (!store.exists || store.loading) return [];
     const commands = step.now >= this.#nextAt() ? this.#readPage(step) : [];

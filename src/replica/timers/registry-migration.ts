@@ -36,7 +36,7 @@ export class RegistryMigration {
    * Reads at most one page. @param isUpgraded whether 0.1.0 can no longer apply the log, and this replica has caught up.
    * @returns the commands to propose.
    */
-  drive(step: Pick<Step, "now" | "logNow" | "wakeBy">, isUpgraded: () => boolean): readonly Command[] {
+  dueCommands(step: Pick<Step, "now" | "logNow" | "wakeBy">, isUpgraded: () => boolean): readonly Command[] {
     const store = this.#store;
     if (this.#pass === "done" || !store.exists || store.registryFormat.isCurrent) return [];
     if (this.#after === prefix && isUpgraded()) this.#pass = "last";

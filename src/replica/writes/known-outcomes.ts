@@ -41,7 +41,7 @@ export class KnownOutcomes {
   }
 
   /** Checks the deadlines that were accepted while the log's time was unknown. A leader calls it before it proposes. */
-  judgeRest(step: Step, queue: PendingCommands, position: StorePosition): void {
+  checkOpenDeadlines(step: Step, queue: PendingCommands, position: StorePosition): void {
     const latest = this.#isOpen ? this.#latestDeadline(step) : null;
     if (latest === null) return;
     this.#isOpen = false;

@@ -143,7 +143,7 @@ export class Machine {
         return this.#proposeOwn(step, input);
       case "ask again":
         this.#fail(new Step(instant(step.now - aWhile)), (type) => type === "accept");
-        return this.log.drive(step);
+        return this.log.sendAccepts(step);
       case "learn":
         for (const entry of input.entries) this.log.learn(entry, slot(this.applied.length));
         return;

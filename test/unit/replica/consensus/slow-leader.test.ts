@@ -39,7 +39,7 @@ function pass(ms: number, drive: (step: Step) => void, each = (): boolean => fal
   }
 }
 
-const lead = (ms: number, each?: () => boolean): void => pass(ms, (step) => leader.drive(step, slot(0)), each);
+const lead = (ms: number, each?: () => boolean): void => pass(ms, (step) => leader.measure(step, slot(0)), each);
 
 function slowBatch(): boolean {
   leader.proposed([{ bytes: 100 }]);

@@ -17,7 +17,7 @@ it.each([
   peers.offered("enam", [{ slot: slot(2) } as ChosenValue]);
   peers.activity(new Step(instant(0)));
   const step = new Step(instant(limits.log.gossipMs));
-  peers.drive(step, { applied: slot(applied), leading, entriesFrom: () => null });
+  peers.sendProgress(step, { applied: slot(applied), leading, entriesFrom: () => null });
   expect(step.sends).toHaveLength(messages);
   expect(peers.appliedByMajority(slot(applied))).toBe(1);
 });
@@ -39,7 +39,7 @@ it("[L35] a peer that makes no progress is asked less often, until it advances",
     let calls = 0;
     for (let ms = 0; ms < 60_000; ms += 50) {
       const step = new Step(instant(minute * 60_000 + ms));
-      peers.drive(step, source);
+      peers.sendProgress(step, source);
       for (let answered = 0; answered < step.sends.length; answered += 1)
         peers.answered(step, "enam", { type: "progress", applied: slot(applied), knows: 1 }, source);
       calls += step.sends.length;

@@ -38,7 +38,7 @@ function tied(count: number) {
       driver.now = Math.max(driver.now, wakeAt);
       wakeAt = null;
       const now = instant(driver.now);
-      const commands: readonly Command[] = ties.drive({ now, logNow: now, wakeBy: (at) => void (wakeAt = at) });
+      const commands: readonly Command[] = ties.dueCommands({ now, logNow: now, wakeBy: (at) => void (wakeAt = at) });
       if (commands.length > 0 && !isLost()) driver.apply(...commands);
     }
     return driver.store.leases("session/", 1000).length;
@@ -103,7 +103,7 @@ it("sets no timer in a namespace without ties", () => {
   const wakeBy = vi.fn<(at: number) => void>();
   for (const status of ["warning", "critical"] as const) {
     report(status);
-    ties.drive({ now, logNow: now, wakeBy });
+    ties.dueCommands({ now, logNow: now, wakeBy });
   }
   expect(wakeBy).not.toHaveBeenCalled();
 });

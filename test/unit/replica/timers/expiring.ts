@@ -36,8 +36,8 @@ export class Expiring {
     this.expiry = new Expiry(this.driver.store, this.#guard, this.#random);
   }
 
-  drive(): ReturnType<Expiry["drive"]> {
-    return this.expiry.drive(this.times, this.leading, this.driver.now);
+  drive(): ReturnType<Expiry["dueCommands"]> {
+    return this.expiry.dueCommands(this.times, this.leading, this.driver.now);
   }
 
   /** One event, `ms` after the start. @returns the operations that were proposed and applied. */

@@ -77,7 +77,7 @@ describe("a holder that dies", () => {
     const proposeAfterBarrier = (aheadMs: number, passed: number): unknown => {
       const estimate = instant(dueAt + aheadMs);
       replica.expiry.confirmed();
-      return replica.expiry.drive({ now: estimate, logNow: estimate }, true, passed);
+      return replica.expiry.dueCommands({ now: estimate, logNow: estimate }, true, passed);
     };
     expect(proposeAfterBarrier(60_000, dueAt - 1)).toEqual([]);
     expect(proposeAfterBarrier(61_000, dueAt)).toMatchObject([{ operation: { type: "expire", lease: "L" } }]);

@@ -55,7 +55,7 @@ function step(migration: RegistryMigration, driver: Driver, isUpgraded = true) {
   driver.now += limits.services.repairPauseMs;
   const now = instant(driver.now);
   const wakes: number[] = [];
-  const commands = migration.drive({ now, logNow: now, wakeBy: (at) => void wakes.push(at) }, () => isUpgraded);
+  const commands = migration.dueCommands({ now, logNow: now, wakeBy: (at) => void wakes.push(at) }, () => isUpgraded);
   return { commands, wakes };
 }
 

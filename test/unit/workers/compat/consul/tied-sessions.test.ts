@@ -12,7 +12,8 @@ const host = "/agent/host/v1";
 async function search(consul: ConsulGateway): Promise<readonly unknown[]> {
   const now = instant(consul.store.now);
   const ties = new BrokenTies(consul.store.driver.store, seededRandom(1));
-  for (const { operation } of ties.drive({ now, logNow: now, wakeBy: () => undefined })) consul.store.do(operation);
+  for (const { operation } of ties.dueCommands({ now, logNow: now, wakeBy: () => undefined }))
+    consul.store.do(operation);
   return (await consul.get("/v1/session/list")).map(({ Name }) => Name);
 }
 

@@ -1,0 +1,141 @@
+/** Passes the answer of an acceptor or a peer to the part of the replica that has sent the call. */
+import type { Instant } from "../support/brand.ts";
+import { mayBeStarting, type InitializationResult } from "../paxos/initialization.ts";
+import type { ProtocolReply } from "../paxos/messages.ts";
+import { raiseFloor } from "./apply-chosen.ts";
+import type { PeerReply } from "./messages.ts";
+import type { ReplicaParts } from "./parts.ts";
+import { refusal } from "./replies.ts";
+import type { Event, Purpose, Step } from "./step.ts";
+import { sourceOf } from "./views.ts";
+
+type AcceptorAnswer = Extract<Event, { readonly type: "acceptor-answer" }>;
+type PaxosPurpose = Extract<Purpose, { readonly type: "prepare" | "accept" | "inquire" }>;
+
+export function acceptorAnswered(parts: ReplicaParts, step: Step, answer: AcceptorAnswer): void {
+  const { acceptors, succession, queue } = parts;
+  const call = parts.calls.take(answer.call);
+  if (call === null) return;
+
+  const { purpose, sentAt } = call;
+  const { reply } = answer;
+  if (purpose.type === "prepare" || purpose.type === "accept" || purpose.type === "inquire") {
+    paxosCallAnswered(parts, step, purpose, sentAt, answer);
+  } else if (purpose.type === "founding") {
+    const tookMs = step.now - sentAt;
+    const result = acceptors.answered(step, purpose, reply, tookMs, () => queue.timeLeftMs(step));
+    if (result !== null) searchEnded(parts, step, result, tookMs);
+  } else if (purpose.type === "handover") {
+    // The old set's last slots may start timers, and no request may come to fetch them. So a barrier does (M21).
+    if (succession.handoverAnswered(step, purpose, reply)) parts.barriers.join({ type: "refresh" });
+  } else if (purpose.type === "contact" && reply?.type === "protocol") {
+    acceptors.note(purpose.region, reply.counter);
+  }
+}
+
+function paxosCallAnswered(
+  parts: ReplicaParts,
+  step: Step,
+  purpose: PaxosPurpose,
+  sentAt: Instant,
+  { reply, clock }: AcceptorAnswer,
+): void {
+  const { acceptors, succession, leadership } = parts;
+  const { region } = purpose;
+  // The answer belongs to the previous acceptor set if it has named a later one.
+  if (succession.refused(step, reply)) return;
+
+  // Each answer also shows whether the acceptor is reachable, how fast it is, and what its clock shows.
+  const body = reply?.type === "protocol" ? reply.body : null;
+  parts.background.expiry.observe(region, body !== null, sentAt);
+  if (reply?.type === "protocol") {
+    acceptors.note(region, reply.counter);
+    leadership.onAcceptorAnswer(step, region, sentAt);
+    // Older versions report their clock only in some answers. `log.ts` reads the clock in those answers.
+    if (!("clock" in reply.body))
+      acceptors.clock.observe(region, clock ?? null, { sentAt, now: step.now, clock: step.clock });
+  }
+
+  if (purpose.type === "inquire") return inquiryAnswered(parts, step, purpose, step.now - sentAt, body);
+
+  const event = parts.log.answered(step, { purpose, sentAt }, body, parts.store.appliedSlot);
+  leadership.handle(step, event);
+  if (event.type === "behind") parts.catchUp.want(step, null);
+  // No other proposer has won, so the majority is missing. The acceptor set may have been replaced.
+  if (event.type === "lost" && event.to === null) succession.searchLater(step);
+}
+
+/** Handles an acceptor's report of its votes, for which a barrier has asked. */
+function inquiryAnswered(
+  parts: ReplicaParts,
+  step: Step,
+  { region, barrier }: Extract<Purpose, { readonly type: "inquire" }>,
+  tookMs: number,
+  body: ProtocolReply | null,
+): void {
+  const result = parts.barriers.answered(region, barrier, body, parts.store.appliedSlot);
+  if (body === null) parts.acceptorLatency.failed(region);
+  else parts.acceptorLatency.answered(region, tookMs);
+
+  if (result === "nothing") return;
+  // A majority has reported its promises. The proposer of the highest ballot is taken for the leader.
+  if (result === "answered") return parts.leadership.located(parts.log.highestBallot?.proposer ?? null);
+
+  // The barrier can no longer get a majority. The acceptor set may have been replaced.
+  parts.readers.barrierFailed(step, result);
+  parts.succession.searchLater(step);
+}
+
+/** Handles the end of a search for the acceptor set. @param tookMs the duration of the call that has ended it. */
+function searchEnded(parts: ReplicaParts, step: Step, result: InitializationResult, tookMs: number): void {
+  const { acceptors, queue, readers } = parts;
+  if (result.type === "initialized") return parts.succession.follow(step, result.set);
+  // The search was for a later set, and has found none.
+  if (acceptors.set !== null) return;
+  if (result.type === "uninitialized") return readers.serveUninitialized(step);
+
+  // If no acceptor has answered, the namespace may be old and asleep. Its commands wait for another search (F11).
+  const searchesAgain = mayBeStarting(result, tookMs) && result.regions.length === acceptors.regions.length;
+  const [failure, detail] = refusal(result);
+  if (queue.size > 0 && !searchesAgain) queue.failAll(step, failure, detail);
+  readers.failAside(step, result.type === "wrong-regions" ? failure : "no-quorum", detail);
+}
+
+export function peerAnswered(parts: ReplicaParts, step: Step, callId: number, reply: PeerReply | null): void {
+  const { store, leadership, peers, catchUp, succession } = parts;
+  const call = parts.calls.take(callId);
+  if (call === null) return;
+
+  const { purpose } = call;
+  switch (purpose.type) {
+    case "forward":
+      return parts.queue.resolveForwarded(step, leadership.forwardAnswered(step, purpose, reply));
+    case "learn":
+    case "digest": {
+      const isPeerAhead = peers.answered(step, purpose.region, reply, sourceOf(store, leadership.leading));
+      if (isPeerAhead) catchUp.want(step, purpose.region);
+      return raiseFloor(parts, step);
+    }
+    case "catch-up":
+      return catchUp.entriesAnswered(step, purpose, reply);
+    case "snapshot": {
+      parts.reloader.answered(step, purpose.region, reply);
+      const isComplete = catchUp.pageAnswered(step, purpose, reply);
+      if (isComplete) peers.activity(step);
+      return;
+    }
+    case "announce":
+      return succession.announced(step, purpose.region, reply !== null);
+    case "departure":
+      return succession.departureAnswered(step, reply);
+    // Nothing depends on the first answer, and the other calls go to acceptors.
+    case "ignored":
+    case "handover":
+    case "contact":
+    case "founding":
+    case "prepare":
+    case "accept":
+    case "inquire":
+      return;
+  }
+}
