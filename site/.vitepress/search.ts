@@ -45,8 +45,10 @@ function boostDocument(id: string, term: string, section?: Record<string, unknow
     [/\/reference\/(library|api)|\/upgrading.*\d|ARCHITECTURE|\/examples\//, 0.4],
     [/\/reference\/(?!glossary|limits|settings)|CONTRIBUTING/, 0.7],
   ] as const;
-  const beginsPage = (section?.["titles"] as readonly string[] | undefined)?.length === 0;
-  const namesPage = id.includes(`/${term}`) && term.length > 2;
+  // A page such as library/locks counts as a section of its entry page, so that the guide to locks stays ahead of it.
+  const entryId = id.replace(/(?<=\/reference\/(library|api))\/[\w-]+/, "");
+  const beginsPage = id === entryId && (section?.["titles"] as readonly string[] | undefined)?.length === 0;
+  const namesPage = entryId.includes(`/${term}`) && term.length > 2;
   return (weights.find(([pattern]) => pattern.test(id))?.[1] ?? 1) * (beginsPage ? 1.3 : 1) * (namesPage ? 1.4 : 1);
 }
 

@@ -12,7 +12,7 @@ interface Block {
 
 /** The pages that users read. */
 export const manualPages: readonly string[] = globSync(
-  ["README.md", "docs/*.md", "docs/{guides,reference,operating}/*.md"],
+  ["README.md", "docs/*.md", "docs/{guides,reference,operating}/**/*.md"],
   { cwd: root },
 ).toSorted();
 

@@ -1,14 +1,20 @@
 /**
- * Writes docs/reference/library.md from the types and comments of the library. Fails if a public method or option has no
- * comment, or if a function, a class or a method of the client is missing from `contents.ts`.
+ * Writes docs/reference/library.md and the pages in docs/reference/library from the types and comments of the library.
+ * Fails if a public method or option has no comment, or if a function, a class or a method of the client is missing from
+ * `contents.ts`.
  */
 import { join } from "node:path";
-import { commonOptions, head, jsonTypes, modulePaths, sections, shownAs, type Entry } from "./contents.ts";
+import { commonOptions, entryHead, jsonTypes, modulePaths, pageHead, sections, shownAs } from "./contents.ts";
+import type { Entry, Section } from "./contents.ts";
+import { addressesIn, withAddresses, type Page } from "./links.ts";
 import { linkRepeatedDescriptions } from "./repeats.ts";
 import { distinct, exportsOf, forgetModules, lookUp, membersOf, membersOfType, moduleAt, textOf } from "./source.ts";
 import type { Declaration, Item, Member, Module } from "./source.ts";
 import { anchorOf, block, code, docOf, noteText, parametersOf, signatureText, table, tagText } from "./text.ts";
 import { typeText, withDefault } from "./text.ts";
+
+/** Relative to the repository. The generator owns every page in it. */
+export const libraryFolder = "docs/reference/library";
 
 /** A heading with its paragraphs, tables and code. */
 interface Part {
@@ -18,11 +24,15 @@ interface Part {
   readonly mentioned: Map<string, Declaration>;
 }
 
+interface FilledSection extends Section {
+  readonly parts: readonly Part[];
+}
+
 /** Types that only serve the compiler. A definition that uses them, or has a condition, would not help a reader. */
 const forCompiler = /\b(Buildable|Unchecked|extends|in keyof)\b/;
 
 const isGenerated = ({ module }: Item): boolean => module.path.endsWith("json-types.ts");
-/** OpenAPI describes the objects of the HTTP API. A short list of values, such as the states of a job, stays on the page. */
+/** OpenAPI describes the objects of the HTTP API. A short list of values, such as the states of a job, stays in the reference. */
 const isJsonObject = (one: Declaration): boolean => isGenerated(one) && textOf(one.module, one.node).includes("{");
 /** Such a type exists only for released programs, and the editor names its successor. */
 const isDeprecated = ({ comment }: Item): boolean => comment.includes("@deprecated");
@@ -87,7 +97,7 @@ function methodPart(homes: Homes, title: string, item: Item): Part {
   const homeOf = ({ owner, place, isOptional }: Member): string | undefined =>
     commonOptions.includes(owner) ? anchorOf(owner) : isOptional ? homes.get(`option ${place}`) : undefined;
   const own = options.filter((one) => homeOf(one) === undefined);
-  // The head of the page names `signal` for all methods.
+  // library.md names `signal` for all methods.
   const linked = options.filter((one) => !own.includes(one) && one.owner !== "CallOptions");
   const links = linked.map((one) => `[${code(one.name)}](#${homeOf(one)})`);
   for (const { place } of own) homes.set(`option ${place}`, anchorOf(title));
@@ -223,49 +233,95 @@ function partText(homes: Homes, { title, blocks, mentioned }: Part): string {
     return home === undefined || home === anchorOf(title) ? [] : `[${code(name)}](#${home})`;
   });
   const types = links.length === 0 ? "" : `Types: ${links.join(", ")}.`;
-  return [`### ${code(title)}`, ...blocks, types].filter((one) => one !== "").join("\n\n");
+  return [`## ${code(title)}`, ...blocks, types].filter((one) => one !== "").join("\n\n");
 }
 
-/** @param generated the new text of generated modules, by their paths below `root`. The files may still be stale. */
-export function libraryPage(root: string, generated: Readonly<Record<string, string>>): string {
-  forgetModules();
-  for (const [path, text] of Object.entries(generated)) moduleAt(join(root, path), text);
-  const moduleNamed = (name: keyof typeof modulePaths): Module => moduleAt(join(root, modulePaths[name]));
+/** The parts of the entries in `contents.ts`. */
+function listedSections(homes: Homes, moduleNamed: (name: Section["module"]) => Module): readonly FilledSection[] {
   const client = required(moduleNamed("synod"), "Synod");
   const methods = new Map(membersOf(client).map((one) => [`synod.${one.name}`, one]));
-  const homes: Homes = new Map([[client.place, "new-synod"]]);
-  const listed = sections.map(({ title, module, introduction, entries }) => {
-    const parts = entries.flatMap((given) => {
+  homes.set(client.place, "new-synod");
+
+  const listed = sections.map((section) => {
+    const parts = section.entries.flatMap((given) => {
       const entry = typeof given === "string" ? { name: given } : given;
       const method = methods.get(entry.name);
       methods.delete(entry.name);
       if (method !== undefined) return methodPart(homes, methodTitle(method, "Synod", "synod"), method);
-      const declaration = required(moduleNamed(module), entry.name);
+      const declaration = required(moduleNamed(section.module), entry.name);
       homes.set(declaration.place, anchorOf(entry.name));
       return partsOf(homes, declaration, entry, true);
     });
-    return { title, introduction, parts };
+    return { ...section, parts };
   });
-  for (const [name, { place }] of methods) throw new Error(`${place}: add ${name} to scripts/api/library/contents.ts`);
 
-  const parts = listed.flatMap((section) => section.parts);
-  const exported = Object.values(modulePaths).flatMap((path) => exportsOf(moduleAt(join(root, path))));
-  const wanted = [...parts.flatMap(({ mentioned }) => [...mentioned.values()]), ...exported];
-  const further = furtherParts(homes, wanted, new Set([...listed, ...parts].map(({ title }) => anchorOf(title))));
-  const introduction = "These are the remaining types of the library's arguments and results, sorted by name.";
-  const all = [...listed, { ...jsonTypes, parts: [] }, { title: "Further types", introduction, parts: further }];
-  const contents = all.map((section) => {
-    const calls = section.parts.filter(
-      ({ title, blocks }) => blocks[0]?.startsWith("```") && !title.includes("[") && /^[a-z]|\./.test(title),
-    );
-    const links = calls.map(({ title }) => `[${code(title)}](#${anchorOf(title)})`);
-    return [`[${section.title}](#${anchorOf(section.title)})`, links.join(", ") || "none"];
+  for (const [name, { place }] of methods) throw new Error(`${place}: add ${name} to scripts/api/library/contents.ts`);
+  return listed;
+}
+
+/** Adds each unlisted type to the first section that mentions it, or else to the first section of its module. */
+function withFurtherTypes(
+  homes: Homes,
+  listed: readonly FilledSection[],
+  moduleNamed: (name: Section["module"]) => Module,
+): readonly FilledSection[] {
+  const titles = new Set(listed.flatMap((one) => [one, ...one.parts]).map(({ title }) => anchorOf(title)));
+  const withTypes = (section: FilledSection, wanted: readonly Declaration[]): FilledSection => ({
+    ...section,
+    parts: [...section.parts, ...furtherParts(homes, wanted, titles)],
   });
-  const texts = all.flatMap((one) => [
-    `## ${one.title}`,
-    one.introduction,
-    ...one.parts.map((part) => partText(homes, part)),
+  const mentionedIn = ({ parts }: FilledSection): readonly Declaration[] =>
+    parts.flatMap(({ mentioned }) => [...mentioned.values()]);
+
+  return listed
+    .map((section) => withTypes(section, mentionedIn(section)))
+    .map((section) => withTypes(section, exportsOf(moduleNamed(section.module))));
+}
+
+/** The names of the options that the tables of a part describe. */
+const optionNames = ({ blocks }: Part): readonly string[] =>
+  blocks.filter((one) => one.startsWith("| Option |")).flatMap((one) => one.match(/(?<=^\| )`[^`]+`/gm) ?? []);
+
+/** The row of a page in the table of library.md, which names everything that the page describes. */
+function indexRow({ page, title, parts }: FilledSection): readonly string[] {
+  const linkTo = (part: Part): string => `[${code(part.title)}](library/${page}.md#${anchorOf(part.title)})`;
+  const isType = (part: Part): boolean => /^[A-Z][^.]*$/.test(part.title);
+  const lists = [
+    parts.filter((part) => !isType(part)).map(linkTo),
+    parts.filter(isType).map(linkTo),
+    [...new Set(parts.flatMap(optionNames))].toSorted(),
+  ];
+  return [`[${title}](library/${page}.md)`, ...lists.map((names) => names.join(", ") || "none")];
+}
+
+function entryText(filled: readonly FilledSection[]): string {
+  const index = table([["Page", "Functions and methods", "Types", "Options"], ...filled.map(indexRow)]);
+  return `${[entryHead, index, `## ${jsonTypes.title}`, jsonTypes.introduction].join("\n\n")}\n`;
+}
+
+function pageOf(homes: Homes, { page, title, introduction, parts }: FilledSection): Page {
+  const blocks = [pageHead(title), introduction, ...parts.map((part) => partText(homes, part))];
+  return { name: page, title, text: `${blocks.join("\n\n")}\n` };
+}
+
+/**
+ * @param generated the new text of generated modules, by their paths below `root`. The files may still be stale.
+ * @returns the text of each page, by its path below `root`.
+ */
+export function libraryPages(root: string, generated: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
+  forgetModules();
+  for (const [path, text] of Object.entries(generated)) moduleAt(join(root, path), text);
+  const moduleNamed = (name: Section["module"]): Module => moduleAt(join(root, modulePaths[name]));
+
+  const homes: Homes = new Map();
+  const filled = withFurtherTypes(homes, listedSections(homes, moduleNamed), moduleNamed);
+  const pages = linkRepeatedDescriptions(filled.map((section) => pageOf(homes, section)));
+
+  // Until here, each link has only an anchor, because the page of its target may not have been known.
+  const jsonAnchor = anchorOf(jsonTypes.title);
+  const addresses = new Map([...addressesIn(pages, ""), [jsonAnchor, `../library.md#${jsonAnchor}`]]);
+  return new Map([
+    [`${libraryFolder}.md`, withAddresses(entryText(filled), addressesIn(pages, "library/"))],
+    ...pages.map(({ name, text }) => [`${libraryFolder}/${name}.md`, withAddresses(text, addresses)] as const),
   ]);
-  const page = [head, table([["Section", "Functions and methods"], ...contents]), ...texts].join("\n\n");
-  return `${linkRepeatedDescriptions(page)}\n`;
 }
