@@ -16,8 +16,8 @@ const secret = process.env["PUSH_SECRET"] ?? `whsec_${randomBytes(32).toString("
 
 // 1. One handler for each queue. `jobs` is a function from a Request to a Response.
 const handlers = {
-  welcome(job: RunningJob<{ to: string }>): unknown {
-    console.log(`sending a mail to ${job.data.to}`);
+  welcome(job: RunningJob<{ userId: string }>): unknown {
+    console.log(`sending a mail to ${job.data.userId}`);
     return { sent: true };
   },
 };
@@ -42,7 +42,7 @@ const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/jobs`;
 await synod.queue("welcome").update({ push: { url, secret, strict: true } });
 
 // 4. Add a job, and wait for its result.
-const { id } = await synod.enqueue("welcome", { to: "user-17" });
+const { id } = await synod.enqueue("welcome", { userId: "user-17" });
 const job = await synod.job(id, { wait: 30 });
 console.log(job.state, job.result);
 

@@ -90,7 +90,7 @@ export const examples: Scenarios = {
   },
 
   async "examples of jobs"(shell) {
-    await shell.run(`synod enqueue mail '{"to":"ada"}'`);
+    await shell.run(`synod enqueue mail '{"userId":"ada"}'`);
     await runUntil(shell, "node mailer.mjs", /sent to ada/);
     await shell.run("node push.js", /^sending a mail to user-17\ndone { sent: true }$/);
     shell.write("text.txt", "tea or tea");

@@ -157,7 +157,7 @@ it("Vite runs the starter and a Workflow, restarts on its data without a warning
   const ids = await Promise.all([1, 2].map(async () => first.text("/invoices", "POST")));
   for (const id of ids) await expect.poll(async () => first.text(`/invoices/${id}`)).toContain('"complete"');
   expect((await clientOf(first).get("last-invoice"))?.json()).toBe(2);
-  const { id } = await clientOf(first).enqueue("mail", { to: "ada" }, { delay: 3 });
+  const { id } = await clientOf(first).enqueue("mail", { userId: "ada" }, { delay: 3 });
   await first.stop();
 
   // The job's alarm is due when Vite starts.

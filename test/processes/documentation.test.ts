@@ -43,7 +43,11 @@ afterAll(async () => {
 it("the example's worker does a job", async () => {
   const worker = spawn(process.execPath, ["mailer.mjs"], { cwd: directory, env: environment(namespace("mailer")) });
   children.add(worker);
-  const request = { method: "POST", headers: { "content-type": "application/json" }, body: '{"data":{"to":"ada"}}' };
+  const request = {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: '{"data":{"userId":"ada"}}',
+  };
   await fetch(`${namespace("mailer")}/queues/mail/jobs`, request);
   expect(String(await once(worker.stdout, "data"))).toBe("sent to ada\n");
 });

@@ -50,8 +50,10 @@ const fiveAttempts = rateLimit((c) => `login/${c.req.param("user")}`, { limit: 5
 app.post("/login/:user", fiveAttempts, (c) => c.json({ welcome: c.req.param("user") }));
 
 // A job. The compiler checks the name of the queue and the data.
-app.post("/mail/:to", async (c) => {
-  const { id } = await c.var.synod.enqueue("mail", { to: c.req.param("to"), failOnce: "fail" in c.req.query() });
+// Its data stays in Synod's history and backups, so pass the user's id, and keep the address in your own database.
+app.post("/mail/:userId", async (c) => {
+  const data = { userId: c.req.param("userId"), failOnce: "fail" in c.req.query() };
+  const { id } = await c.var.synod.enqueue("mail", data);
   return c.json({ job: id }, 202);
 });
 

@@ -10,16 +10,16 @@ export const Jobs = jobs(
   {
     mail: {
       attempts: 5,
-      handler: async (job: RunningJob<{ to: string; failOnce?: boolean }>) => {
+      handler: async (job: RunningJob<{ userId: string; failOnce?: boolean }>) => {
         if (job.data.failOnce && job.attempt === 1) throw new Error("the mail server is busy");
-        return `sent to ${job.data.to}`;
+        return `sent to ${job.data.userId}`;
       },
     },
     charge: async (job: OrderStep) => `charged for ${job.data.input.item}`,
     ship: async (job: OrderStep) => `shipped ${job.data.input.item}`,
     // The mail is a separate job, so the trial ends on time even if the mail fails.
     remind: async (job: TrialStep) => {
-      job.withResult({ jobs: [{ queue: "mail", data: { to: job.data.input.user } }] });
+      job.withResult({ jobs: [{ queue: "mail", data: { userId: job.data.input.user } }] });
       return `reminded ${job.data.input.user}`;
     },
     expire: async (job: TrialStep) => {

@@ -46,12 +46,12 @@ async function sendEmails(synod: Synod, signal: AbortSignal): Promise<void> {
     );
   });
   const emails = ["welcome", "invoice", "password-reset"].map((template, at) => ({
-    data: { template, to: `customer-${at + 1}@shop.example` },
+    data: { template, userId: `customer-${at + 1}` },
   }));
   await queue.add(emails, { signal });
-  const digest = { queue: "emails", data: { template: "low-stock", to: "warehouse@shop.example" } };
+  const digest = { queue: "emails", data: { template: "low-stock", team: "warehouse" } };
   await synod.schedule("stock-alert").put({ every: 60, job: digest }, { signal });
-  const report = { queue: "emails", data: { template: "sales", to: "sales@shop.example" } };
+  const report = { queue: "emails", data: { template: "sales", team: "sales" } };
   await synod.schedule("nightly-report").put({ cron: "30 2 * * *", zone: "Europe/Berlin", job: report }, { signal });
   await until(signal, async () => refusals === emailAttempts && (await queue.get({ signal })).jobs.dead > 0);
 }

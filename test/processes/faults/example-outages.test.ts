@@ -128,7 +128,7 @@ it.skipIf(!hasProgram("python3")).concurrent.for(outages)(
     expect(ended.map(({ name, errors }) => `${name}: ${errors().slice(-500)}`)).toEqual([]);
     // A lease survives an outage of Synod, so only a new registration shows that its service still renews it.
     for (const { instance } of await instances()) await sendUntilDone(`${url}/services/hello/${instance}`, "DELETE");
-    await sendUntilDone(`${url}/queues/mail/jobs`, "POST", '{"data":{"to":"ada"}}');
+    await sendUntilDone(`${url}/queues/mail/jobs`, "POST", '{"data":{"userId":"ada"}}');
     await poll(instances, "the services").toHaveLength(2);
     await poll(mailer.lines, mailer.name).toContain("sent to ada");
     for (const { name, lines } of watchers) await poll(() => lines().at(-1), name).toBe("green");
