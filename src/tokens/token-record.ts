@@ -27,7 +27,7 @@ export interface TokenSettings {
   readonly expires: number | null;
   /** The client addresses that may use the token, as ranges in CIDR notation. Empty: any address. */
   readonly addresses: readonly string[];
-  /** The most requests per second in one gateway isolate. */
+  /** The most requests per second at one gateway. */
   readonly rate: number | null;
   readonly maxBytes: number | null;
   /** The JWTs that may be exchanged for this token. A token with a trust has no secrets of its own. */

@@ -28,7 +28,7 @@ export const settingFlags = {
     list: ({ addresses = [] }) => !addresses.includes("any"),
     about: "where it works, such as 203.0.113.0/24,2001:db8::/32, or any",
   },
-  rate: { value: "NUMBER", about: "requests per second in each gateway isolate, or none" },
+  rate: { value: "NUMBER", about: "requests per second at each gateway (a running Worker), or none" },
   "max-bytes": { value: "NUMBER", about: "the largest body of a request, or none" },
   shared: { about: "for a secret that many hold, as in a web page: they cannot revoke, rotate or change the token" },
   "no-shared": { about: "the token is not shared, so a holder can revoke it" },

@@ -13,7 +13,7 @@ export const timeLimits = {
   timeIntervalMs: 1000,
   /** A time request, in bytes: an NTP packet of 48 bytes, or JSON with a stamp, a region, a nonce and a hash. */
   timeRequestBytes: 1024,
-  /** The time sockets in one isolate. Each uses some of its 128 MB. */
+  /** The time sockets at one gateway. Each uses some of its isolate's 128 MB. */
   timeSockets: 1000,
   /** The bytes of unread answers after which a socket is closed. */
   timeUnreadBytes: 64 * KiB,

@@ -70,7 +70,7 @@ export const tokenLimits = {
   expiredSecretMs: 3_600_000,
   /**
    * The rate limit for exchanging JWTs for secrets under one trust (a rule that accepts an issuer's JWTs), in one
-   * isolate: a burst, and per second. Each exchange stores a key for up to two hours.
+   * gateway: a burst, and per second. Each exchange stores a key for up to two hours.
    */
   exchangeBurst: 200,
   exchangesPerSecond: 2,
@@ -85,19 +85,19 @@ export const tokenLimits = {
   /** How long an issuer's keys are used, and how soon an unknown key makes Synod fetch them again, in ms. */
   issuerKeysMs: 600_000,
   issuerAgainMs: 10_000,
-  /** The size of a document that is fetched from an issuer, and the issuers whose keys an isolate caches. */
+  /** The size of a document that is fetched from an issuer, and the issuers whose keys a gateway caches. */
   issuerBytes: 128 * KiB,
   cachedIssuers: 64,
 
   // --- audit ---
-  /** Beyond this many audit lines per second, an isolate joins lines into one log event. */
+  /** Beyond this many audit lines per second, a gateway joins lines into one log event. */
   auditEventsPerSecond: 20,
   /** How long lines are collected for one log event, in ms, and the largest size of that event. */
   auditJoinMs: 250,
   auditEventCharacters: 48 * KiB,
-  /** The refused requests that an isolate logs per second. It only counts further ones, as anyone can cause them. */
+  /** The refused requests that a gateway logs per second. It only counts further ones, as anyone can cause them. */
   auditRefusalsPerSecond: 20,
-  /** An isolate logs the use of the root token at most this often, in ms, with a count. */
+  /** A gateway logs the use of the root token at most this often, in ms, with a count. */
   auditRootMs: 60_000,
   /** The resources that one line names, and the characters of each text in it. */
   auditResources: 128,

@@ -173,7 +173,7 @@ export const namespaceStatusSchema = named(
     backup: backupSchema,
     warnings: about("The problems that Synod has found, in words. The list is empty if all is well", v.array(text)),
     counters: about(
-      "Counts of events, such as cache hits. They cover only the running copy of the Worker that served this request, since that copy started",
+      "Counts of events, such as cache hits. They cover only the gateway (the running Worker) that served this request, since that gateway started",
       v.record(text, integer),
     ),
   }),
