@@ -18,7 +18,7 @@ import { Synod } from "../../src/client/index.ts";
 import { blocksOf } from "../processes/support/manual-page.ts";
 import { makeScratch } from "./scratch.ts";
 
-const dockerfile = blocksOf("docs/operating/operations.md").find(({ kind }) => kind === "dockerfile")?.text ?? "";
+const dockerfile = blocksOf("docs/operating/self-hosting.md").find(({ kind }) => kind === "dockerfile")?.text ?? "";
 const inRecipe = (pattern: RegExp): string =>
   pattern.exec(dockerfile)?.[1] ?? assert.fail(`no ${pattern} in the recipe`);
 const command = JSON.parse(inRecipe(/^CMD (.*)/m)) as readonly string[];

@@ -66,7 +66,7 @@ describe.skipIf(older === "")(`[W1] beside ${last}`, { concurrent: true, timeout
 async function withMixed(gateway: string, objects: string, check: (synod: Mixed) => Promise<void>): Promise<void> {
   const synod = await startMixed(gateway, objects);
   const refused = synod.refusal.then((description) => {
-    throw new Error(`${description}\nSee "A parameter that reaches an object" in CONTRIBUTING.md.`);
+    throw new Error(`${description}\nSee "A parameter that reaches an object" in docs/internals/recipes.md.`);
   });
 
   try {

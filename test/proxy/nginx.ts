@@ -14,7 +14,7 @@ import { served } from "../support/served.ts";
 export const nginxProgram = "/usr/sbin/nginx";
 
 export const manualConfiguration: string =
-  blocksOf("docs/operating/operations.md").find(({ kind }) => kind === "nginx")?.text ?? "";
+  blocksOf("docs/operating/self-hosting.md").find(({ kind }) => kind === "nginx")?.text ?? "";
 
 export interface Nginx extends AsyncDisposable {
   readonly url: string;

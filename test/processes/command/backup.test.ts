@@ -41,7 +41,9 @@ it("the commands of the manual print what it says", async () => {
 it("the manual's commands undo each mistake, and so does the command that a restore prints", async () => {
   const shell = { command, directory: join(directory, "ada's $HOME"), url: await newServer() };
   mkdirSync(shell.directory);
-  const printed = await typeSession(shell, sessionsOf("docs/operating/operations.md", "server").flat());
+  const pages = ["docs/operating/undoing-a-mistake.md", "docs/operating/operations.md"];
+  const sessions = pages.flatMap((page) => sessionsOf(page, "server").flat());
+  const printed = await typeSession(shell, sessions);
   const undo = /synod restore .*synod-replaced\/default.*/.exec(printed.join(""))?.[0] ?? "";
   // Another shell, in another directory, and aimed at another deployment.
   await typeSession({ command, directory, url: url() }, [{ command: undo, output: "…" }]);
