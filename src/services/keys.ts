@@ -84,6 +84,10 @@ export const serviceOfPrefix = (prefix: ByteString): ServiceName | null =>
 
 export const serviceRange = (service: ServiceName): KeyRange => prefixRange(servicePrefix(service));
 
+/** A place after all keys of the service, and before those of the next service. */
+export const endOfService = (service: ServiceName): ByteString =>
+  serviceRange(service).end ?? serviceRange(service).key;
+
 export const instancesPrefix = (service: ServiceName): ByteString => key(`${servicePrefix(service)}i`);
 
 export const instanceKey = ({ service, node, instance }: InstanceRef): ByteString =>

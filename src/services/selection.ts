@@ -16,23 +16,33 @@ export interface Selected {
 
 /** @param all the instances in the order of their names. */
 export function select(all: readonly InstanceView[], lookup: Lookup): Selected {
-  const found = firstRegionOf(
-    all.filter((one) => matches(one, lookup)),
-    lookup,
-  );
-  return bounded(suspectsLast(found, lookup.order), lookup);
+  const matching = all.filter((instance) => matches(instance, lookup));
+  const candidates = afterFailover(matching, lookup);
+  const sorted = orderedWithSuspectsLast(candidates, lookup.order);
+  return pageOf(sorted, lookup);
 }
 
-const folded = (tags: readonly string[]): readonly string[] => tags.map((tag) => tag.toLowerCase());
+const lowerCased = (tags: readonly string[]): readonly string[] => tags.map((tag) => tag.toLowerCase());
 
 function matches(instance: InstanceView, { health, tags, notTags, meta, regions }: Lookup): boolean {
   if (!matchesHealth(instance.status, health)) return false;
   if (regions.length > 0 && !regions.includes(instance.region)) return false;
   if (!Object.entries(meta).every(([name, text]) => Object.hasOwn(instance.meta, name) && instance.meta[name] === text))
     return false;
+
   if (tags.length === 0 && notTags.length === 0) return true;
-  const own = folded(instance.tags);
-  return folded(tags).every((tag) => own.includes(tag)) && !folded(notTags).some((tag) => own.includes(tag));
+  const ownTags = lowerCased(instance.tags);
+  return (
+    lowerCased(tags).every((tag) => ownTags.includes(tag)) && !lowerCased(notTags).some((tag) => ownTags.includes(tag))
+  );
+}
+
+/** Keeps only the first region of the failover list that has instances for traffic. */
+function afterFailover(found: readonly InstanceView[], { failover }: Lookup): readonly InstanceView[] {
+  if (failover.length === 0) return found;
+  const usable = forTraffic(found.filter(({ region }) => failover.includes(region)));
+  const region = failover.find((one) => usable.some((instance) => instance.region === one));
+  return usable.filter((instance) => instance.region === region);
 }
 
 /** Leaves out the instances that are suspect or have the weight 0, unless no other remains (SPEC S4). */
@@ -42,16 +52,8 @@ function forTraffic(found: readonly InstanceView[]): readonly InstanceView[] {
   return wanted.length > 0 ? wanted : found;
 }
 
-/** Keeps only the first region of the failover list that has instances for traffic. */
-function firstRegionOf(found: readonly InstanceView[], { failover }: Lookup): readonly InstanceView[] {
-  if (failover.length === 0) return found;
-  const left = forTraffic(found.filter(({ region }) => failover.includes(region)));
-  const region = failover.find((one) => left.some((instance) => instance.region === one));
-  return left.filter((instance) => instance.region === region);
-}
-
-/** Suspect instances come last, because clients use the first ones. Only the order of names ignores the mark. */
-function suspectsLast(found: readonly InstanceView[], order: Lookup["order"]): readonly InstanceView[] {
+/** Suspect instances come last, because clients use the first ones. Only the order of names does not move them. */
+function orderedWithSuspectsLast(found: readonly InstanceView[], order: Lookup["order"]): readonly InstanceView[] {
   if (order.type === "name") return found;
   return [false, true].flatMap((isSuspect) => {
     const part = found.filter(({ suspect }) => suspect === isSuspect);
@@ -64,12 +66,12 @@ function ordered(found: readonly InstanceView[], order: Lookup["order"]): readon
     case "name":
       return found;
     case "near": {
-      const drawn = order.seed === undefined ? found : byWeight(found, order.seed);
-      const far = ({ region }: InstanceView): number => {
+      const shuffled = order.seed === undefined ? found : byWeight(found, order.seed);
+      const distanceRank = ({ region }: InstanceView): number => {
         const rank = order.regions.indexOf(region);
         return rank < 0 ? order.regions.length : rank;
       };
-      return drawn.toSorted((a, b) => far(a) - far(b));
+      return shuffled.toSorted((a, b) => distanceRank(a) - distanceRank(b));
     }
     case "weighted":
       return byWeight(found, order.seed);
@@ -92,20 +94,23 @@ function byWeight(found: readonly InstanceView[], seed: number): readonly Instan
     .map((instance) => {
       const weight = weightOf(instance);
       const draw = -Math.log(1 - random.next());
-      return { instance, last: weight === 0, at: weight === 0 ? draw : draw / weight };
+      return { instance, hasNoWeight: weight === 0, sortKey: weight === 0 ? draw : draw / weight };
     })
-    .toSorted((a, b) => Number(a.last) - Number(b.last) || a.at - b.at)
+    .toSorted((a, b) => Number(a.hasNoWeight) - Number(b.hasNoWeight) || a.sortKey - b.sortKey)
     .map(({ instance }) => instance);
 }
 
-function bounded(found: readonly InstanceView[], { order, after, limit }: Lookup): Selected {
+/** The instances after the cursor, as many as the limit and the size of an answer allow, but at least one. */
+function pageOf(found: readonly InstanceView[], { order, after, limit }: Lookup): Selected {
   const from = after === null || order.type !== "name" ? 0 : found.findIndex((one) => isAfter(one, after));
+  const remaining = from < 0 ? [] : found.slice(from);
+
   const instances: InstanceView[] = [];
   let bytes = 0;
-  for (const instance of from < 0 ? [] : found.slice(from)) {
+  for (const instance of remaining) {
     bytes += sizeOf(instance);
-    const full = instances.length === limit || (instances.length > 0 && bytes > limits.services.lookupBytes);
-    if (full) return { instances, more: true };
+    const isFull = instances.length === limit || (instances.length > 0 && bytes > limits.services.lookupBytes);
+    if (isFull) return { instances, more: true };
     instances.push(instance);
   }
   return { instances, more: false };
@@ -115,6 +120,6 @@ function bounded(found: readonly InstanceView[], { order, after, limit }: Lookup
 export const sizeOf = onceForEach((view: InstanceView | NodeView): number => JSON.stringify(view).length);
 
 function isAfter({ node, instance }: InstanceView, after: NonNullable<Lookup["after"]>): boolean {
-  const [own, last] = [node.toLowerCase(), after.node.toLowerCase()];
-  return own > last || (own === last && instance > after.instance);
+  const [ownNode, cursorNode] = [node.toLowerCase(), after.node.toLowerCase()];
+  return ownNode > cursorNode || (ownNode === cursorNode && instance > after.instance);
 }

@@ -56,7 +56,7 @@ function withoutDoubt(error: unknown): never {
 /** @throws {Problem} if the requested revision is compacted or in the future, or if the result is too large. */
 export function found<Type extends QueryResult["type"]>(
   region: string,
-  { result, revision: at, ageMs }: Extract<ClientReply, { type: "result" }>,
+  { result, revision, ageMs }: Extract<ClientReply, { type: "result" }>,
   consistency: Consistency,
   type: Type,
 ): Read<Type> {
@@ -69,13 +69,13 @@ export function found<Type extends QueryResult["type"]>(
   if (result.type === "refused") throw refusedProblem(result);
   assert(isOfType(result, type), `a question for ${type} is answered with one`);
   const headers = {
-    "synod-revision": String(at),
+    "synod-revision": String(revision),
     "synod-consistency": consistency.type,
     "synod-age": ageMs === null ? "unknown" : String(ageMs),
     "synod-region": region,
     "cache-control": "no-cache",
   };
-  return { result, revision: at, headers };
+  return { result, revision, headers };
 }
 
 const isOfType = <Type extends QueryResult["type"]>(

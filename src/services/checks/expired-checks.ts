@@ -9,7 +9,7 @@ import * as keys from "../keys.ts";
 import { expiredState } from "../health.ts";
 import type { InstanceRef } from "../model.ts";
 import { deleteKey, one, txn } from "../parts.ts";
-import type { RegistryReads } from "../reader.ts";
+import type { RegistryReads } from "../bounded-reads.ts";
 import { decodeStored, encodeState } from "../records.ts";
 
 /**

@@ -10,7 +10,8 @@ import { instanceOfLease } from "../checks/expired-checks.ts";
 import * as keys from "../keys.ts";
 import type { CheckDefinition, CheckName, InstanceRef } from "../model.ts";
 import { deleteKey, modifiedAt, txn, untie, type Transact } from "../parts.ts";
-import { isOfKind, stateOf, type RegistryReads } from "../reader.ts";
+import type { RegistryReads } from "../bounded-reads.ts";
+import { isOfKind, stateOf } from "../reader.ts";
 import { decodeInstance, decodeNodeCheck } from "../records.ts";
 import { pinOf } from "../health.ts";
 

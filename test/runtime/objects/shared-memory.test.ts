@@ -56,7 +56,7 @@ it("refuses a write that would wait behind a large one", async () => {
 
 it("drops a large service from the cache", () => {
   const [cache, web] = [new ServiceCache(null), "web" as ServiceName];
-  const large = { bytes: limits.memory.reservedCacheBytes, nodeBytes: 0, found: { length: 1 } } as ServiceSnapshot;
+  const large = { bytes: limits.memory.reservedCacheBytes, nodeBytes: 0, stored: { length: 1 } } as ServiceSnapshot;
   cache.set(web, large);
   expect(cache.get(web)).toBe(large);
   takeAllMemory();

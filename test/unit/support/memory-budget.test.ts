@@ -111,7 +111,7 @@ it("without memory, a region that hangs gets no more calls, and the others do", 
 describe("the cache of services", () => {
   const [web, other] = ["web" as ServiceName, "other" as ServiceName];
   const snapshotWith = (instances: number, bytes = 0, nodeBytes = 0): ServiceSnapshot =>
-    ({ bytes, nodeBytes, found: { length: instances } }) as ServiceSnapshot;
+    ({ bytes, nodeBytes, stored: { length: instances } }) as ServiceSnapshot;
   const leaveRoom = (bytes: number): void =>
     isolateBudget.gateway.hold("responses", limits.memory.isolateBufferBytes - bytes);
   afterEach(() => leaveRoom(limits.memory.isolateBufferBytes));

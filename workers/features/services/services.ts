@@ -29,6 +29,7 @@ import { asPartialFailure, Problem } from "../../http/responses/problems.ts";
 import { read, type Read } from "../../replica-client/reads.ts";
 import type { RequestContext } from "../../context.ts";
 
+/** Asks a replica for the instances of a service. `findInstances` in `src/services/lookup.ts` answers there. */
 export const lookUp = async (
   context: RequestContext,
   consistency: Consistency,

@@ -1,5 +1,5 @@
 /**
- * Stage 5 of `../stages.ts`: combines small requests of this isolate to the same replica into one call, because each
+ * Stage 5 of `../stages.ts`: combines small requests of this gateway to the same replica into one call, because each
  * call has a fixed cost for the platform, the replica and the customer. A request that arrives during a call waits a
  * moment for others, and one of them then sends all. No request depends on another: if its answer is late, it asks the
  * next replica under the same id (SPEC X1). Lookups of services share calls too (R16, R17).
