@@ -19,10 +19,13 @@ export function acceptAwake(socket: WebSocket, handlers: SocketHandlers): void {
   let handled = Promise.resolve();
   let waitingSize = 0;
   const isOpen = (): boolean => socket.readyState === WebSocket.OPEN;
+
   socket.addEventListener("message", (event) => {
     if (!isOpen()) return;
     if (waitingSize >= limits.watches.watchWaitingMessages * limits.watches.watchMessageCharacters)
       return handlers.webSocketClose(socket, policyViolation, "too many messages wait for an answer");
+
+    // A short message counts as one of the largest allowed size, so the limit also bounds their number.
     const message = event.data as string | ArrayBuffer;
     const length = typeof message === "string" ? message.length : message.byteLength;
     const size = Math.max(length, limits.watches.watchMessageCharacters);
@@ -32,6 +35,7 @@ export function acceptAwake(socket: WebSocket, handlers: SocketHandlers): void {
       .catch(() => handlers.webSocketClose(socket, internalError, "the replica failed"))
       .finally(() => (waitingSize -= size));
   });
+
   socket.addEventListener("close", ({ code, reason }) => handlers.webSocketClose(socket, code, reason));
   socket.addEventListener("error", () => handlers.webSocketError(socket));
   socket.accept();

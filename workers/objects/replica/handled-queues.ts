@@ -40,25 +40,29 @@ interface WaitingQueue {
 
 export class HandledQueues {
   readonly #platform: HandlersPlatform;
-  readonly #changed: () => void;
+  readonly #onChanged: () => void;
   /** The queues that have waiting jobs and no URL. */
   readonly #waiting = new Map<string, WaitingQueue>();
+
+  // The declarations, in which the code of a Worker names its queues and their settings.
   #declared = new Map<string, Declaration>();
   /** When the declarations must be read again, by the replica's own clock. */
   #validUntil = -Infinity;
+  /** The version of the code from which they were read. */
   #readVersion = 0;
   /** The pause after the last reading, if a Worker did not answer it. Otherwise 0. */
-  #silentMs = 0;
+  #retryPauseMs = 0;
   /** True while a queue may lack its declaration because of that silence or a refusal. */
   #isIncomplete = false;
   #reading: Promise<void> | null = null;
-  #hasLooked = false;
-  #willLook = false;
 
-  /** @param changed is called when the timers may have changed without a step of the replica. */
-  constructor(platform: HandlersPlatform, changed: () => void) {
+  #hasReadStore = false;
+  #willNotify = false;
+
+  /** @param onChanged is called when the timers may have changed without a step of the replica. */
+  constructor(platform: HandlersPlatform, onChanged: () => void) {
     this.#platform = platform;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
   }
 
   /** Settles when the declarations that are being read have arrived, and the alarm for their jobs is set. */
@@ -67,10 +71,12 @@ export class HandledQueues {
   }
 
   /** Follows the changes of the store. @returns the log time from which each queue with a handler is due. */
-  timers(): readonly (readonly [queue: string, at: number])[] {
+  timers(): readonly (readonly [queue: string, dueAt: number])[] {
     const platform = this.#platform;
-    const isChanged = this.#follow();
+    const isChanged = this.#updateWaiting();
     if (this.#waiting.size === 0) return [];
+
+    // No queue is due without valid declarations. `onChanged` is called when they have arrived.
     const validMs = this.#validUntil - platform.now();
     if (!this.#isValid) {
       // The alarm covers a restart during the reading.
@@ -78,24 +84,31 @@ export class HandledQueues {
       void this.refresh();
       return [];
     }
+
+    // A queue without a handler may get one from the next reading of the declarations.
     const queues = [...this.#waiting.keys()];
     const handled = queues.filter((queue) => this.#declared.has(queue));
     if (handled.length < queues.length) {
       if (this.#isIncomplete) platform.alarmIn(validMs);
       // The handler of a new job may have been deployed since the last reading.
-      else if (isChanged && validMs < Infinity) this.#lookIn(validMs);
+      else if (isChanged && validMs < Infinity) this.#notifyIn(validMs);
     }
+
     // New settings may let a job start earlier. Only the leader writes them for that reason, so that replicas of two
     // versions do not undo each other's writes (J45).
     return handled.map((queue) => {
       const { settings, startAt = Infinity } = this.#waiting.get(queue) ?? {};
-      return [queue, !platform.follows() && this.#changes(queue, settings) !== null ? 0 : startAt];
+      const mustWriteSettings = !platform.follows() && this.#changesFrom(queue, settings) !== null;
+      return [queue, mustWriteSettings ? 0 : startAt];
     });
   }
 
   /** Reads the declarations, unless they are valid. @returns the reading, or null. */
   refresh(): Promise<void> | null {
-    if (!this.#isValid && this.#reading === null) this.#platform.afterwards((this.#reading = this.#read()));
+    if (!this.#isValid && this.#reading === null) {
+      this.#reading = this.#readDeclarations();
+      this.#platform.afterwards(this.#reading);
+    }
     return this.#reading;
   }
 
@@ -105,7 +118,7 @@ export class HandledQueues {
 
   /** The settings to write before the queue's next claim. Null: none. */
   changesOf(queue: string): Partial<QueueSettings> | null {
-    return this.#changes(queue, this.#platform.store.queue(queue).settings);
+    return this.#changesFrom(queue, this.#platform.store.queue(queue).settings);
   }
 
   /** True if the queue has a handler by valid declarations, and has its declared settings. */
@@ -124,41 +137,42 @@ export class HandledQueues {
     this.#validUntil = this.#platform.now() + limits.jobs.pushPauseFirstMs;
   }
 
-  #changes(queue: string, stored: QueueSettings | undefined): Partial<QueueSettings> | null {
+  #changesFrom(queue: string, stored: QueueSettings | undefined): Partial<QueueSettings> | null {
     const declaration = this.#declared.get(queue);
     if (declaration === undefined || stored?.push !== null) return null;
     return changesFor(stored, declaration.settings);
   }
 
-  async #read(): Promise<void> {
+  async #readDeclarations(): Promise<void> {
     const platform = this.#platform;
     const version = platform.codeVersion();
     const { byQueue, isComplete } = await platform.declarations();
     this.#readVersion = version;
     this.#declared = new Map(byQueue);
     this.#isIncomplete = !isComplete;
-    this.#silentMs = isComplete
+    this.#retryPauseMs = isComplete
       ? 0
-      : nextPause(this.#silentMs, limits.jobs.pushPauseFirstMs, limits.jobs.pushPauseMostMs);
-    this.#validUntil = platform.now() + (isComplete ? platform.validMs : this.#silentMs);
+      : nextPause(this.#retryPauseMs, limits.jobs.pushPauseFirstMs, limits.jobs.pushPauseMostMs);
+    this.#validUntil = platform.now() + (isComplete ? platform.validMs : this.#retryPauseMs);
     this.#reading = null;
-    this.#changed();
+    this.#onChanged();
   }
 
-  #lookIn(ms: number): void {
-    if (this.#willLook) return;
-    this.#willLook = true;
+  #notifyIn(ms: number): void {
+    if (this.#willNotify) return;
+    this.#willNotify = true;
     this.#platform.after(ms, () => {
-      this.#willLook = false;
-      this.#changed();
+      this.#willNotify = false;
+      this.#onChanged();
     });
   }
 
   /** Updates `#waiting`. @returns true if a queue has changed. The first reading of the store is no change. */
-  #follow(): boolean {
+  #updateWaiting(): boolean {
     const { store } = this.#platform;
     const changed = store.takeChangedQueues("handlers");
     if (changed?.size === 0) return false;
+    // Null means that any queue may have changed.
     if (changed === null) this.#waiting.clear();
     const now = this.#platform.logNow();
     for (const queue of changed ?? this.#allQueues()) {
@@ -169,8 +183,9 @@ export class HandledQueues {
         this.#waiting.set(queue, { settings, startAt });
       }
     }
-    const isChanged = this.#hasLooked;
-    this.#hasLooked = true;
+
+    const isChanged = this.#hasReadStore;
+    this.#hasReadStore = true;
     return isChanged;
   }
 

@@ -19,8 +19,8 @@ export interface InvocationPlatform {
 }
 
 interface WaitingCall {
-  readonly mayLeave: () => boolean;
-  readonly leave: () => void;
+  readonly maySend: () => boolean;
+  readonly send: () => void;
 }
 
 /**
@@ -38,6 +38,7 @@ export class Invocation {
   #calls = 0;
   #fetches = 0;
   #handlerCalls = 0;
+  /** The calls that wait for the next invocation. */
   #waiting: WaitingCall[] = [];
   #willAskForAlarm = false;
 
@@ -60,25 +61,25 @@ export class Invocation {
     this.#calls = 0;
     this.#fetches = 0;
     this.#handlerCalls = 0;
-    if (this.#waiting.length > 0) for (const call of this.#waiting.splice(0)) this.#leaveOrWait(call);
+    if (this.#waiting.length > 0) for (const call of this.#waiting.splice(0)) this.#sendOrWait(call);
   }
 
   /** The platform has refused a call, so the chain is longer than was known. */
   refused(): void {
     this.#hops = Infinity;
-    this.#askForAlarm();
+    this.#askForAlarmIfNeeded();
   }
 
   countCall(): void {
     this.#calls += 1;
-    this.#askForAlarm();
+    this.#askForAlarmIfNeeded();
   }
 
   /** Calls `send` now or in a later invocation, with the hops that the message must state. */
   callPeer(type: PeerRequest["type"], send: (hops: number) => void): void {
-    this.#leaveOrWait({
-      mayLeave: () => this.#mayStart(maxHopsOf(type)),
-      leave: () => {
+    this.#sendOrWait({
+      maySend: () => this.#mayStart(maxHopsOf(type)),
+      send: () => {
         this.countCall();
         send(this.#hops + 1);
       },
@@ -91,20 +92,20 @@ export class Invocation {
    */
   async fetchTurn(): Promise<void> {
     return new Promise((resolve) => {
-      this.#leaveOrWait({ mayLeave: () => this.#mayFetch(), leave: () => this.#fetch(resolve) });
+      this.#sendOrWait({ maySend: () => this.#mayFetch(), send: () => this.#countAndFetch(resolve) });
     });
   }
 
-  /** Resolves when one call of a Worker with handlers may leave. @returns the hops of that Worker's invocation. */
+  /** Resolves when one call of a Worker with handlers may be sent. @returns the hops of that Worker's invocation. */
   async handlerTurn(): Promise<number> {
     return new Promise((resolve) => {
-      this.#leaveOrWait({
-        mayLeave: () => this.#mayFetch() && this.#handlerCalls < limits.jobs.handlerCalls,
-        leave: () => {
+      this.#sendOrWait({
+        maySend: () => this.#mayFetch() && this.#handlerCalls < limits.jobs.handlerCalls,
+        send: () => {
           this.#handlerCalls += 1;
           if (this.#handlerCalls === limits.jobs.handlerCalls) this.#platform.alarmNow();
           // `#hops` leaves out the 2 hops of a client's request. The handler takes one more.
-          this.#fetch(() => resolve(this.#hops + 3));
+          this.#countAndFetch(() => resolve(this.#hops + 3));
         },
       });
     });
@@ -115,9 +116,9 @@ export class Invocation {
     return this.#mayStart(limits.log.pushHops) && this.#fetches < this.#platform.allowed().fetches - 1;
   }
 
-  #fetch(send: () => void): void {
+  #countAndFetch(send: () => void): void {
     this.#fetches += 1;
-    this.#askForAlarm();
+    this.#askForAlarmIfNeeded();
     send();
   }
 
@@ -126,12 +127,13 @@ export class Invocation {
     return this.#hops < maxHops && this.#calls < 0.75 * this.#platform.allowed().calls;
   }
 
-  #leaveOrWait(call: WaitingCall): void {
-    if (call.mayLeave()) return call.leave();
+  #sendOrWait(call: WaitingCall): void {
+    if (call.maySend()) return call.send();
     this.#waiting.push(call);
-    this.#askForAlarm();
+    this.#askForAlarmIfNeeded();
   }
 
+  /** Whether a new invocation is needed: calls wait, the chain is too long, or half of an allowance is used. */
   #needsAlarm(): boolean {
     const { calls, fetches } = this.#platform.allowed();
     return (
@@ -140,7 +142,7 @@ export class Invocation {
   }
 
   /** Sets the alarm after a delay. An alarm is billed, and in a busy namespace a call usually arrives first. */
-  #askForAlarm(): void {
+  #askForAlarmIfNeeded(): void {
     if (this.#willAskForAlarm || !this.#needsAlarm()) return;
     this.#willAskForAlarm = true;
     this.#platform.after(limits.log.newInvocationMs, () => {

@@ -1,7 +1,8 @@
 /**
- * Makes a namespace's stored workflows and schedules follow the deployed code (SPEC J62). Each check compares the store
- * with the code, and so also finishes an interrupted one. Only the first replica that answers, in a fixed order of the
- * regions, writes. An object runs one version at a time, so two versions cannot overwrite each other in turns (J63).
+ * Makes a namespace's stored workflows and schedules, its "plans", follow the deployed code (SPEC J62). Each check
+ * compares the store with the code, and so also finishes an interrupted one. Only the first replica that answers, in a
+ * fixed order of the regions, writes. An object runs one version at a time, so two versions cannot overwrite each other
+ * in turns (J63).
  *
  * A deployment wakes no object, and an awake object can keep the old code. So each replica wakes once more after it was
  * last used, and each replica checks when it starts. It then has the new code, and also pushes the jobs of new queues.
@@ -31,8 +32,10 @@ export interface KeeperPlatform extends Pick<PushPlatform, "namespace" | "random
 
 export class PlanKeeper {
   readonly #platform: KeeperPlatform;
+  /** The plans of the code at the last reading, and the version of that code. */
   #plans: Plans | null = null;
   #readVersion = 0;
+
   #checking: Promise<void> | null = null;
   #checkedAt = -Infinity;
   /** Whether a schedule is declared, or was when this object started. */
@@ -41,7 +44,7 @@ export class PlanKeeper {
   #isBehind = false;
   #seenRevision: number;
   /** When this object has the code that sent the last write or request. */
-  #updatedAt = -Infinity;
+  #newCodeAt = -Infinity;
 
   constructor(platform: KeeperPlatform) {
     this.#platform = platform;
@@ -55,15 +58,16 @@ export class PlanKeeper {
     if (platform.store.revision !== this.#seenRevision) this.noteUse();
     this.#seenRevision = platform.store.revision;
     this.#setAlarm();
-    // A later region begins a check only at its start, because only then is its code known to be the deployed one.
+
+    // A later region begins a check only at its start, because only then is its code previous to be the deployed one.
     const mayCheck = this.#isFirst || this.#checkedAt === -Infinity || this.#isBehind;
     const isDue = mayCheck && Math.abs(platform.now() - this.#checkedAt) >= limits.jobs.declarationsMs;
-    if (isDue && this.#checking === null) platform.afterwards(this.#check());
+    if (isDue && this.#checking === null) platform.afterwards(this.#startOrJoinCheck());
   }
 
   /** Called for a write or a request, which may come from newer code. The next `look` sets the alarm. */
   noteUse(): void {
-    this.#updatedAt = this.#platform.now() + limits.jobs.codeUpdateMs;
+    this.#newCodeAt = this.#platform.now() + limits.jobs.codeUpdateMs;
   }
 
   /** For a request. In the first region, it settles when the plans are stored, or that has failed. */
@@ -71,23 +75,26 @@ export class PlanKeeper {
     this.noteUse();
     if (!this.#isFirst) return this.look();
     this.#setAlarm();
-    await this.#check();
+    await this.#startOrJoinCheck();
   }
 
   get #isFirst(): boolean {
     return this.#platform.earlierRegions()?.length === 0;
   }
 
-  async #check(): Promise<void> {
-    await (this.#checking ??= this.#follow().finally(() => {
-      [this.#checking, this.#checkedAt] = [null, this.#platform.now()];
+  async #startOrJoinCheck(): Promise<void> {
+    await (this.#checking ??= this.#compareAndWrite().finally(() => {
+      this.#checking = null;
+      this.#checkedAt = this.#platform.now();
     }));
   }
 
+  /** Asks to be woken for the new code, for the retry of a write, and shortly before the next schedule fires. */
   #setAlarm(): void {
     const platform = this.#platform;
-    if (this.#updatedAt > platform.now()) platform.alarmAt(this.#updatedAt);
+    if (this.#newCodeAt > platform.now()) platform.alarmAt(this.#newCodeAt);
     if (this.#isBehind) platform.alarmAt(platform.now() + limits.jobs.plansRetryMs);
+
     if (!this.#isFirst) return;
     // Without this alarm, a schedule that has left the code would fire once more.
     const earlyAt = platform.store.firstTimer("scheduleTimers") - limits.jobs.plansAheadMs;
@@ -96,21 +103,25 @@ export class PlanKeeper {
     if (this.#hasSchedules) platform.alarmAt(earlyAt);
   }
 
-  async #follow(): Promise<void> {
+  async #compareAndWrite(): Promise<void> {
     const platform = this.#platform;
     const plans = await this.#readPlans();
     if (plans.schedules.size > 0) this.#hasSchedules = true;
+
+    // If an earlier region answers, the writes are left to it (J63).
     const earlier = platform.earlierRegions();
     const differs = earlier !== null && planChanges(platform.store, plans).flat().length > 0;
     this.#isBehind = differs && !(await this.#anyAnswers(earlier));
     if (!this.#isBehind) return;
     this.#setAlarm();
+
     // This replica may not have applied a pause, a write of the API or its own last write yet.
     const query = { type: "get", key: markKey("") } as const;
     const reply = await platform.ask({ type: "read", consistency: { type: "linearizable" }, query });
     if (reply.type !== "result" || !sameValue(platform.earlierRegions(), earlier)) return;
     for (const group of planChanges(platform.store, plans)) {
-      if ((await Promise.all(group.map(async (operation) => this.#write(operation)))).includes(false)) return;
+      const applied = await Promise.all(group.map(async (operation) => this.#write(operation)));
+      if (applied.includes(false)) return;
     }
     this.#isBehind = false;
   }
@@ -121,12 +132,14 @@ export class PlanKeeper {
   }
 
   async #readPlans(): Promise<Plans> {
-    const [known, version] = [this.#plans, this.#platform.codeVersion()];
-    if (known?.isComplete === true && this.#platform.isOwnCode && version === this.#readVersion) return known;
+    const previous = this.#plans;
+    const version = this.#platform.codeVersion();
+    if (previous?.isComplete === true && this.#platform.isOwnCode && version === this.#readVersion) return previous;
+
     this.#readVersion = version;
-    const logged = known === null ? [] : faultsOf(known);
+    const loggedFaults = previous === null ? [] : faultsOf(previous);
     this.#plans = await this.#platform.plans();
-    for (const fault of faultsOf(this.#plans)) if (this.#isFirst && !logged.includes(fault)) this.#log(fault);
+    for (const fault of faultsOf(this.#plans)) if (this.#isFirst && !loggedFaults.includes(fault)) this.#log(fault);
     return this.#plans;
   }
 

@@ -43,7 +43,9 @@ export class PushStop {
     if (this.signal.aborted || sentAt <= this.#renewedAt) return;
     this.#renewedAt = sentAt;
     const { receivedAt, leaseMs, timeoutMs = Infinity } = this.times;
-    const [timeoutAt, trustedUntil] = [receivedAt + timeoutMs, sentAt + leaseMs * trustedShare];
+    const timeoutAt = receivedAt + timeoutMs;
+    const trustedUntil = sentAt + leaseMs * trustedShare;
+
     this.clearTimer();
     this.#cancel = this.#clock.after(Math.max(0, Math.min(timeoutAt, trustedUntil) - this.#clock.now()), () => {
       this.#controller.abort(

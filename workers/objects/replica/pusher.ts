@@ -4,6 +4,9 @@
  * J71, J72), and other leases expire (J9). After a restart it releases the jobs that never reached their handler (J73).
  * The leader claims first. The other replicas claim a little later if jobs are still due. Upholds J78 to J80, and J82.
  *
+ * A job passes through `look`, `#reserve`, a claim, `#startClaimed`, `#runAttempt` and `#report`. A "place" is the room
+ * for one delivery, of which a replica has `pushesMost`.
+ *
  * A claim of its own costs a round trip and an entry of the log, so claims share the batches of other commands.
  * Handlers stay on the replica's thread. An object for each attempt would avoid that, but is billed while its handler
  * waits.
@@ -27,7 +30,7 @@ import type { AttemptReport, AttemptUpdate, JobExchange } from "../../../src/sto
 import { mostAttempts } from "../../../src/store/jobs/queues/attempts.ts";
 import { pauseAfter } from "../../../src/support/timing/back-off.ts";
 
-/** J94: the release of an attempt that no handler has begun. */
+/** The release of an attempt that no handler has begun (J94). */
 const unstarted: AttemptUpdate = { type: "released", isUnstarted: true };
 
 export interface Handlers extends Pick<HandlersPlatform, "store" | "validMs" | "codeVersion" | "declarations"> {
@@ -55,6 +58,7 @@ export interface PushPlatform extends Omit<HandlersPlatform, keyof Handlers> {
 
 type Claim = JobExchange["claim"];
 
+/** An attempt whose delivery has ended. `confirm` is told whether the log has stored its report. */
 interface Ended {
   readonly report: AttemptReport;
   readonly confirm: (isStored: boolean) => void;
@@ -63,20 +67,26 @@ interface Ended {
 export class Pusher {
   readonly #platform: PushPlatform;
   readonly #worker: string;
-  readonly #attempts = new Map<Attempt, PushStop>();
+  // Both are null if no Worker has handlers.
   readonly #handled: HandledQueues | null;
   readonly #sent: SentAttempts | null;
+
+  /** The claims on their way, each with the store's revision at its start. They hold places. */
+  readonly #claims = new Map<Claim, number>();
+  /** The attempts whose leases are renewed: from their claim until their report is answered. */
+  readonly #attempts = new Map<Attempt, PushStop>();
+  /** The attempts whose delivery still runs. Each holds a place. */
+  readonly #delivering = new Set<Attempt>();
   /** The attempts whose delivery has ended, and whose reports are not sent yet. */
   readonly #ended: Ended[] = [];
-  /** The claims on their way with the store's revision at their start, and the running deliveries. */
-  readonly #claims = new Map<Claim, number>();
-  readonly #running = new Set<Attempt>();
-  /** J94: the record keys of the jobs whose last call has failed before their handler began. */
+  /** The record keys of the jobs whose last call has failed before their handler began (J94). */
   readonly #lost = new Set<string>();
   #heldBytes = 0;
-  #turn: Promise<unknown> = Promise.resolve();
+
+  /** The end of a chain of turns, which lets handlers start in separate events. */
+  #lastTurn: Promise<unknown> = Promise.resolve();
   #renewal: Promise<void> | undefined;
-  #beat: { readonly everyMs: number; readonly cancel: () => void } | null = null;
+  #renewalTimer: { readonly everyMs: number; readonly cancel: () => void } | null = null;
 
   constructor(platform: PushPlatform) {
     this.#platform = platform;
@@ -95,12 +105,12 @@ export class Pusher {
   look(expectedQueues: readonly string[] = []): void {
     const platform = this.#platform;
     if (!platform.hasLeft()) this.#releaseUnsent();
-    const due = platform.hasLeft() ? [] : this.#dueQueues();
+    const due = platform.hasLeft() ? [] : this.#setAlarmAndFindDue();
     const ended = Map.groupBy(this.#ended.splice(0), ({ report }) => report.queue);
     // The due queues come first, so that a busy queue does not keep its places while others wait at the cap.
     for (const queue of new Set([...due, ...ended.keys()])) {
       const reports = ended.get(queue) ?? [];
-      const claim = reports.length === 0 || this.#claimsWithReports(queue) ? this.#reserve(queue) : null;
+      const claim = reports.length === 0 || this.#shouldClaimWithReports(queue) ? this.#reserve(queue) : null;
       if (reports.length > 0) platform.afterwards(this.#report(reports, claim));
       else if (claim !== null) platform.afterwards(this.#claimDue(claim));
     }
@@ -108,68 +118,79 @@ export class Pusher {
   }
 
   /** Sets the alarm. @returns the queues that can start a job and have no claim on its way, longest waiting first. */
-  #dueQueues(): readonly string[] {
+  #setAlarmAndFindDue(): readonly string[] {
     const platform = this.#platform;
+    // A follower sees each job as due a little later, so that the leader claims first.
     const now = platform.logNow() - (platform.follows() ? limits.store.expiryFallbackMs : 0);
-    const timers = this.#handled?.timers() ?? [];
-    const inMs = Math.min(platform.store.firstTimer("pushTimers"), ...timers.map(([, at]) => at)) - now;
+    const handlerTimers = this.#handled?.timers() ?? [];
+    const dueInMs = Math.min(platform.store.firstTimer("pushTimers"), ...handlerTimers.map(([, dueAt]) => dueAt)) - now;
+
     // An alarm is also set while jobs are due, so that pushing continues if the object restarts.
-    if (inMs < Infinity) platform.alarmIn(inMs > 0 ? inMs : limits.jobs.jobTimerPauseMs);
-    if (inMs > 0) return [];
-    const handled = timers.filter(([, at]) => at <= now).toSorted(([, a], [, b]) => a - b);
-    const due = platform.store.dueTimers("pushTimers", now, limits.jobs.pushesMost);
-    return [...due, ...handled.map(([queue]) => queue)].filter((queue) => !this.#isClaiming(queue));
+    if (dueInMs < Infinity) platform.alarmIn(dueInMs > 0 ? dueInMs : limits.jobs.jobTimerPauseMs);
+    if (dueInMs > 0) return [];
+
+    const dueTimers = handlerTimers.filter(([, dueAt]) => dueAt <= now).toSorted(([, a], [, b]) => a - b);
+    const queuesWithUrl = platform.store.dueTimers("pushTimers", now, limits.jobs.pushesMost);
+    return [...queuesWithUrl, ...dueTimers.map(([queue]) => queue)].filter((queue) => !this.#isClaiming(queue));
   }
 
   #isClaiming(queue: string): boolean {
     return [...this.#claims.keys()].some((claim) => claim.queue === queue);
   }
 
-  #claimsWithReports(queue: string): boolean {
+  #shouldClaimWithReports(queue: string): boolean {
     const { store } = this.#platform;
     if (this.#platform.hasLeft() || this.#platform.follows()) return false;
     const { settings, state } = store.queue(queue);
     return state.waiting > 0 && (settings.push !== null || this.#handled?.isReady(queue) === true);
   }
 
-  /** J79: takes places for the queue's next jobs. A queue leaves as many free as it has. @returns null at the cap. */
+  /** Takes places for the queue's next jobs. A queue leaves as many free as it holds (J79). @returns null at the cap. */
   #reserve(queue: string): Claim | null {
     if (this.#platform.memory?.isExceeded("pushes") === true) return null;
-    let [own, free]: [number, number] = [0, limits.jobs.pushesMost];
-    for (const one of [...this.#claims.keys(), ...this.#running]) {
-      const places = "max" in one ? one.max : 1;
-      free -= places;
-      if (one.queue === queue) own += places;
+
+    let ownPlaces = 0;
+    let freePlaces: number = limits.jobs.pushesMost;
+    for (const holder of [...this.#claims.keys(), ...this.#delivering]) {
+      const places = "max" in holder ? holder.max : 1;
+      freePlaces -= places;
+      if (holder.queue === queue) ownPlaces += places;
     }
-    const room = Math.min(Math.ceil((free - own) / 2), limits.jobs.claimedJobs);
+    const room = Math.min(Math.ceil((freePlaces - ownPlaces) / 2), limits.jobs.claimedJobs);
     if (room <= 0) return null;
-    // The store enforces the concurrency. It may have ended an attempt whose delivery still runs.
-    const max = Math.min(room, Math.max(1, (this.#platform.store.queue(queue).settings.concurrency ?? Infinity) - own));
+
+    // At least one job is asked for. The store enforces the concurrency, and may have ended an attempt that still runs.
+    const concurrency = this.#platform.store.queue(queue).settings.concurrency ?? Infinity;
+    const max = Math.min(room, Math.max(1, concurrency - ownPlaces));
     const claim = { type: "claim", queue, max, worker: this.#worker, leaseGroup: null } as const;
     if (this.#handled?.sourceOf(queue)) this.#sent?.cover(queue);
     this.#claims.set(claim, this.#platform.store.revision);
     return claim;
   }
 
+  /** Releases the jobs that this replica claimed before a restart, and that never reached their handler (J73). */
   #releaseUnsent(): void {
-    for (const attempt of this.#sent?.takeUnsent(this.#worker, this.#attempts.keys(), this.#claims.values()) ?? [])
+    const unsent = this.#sent?.takeUnsent(this.#worker, this.#attempts.keys(), this.#claims.values()) ?? [];
+    for (const attempt of unsent)
       this.#platform.afterwards(this.#write({ type: "report", reports: [{ ...attempt, update: unstarted }] }));
   }
 
+  /** Claims in a command of its own. After a claim without jobs it pauses, because `look` may repeat that claim. */
   async #claimDue(claim: Claim): Promise<void> {
-    const isDeclared =
+    const hasDeclaredSettings =
       !this.#handled?.changesOf(claim.queue) || (await this.#writeDeclared(claim.queue, this.#handled));
     const sentAt = this.#platform.now();
-    const answer = isDeclared ? await this.#write(claim) : null;
+    const answer = hasDeclaredSettings ? await this.#write(claim) : null;
+
     if (answer?.type !== "claimed" || answer.jobs.length === 0) {
       // A follower's timer for the queue may be outdated.
       await this.#catchUp(claim.queue, { type: "linearizable" });
       await this.#pause(limits.log.silenceMinMs);
     }
-    await this.#start(claim, answer, sentAt);
+    await this.#startClaimed(claim, answer, sentAt);
   }
 
-  /** J82: claims right behind a command that may create a job, before the store has that job. */
+  /** Claims right behind a command that may create a job, before the store has that job (J82). */
   async #claimExpected(queue: string): Promise<void> {
     if (this.#platform.store.queue(queue).settings.push === null) {
       // A replica that has just started gets the declarations while it takes over the log.
@@ -177,42 +198,48 @@ export class Pusher {
       if (reading) await reading;
       if (this.#handled?.isReady(queue) !== true) return;
     }
+
     const claim = this.#platform.hasLeft() || this.#isClaiming(queue) ? null : this.#reserve(queue);
     const sentAt = this.#platform.now();
-    if (claim !== null) await this.#start(claim, await this.#write(claim), sentAt);
+    if (claim !== null) await this.#startClaimed(claim, await this.#write(claim), sentAt);
   }
 
-  /** J78: reports the attempts of one queue, and claims its next jobs in the same command. */
+  /** Reports the attempts of one queue, and claims its next jobs in the same command (J78). */
   async #report(ended: readonly Ended[], claim: Claim | null): Promise<void> {
-    const report = { type: "report", reports: ended.map((one) => one.report) } as const;
+    const report = { type: "report", reports: ended.map((attempt) => attempt.report) } as const;
     const sentAt = this.#platform.now();
     const answer = await this.#write(claim === null ? report : { type: "exchange", report, claim });
     for (const { confirm } of ended) confirm(answer !== null);
-    if (claim !== null) await this.#start(claim, answer?.type === "exchanged" ? answer.claimed : null, sentAt);
+
+    if (claim !== null) await this.#startClaimed(claim, answer?.type === "exchanged" ? answer.claimed : null, sentAt);
     else this.look();
   }
 
   /** Delivers the jobs that a claim got, and frees its other places. */
-  async #start(claim: Claim, answer: JobResult | null, sentAt: number): Promise<void> {
-    const [platform, { queue }] = [this.#platform, claim];
+  async #startClaimed(claim: Claim, answer: JobResult | null, sentAt: number): Promise<void> {
+    const platform = this.#platform;
+    const { queue } = claim;
     if (answer?.type === "claimed" && answer.jobs.length > 0) {
       const { jobs, token, leaseMs, timeoutMs } = answer;
       const times = { sentAt, receivedAt: platform.now(), leaseMs, timeoutMs };
       // A follower gets the claim's result before it has applied the claim.
       await this.#catchUp(queue, { type: "session", atLeast: token });
-      for (const job of jobs) platform.afterwards(this.#attempt({ queue, job, token }, new PushStop(platform, times)));
-      this.#beatEvery(Math.min(leaseMs / 3, limits.jobs.pushBeatMs));
+      for (const job of jobs)
+        platform.afterwards(this.#runAttempt({ queue, job, token }, new PushStop(platform, times)));
+      this.#renewEvery(Math.min(leaseMs / 3, limits.jobs.pushBeatMs));
     }
+
     this.#claims.delete(claim);
     this.look();
   }
 
+  /** Makes this replica apply the log, by a read whose value is not needed. @returns false if the read has failed. */
   async #catchUp(queue: string, consistency: Consistency): Promise<boolean> {
     const query = { type: "get", key: settingsKey(queue) } as const;
     return (await this.#platform.ask({ type: "read", consistency, query })).type === "result";
   }
 
-  /** J45: gives the queue the settings that its handler declares. @returns true if it has them. */
+  /** Gives the queue the settings that its handler declares (J45). @returns true if it has them. */
   async #writeDeclared(queue: string, handled: HandledQueues): Promise<boolean> {
     // The changes depend on the stored settings, which this replica may not have applied yet.
     if (!(await this.#catchUp(queue, { type: "linearizable" }))) return false;
@@ -221,37 +248,43 @@ export class Pusher {
     return (await this.#write({ type: "queue", command: { type: "update", queue, changes } })) !== null;
   }
 
-  async #attempt(attempt: Attempt, stop: PushStop): Promise<void> {
+  /** Delivers one job, leaves its report for `look`, and keeps its lease until that report is answered. */
+  async #runAttempt(attempt: Attempt, stop: PushStop): Promise<void> {
     this.#attempts.set(attempt, stop);
-    this.#running.add(attempt);
+    this.#delivering.add(attempt);
     const reported = Promise.withResolvers<boolean>();
     try {
       const update = await this.#deliver(attempt, stop, reported.promise);
-      // A command may name each job only once, and has room for only a few large reports.
+
+      // A command may name each job only once, so an earlier report of this job is sent first.
       if (this.#ended.some(({ report }) => report.job === attempt.job)) this.look();
-      this.#running.delete(attempt);
+      this.#delivering.delete(attempt);
       this.#ended.push({ report: { ...attempt, update }, confirm: reported.resolve });
+
+      // A command has room for only a few large reports, so those leave at once. Small ones gather for one turn.
       if (JSON.stringify(update).length > limits.jobs.jobInlineBytes) this.look();
       else if (this.#ended.length === 1) this.#platform.afterwards(this.#nextTurn().then(() => this.look()));
       await reported.promise;
     } finally {
       reported.resolve(false);
       stop.clearTimer();
-      this.#running.delete(attempt);
+      this.#delivering.delete(attempt);
       this.#attempts.delete(attempt);
-      if (this.#attempts.size === 0) this.#stopBeating();
+      if (this.#attempts.size === 0) this.#stopRenewing();
     }
   }
 
   /** Resolves in a later event than the turn before it. */
   async #nextTurn(): Promise<unknown> {
-    return (this.#turn = this.#turn.then(async () => this.#pause(0)));
+    this.#lastTurn = this.#lastTurn.then(async () => this.#pause(0));
+    return this.#lastTurn;
   }
 
-  /** J80: handlers share this replica's thread, so they start one by one, and a due renewal goes first. */
-  async #begin(attempt: Attempt): Promise<boolean> {
+  /** Handlers share this replica's thread, so they start one by one, and a due renewal goes first (J80). */
+  async #admitHandler(attempt: Attempt): Promise<boolean> {
     if ((await this.#sent?.add(attempt)) === false) return false;
-    await (this.#turn = this.#nextTurn().then(async () => this.#renewal));
+    this.#lastTurn = this.#nextTurn().then(async () => this.#renewal);
+    await this.#lastTurn;
     return true;
   }
 
@@ -260,12 +293,16 @@ export class Pusher {
    * no longer pushes, or if the attempt must stop.
    */
   async #deliver({ queue, job, token }: Attempt, stop: PushStop, reported: Promise<boolean>): Promise<AttemptUpdate> {
-    const [{ store, namespace, region }, { signal }, { leaseMs, timeoutMs }] = [this.#platform, stop, stop.times];
-    const [view, entry] = [store.queue(queue), store.get(recordKey(queue, job))?.value];
+    const { store, namespace, region } = this.#platform;
+    const { signal } = stop;
+    const { leaseMs, timeoutMs } = stop.times;
+    const view = store.queue(queue);
+    const entry = store.get(recordKey(queue, job))?.value;
     const [claimed] = store.claimedJobs(queue, [job], token);
     const { push } = view.settings;
     const record = entry === undefined ? null : readJob(entry);
     if (claimed === undefined || record === null || isStopping(record) || signal.aborted) return unstarted;
+
     const pushed = {
       namespace,
       region,
@@ -278,6 +315,7 @@ export class Pusher {
       attemptLimit: mostAttempts(view, record),
       reported,
     };
+
     const bytes = limits.memory.lastingCopies * (textMemory(claimed.data) + textMemory(claimed.checkpoint ?? ""));
     this.#addMemory(bytes);
     try {
@@ -294,8 +332,10 @@ export class Pusher {
   }
 
   async #deliverToHandler(job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate> {
-    const [{ handlers }, source] = [this.#platform, this.#handled?.sourceOf(job.queue) ?? null];
+    const { handlers } = this.#platform;
+    const source = this.#handled?.sourceOf(job.queue) ?? null;
     if (handlers === undefined || source === null) return unstarted;
+
     const key = recordKey(job.queue, job.job);
     const wasLost = this.#lost.delete(key);
     const noteLost = (): boolean => {
@@ -303,48 +343,58 @@ export class Pusher {
       this.#handled?.refused(job.queue);
       return !wasLost;
     };
+
+    // The handler calls `begin` before it starts. While that call is open, the attempt counts as begun.
     let mayHaveBegun = false;
     const begin = async (): Promise<boolean> => {
       mayHaveBegun = true;
-      return (mayHaveBegun = await this.#begin({ queue: job.queue, job: job.job, token: job.record.token }));
+      mayHaveBegun = await this.#admitHandler({ queue: job.queue, job: job.job, token: job.record.token });
+      return mayHaveBegun;
     };
+
     const update = await handlers.deliver(source, { ...job, begin, noteLost }, stop);
     if (update.type === "refused") this.#handled?.refused(job.queue);
     return update.type === "released" && !mayHaveBegun ? unstarted : update;
   }
 
   /** Schedules the renewals. One command renews the leases of all attempts, as often as the shortest lease needs. */
-  #beatEvery(everyMs: number): void {
-    if (this.#attempts.size === 0 || everyMs >= (this.#beat?.everyMs ?? Infinity)) return;
+  #renewEvery(everyMs: number): void {
+    if (this.#attempts.size === 0 || everyMs >= (this.#renewalTimer?.everyMs ?? Infinity)) return;
     // The renewal timer that is cancelled below may have been nearly due, so the leases are renewed now.
-    if (this.#beat !== null) this.#platform.afterwards(this.#renew());
-    this.#stopBeating();
+    if (this.#renewalTimer !== null) this.#platform.afterwards(this.#renew());
+    this.#stopRenewing();
     const cancel = this.#platform.after(everyMs, () => {
-      this.#beat = null;
-      this.#beatEvery(everyMs);
-      this.#platform.afterwards((this.#renewal = this.#renew()));
+      this.#renewalTimer = null;
+      this.#renewEvery(everyMs);
+      this.#renewal = this.#renew();
+      this.#platform.afterwards(this.#renewal);
     });
-    this.#beat = { everyMs, cancel };
+    this.#renewalTimer = { everyMs, cancel };
   }
 
-  #stopBeating(): void {
-    this.#beat?.cancel();
-    this.#beat = null;
+  #stopRenewing(): void {
+    this.#renewalTimer?.cancel();
+    this.#renewalTimer = null;
   }
 
+  /** Renews all leases in one command, and aborts each attempt whose lease the store has not renewed. */
   async #renew(): Promise<void> {
     // This replica no longer serves the namespace. Its leases will expire, and another replica retries the jobs.
     if (this.#platform.hasLeft()) for (const stop of this.#attempts.values()) stop.abort();
+
     // A command may name each job only once. Of two attempts at one job, only the newer one is renewed.
     const all = [...this.#attempts];
-    const newest = [...new Map(all.map(([one]) => [recordKey(one.queue, one.job), one])).values()];
+    const newest = [...new Map(all.map(([attempt]) => [recordKey(attempt.queue, attempt.job), attempt])).values()];
+
     const update = { type: "beat", progress: null, checkpoint: null } as const;
     const sentAt = this.#platform.now();
-    const answer = await this.#write({ type: "report", reports: newest.map((one) => ({ ...one, update })) }, 1);
+    const reports = newest.map((attempt) => ({ ...attempt, update }));
+    const answer = await this.#write({ type: "report", reports }, 1);
     if (answer?.type !== "reported") return;
-    const valid = new Set(newest.filter((_, at) => answer.reports[at] === "ok"));
+
+    const renewed = new Set(newest.filter((_, index) => answer.reports[index] === "ok"));
     for (const [attempt, stop] of all) {
-      if (!valid.has(attempt)) stop.abort();
+      if (!renewed.has(attempt)) stop.abort();
       else if (this.#attempts.has(attempt)) stop.renewed(sentAt);
     }
   }

@@ -21,7 +21,7 @@ export interface AlarmProblem {
 export class ReplicaAlarm {
   readonly #platform: AlarmPlatform;
   /** When the alarm is due. Null if this instance of the object has set no alarm that is still to come. */
-  #at: number | null = null;
+  #dueAt: number | null = null;
   /** When the first alarm was due that had to be set again because it did not fire. */
   #overdueSince: number | null = null;
   #problem: { readonly kind: AlarmProblem["kind"]; readonly at: number } | null = null;
@@ -31,8 +31,9 @@ export class ReplicaAlarm {
     this.#platform = platform;
   }
 
+  /** Whether `set` would write an alarm for this time. */
   isSooner(at: number | null): at is number {
-    return at !== null && (this.#at === null || this.#at > at);
+    return at !== null && (this.#dueAt === null || this.#dueAt > at);
   }
 
   /** Sets the alarm, but never to a later time, as each change writes a row. An early alarm sets the next one. */
@@ -42,19 +43,23 @@ export class ReplicaAlarm {
 
   /** Sets an overdue alarm again. The tolerated delay doubles each time, because the new alarm may be late too. */
   replaceIfOverdue(): void {
-    if (this.#at === null) return;
-    const [now, since] = [this.#platform.now(), this.#overdueSince ?? this.#at];
-    const waitMs = Math.min(Math.max(limits.store.alarmOverdueMs, this.#at - since), limits.store.alarmLostMs);
-    if (now <= this.#at + waitMs) return;
-    this.#overdueSince = since;
-    if (now > since + limits.store.alarmLostMs) this.note("lost");
+    if (this.#dueAt === null) return;
+    const now = this.#platform.now();
+    const firstDueAt = this.#overdueSince ?? this.#dueAt;
+    const waitMs = Math.min(Math.max(limits.store.alarmOverdueMs, this.#dueAt - firstDueAt), limits.store.alarmLostMs);
+    if (now <= this.#dueAt + waitMs) return;
+
+    this.#overdueSince = firstDueAt;
+    if (now > firstDueAt + limits.store.alarmLostMs) this.note("lost");
     this.#write(now);
   }
 
+  /** Called when the alarm fires. No alarm is set afterwards. */
   rang(): void {
-    const [now, due] = [this.#platform.now(), this.#overdueSince ?? this.#at];
-    if (due !== null) this.#last = { lateMs: Math.max(0, now - due), at: now };
-    this.#at = null;
+    const now = this.#platform.now();
+    const firstDueAt = this.#overdueSince ?? this.#dueAt;
+    if (firstDueAt !== null) this.#last = { lateMs: Math.max(0, now - firstDueAt), at: now };
+    this.#dueAt = null;
     this.#overdueSince = null;
   }
 
@@ -80,10 +85,10 @@ export class ReplicaAlarm {
   }
 
   #write(at: number): void {
-    this.#at = at;
+    this.#dueAt = at;
     this.#platform.setAlarm(at, () => {
       // The alarm was not set. The replica's next event tries again.
-      this.#at = null;
+      this.#dueAt = null;
     });
   }
 }

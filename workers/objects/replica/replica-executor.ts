@@ -1,7 +1,8 @@
 /**
  * Runs a replica. The replica's logic, its core, is a state machine without I/O: each step takes one event and returns
  * effects. This class converts messages, answers, timers and alarms to events, and carries out the effects in a fixed
- * order: persist, send, reply, wake. The Durable Object (`replica.ts`) and the simulator provide the platform.
+ * order: persist, send, reply, wake. Start reading at `#step`. The Durable Object (`replica.ts`) and the simulator
+ * provide the platform.
  */
 import { instant } from "../../../src/support/brand.ts";
 import { NewerFormat } from "../../../src/support/storage/formats.ts";
@@ -99,16 +100,22 @@ export class ReplicaExecutor {
   readonly durableAlarm: ReplicaAlarm;
   readonly #platform: ReplicaPlatform;
   readonly #storage: ReplicaStorage;
-  readonly #signsOfLife = new SignsOfLife((ms, then) => this.#platform.after(ms, then));
-  readonly #staleClock = new StaleClock();
-  readonly #waitingForClock = new Set<() => void>();
   #running: Running | null = null;
-  readonly #waiting = new Map<number, (body: ClientReply | PeerReply) => void>();
+
+  // The requests that have no reply yet. The core knows each by a number, its handle.
+  readonly #answerByHandle = new Map<number, (body: ClientReply | PeerReply) => void>();
   #nextHandle = 1;
   #answered = 0;
-  #timer: { readonly at: number; readonly cancel: () => void } | null = null;
-  #willRest = false;
+  readonly #signsOfLife = new SignsOfLife((ms, then) => this.#platform.after(ms, then));
+
+  // The requests that the core has not seen yet, because this object's clock seems to be behind.
+  readonly #staleClock = new StaleClock();
+  readonly #waitingForClock = new Set<() => void>();
+
+  // The timers: for the core's next `wake` event, for the buffered rows, and for the store's deferred rows.
+  #wakeTimer: { readonly at: number; readonly cancel: () => void } | null = null;
   #willWrite = false;
+  #willRest = false;
 
   constructor(platform: ReplicaPlatform) {
     this.#platform = platform;
@@ -136,6 +143,10 @@ export class ReplicaExecutor {
     return this.#answered;
   }
 
+  get isCutOff(): boolean {
+    return this.#running?.core.isCutOff(this.#platform.now()) ?? false;
+  }
+
   /**
    * Handles a client's request.
    * @param answer gets the encoded reply and the gateway's region. @param onAlive gets signs of life until then.
@@ -151,8 +162,10 @@ export class ReplicaExecutor {
     if (!decoded.ok) throw this.#refused(decoded.why);
     this.invocation.begin(decoded.hops);
     const { body: request, region: from = address.region, mayWait = false, lateAt, clock: sentAt } = decoded;
-    const newer = this.#newerFormat(address);
-    if (newer !== null) return answer(() => encodeClientReply(newer, null), from);
+
+    const refusal = this.#beginOrRefuse(address);
+    if (refusal !== null) return answer(() => encodeClientReply(refusal, null), from);
+
     let isAnswered = false;
     let endSigns: (() => void) | undefined;
     const reply = (body: ClientReply | PeerReply): void => {
@@ -166,15 +179,13 @@ export class ReplicaExecutor {
     this.#withFreshClock(sentAt, () =>
       this.request(address, (handle) => ({ type: "client", handle, request, from, mayWait, lateAt, sentAt }), reply),
     );
+
+    // A replica that is cut off gives no signs of life, so that the gateway turns to another one (L42).
     if (onAlive !== undefined && !isAnswered) {
       endSigns = this.#signsOfLife.begin((nextMs) => {
         if (!this.isCutOff) onAlive(nextMs);
       });
     }
-  }
-
-  get isCutOff(): boolean {
-    return this.#running?.core.isCutOff(this.#platform.now()) ?? false;
   }
 
   /** Handles another replica's request. @throws {Error} when it cannot be decoded. */
@@ -192,31 +203,7 @@ export class ReplicaExecutor {
     );
   }
 
-  /**
-   * T5: runs `take` when this object's clock is up to date. After a pause, the platform holds the clock back at overdue
-   * timers. A timer for the missing time is then overdue too, and runs right after those timers.
-   */
-  #withFreshClock(sentAt: number | undefined, take: () => void): void {
-    const platform = this.#platform;
-    const isTimerDue = platform.isTimerDue();
-    // No timer holds this clock back. So the waiting requests only came from clocks that are ahead, and may run now.
-    if (!isTimerDue) for (const release of this.#waitingForClock) release();
-    const behindMs = this.#staleClock.behindMs(sentAt, platform.now(), isTimerDue);
-    if (behindMs === 0) return take();
-    const release = (): void => {
-      this.#waitingForClock.delete(release);
-      cancel();
-      take();
-    };
-    const cancel = platform.after(behindMs, release);
-    this.#waitingForClock.add(release);
-  }
-
-  #refused(why: Undecodable): Error {
-    this.#platform.onUndecodable?.(why);
-    return new Error(`not understood: ${JSON.stringify(why)}`);
-  }
-
+  /** Gives the core a request. `answer` is called in this step or in a later one. */
   request(
     address: ObjectAddress,
     event: (handle: number) => Event,
@@ -225,42 +212,24 @@ export class ReplicaExecutor {
     const running = this.begin(address);
     const handle = this.#nextHandle;
     this.#nextHandle += 1;
-    this.#waiting.set(handle, answer);
+    this.#answerByHandle.set(handle, answer);
     this.#step(running, event(handle));
   }
 
   /**
    * Handles the durable alarm. A restarted object finds its address in its row, unless that row is a copy (L8).
-   * @param known the address to use without a row.
+   * @param fallback the address to use without a row.
    * @returns the address; null when there is nothing to do.
    */
-  alarm(known: ObjectAddress | null): ObjectAddress | null {
+  alarm(fallback: ObjectAddress | null): ObjectAddress | null {
     this.invocation.begin();
     this.durableAlarm.rang();
-    const address = this.#running?.row ?? this.#addressByRow() ?? known;
+    const address = this.#running?.row ?? this.#addressByRow() ?? fallback;
     if (address !== null) this.#step(this.begin(address), { type: "alarm" });
     return address;
   }
 
-  #addressByRow(): ReplicaRow | null {
-    const row = this.#storage.load();
-    if (row === null || this.#platform.isHere(row)) return row;
-    this.#platform.transaction(() => this.#storage.drop());
-    return null;
-  }
-
-  /** If a newer version of Synod wrote the rows, the error reply that every client gets. Otherwise null. */
-  #newerFormat(address: ObjectAddress): ClientReply | null {
-    try {
-      this.begin(address);
-      return null;
-    } catch (error) {
-      if (!(error instanceof NewerFormat)) throw error;
-      console.error(JSON.stringify({ message: "replica does not start", error: error.message }));
-      return { type: "failed", failure: "unknown-semantics", outcome: "not-applied", detail: error.message };
-    }
-  }
-
+  /** Loads the store and creates the core, unless they are running. */
   begin(address: ObjectAddress): Running {
     if (this.#running !== null) return this.#running;
     const platform = this.#platform;
@@ -273,61 +242,122 @@ export class ReplicaExecutor {
       usedBytes = () => 0,
       ...settings
     } = platform.settings(row);
+
     const options = { limits: storeLimits, memory, usedBytes };
     // Migrates a store of an earlier format, completely or not at all.
     const store = platform.transaction(() => new Store(rows, options));
     const core = new Core({ ...settings, store, memory, round: row.round, followed: row.followed });
+
     const running = { core, store, rows, restMs, memory, row };
     this.#running = running;
     platform.onStarted(running);
     return running;
   }
 
-  /** Handles one event in one transaction. If an invariant is broken, it is rolled back, and the object restarts. */
+  /** Gives the core one event, and carries out the effects in their order. */
   #step(running: Running, event: Event): void {
-    // M23: ignores responses and timers that belong to an earlier core, whose rows were deleted.
+    // An answer or a timer of an earlier core is ignored, because the rows of that core were deleted (M23).
     if (running !== this.#running) return;
+
+    const effects = this.#stepCore(running, event);
+    if (effects.dropsRows) return this.#startAgain(running, event, effects);
+
+    // Persisting comes first, because the platform holds a message back only for the writes before it (D1).
+    this.#persist(running, effects);
+    for (const send of effects.send) this.#send(running, send);
+    this.#reply(effects);
+    this.#wake(running, effects);
+
+    this.#platform.onStepped(running, effects.expectedQueues);
+  }
+
+  /** Steps the core, and saves its round and its set, in one transaction. The store's rows go to the buffer. */
+  #stepCore(running: Running, event: Event): StepEffects {
     const platform = this.#platform;
-    const outcome = this.runOrRestart(event.type, () =>
+    return this.runOrRestart(event.type, () =>
       platform.transaction(() => {
         const now = instant(platform.now());
         running.memory.renew(now);
-        const stepped = running.rows.buffer(() => running.core.step(event, now));
-        if (stepped.dropsRows) this.#storage.drop();
-        running.row = this.#storage.keep(running.row, stepped.persist, running.store.exists);
-        return stepped;
+        const effects = running.rows.buffer(() => running.core.step(event, now));
+        if (effects.dropsRows) this.#storage.drop();
+        running.row = this.#storage.keep(running.row, effects.persist, running.store.exists);
+        return effects;
       }),
     );
-    if (outcome.dropsRows) return this.#startAgain(running, event, outcome);
-    // Buffered rows are written before an alarm is set, because they must exist when the alarm rings.
-    const restsOnRows = outcome.restsOnRows || platform.othersReadRows() || this.durableAlarm.isSooner(outcome.alarmAt);
-    if (restsOnRows || !running.rows.hasBuffered) this.write(running);
+  }
+
+  /** Writes the buffered rows now if anything depends on them. Otherwise several steps share a later write. */
+  #persist(running: Running, { restsOnRows, alarmAt }: StepEffects): void {
+    // A new alarm depends on the rows too, because they must exist when it rings.
+    const needsRows = restsOnRows || this.#platform.othersReadRows() || this.durableAlarm.isSooner(alarmAt);
+    if (needsRows || !running.rows.hasBuffered) this.write(running);
     else this.#writeSoon(running);
     this.#restSoon(running, running.restMs);
-    for (const send of outcome.send) this.#send(running, send);
-    this.#reply(outcome);
-    this.#wake(running, outcome.wakeAt);
-    this.durableAlarm.replaceIfOverdue();
-    this.setAlarm(outcome.alarmAt);
-    platform.onStepped(running, outcome.expectedQueues);
+  }
+
+  /** Sends a message to an acceptor or to another replica. Its answer, or the lack of one, becomes a new step. */
+  #send(running: Running, { call, to, message, timeoutMs }: Send): void {
+    const address = withPlan({ namespace: running.row.namespace, region: to.region }, to.plan ?? null);
+    const isAcceptorRequest = "body" in message;
+    if (isAcceptorRequest && to.kind === "acceptor") {
+      this.invocation.countCall();
+      this.#platform.call("acceptor", address, encodeAcceptorRequest(message), timeoutMs, (text) => {
+        this.#step(running, { type: "acceptor-answer", call, ...answerIn(this.#decoded(text, decodeAcceptorReply)) });
+      });
+    } else if (!isAcceptorRequest) {
+      // From this time, the leader can tell whether its own clock is behind (T5).
+      const clock = message.type === "forward" ? this.#platform.now() : null;
+      const encoded = withSet(encodePeerRequest(running.row.region, message, clock), this.#set);
+      this.invocation.callPeer(message.type, (hops) => {
+        this.#platform.call("peer", address, withHops(encoded, hops), timeoutMs, (text) => {
+          const decoded = this.#decoded(text, decodePeerReply);
+          this.#step(running, { type: "replica-answer", call, ...answerIn(decoded), set: setIn(decoded, this.#set) });
+        });
+      });
+    }
   }
 
   #reply({ reply }: StepEffects): void {
     this.#answered = reply.length;
     for (const { handle, body } of reply) {
-      const answer = this.#waiting.get(handle);
-      this.#waiting.delete(handle);
+      const answer = this.#answerByHandle.get(handle);
+      this.#answerByHandle.delete(handle);
       answer?.(body);
     }
   }
 
-  /** M23: starts a new core after the rows were deleted, and gives it the request that the old core did not answer. */
-  #startAgain({ row }: Running, event: Event, outcome: StepEffects): void {
-    this.#timer?.cancel();
-    [this.#running, this.#timer] = [null, null];
-    const running = this.begin(row);
-    this.#reply(outcome);
-    this.#step(running, "handle" in event ? event : { type: "wake" });
+  /** Arranges the core's next steps: by a timer in memory, and by the alarm, which survives a restart. */
+  #wake(running: Running, { wakeAt, alarmAt }: StepEffects): void {
+    this.#setWakeTimer(running, wakeAt);
+    this.durableAlarm.replaceIfOverdue();
+    this.setAlarm(alarmAt);
+  }
+
+  #setWakeTimer(running: Running, wakeAt: number | null): void {
+    if (wakeAt !== null && this.#wakesBy(wakeAt)) return;
+
+    // The platform bills the time until a timer has fired, so a timer that is not needed is cancelled (L44).
+    this.#wakeTimer?.cancel();
+    this.#wakeTimer = null;
+    if (wakeAt === null) return;
+
+    const cancel = this.#platform.after(Math.max(0, wakeAt - this.#platform.now()), () => {
+      this.#wakeTimer = null;
+      this.#step(running, { type: "wake", lateMs: this.#platform.now() - wakeAt });
+    });
+    this.#wakeTimer = { at: wakeAt, cancel };
+  }
+
+  /** Whether the current timer can be trusted to fire by that time. */
+  #wakesBy(time: number): boolean {
+    const timer = this.#wakeTimer;
+    // If the clock was set forward, a timer may seem long overdue and yet be far from firing.
+    return timer !== null && timer.at <= time && timer.at > this.#platform.now() - limits.log.silenceMaxMs;
+  }
+
+  /** Sets the durable alarm, unless an earlier one is set. */
+  setAlarm(time: number | null): void {
+    this.durableAlarm.set(time);
   }
 
   /** Writes the buffered rows, and the rows of keys that the store has deferred (SPEC L9). */
@@ -348,20 +378,29 @@ export class ReplicaExecutor {
     });
   }
 
-  /**
-   * Writes the store's deferred rows, a few at a time, once the log is idle. The object's next start is then faster.
-   */
+  /** Writes the store's deferred rows, a few at a time, once the log is idle. The object's next start is then faster. */
   #restSoon(running: Running, afterMs: number): void {
     if (this.#willRest || !running.store.mayRest) return;
     this.#willRest = true;
-    const seen = running.store.appliedSlot;
+    const slotBefore = running.store.appliedSlot;
     this.#platform.after(afterMs, () => {
       this.#willRest = false;
       if (running !== this.#running) return;
-      const isQuiet = running.store.appliedSlot === seen;
+      const isQuiet = running.store.appliedSlot === slotBefore;
       if (isQuiet) this.runOrRestart("rest", () => running.store.rest());
       this.#restSoon(running, isQuiet ? limits.store.restGapMs : running.restMs);
     });
+  }
+
+  /** Starts a new core after the rows were deleted, and gives it the request that the old core did not answer (M23). */
+  #startAgain({ row }: Running, event: Event, effects: StepEffects): void {
+    this.#wakeTimer?.cancel();
+    this.#wakeTimer = null;
+    this.#running = null;
+
+    const running = this.begin(row);
+    this.#reply(effects);
+    this.#step(running, "handle" in event ? event : { type: "wake" });
   }
 
   /** Runs `work`. After an error the state in memory may be wrong, so the object restarts. */
@@ -374,23 +413,50 @@ export class ReplicaExecutor {
     }
   }
 
-  #send(running: Running, { call, to, message, timeoutMs }: Send): void {
-    const address = withPlan({ namespace: running.row.namespace, region: to.region }, to.plan ?? null);
-    if (to.kind === "acceptor" && "body" in message) {
-      this.invocation.countCall();
-      this.#platform.call("acceptor", address, encodeAcceptorRequest(message), timeoutMs, (text) => {
-        this.#step(running, { type: "acceptor-answer", call, ...answerIn(this.#decoded(text, decodeAcceptorReply)) });
-      });
-    } else if (!("body" in message)) {
-      const clock = message.type === "forward" ? this.#platform.now() : null;
-      const encoded = withSet(encodePeerRequest(running.row.region, message, clock), this.#set);
-      this.invocation.callPeer(message.type, (hops) => {
-        this.#platform.call("peer", address, withHops(encoded, hops), timeoutMs, (text) => {
-          const decoded = this.#decoded(text, decodePeerReply);
-          this.#step(running, { type: "replica-answer", call, ...answerIn(decoded), set: setIn(decoded, this.#set) });
-        });
-      });
+  /** Starts the replica. @returns the error for every client if a newer version of Synod wrote the rows, or null. */
+  #beginOrRefuse(address: ObjectAddress): ClientReply | null {
+    try {
+      this.begin(address);
+      return null;
+    } catch (error) {
+      if (!(error instanceof NewerFormat)) throw error;
+      console.error(JSON.stringify({ message: "replica does not start", error: error.message }));
+      return { type: "failed", failure: "unknown-semantics", outcome: "not-applied", detail: error.message };
     }
+  }
+
+  #addressByRow(): ReplicaRow | null {
+    const row = this.#storage.load();
+    if (row === null || this.#platform.isHere(row)) return row;
+    this.#platform.transaction(() => this.#storage.drop());
+    return null;
+  }
+
+  /**
+   * Runs `handleRequest` when this object's clock is up to date. After a pause, the platform holds the clock back at
+   * overdue timers. A timer for the missing time is then overdue too, and runs right after those timers (T5).
+   */
+  #withFreshClock(sentAt: number | undefined, handleRequest: () => void): void {
+    const platform = this.#platform;
+    const isTimerDue = platform.isTimerDue();
+    // No timer holds this clock back. So the waiting requests only came from clocks that are ahead, and may run now.
+    if (!isTimerDue) for (const release of this.#waitingForClock) release();
+
+    const behindMs = this.#staleClock.behindMs(sentAt, platform.now(), isTimerDue);
+    if (behindMs === 0) return handleRequest();
+
+    const release = (): void => {
+      this.#waitingForClock.delete(release);
+      cancel();
+      handleRequest();
+    };
+    const cancel = platform.after(behindMs, release);
+    this.#waitingForClock.add(release);
+  }
+
+  #refused(why: Undecodable): Error {
+    this.#platform.onUndecodable?.(why);
+    return new Error(`not understood: ${JSON.stringify(why)}`);
   }
 
   /** Decodes an answer. Null if no answer has arrived. */
@@ -398,25 +464,5 @@ export class ReplicaExecutor {
     const decoded = text === null ? null : decode(text);
     if (decoded?.ok === false) this.#platform.onUndecodable?.(decoded.why);
     return decoded;
-  }
-
-  #wake(running: Running, at: number | null): void {
-    // If the clock was set forward, a timer may seem long overdue and yet be far from firing. It is then replaced.
-    const isReliable = (timerAt: number): boolean => timerAt > this.#platform.now() - limits.log.silenceMaxMs;
-    if (at !== null && this.#timer !== null && this.#timer.at <= at && isReliable(this.#timer.at)) return;
-    // L44: the platform bills the time until a timer has fired, even if nothing is left to do.
-    this.#timer?.cancel();
-    this.#timer = null;
-    if (at === null) return;
-    const cancel = this.#platform.after(Math.max(0, at - this.#platform.now()), () => {
-      this.#timer = null;
-      this.#step(running, { type: "wake", lateMs: this.#platform.now() - at });
-    });
-    this.#timer = { at, cancel };
-  }
-
-  /** Sets the durable alarm, unless an earlier one is set. */
-  setAlarm(at: number | null): void {
-    this.durableAlarm.set(at);
   }
 }

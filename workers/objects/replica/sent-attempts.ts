@@ -34,13 +34,20 @@ const isAmong = (attempts: readonly Attempt[], { queue, job, token }: Attempt): 
 export class SentAttempts {
   readonly #store: NotePlatform["store"];
   readonly #platform: NotePlatform;
+
+  // The search for unsent attempts, which runs only for some time after a start.
   /** A claim from before the restart may still be on its way. After this log time its deadline has passed. */
   readonly #searchUntil: number;
+  /** The log time of the last search. */
   #searchedAt = 0;
-  /** The revision of the last change of a queue, and the one up to which claims were searched. */
-  #changedAt = 0;
-  #searchedTo = 0;
+  /** The store's revision when a queue was last seen to change. */
+  #changedRevision = 0;
+  /** The claims up to this revision were searched. */
+  #searchedRevision = 0;
+  /** The attempts that a search has returned already. */
   readonly #found: Attempt[] = [];
+
+  // The attempts whose handlers wait for the next write of the note, and that write.
   readonly #arrived: Attempt[] = [];
   #adding: Promise<boolean> | null = null;
 
@@ -50,7 +57,7 @@ export class SentAttempts {
     this.#searchUntil = platform.logNow() + 2 * limits.store.commandLifeMs;
   }
 
-  /** Must precede each claim for a handler. Writes only before the queue's first one. */
+  /** Makes the note cover the queue's claims from now on. Must precede each claim for a handler. Writes only once. */
   cover(queue: string): void {
     const { since, sent } = this.#read();
     if (this.#store.loading || since.some(([name]) => name === queue)) return;
@@ -73,8 +80,10 @@ export class SentAttempts {
     this.#adding = null;
     const arrived = this.#arrived.splice(0);
     if (this.#store.loading || this.#platform.hasLeft()) return false;
+
+    // The attempts that have ended leave the note, so that it stays small.
     const { since, sent } = this.#read();
-    this.#write({ since, sent: [...sent.filter((one) => this.#runs(one)), ...arrived] });
+    this.#write({ since, sent: [...sent.filter((attempt) => this.#isRunning(attempt)), ...arrived] });
     return true;
   }
 
@@ -86,15 +95,18 @@ export class SentAttempts {
   takeUnsent(worker: string, held: Iterable<Attempt>, claimedAfter: Iterable<number> = []): readonly Attempt[] {
     if (this.#searchedAt > this.#searchUntil || this.#store.loading) return [];
     this.#searchedAt = this.#store.logTime;
+
+    // A claim's token is its revision. A token above `settled` may belong to a claim whose answer is still on its way.
     const settled = Math.min(this.#store.revision, ...claimedAfter);
-    if (this.#store.takeChangedQueues("unsent")?.size !== 0) this.#changedAt = this.#store.revision;
-    if (this.#searchedTo >= Math.min(settled, this.#changedAt)) return [];
-    this.#searchedTo = settled;
+    if (this.#store.takeChangedQueues("unsent")?.size !== 0) this.#changedRevision = this.#store.revision;
+    if (this.#searchedRevision >= Math.min(settled, this.#changedRevision)) return [];
+    this.#searchedRevision = settled;
+
     const { since, sent } = this.#read();
-    const known = [...sent, ...held, ...this.#found];
+    const accountedFor = [...sent, ...held, ...this.#found];
     const unsent = since
       .flatMap(([queue, revision]) => this.#attemptsOf(worker, queue).filter(({ token }) => token > revision))
-      .filter((one) => one.token <= settled && !isAmong(known, one));
+      .filter((attempt) => attempt.token <= settled && !isAmong(accountedFor, attempt));
     this.#found.push(...unsent);
     return unsent;
   }
@@ -109,7 +121,7 @@ export class SentAttempts {
     });
   }
 
-  #runs({ queue, job, token }: Attempt): boolean {
+  #isRunning({ queue, job, token }: Attempt): boolean {
     const entry = this.#store.get(recordKey(queue, job));
     const record = entry === null ? null : readJob(entry.value);
     return record?.state === "running" && record.token === token;

@@ -34,6 +34,7 @@ export class SignsOfLife {
     this.#hasTimer = this.#calls.size > 0;
     if (!this.#hasTimer) return;
     this.#after(limits.gateway.signGapMs, () => {
+      // The more calls are held, the more rounds each one skips. A sign tells the gateway when to expect the next.
       const rounds = Math.ceil(this.#calls.size / limits.gateway.signsPerRound);
       for (const call of this.#calls) {
         call.roundsLeft -= 1;

@@ -16,11 +16,16 @@ export class StaleClock {
   behindMs(sentAt: number | undefined, now: number, isTimerDue: boolean): number {
     if (sentAt === undefined) return 0;
     const aheadMs = Math.max(0, sentAt - now);
-    const unusualMs = aheadMs - this.#usual.aheadMs;
-    if (isTimerDue)
+
+    // Only a due timer can hold the clock back. The part of the lead that is not usual is then the missing time.
+    if (isTimerDue) {
+      const unusualMs = aheadMs - this.#usual.aheadMs;
       return unusualMs > limits.store.staleClockMs ? Math.min(unusualMs, limits.store.staleClockMaxMs) : 0;
-    if (aheadMs >= this.#usual.aheadMs || Math.abs(now - this.#usual.at) > limits.store.usualClockLeadMs)
-      this.#usual = { aheadMs, at: now };
+    }
+
+    // This clock is up to date, so the lead is an ordinary difference between two machines.
+    const isUsualOutdated = Math.abs(now - this.#usual.at) > limits.store.usualClockLeadMs;
+    if (aheadMs >= this.#usual.aheadMs || isUsualOutdated) this.#usual = { aheadMs, at: now };
     return 0;
   }
 }

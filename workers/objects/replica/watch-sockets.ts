@@ -30,7 +30,7 @@ import {
 } from "./watch-window.ts";
 
 /** Codes for closing a socket (RFC 6455, section 7.4). Those from 4000 on are Synod's own. */
-const closing = {
+const closeCodes = {
   /** The client has sent a binary message. */
   unsupported: 1003,
   notUnderstood: 1008,
@@ -46,7 +46,7 @@ const closing = {
 } as const;
 
 const allKeys = { key: "", end: "\u00ff" } as Window["query"]["range"];
-const bounds = { events: limits.watches.watchSocketEvents, bytes: limits.watches.watchSocketBytes, changes: 2_000 };
+const pageBounds = { events: limits.watches.watchSocketEvents, bytes: limits.watches.watchSocketBytes, changes: 2_000 };
 
 /** Events from one position on. `text` is null if there are none. */
 interface Page {
@@ -59,7 +59,7 @@ interface Page {
 interface Watcher {
   readonly socket: WebSocket;
   /** The query as text. Watches with the same query share the pages that are read. */
-  readonly kind: string;
+  readonly queryText: string;
   window: Window;
   /** The position that is stored in the socket's attachment, which survives hibernation. */
   saved: EventPosition;
@@ -73,24 +73,28 @@ interface Pass {
   changesLeft: number;
 }
 
+function newPass(store: Store, now: number): Pass {
+  return { store, now, pages: new Map(), changesLeft: limits.watches.watchChangesPerRound };
+}
+
 export class WatchSockets {
   readonly #ctx: DurableObjectState;
   readonly #memory: MemoryShare;
-  readonly #awake: SocketHandlers | null;
+  readonly #awakeHandlers: SocketHandlers | null;
   readonly #watchers = new Map<WebSocket, Watcher>();
   /** All watches that are not blocked have received every event before this position. Null: unknown. */
   #sentTo: EventPosition | null = null;
   #unackedSize = 0;
   /** True if a watch is blocked because all sockets together have too many unacknowledged bytes. */
-  #isLimitReached = false;
+  #waitsForSharedBuffer = false;
   #hasOldPositions = false;
 
   /** @param awake gets the events of new sockets. If it is null, they hibernate and the platform delivers the events. */
   constructor(ctx: DurableObjectState, memory: MemoryShare, awake: SocketHandlers | null) {
-    this.#awake = awake;
+    this.#awakeHandlers = awake;
     this.#ctx = ctx;
     this.#memory = memory;
-    for (const socket of ctx.getWebSockets()) this.#find(socket);
+    for (const socket of ctx.getWebSockets()) this.#findOrRestore(socket);
   }
 
   get size(): number {
@@ -99,7 +103,7 @@ export class WatchSockets {
 
   /** True if watches wait for the isolate's memory. */
   get lacksMemory(): boolean {
-    return this.#isLimitReached && this.#memory.isExceeded("events");
+    return this.#waitsForSharedBuffer && this.#memory.isExceeded("events");
   }
 
   /** The replica's address as its sockets have stored it. Null without sockets. */
@@ -111,15 +115,17 @@ export class WatchSockets {
   /** Opens a watch. @returns the client's end of the WebSocket, and whether `sendEvents` must run again. */
   accept(address: ObjectAddress, query: EventQuery, store: Store, now: number): readonly [WebSocket, boolean] {
     const [client, server] = Object.values(new WebSocketPair()) as [WebSocket, WebSocket];
-    if (query.from.revision <= store.compactedRevision && store.events(query, bounds).type === "compacted") {
+    if (query.from.revision <= store.compactedRevision && store.events(query, pageBounds).type === "compacted") {
       refuseCompacted(server, query, store);
       return [client, false];
     }
+
     if (this.#watchers.size >= limits.watches.watchSockets) this.#makeRoom(now);
-    if (this.#awake === null) {
+    if (this.#awakeHandlers === null) {
       this.#ctx.setWebSocketAutoResponse(new WebSocketRequestResponsePair("ping", "pong"));
       this.#ctx.acceptWebSocket(server);
-    } else acceptAwake(server, this.#awake);
+    } else acceptAwake(server, this.#awakeHandlers);
+
     const watcher = this.#add(server, openWindow(address, query, now));
     this.#save(watcher);
     this.#send(watcher, { type: "ready", revision: store.revision, next: encodePosition(query.from) });
@@ -134,27 +140,30 @@ export class WatchSockets {
     if (this.#watchers.size === 0 || store.loading) return false;
     const end = startOf(store.revision + 1);
     const from = this.#sentTo;
-    const touched = from === null ? null : touchedFrom(store, from);
-    const round: Pass = { store, now, pages: new Map(), changesLeft: limits.watches.watchChangesPerRound };
-    this.#isLimitReached = false;
+    const touched = from === null ? null : keysChangedSince(store, from);
+    const pass = newPass(store, now);
+    this.#waitsForSharedBuffer = false;
+
+    // A watch that was up to date needs no read of its own, unless one of its keys has changed.
     for (const watcher of this.#watchers.values()) {
-      const upToDate = from !== null && !isBefore(watcher.window.next, from);
-      if (upToDate && !concerns(touched, watcher)) this.#moveTo(watcher, end, store);
-      else this.#sendPages(watcher, round);
+      const wasUpToDate = from !== null && !isBefore(watcher.window.next, from);
+      if (wasUpToDate && !isAffected(touched, watcher)) this.#moveTo(watcher, end, store);
+      else this.#sendPages(watcher, pass);
     }
     this.#sentTo = end;
-    return round.changesLeft <= 0;
+    return pass.changesLeft <= 0;
   }
 
   /** @returns "unblocked" if the watch may get more events now, "progress" if the client asks for its position. */
   message(socket: WebSocket, message: string | ArrayBuffer, now: number): "unblocked" | "progress" | "nothing" {
-    const watcher = this.#find(socket);
+    const watcher = this.#findOrRestore(socket);
     if (watcher === null) return "nothing";
-    this.#change(watcher, { ...watcher.window, heardAt: now });
+    this.#setWindow(watcher, { ...watcher.window, heardAt: now });
+
     if (socket.bufferedAmount > limits.watches.watchUnreadBytes) {
       return this.#refuse(
         watcher,
-        closing.tooSlow,
+        closeCodes.tooSlow,
         `messages are not read; next=${encodePosition(watcher.window.acked)}`,
       );
     }
@@ -162,28 +171,35 @@ export class WatchSockets {
       this.#sendText(watcher, "pong");
       return "nothing";
     }
-    if (typeof message !== "string") return this.#refuse(watcher, closing.unsupported, "messages are text");
+
+    if (typeof message !== "string") return this.#refuse(watcher, closeCodes.unsupported, "messages are text");
     if (message.length > limits.watches.watchMessageCharacters) {
       const most = `a message has at most ${limits.watches.watchMessageCharacters} characters`;
-      return this.#refuse(watcher, closing.tooLarge, most);
+      return this.#refuse(watcher, closeCodes.tooLarge, most);
     }
+
     const decoded = decodeWatchMessage(message);
     switch (decoded.type) {
       case "malformed":
-        return this.#refuse(watcher, closing.notUnderstood, decoded.reason);
+        return this.#refuse(watcher, closeCodes.notUnderstood, decoded.reason);
       case "progress":
         return "progress";
-      case "ack": {
-        const window = acknowledged(watcher.window, decoded.next);
-        if (window === null) return this.#refuse(watcher, closing.notUnderstood, "next was never sent");
-        const freed = window.unacked.length < watcher.window.unacked.length;
-        this.#change(watcher, window);
-        this.#save(watcher);
-        // A watch that is up to date waits for the next pass of `sendEvents`, where watches share their reads.
-        const isBehind = this.#isLimitReached || this.#sentTo === null || isBefore(window.next, this.#sentTo);
-        return freed && isBehind ? "unblocked" : "nothing";
-      }
+      case "ack":
+        return this.#acknowledge(watcher, decoded.next);
     }
+  }
+
+  #acknowledge(watcher: Watcher, position: EventPosition): "unblocked" | "nothing" {
+    const window = acknowledged(watcher.window, position);
+    if (window === null) return this.#refuse(watcher, closeCodes.notUnderstood, "next was never sent");
+
+    const hasFreedRoom = window.unacked.length < watcher.window.unacked.length;
+    this.#setWindow(watcher, window);
+    this.#save(watcher);
+
+    // A watch that is up to date waits for the next pass of `sendEvents`, where watches share their reads.
+    const isBehind = this.#waitsForSharedBuffer || this.#sentTo === null || isBefore(window.next, this.#sentTo);
+    return hasFreedRoom && isBehind ? "unblocked" : "nothing";
   }
 
   /**
@@ -193,18 +209,20 @@ export class WatchSockets {
    */
   #makeRoom(now: number): void {
     let silent: Watcher | null = null;
-    let since = Infinity;
+    let lowestRank = Infinity;
     for (const watcher of this.#watchers.values()) {
       const heardAt = this.#heardAt(watcher);
       const isGone = watcher.socket.bufferedAmount > 0 && now - heardAt > limits.watches.watchTakenMs;
-      const silentSince = isGone ? heardAt - now : heardAt;
-      if (silentSince >= since) continue;
+      // A client that is gone gets a negative rank, which is below every time.
+      const rank = isGone ? heardAt - now : heardAt;
+      if (rank >= lowestRank) continue;
       silent = watcher;
-      since = silentSince;
+      lowestRank = rank;
     }
+
     if (silent === null) return;
     const next = encodePosition(silent.window.acked);
-    this.#refuse(silent, closing.givesWay, `all places are taken, and this client was silent longest; next=${next}`);
+    this.#refuse(silent, closeCodes.givesWay, `all places are taken, and this client was silent longest; next=${next}`);
   }
 
   /** When the client last sent something. Includes pings, which the runtime answers itself during hibernation. */
@@ -216,10 +234,11 @@ export class WatchSockets {
   /** Sends events to one watch that is new or was blocked. @returns whether another pass over all watches is needed. */
   sendEventsTo(socket: WebSocket, store: Store, now: number): boolean {
     const watcher = this.#watchers.get(socket);
-    const round: Pass = { store, now, pages: new Map(), changesLeft: limits.watches.watchChangesPerRound };
-    const isFull = this.#isLimitReached;
-    if (watcher !== undefined && !store.loading) this.#sendPages(watcher, round);
-    return isFull || round.changesLeft <= 0;
+    const pass = newPass(store, now);
+    // The room that this watch has freed in the shared buffer may unblock other watches.
+    const othersMayWait = this.#waitsForSharedBuffer;
+    if (watcher !== undefined && !store.loading) this.#sendPages(watcher, pass);
+    return othersMayWait || pass.changesLeft <= 0;
   }
 
   /** @param confirmed whether this replica has applied every write that was acknowledged before the client asked. */
@@ -238,7 +257,7 @@ export class WatchSockets {
 
   /** Closes all sockets with a code that tells the clients to reconnect. */
   closeAll(reason: string): void {
-    for (const watcher of this.#watchers.values()) this.#refuse(watcher, closing.reconnect, reason);
+    for (const watcher of this.#watchers.values()) this.#refuse(watcher, closeCodes.reconnect, reason);
   }
 
   forget(socket: WebSocket): void {
@@ -248,23 +267,23 @@ export class WatchSockets {
   }
 
   /** Restores a watch from the socket's attachment after the object slept. */
-  #find(socket: WebSocket): Watcher | null {
-    const known = this.#watchers.get(socket);
-    if (known !== undefined) return known;
+  #findOrRestore(socket: WebSocket): Watcher | null {
+    const watcher = this.#watchers.get(socket);
+    if (watcher !== undefined) return watcher;
     const window = windowIn(socket.deserializeAttachment());
     if (window !== null) return this.#add(socket, window);
-    close(socket, closing.reconnect, "another version of Synod opened this socket; reconnect");
+    close(socket, closeCodes.reconnect, "another version of Synod opened this socket; reconnect");
     return null;
   }
 
   #add(socket: WebSocket, window: Window): Watcher {
-    const watcher = { socket, kind: JSON.stringify(window.query), window, saved: window.next };
+    const watcher = { socket, queryText: JSON.stringify(window.query), window, saved: window.next };
     this.#watchers.set(socket, watcher);
     this.#addUnacked(unackedSize(window));
     return watcher;
   }
 
-  #change(watcher: Watcher, window: Window): void {
+  #setWindow(watcher: Watcher, window: Window): void {
     this.#addUnacked(unackedSize(window) - unackedSize(watcher.window));
     watcher.window = window;
   }
@@ -288,7 +307,7 @@ export class WatchSockets {
    * Otherwise a restarted object would report a loss of events that never existed.
    */
   #moveTo(watcher: Watcher, to: EventPosition, { revision, compactedRevision }: Store): void {
-    this.#change(watcher, movedTo(watcher.window, to));
+    this.#setWindow(watcher, movedTo(watcher.window, to));
     const { saved } = watcher;
     if (saved.revision < compactedRevision) this.#save(watcher);
     else this.#hasOldPositions ||= saved.revision + limits.watches.watchPositionRevisions < revision;
@@ -305,44 +324,47 @@ export class WatchSockets {
       if (isBefore(watcher.saved, watcher.window.next)) this.#save(watcher);
   }
 
-  #sendPages(watcher: Watcher, round: Pass): void {
-    const { store, now } = round;
+  /** Sends pages until the watch is up to date or blocked, or until the pass may read no more. */
+  #sendPages(watcher: Watcher, pass: Pass): void {
+    const { store, now } = pass;
     for (;;) {
       const { window } = watcher;
       if (window.next.revision > store.revision) return this.#moveTo(watcher, window.next, store);
       const isFull = this.#isBufferFull();
       if (isFull || !hasRoom(window)) return this.#block(watcher, isFull, now);
-      if (round.changesLeft <= 0) return;
-      const page = read(watcher, round);
+      if (pass.changesLeft <= 0) return;
+
+      const page = readPage(watcher, pass);
       if (page === "compacted") return this.#endCompacted(watcher, store);
-      if (page.text === null) this.#change(watcher, movedTo(window, page.next));
+      if (page.text === null) this.#setWindow(watcher, movedTo(window, page.next));
       else {
-        this.#change(watcher, sent(window, page.next, page.bytes));
+        this.#setWindow(watcher, sent(window, page.next, page.bytes));
         this.#save(watcher);
         if (!this.#sendText(watcher, page.text)) return;
       }
     }
   }
 
+  /** Notes since when a watch has had no room, and closes it if that has lasted too long. */
   #block(watcher: Watcher, isFull: boolean, now: number): void {
-    this.#isLimitReached ||= isFull;
+    this.#waitsForSharedBuffer ||= isFull;
     // A watch without unacknowledged messages is not slow itself: other watches have filled the shared buffer.
     if (watcher.window.unacked.length === 0) return;
     if (isBlockedTooLong(watcher.window, now)) {
       return void this.#refuse(
         watcher,
-        closing.tooSlow,
+        closeCodes.tooSlow,
         `no acknowledgement; next=${encodePosition(watcher.window.acked)}`,
       );
     }
     if (watcher.window.heldUpSince !== null) return;
-    this.#change(watcher, blocked(watcher.window, now));
+    this.#setWindow(watcher, blocked(watcher.window, now));
     this.#save(watcher);
   }
 
   #endCompacted(watcher: Watcher, { compactedRevision }: Store): void {
     this.#send(watcher, { type: "compacted", compactedRevision });
-    this.#end(watcher, closing.compacted, `compacted; next=${compactedRevision}`);
+    this.#end(watcher, closeCodes.compacted, `compacted; next=${compactedRevision}`);
   }
 
   /** Sends an error and closes the socket. The error arrives at once, even if the runtime delays the closing. */
@@ -381,11 +403,11 @@ function refuseCompacted(socket: WebSocket, { from }: EventQuery, { revision, co
   socket.accept();
   socket.send(JSON.stringify({ type: "ready", revision, next: encodePosition(from) }));
   socket.send(JSON.stringify({ type: "compacted", compactedRevision }));
-  close(socket, closing.compacted, `compacted; next=${compactedRevision}`);
+  close(socket, closeCodes.compacted, `compacted; next=${compactedRevision}`);
 }
 
 /** The keys that changed since a position, in order; null if there are too many. */
-function touchedFrom(store: Store, from: EventPosition): TouchedKeys {
+function keysChangedSince(store: Store, from: EventPosition): TouchedKeys {
   const query = { range: allKeys, from, puts: true, deletes: true, previous: false };
   const read = store.events(query, {
     events: limits.watches.watchEvents,
@@ -396,20 +418,21 @@ function touchedFrom(store: Store, from: EventPosition): TouchedKeys {
   return read.events.map(({ entry }) => entry.key).toSorted();
 }
 
-const concerns = (touched: TouchedKeys, { window }: Watcher): boolean =>
+const isAffected = (touched: TouchedKeys, { window }: Watcher): boolean =>
   touched === null || isTouched(window.query, touched);
 
 /** Reads one page. Watches with the same query and position share it. */
-function read({ kind, window }: Watcher, round: Pass): Page | "compacted" {
-  const name = `${encodePosition(window.next)} ${kind}`;
-  const known = round.pages.get(name);
-  if (known !== undefined) return known;
-  const answer = round.store.furtherEvents({ ...window.query, from: window.next }, bounds);
+function readPage({ queryText, window }: Watcher, pass: Pass): Page | "compacted" {
+  const name = `${encodePosition(window.next)} ${queryText}`;
+  const sharedPage = pass.pages.get(name);
+  if (sharedPage !== undefined) return sharedPage;
+
+  const answer = pass.store.furtherEvents({ ...window.query, from: window.next }, pageBounds);
   // An estimate of the changes that were read: most revisions have one or few.
   const end = answer.type === "events" ? answer.next.revision : 0;
-  round.changesLeft -= Math.min(Math.max(1, end - window.next.revision), bounds.changes);
-  const page = answer.type === "compacted" ? answer.type : pageOf(wholeRevisions(answer), window, round.store);
-  round.pages.set(name, page);
+  pass.changesLeft -= Math.min(Math.max(1, end - window.next.revision), pageBounds.changes);
+  const page = answer.type === "compacted" ? answer.type : pageOf(wholeRevisions(answer), window, pass.store);
+  pass.pages.set(name, page);
   return page;
 }
 

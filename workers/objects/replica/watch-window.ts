@@ -39,8 +39,8 @@ export function openWindow(address: ObjectAddress, { from, ...query }: EventQuer
 
 /** @returns null when the attachment has another version, or is not a watch. */
 export function windowIn(attachment: unknown): Window | null {
-  const known = typeof attachment === "object" && attachment !== null && "version" in attachment;
-  return known && attachment.version === version ? (attachment as Window) : null;
+  const hasVersion = typeof attachment === "object" && attachment !== null && "version" in attachment;
+  return hasVersion && attachment.version === version ? (attachment as Window) : null;
 }
 
 export const unackedSize = ({ unacked }: Window): number => unacked.reduce((sum, { size }) => sum + size, 0);
