@@ -14,7 +14,7 @@ import { isSpent, pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { acceptorStatus } from "../../replica-client/objects.ts";
 import { followSet, findSet } from "../decisions/acceptor-set/acceptors.ts";
-import { drive, placeOf } from "../decisions/acceptor-set/driving.ts";
+import { placeOf, runDriver } from "../decisions/acceptor-set/driving.ts";
 import { floorOf, highestRevision, loadReplicas, replicasBelow, tellReplicas } from "./replicas.ts";
 import { survey } from "./survey.ts";
 
@@ -68,7 +68,7 @@ export async function changeRegions(context: RequestContext, request: ChangeRequ
   // M27: if a chosen plan has lost its new acceptors, the loop replaces it with another plan.
   for (let lost: AcceptorSet | null = null; ;) {
     const plan = planName(context, request, (lost ?? from).epoch + 1 - from.epoch);
-    const planned = await drive(
+    const planned = await runDriver(
       context,
       startPlan(placeOf(context), { ...wanted, plan, ...(lost && { lost }) }),
       until,
@@ -123,7 +123,7 @@ async function choose(
       if (chosen !== null) winners.push(chosen);
     };
     const first = startChoice(placeOf(context), prepared, ballot(round, proposer, proposer), lost);
-    const result = await drive(context, first, until, watch);
+    const result = await runDriver(context, first, until, watch);
     const winner = winners[0] ?? (result.type === "superseded" ? result.set : undefined);
     if (winner !== undefined) return { set: winner, isLost: false };
     if (result.type === "lost") return { set: result.successor, isLost: true };
@@ -142,7 +142,7 @@ async function finish(
   until: number,
 ): Promise<Progress> {
   followSet(context, set);
-  const result = set.epoch === 0 ? null : await drive(context, startHandover(placeOf(context), set), until);
+  const result = set.epoch === 0 ? null : await runDriver(context, startHandover(placeOf(context), set), until);
   // M27: a later set that is not this set's successor has replaced it. Complete that later set instead.
   if (result?.type === "superseded" && result.set.previous?.plan !== set.plan)
     return finish(context, request, result.set, until);

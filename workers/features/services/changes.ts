@@ -47,21 +47,29 @@ const refused = (problem: Problem): Result => ({ type: "problem", problem });
 
 export const plainly = (operation: Operation): ServiceChange => ({ operation, problem: () => null });
 
+/** @param changes a problem in place of a change is not sent, and becomes its result. @returns the results in order. */
 export async function changeAll(
   context: RequestContext,
   changes: readonly (ServiceChange | Problem)[],
   author: Author = anonymousAuthor(context),
 ): Promise<readonly Result[]> {
-  const open = changes.flatMap((change, index) => (change instanceof Problem ? [] : [{ change, index }]));
+  const toSend = changes.flatMap((change, index) => (change instanceof Problem ? [] : [{ change, index }]));
   const requests = await Promise.all(
-    open.map(async ({ change: { operation }, index }) =>
+    toSend.map(async ({ change: { operation }, index }) =>
       writeRequest(context, { identity: await author.identify(index), guard: author.guard, operation }),
     ),
   );
-  const parts = [...(await inMessages(context, requests))];
-  return changes.map((change) =>
-    change instanceof Problem ? refused(change) : resultOf(change, parts.shift(), requests.shift()?.id),
-  );
+  const parts = await inMessages(context, requests);
+
+  // `toSend`, `requests` and `parts` have the same order. `index` is the change's place among all changes.
+  const results: Result[] = [];
+  changes.forEach((change, index) => {
+    if (change instanceof Problem) results[index] = refused(change);
+  });
+  toSend.forEach(({ change, index }, position) => {
+    results[index] = resultOf(change, parts[position], requests[position]?.id);
+  });
+  return results;
 }
 
 function resultOf({ problem, record }: ServiceChange, part: Part | undefined, id: RequestId | undefined): Result {
@@ -70,9 +78,10 @@ function resultOf({ problem, record }: ServiceChange, part: Part | undefined, id
   const { region, inDoubt, reply } = part;
   assert(reply.type === "outcome", "a write is answered with an outcome");
   const { outcome, revision } = reply;
-  const why = problem(outcome);
-  if (why !== null) return refused(why);
+  const failure = problem(outcome);
+  if (failure !== null) return refused(failure);
   if (!executed.includes(outcome.type)) return refused(refusal(outcome, inDoubt));
+
   // The reply's revision is the one to return: a read at that revision sees the whole change.
   return { type: "done", outcome, revision, region, id, ...(record === undefined ? {} : { record }) };
 }
@@ -105,15 +114,18 @@ export async function changeByReads<Item>(
     items.map(async (item, index) => ({ item, index, identity: await client.identify(index), conflicts: 0 })),
   );
   const results: Result[] = [];
-  // X3: a refused attempt would use up a client's `Synod-Sequence` number. So such a request skips to the last attempt.
+  // A request with a `Synod-Sequence` number skips to the last attempt, because a refused one would use it up (X3).
   const first = open.some(({ identity }) => identity.order !== undefined) ? lastAttempt : 0;
 
   for (let attempt = first; open.length > 0 && attempt <= lastAttempt; attempt += 1) {
     const ids = open.map(({ identity, conflicts }) =>
       conflicts === 0 ? identity : stepIdentity(identity, "retry", conflicts),
     );
-    const author = { guard: client.guard, identify: (at: number) => ids[at] ?? freshIdentity(context.random) };
-    const came = await compute(
+    const author = {
+      guard: client.guard,
+      identify: (position: number) => ids[position] ?? freshIdentity(context.random),
+    };
+    const attemptResults = await compute(
       open.map(({ item }) => item),
       attempt,
     )
@@ -123,20 +135,20 @@ export async function changeByReads<Item>(
         return ids.map(() => refused(error));
       });
 
-    open = open.flatMap((change, at) => {
-      const result = came[at];
+    open = open.flatMap((change, position) => {
+      const result = attemptResults[position];
       assert(result !== undefined, "every change has a result");
       results[change.index] = keepingDoubt(results[change.index], result);
       if (result.type === "done") return [];
       if (result.problem.code === "precondition-failed") return [{ ...change, conflicts: change.conflicts + 1 }];
-      // S30: a replica that is behind takes a stored instance for new data. The log has not seen the id, so it stays.
+      // A replica that is behind takes a stored instance for new data. The log has not seen the id, so it stays (S30).
       return attempt === 0 && result.problem.code === "quota-exceeded" ? [change] : [];
     });
   }
   return results;
 }
 
-/** U1: if a copy of an earlier attempt may still be applied, a later failure also has the outcome `unknown`. */
+/** A later failure also has the outcome `unknown` if a copy of an earlier attempt may still be applied (U1). */
 function keepingDoubt(earlier: Result | undefined, later: Result): Result {
   const isInDoubt = earlier?.type === "problem" && earlier.problem.options.outcome === "unknown";
   return isInDoubt && later.type === "problem" ? refused(withOutcome(later.problem, "unknown")) : later;

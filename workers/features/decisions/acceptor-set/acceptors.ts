@@ -90,7 +90,7 @@ function newKnownSet(current: AcceptorSet): KnownSet {
     confirmedAt: new Map(),
     stale: false,
     sealed: false,
-    inheriting: 0,
+    handoverRefusals: 0,
     healsUntil: 0,
   };
 }
@@ -107,7 +107,7 @@ export function noteRefusal(context: RequestContext, set: KnownSet, reply: Accep
       return;
     case "inheriting":
       // The acceptor is new, and is still copying the votes of the previous set. `heal` helps it in the background.
-      set.inheriting += 1;
+      set.handoverRefusals += 1;
       heal(context, set);
       return;
     default:

@@ -10,7 +10,7 @@ import { isLater, type AcceptorSet } from "../../../../src/paxos/membership.ts";
 import { pause, type RequestContext } from "../../../context.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { followSet, findSet, requireUnused } from "./acceptors.ts";
-import { drive, placeOf } from "./driving.ts";
+import { placeOf, runDriver } from "./driving.ts";
 
 /**
  * Replaces the current set of acceptors by a new set with a new log. The new acceptors copy the decisions (write-once
@@ -42,10 +42,10 @@ export async function forceSuccessor(
     const start = isRestarted(from)
       ? startHandover(place, from)
       : startPlan(place, { from, regions, plan, floor: slot(0), restart: firstValue });
-    last = await drive(context, start, until, watch);
+    last = await runDriver(context, start, until, watch);
     if (last.type === "refused") throw new Problem("no-quorum", describeRefusal(last), { outcome: "not-applied" });
     if (last.type === "prepared")
-      last = await drive(context, startChoice(place, last.set, ballot(round, plan, plan)), until, watch);
+      last = await runDriver(context, startChoice(place, last.set, ballot(round, plan, plan)), until, watch);
     if (seen.open !== null && isRestarted(seen.open)) return seen.open;
     if (last.type === "contended") round = last.above.round;
     if (last.type === "superseded") followSet(context, last.set);

@@ -14,7 +14,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { doubtSet, findSet, noteRefusal, requireUnused } from "./acceptors.ts";
 import { decisionDeadline } from "../proposing/decide.ts";
-import { callAcceptor } from "./driving.ts";
+import { callAcceptor } from "../call-acceptor.ts";
 import { reportMissed } from "../proposing/missed.ts";
 import { deletedProblem } from "../../../replica-client/tombstones.ts";
 

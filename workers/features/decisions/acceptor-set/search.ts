@@ -11,7 +11,7 @@ import type { Identity, InitializationRequest } from "../../../../src/paxos/mess
 import { unlistedTimeoutMs } from "../../../../src/paxos/unlisted-regions.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../context.ts";
-import { callAcceptor } from "./driving.ts";
+import { callAcceptor } from "../call-acceptor.ts";
 
 /** `initialize` is for writes, and creates the set if there is none. `lookup` is for reads, and never does (F6). */
 export type SearchMode = Initialization["mode"];

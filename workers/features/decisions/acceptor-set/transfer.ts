@@ -13,7 +13,7 @@ import { askRegionForSet, silentAcceptor } from "./acceptors.ts";
 import { affordableHandovers } from "../proposing/call-budget.ts";
 import { decidedBy } from "../proposing/agenda.ts";
 import { decisionDeadline, inquireAll } from "../proposing/decide.ts";
-import { callAcceptor } from "./driving.ts";
+import { callAcceptor } from "../call-acceptor.ts";
 import { askMajority, askMember, pagesIn, shortestPage, type Majority } from "./majority.ts";
 
 /** `value` is the text that acceptors store (`src/wire/decision-value.ts`). */

@@ -37,8 +37,7 @@ interface BallotSetup {
 export class BallotRun {
   readonly #setup: BallotSetup;
   readonly #end = Promise.withResolvers<BallotResult>();
-  /** The set counts the refusals of acceptors that still copy ("inherit") votes. This is the count at the start. */
-  readonly #inheritingBefore: number;
+  readonly #refusalsAtStart: number;
   #group: Group;
   #answered = 0;
   #hasRival = false;
@@ -46,7 +45,7 @@ export class BallotRun {
   /** Starts the ballot. @param first the step that sends the prepares. */
   constructor(setup: BallotSetup, first: GroupStep) {
     this.#setup = setup;
-    this.#inheritingBefore = setup.set.inheriting;
+    this.#refusalsAtStart = setup.set.handoverRefusals;
     this.#group = first.state;
     this.#carryOut(first);
   }
@@ -57,7 +56,7 @@ export class BallotRun {
   }
 
   #carryOut(step: GroupStep): void {
-    const { calls, set } = this.#setup;
+    const { calls } = this.#setup;
     this.#group = step.state;
 
     for (const [subject, result] of step.results) {
@@ -75,9 +74,16 @@ export class BallotRun {
     if (step.send.length > 0) this.#sendToAll(step.send).catch(this.#end.reject);
 
     if (this.#group.unfinished.size === 0) {
-      const needsHandover = set.inheriting > this.#inheritingBefore;
-      this.#end.resolve({ answered: this.#answered, hasRival: this.#hasRival, needsHandover });
+      this.#end.resolve({ answered: this.#answered, hasRival: this.#hasRival, needsHandover: this.#needsHandover });
     }
+  }
+
+  /**
+   * Whether a new acceptor has refused any request of this gateway since the ballot began. A refusal of a concurrent
+   * request shows the unfinished handover too, so the ballot asks the shared set, and not its own replies.
+   */
+  get #needsHandover(): boolean {
+    return this.#setup.set.handoverRefusals > this.#refusalsAtStart;
   }
 
   /** Sends the requests of one phase, prepares or accepts, to every acceptor. */

@@ -9,7 +9,8 @@ import { valueIn, type ProtocolReply, type ProtocolRequest } from "../../../../s
 import type { RequestContext } from "../../../context.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { noteRefusal } from "../acceptor-set/acceptors.ts";
-import { callAcceptor, heal } from "../acceptor-set/driving.ts";
+import { heal } from "../acceptor-set/driving.ts";
+import { callAcceptor } from "../call-acceptor.ts";
 
 /** In the order of the requests. Null for a request that the acceptor has refused, or has not answered in time. */
 export type Replies = readonly (ProtocolReply | null)[];
@@ -43,7 +44,7 @@ export async function askGroup(
 
   const askTogether = async (steps: readonly ProtocolRequest[]): Promise<Replies> => {
     const replies = await callGroup(context, set, region, { type: "steps", steps }, until);
-    return steps.map((_, at) => replies?.[at] ?? null);
+    return steps.map((_, index) => replies?.[index] ?? null);
   };
   const repliesByCall = await Promise.all(splitBySize(requests).map(askTogether));
   return repliesByCall.flat();

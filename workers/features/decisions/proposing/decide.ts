@@ -22,7 +22,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { refuseDeleted } from "../../namespaces/deleted.ts";
 import { doubtSet, followSet, rememberedSet } from "../acceptor-set/acceptors.ts";
-import { drive, placeOf } from "../acceptor-set/driving.ts";
+import { placeOf, runDriver } from "../acceptor-set/driving.ts";
 import { findOpenSet } from "../acceptor-set/restoring.ts";
 import type { SearchMode } from "../acceptor-set/search.ts";
 import { Agenda, type Learned, type ReadResult } from "./agenda.ts";
@@ -221,7 +221,7 @@ async function backOff({ context, until }: Work, tries: number, maxMs: number): 
 async function handOver({ context, agenda, until }: Work, set: KnownSet): Promise<"advanced" | "stalled"> {
   const handovers = agenda.subjects.map(async (subject) => {
     const firstStep = startDecisionHandover(placeOf(context), set.current, subject);
-    const result = await drive(context, firstStep, until);
+    const result = await runDriver(context, firstStep, until);
     if (result.type === "superseded") followSet(context, result.set);
     return result;
   });

@@ -13,7 +13,7 @@ import type { RequestContext } from "../../../context.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import type { PendingIdentities } from "../acceptor-set/search.ts";
 import { noteReply, type Replies } from "./calls.ts";
-import { callAcceptor } from "../acceptor-set/driving.ts";
+import { callAcceptor } from "../call-acceptor.ts";
 
 /** The calls that have left. */
 export interface Piggyback {
