@@ -83,7 +83,7 @@ export default defineConfig({
           testTimeout: 300_000,
           expect: { poll: { timeout: 120_000 } },
           isolate: false,
-          sequence: { groupOrder: 1 },
+          sequence: { groupOrder: 2 },
         },
       },
       {
@@ -134,7 +134,8 @@ export default defineConfig({
           testTimeout: 3_600_000,
           hookTimeout: 3_600_000,
           isolate: false,
-          sequence: { groupOrder: 2 },
+          // `npm test` has one simulation. After the unit tests, it would run alone and leave the other cores idle.
+          sequence: { groupOrder: 1 },
         },
       },
       {
