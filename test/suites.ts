@@ -62,15 +62,30 @@ const slowRuntime = filesOf("runtime", [
 ]);
 
 /** Tests with processes are slow unless they are listed here. */
-const quickProcesses = filesOf("processes", [
-  "{api,cli,documentation,miniflare,readme,refused-bodies,released-api,start}",
-]);
+const quickProcesses = filesOf("processes", ["{api,cli,documentation,readme,refused-bodies,start}"]);
 
 /** Simulations are slow unless they are listed here. */
 const quickSimulations = filesOf("sim", ["trouble/trouble"]);
 
+/** `npm test` leaves these files to the gate. Quick files test the same features with fewer cases. */
+const slowInGate = [
+  ...filesOf("unit", [
+    "client/{running-clock,send-window,with-gateway}",
+    "scripts/library-reference",
+    "store/{jobs/queues/snooze,tables/page-digest}",
+    "workers/features/regions/lost-majority",
+    "workers/http/waiting-streams",
+  ]),
+  ...filesOf("runtime", ["compat/consul/agent", "features/jobs/{reports,workflows}", "http/examples"]),
+];
+
 /** The long tests of the gate. A simulation that demands rare events does not belong here, because its seeds go stale. */
 const gate = [
+  ...slowInGate,
+  // `npm test` runs the other tests of these files.
+  ...filesOf("unit/workers/features", ["decisions/groups", "status/monitor"]),
+  ...filesOf("runtime", ["features/tokens/shared"]),
+  ...filesOf("processes", ["readme"]),
   ...filesOf("{linearizability,model,property,time}", ["*"]),
   ...filesOf("sim", [
     "backups/scheduled",
@@ -98,9 +113,11 @@ const gate = [
     "in-worker/library",
     "job-guides",
     "manual",
+    "miniflare",
     "mixed-versions",
     "outgoing-https",
     "python-example",
+    "released-api",
     "released-commands",
     "released-data",
     "testing",
@@ -113,8 +130,8 @@ const projects = {
     folder: "{linearizability,model,property,sim,time}",
     isSlow: (file: string): boolean => !quickSimulations.includes(file),
   },
-  unit: { folder: "{unit,twins}", isSlow: (file: string): boolean => slowUnit.includes(file) },
-  runtime: { folder: "runtime", isSlow: (file: string): boolean => slowRuntime.includes(file) },
+  unit: { folder: "{unit,twins}", isSlow: (file: string): boolean => [...slowUnit, ...slowInGate].includes(file) },
+  runtime: { folder: "runtime", isSlow: (file: string): boolean => [...slowRuntime, ...slowInGate].includes(file) },
   processes: { folder: "{processes,interop}", isSlow: (file: string): boolean => !quickProcesses.includes(file) },
 } as const;
 

@@ -12,12 +12,7 @@ const examples = blocksOf("README.md").flatMap(({ kind, text }, at, blocks): rea
   kind === "sh" ? [{ command: text, output: blocks[at + 1]?.text ?? "" }] : [],
 );
 
-// An interactive zsh without a configuration takes `#` as an argument, and refuses a pattern that matches no file.
-it.for([
-  ["bash", "--norc"],
-  ["zsh", "-f", "-i"],
-])("the README's commands print what it shows in %s", async ([shell = "", ...flags], { skip }) => {
-  skip(!hasProgram(shell));
+async function expectOutputsIn(shell: string, flags: readonly string[]): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "synod-readme-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const synod = await launch(resolve(import.meta.dirname, "../.."), join(directory, "data"));
@@ -31,4 +26,15 @@ it.for([
   const printed = String(execFileSync(shell, flags, { ...options, input: `${lines.join("\n")}\n` })).split("\x1e");
   expect(examples.length).toBeGreaterThan(3);
   for (const [at, { command, output }] of examples.entries()) expect(printed[at], command).toMatch(patternOf(output));
+}
+
+it("the README's commands print what it shows in bash", async ({ skip }) => {
+  skip(!hasProgram("bash"));
+  await expectOutputsIn("bash", ["--norc"]);
+});
+
+// An interactive zsh without a configuration takes `#` as an argument, and refuses a pattern that matches no file.
+it("the README's commands print what it shows in zsh", { tags: "long" }, async ({ skip }) => {
+  skip(!hasProgram("zsh"));
+  await expectOutputsIn("zsh", ["-f", "-i"]);
 });

@@ -19,6 +19,8 @@ interface Incident {
   readonly isHidden?: true;
   /** True if a scrape notices it only through the check of its API token. */
   readonly needsApiToken?: true;
+  /** True if `npm test` causes the incident. The gate causes the others. */
+  readonly isQuick?: true;
 }
 
 const heal = (site: Site): void => site.hang(() => false);
@@ -30,6 +32,7 @@ const incidents: readonly Incident[] = [
     cause: (site) => site.hang(({ region }) => region !== "weur"),
     repair: heal,
     reason: /in n: no majority .* bring back wnam, enam.* the errors of failed calls$/m,
+    isQuick: true,
   },
   {
     name: "_system has no majority",
@@ -84,6 +87,7 @@ const incidents: readonly Incident[] = [
     repair: backUp,
     reason: /failed for other.*synod status --namespace other/,
     isHidden: true,
+    isQuick: true,
   },
   {
     name: "a full bucket is not a full disk",
@@ -199,7 +203,7 @@ async function expectRootIsWarned(site: Site, reason: RegExp): Promise<void> {
   expect(warnings.join("\n")).toMatch(reason);
 }
 
-it.each(incidents)("$name", async ({ cause, repair, reason, isHidden, needsApiToken }) => {
+async function expectVerdictsOn({ cause, repair, reason, isHidden, needsApiToken }: Incident): Promise<void> {
   onTestFinished(digestAtOnce());
   const site = new Site();
   for (const namespace of ["n", "other"]) await site.must(`PUT /ns/${namespace}/kv/a`, "1");
@@ -217,7 +221,10 @@ it.each(incidents)("$name", async ({ cause, repair, reason, isHidden, needsApiTo
 
   await repair?.(site);
   for (const secret of [tenant, operator]) await expectVerdict(site, secret);
-});
+}
+
+it.each(incidents.filter(({ isQuick }) => isQuick))("$name", expectVerdictsOn);
+it.each(incidents.filter(({ isQuick }) => !isQuick))("$name", { tags: "long" }, expectVerdictsOn);
 
 it("[Z4] a poll does not initialize its namespace", async () => {
   onTestFinished(digestAtOnce());
