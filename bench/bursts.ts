@@ -124,7 +124,8 @@ function rowOf(burst: Burst, rounds: readonly Measured[], etcdMs: readonly numbe
     fixed(etcdMs.map((ms) => ms / 1e3)),
     fixed(ratios),
     fixed(rounds.map(({ ms, failures }) => ((count - failures.length) * kib * 1e3) / 1024 / ms)),
-    `${failed("not-applied")}; ${failed("unknown")}`,
+    failed("not-applied"),
+    failed("unknown"),
     most(({ copies }) => copies).toFixed(2),
     `${(most((one) => one.otherLongestMs) / 1e3).toFixed(1)}${otherFailures > 0 ? `, ${otherFailures} failed` : ""}`,
   ];
@@ -132,8 +133,9 @@ function rowOf(burst: Burst, rounds: readonly Measured[], etcdMs: readonly numbe
 
 async function measure({ isQuick, rounds, choices }: Run<keyof typeof flags>): Promise<Report> {
   const programs = [installedEtcd()];
-  const head = ["Burst", "Synod, s", "etcd, s", "Times as long", "Useful MiB/s", "Failed: `not-applied`; `unknown`"];
-  const rows: (readonly string[])[] = [[...head, "Copies", "Another client's longest put, s"]];
+  const head = ["Burst", "Synod, s", "etcd, s", "Times as long", "Useful MiB/s"];
+  const failures = ["Failed: `not-applied`", "Failed: `unknown`"];
+  const rows: (readonly string[])[] = [[...head, ...failures, "Copies", "Another client's longest put, s"]];
   const wanted = choices("calls", calls) ?? calls;
   const names = choices("loads", loadNames) ?? [
     ...keysOf(loads).slice(0, isQuick ? 2 : undefined),

@@ -76,12 +76,14 @@ async function send({ resources }: Run, side: Side, request: HttpRequest, turn: 
   return { perSecond, cpuMs: (used(side).cpuMs - before) / operations };
 }
 
+/** The rows of one load, in the table of rates and in the table of processor times. */
+interface Rows {
+  readonly rates: readonly string[];
+  readonly costs: readonly string[];
+}
+
 /** @param sides Synod first. */
-async function rowOf(
-  run: Run,
-  sides: readonly Side[],
-  { name, connections, requestOf }: Load,
-): Promise<readonly string[]> {
+async function rowsOf(run: Run, sides: readonly Side[], { name, connections, requestOf }: Load): Promise<Rows> {
   progress(`${name}, ${connections}`);
   const turns = sides.map((side) => async (round: number): Promise<Measured | null> => {
     const request = requestOf(side);
@@ -91,14 +93,16 @@ async function rowOf(
     return send(run, side, request, { connections, seconds: 2, round });
   });
   const results = (await inTurns(run.rounds, turns)).map((rounds) => rounds.filter((one) => one !== null));
+
   const [own = [], ...rivals] = results.map((rounds) => rounds.map(({ perSecond }) => perSecond));
   const compared = rivals.flatMap((rates) =>
     rates.length === 0 ? ["", ""] : [whole(median(rates)), medianRatio(own, rates).toFixed(2)],
   );
-  const costs = results
-    .filter((rounds) => rounds.length > 0)
-    .map((rounds) => median(rounds.map(({ cpuMs }) => cpuMs)).toFixed(2));
-  return [name, whole(connections), whole(median(own)), ...compared, costs.join("; ")];
+  const costs = results.map((rounds) =>
+    rounds.length === 0 ? "" : median(rounds.map(({ cpuMs }) => cpuMs)).toFixed(2),
+  );
+  const load = [name, whole(connections)];
+  return { rates: [...load, whole(median(own)), ...compared], costs: [...load, ...costs] };
 }
 
 async function measure(run: Run): Promise<Report> {
@@ -118,12 +122,16 @@ async function measure(run: Run): Promise<Report> {
   const warmUp = { connections: manyConnections, seconds: run.isQuick ? 2 : 15, round: 0 };
   for (const request of [synod.undecided, synod.lookup(serviceOf(3))]) await send(run, synod, request, warmUp);
 
-  const costs = `Processor ms for each: ${sides.map(({ name }) => name).join("; ")}`;
-  const rows: (readonly string[])[] = [
-    ["Per second", "Clients", "Synod", ...rivals.flatMap(({ name }) => [name, "Ratio"]), costs],
-  ];
-  for (const load of loads) rows.push(await rowOf(run, sides, load));
-  return { tables: { lookups: rows }, programs };
+  const heads: Rows = {
+    rates: ["Per second", "Clients", "Synod", ...rivals.flatMap(({ name }) => [name, "Ratio"])],
+    costs: ["Processor time for each, ms", "Clients", ...sides.map(({ name }) => name)],
+  };
+  const rows = [heads];
+  for (const load of loads) rows.push(await rowsOf(run, sides, load));
+  return {
+    tables: { lookups: rows.map(({ rates }) => rates), "lookup-costs": rows.map(({ costs }) => costs) },
+    programs,
+  };
 }
 
 await runBenchmark({

@@ -15,7 +15,7 @@ runMenu("bench", {
   bursts: entry("bench/bursts.ts", "many writes at once: beside etcd, and over a slow line"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   scorecard: entry("bench/scorecard.ts", "whether any case is worse than in the last release, in virtual time"),
-  start: entry("bench/start.ts", "new isolates and the start of the command, beside the last release"),
+  start: entry("bench/start.ts", "new isolates and the start of the command, optionally beside the last release"),
   doctor: entry("bench/doctor.ts", "whether synod doctor --measure finds known delays and a wrong clock"),
   growth: entry("bench/growth.ts", "how latency and size grow with keys, values, watchers and the log"),
   age: entry("bench/age.ts", "rows and calls of a small app at two ages, in virtual time"),

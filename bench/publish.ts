@@ -53,7 +53,7 @@ A part whose result is in ${directory}, from the same code and machine, does not
 
   --only A,B   run these parts, even if they have a result: ${parts.join(", ")}
   --alone A    run one part, and write only its tables, with a note on this run. The chart of rates stays
-  --readme     measure nothing, and renew the table of the README from the page on performance
+  --readme     measure nothing, and renew the table of the README from the tables of the manual
   --quick      a short run that only shows whether the parts work. It changes no page and no saved result`;
 
 const git = (...args: readonly string[]): string =>

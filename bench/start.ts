@@ -1,15 +1,15 @@
-/** `npm run bench -- start`: what a new isolate costs, and how soon the command starts, beside the last release. */
+/** `npm run bench -- start`: what a new isolate costs, and how soon the command starts. `--release` compares with the last release. */
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { bundleWorker } from "../src/launcher/bundle.ts";
 import { findPort } from "../src/launcher/ports.ts";
 import { CommandError } from "../src/program/errors.ts";
 import { checkoutOf, MissingHistory } from "../test/released/checkout.ts";
-import { released, type Release } from "../test/released/versions.ts";
+import { released } from "../test/released/versions.ts";
 import type { Resources } from "../test/support/measuring/resources.ts";
 import { inTurns, type Turn } from "./comparison.ts";
 import { progress, runBenchmark, times, type Report, type Run } from "./run.ts";
-import { commandTable, type Packages } from "./start/command.ts";
+import { commandTable, type BuiltPackage } from "./start/command.ts";
 import { copies, prepareLoads, prepareRounds, type Sample } from "./start/isolates.ts";
 import { Installation, type Site } from "./start/processes.ts";
 import {
@@ -21,16 +21,29 @@ import {
   repository,
   type Subject,
 } from "./start/subjects.ts";
-import { bindingTable, sharesTable, timesTable, type Measured } from "./start/tables.ts";
+import {
+  bindingTable,
+  firstRequestsTable,
+  loadSharesTable,
+  loadsTable,
+  requestSharesTable,
+  type Measured,
+  type Pair,
+} from "./start/tables.ts";
 
-async function buildPackages(resources: Resources, version: Release): Promise<Packages> {
+async function build(resources: Resources, name: string, checkout: string): Promise<BuiltPackage> {
+  progress(`building ${name}`);
+  const directory = resources.subdirectory(name);
+  await buildPackageOf(checkout, directory);
+  return { name, directory };
+}
+
+async function buildLastRelease(resources: Resources): Promise<BuiltPackage> {
+  const version = released.at(-1) ?? released[0];
   const checkout = await checkoutOf(version).catch((error: unknown) => {
     throw error instanceof MissingHistory ? new CommandError(error.message) : error;
   });
-  const packages = { own: resources.subdirectory("own"), release: resources.subdirectory("release") };
-  await buildPackageOf(repository, packages.own);
-  await buildPackageOf(checkout, packages.release);
-  return packages;
+  return build(resources, version, checkout);
 }
 
 async function createSite(resources: Resources): Promise<Site> {
@@ -50,12 +63,11 @@ interface Contender extends Measured {
   readonly turn: Turn<void>;
 }
 
-async function measure(run: Run): Promise<Report> {
+async function measure(run: Run<"release">): Promise<Report> {
   if (process.platform !== "linux") throw new CommandError("this benchmark needs Linux, for exact processor times");
   const { resources, rounds } = run;
-  const version = released.at(-1) ?? released[0];
-  progress(`building this version and ${version}`);
-  const packages = await buildPackages(resources, version);
+  const own = await build(resources, "Synod", repository);
+  const release = run.isSet("release") ? await buildLastRelease(resources) : null;
 
   const site = await createSite(resources);
   const empty = new Installation(site, emptyWorker(resources.directory), "rest", copies);
@@ -68,34 +80,51 @@ async function measure(run: Run): Promise<Report> {
     };
     return { title, bytes: statSync(subject.bundle).size, samples, turn };
   };
-  const pairOf = async (title: string, template: "standalone" | "app"): Promise<readonly [Contender, Contender]> => {
-    const project = (side: keyof Packages): Subject =>
-      projectOf(packages[side], template, resources.subdirectory(`${side}-${template}`));
-    return [await contenderOf(title, project("own")), await contenderOf(`${title} of ${version}`, project("release"))];
+  const projectsOf = async (
+    { name, directory }: BuiltPackage,
+    suffix = "",
+  ): Promise<readonly [Contender, Contender]> => {
+    const project = (template: "standalone" | "app"): Subject =>
+      projectOf(directory, template, resources.subdirectory(`${name}-${template}`));
+    return [
+      await contenderOf(`\`init --standalone\`${suffix}`, project("standalone")),
+      await contenderOf(`\`init\`${suffix}`, project("app")),
+    ];
   };
 
   progress("bundling the Workers, and storing their data");
   const hono = await contenderOf("Hono with one object", await minimalApp(resources.directory));
-  const standalone = await pairOf("`init --standalone`", "standalone");
-  const embedded = await pairOf("`init`", "app");
-  const pairs = [standalone, embedded];
+  const [standalone, embedded] = await projectsOf(own);
+  const current = [hono, standalone, embedded];
+  const earlier = release === null ? null : await projectsOf(release, ` of ${release.name}`);
   // This app has no Durable Object, so the time to set one up must not be subtracted from its load.
   const withoutClass = new Installation(site, { ...emptyWorker(resources.directory), classes: [] }, "rest", copies);
-  const measureBound = prepareLoads(site, boundApp(packages.own, resources.subdirectory("bound")), withoutClass);
+  const measureBound = prepareLoads(site, boundApp(own.directory, resources.subdirectory("bound")), withoutClass);
 
   const boundLoadsMs: number[] = [];
   const boundTurn = async (round: number): Promise<void> => {
     progress(`round ${round + 1}: the client and a binding`);
     boundLoadsMs.push(await measureBound(round));
   };
-  await inTurns(rounds, [...[hono, ...pairs.flat()].map(({ turn }) => turn), boundTurn]);
+  await inTurns(rounds, [...[...current, ...(earlier ?? [])].map(({ turn }) => turn), boundTurn]);
 
+  const tables = {
+    isolates: loadsTable(current),
+    "first-requests": firstRequestsTable(current),
+    binding: bindingTable(boundLoadsMs, embedded),
+    command: await commandTable(run, release === null ? [own] : [own, release]),
+  };
+  if (release === null || earlier === null) return { tables };
+
+  const pairs: readonly Pair[] = [
+    [standalone, earlier[0]],
+    [embedded, earlier[1]],
+  ];
   return {
     tables: {
-      isolates: timesTable([hono, ...pairs.map(([own]) => own)]),
-      binding: bindingTable(boundLoadsMs, embedded[0]),
-      start: sharesTable(version, pairs),
-      command: await commandTable(run, packages, version),
+      ...tables,
+      "load-shares": loadSharesTable(release.name, pairs),
+      "request-shares": requestSharesTable(release.name, pairs),
     },
   };
 }
@@ -103,8 +132,10 @@ async function measure(run: Run): Promise<Report> {
 await runBenchmark({
   name: "start",
   method: `The projects of \`synod init\` run in workerd, with an API token and stored data. Each request meets only new isolates.
-A cell with three figures gives the gateway, the nearest acceptors and the nearest replicas, which each have a process.
+The gateway, the nearest acceptors and the nearest replicas each have a process.
 The load is the time of a start above that of an empty Worker. First requests include a small relay between the processes.`,
   rounds: 5,
+  flags: { release: "also measure the last release, and compare with it" },
+  switches: ["release"],
   measure,
 });

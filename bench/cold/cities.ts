@@ -23,7 +23,7 @@ type Situation = (app: QuietApp, city: City) => Promise<number>;
 
 const situations: Readonly<Record<string, Situation>> = {
   "Warm gateway": async (app, city) => app.msOf(localProposal, await warmUp(app, app.newGatewayIn(city))),
-  "New gateway, through `local`": async (app, city) => app.msOf(localProposal, app.newGatewayIn(city)),
+  "New gateway, inside your Worker": async (app, city) => app.msOf(localProposal, app.newGatewayIn(city)),
   "New gateway, API token": async (app, city) => app.msOf(calls.proposal, app.newGatewayIn(city)),
   "For comparison: one read": async (app, city) =>
     app.msOf({ method: "GET", path: "/kv/k", isLocal: true }, app.newGatewayIn(city)),
@@ -53,7 +53,7 @@ const regionSets = [
   ["apac-se", "apac-ne", "oc"],
 ];
 
-/** Each proposal reaches a new gateway through `local`. */
+/** Each proposal reaches a new gateway inside an app's Worker. */
 export async function compareRegionSets(rounds: number): Promise<Table> {
   const table = [["Proposal from, ms", ...regionSets.map((regions) => `\`${regions.join(",")}\``)]];
   for (const city of cities) {
@@ -96,7 +96,7 @@ export async function countWorkOfProposals(): Promise<Table> {
   const warm = async (app: QuietApp): Promise<GatewayNode> => warmUp(app, app.newGateway(home));
   const inSydney = async (app: QuietApp): Promise<GatewayNode> => app.newGatewayIn("Sydney");
   return [
-    ["Through `local`", "Calls", "Of these, to `_system`", "Rows"],
+    ["Inside your Worker", "Calls", "Of these, to `_system`", "Rows"],
     ["A proposal at a warm gateway in a region", ...(await countWork(warm, 1))],
     ["A proposal at a new gateway in Sydney", ...(await countWork(inSydney, 1))],
     ["1,000 proposals at once at that new gateway", ...(await countWork(inSydney, 1_000))],

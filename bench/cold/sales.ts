@@ -27,7 +27,7 @@ const rows: readonly Row[] = [
 ];
 
 function nameOf({ isLocal, sharesGateways }: Row, { inEachCity, knownMs }: SaleOptions): string {
-  if (isLocal) return "`local`";
+  if (isLocal) return "Inside your Worker";
   if (!sharesGateways) return "API token";
   return `${knownMs === null ? "API token" : "Known API token"}, ${inEachCity} gateways in each city`;
 }

@@ -1,4 +1,4 @@
-/** The README's table of wins and losses. It repeats cells of the page on performance. Pure. */
+/** The README's table of wins and losses. It repeats cells of the pages on performance and on rates. Pure. */
 import { CommandError } from "../../src/program/errors.ts";
 import { markdownOf } from "../../test/support/measuring/report.ts";
 import { defaultRegions, farCaller } from "../servers/places.ts";
@@ -42,16 +42,19 @@ export const latenciesIn = (page: string): readonly Latency[] =>
     ];
   });
 
-/** @param page the text of the page on performance. */
-export function headlineOf(page: string): string {
+/**
+ * @param page the text of the page on performance.
+ * @param ratesPage the text of the page on rates.
+ */
+export function headlineOf(page: string, ratesPage: string): string {
   const far = farCaller.name;
   const [, nearProposal, , nearCreate] = rowIn(page, "proposals", "weur");
   const [, , , farCreate] = rowIn(page, "proposals", far);
   const [, , , withUnseenToken] = rowIn(page, "cities", far);
   const [farLock, , farEtcdLock] = rowIn(page, "distant-writes", far);
   const [hungProposal = "", hungCreate = ""] = rowIn(page, "outage", "decision").slice(3);
-  const [lookupRate = "", readRate = ""] = rowIn(page, "lookups", "lookups of 100 instances", "63");
-  const [proposalRate = "", createRate = ""] = rowIn(page, "http", "decisions", "63");
+  const [lookupRate = "", readRate = ""] = rowIn(ratesPage, "lookups", "lookups of 100 instances", "63");
+  const [proposalRate = "", createRate = ""] = rowIn(ratesPage, "http", "decisions", "63");
 
   return markdownOf([
     ["The winner is in bold", "Synod", "etcd"],

@@ -21,8 +21,10 @@ export interface Part {
 export const outageRounds = 6;
 
 const performancePage = "docs/operating/performance.md";
+const ratesPage = "docs/internals/rates.md";
 const pages = [
   performancePage,
+  ratesPage,
   "docs/internals/measurements.md",
   "docs/operating/deploying.md",
   "docs/guides/frameworks.md",
@@ -45,18 +47,19 @@ const warningOf = (parts: readonly Part[]): string =>
     ? "These figures are rough: the run shared the machine with other programs."
     : "";
 
-/** Adds the README, which repeats figures of the page on performance. */
-function withHeadline(files: Map<string, string>, read: (path: string) => string): Map<string, string> {
-  const headline = headlineOf(files.get(performancePage) ?? "");
+/** The README repeats figures of the pages on performance and on rates. */
+function readmeOf(performance: string, rates: string, read: (path: string) => string): string {
+  const headline = headlineOf(performance, rates);
   const fill = (_: string, start: string, __: string, end: string): string => [start, headline, end].join("\n\n");
-  return files.set("README.md", read("README.md").replaceAll(block, fill));
+  return read("README.md").replaceAll(block, fill);
 }
 
-/** @returns the new text of the README alone, from the tables that the page on performance already has. */
+const withHeadline = (files: Map<string, string>, read: (path: string) => string): Map<string, string> =>
+  files.set("README.md", readmeOf(files.get(performancePage) ?? "", files.get(ratesPage) ?? "", read));
+
+/** @returns the new text of the README alone, from the tables that the manual already has. */
 export function filesOfReadme(read: (path: string) => string): ReadonlyMap<string, string> {
-  const files = withHeadline(new Map([[performancePage, read(performancePage)]]), read);
-  files.delete(performancePage);
-  return files;
+  return new Map([["README.md", readmeOf(read(performancePage), read(ratesPage), read)]]);
 }
 
 const drawLatencies = (files: ReadonlyMap<string, string>, warning: string): string =>

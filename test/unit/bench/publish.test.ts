@@ -18,7 +18,7 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
   ),
 );
 const names =
-  "region-sets doctor proposal-work sales clock other-outages library resident bridge enqueue jobs bursts local-bursts isolates binding start command growth limits backup fleet";
+  "region-sets doctor proposal-work sales clock other-outages library resident bridge enqueue jobs bursts local-bursts isolates first-requests binding lookup-costs command growth limits backup fleet";
 const rowsOf = (...rows: readonly string[]): readonly (readonly string[])[] =>
   ["Name", ...rows].map((row) => row.split(";"));
 const tables = {
@@ -64,9 +64,7 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
   const files = publish();
   const around = (text = ""): string => text.replaceAll(/^<!-- measured:[^]*?^<!-- end -->/gm, "");
   for (const [path, text] of files) if (path.endsWith(".md")) expect(around(text)).toBe(around(readPage(path)));
-  expect(files.get("docs/operating/performance.md")).toContain(
-    "library -->\n\n| Name |\n|---|\n| $& library |\n\n<!-- end",
-  );
+  expect(files.get("docs/internals/rates.md")).toContain("library -->\n\n| Name |\n|---|\n| $& library |\n\n<!-- end");
   expect(files.get("docs/operating/performance.md")).toContain("commit abc");
   for (const figures of [
     "western Europe | **95 ms** | 160 ms |",
@@ -82,7 +80,7 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
 });
 
 test("a part that runs alone replaces only its table, and names its run", () => {
-  const page = "docs/operating/performance.md";
+  const page = "docs/internals/rates.md";
   const part = { conditions, wasBusy: true, report: { tables: { lookups: [...tables.lookups, ["new"]] } } };
   const text = filesOfPart("lookups", part, readPage).get(page) ?? "";
   const own = /<!-- measured: lookups[^]*?<!-- end -->/;
@@ -92,16 +90,16 @@ test("a part that runs alone replaces only its table, and names its run", () => 
 
 test("only tables that follow each other share the note on their run", () => {
   const page = "docs/operating/performance.md";
-  const { proposals, lookups, "distant-lookups": distant } = tables;
-  const part = { conditions, wasBusy: false, report: { tables: { proposals, "distant-lookups": distant, lookups } } };
+  const { proposals, cold, "distant-lookups": distant } = tables;
+  const part = { conditions, wasBusy: false, report: { tables: { proposals, "distant-lookups": distant, cold } } };
   const text = filesOfPart("some", part, readPage).get(page) ?? "";
   const blockOf = (name: string): string =>
     new RegExp(`<!-- measured: ${name} -->[^]*?<!-- end -->`).exec(text)?.[0].replaceAll("\n", " ") ?? "";
 
   expect(blockOf("proposals")).toMatch(/--alone some` measured commit abc.* That run also gave the next table\./);
   expect(blockOf("distant-lookups")).not.toContain("--alone");
-  expect(blockOf("lookups")).toContain("--alone some` measured commit abc");
-  expect(blockOf("lookups")).not.toContain("also gave");
+  expect(blockOf("cold")).toContain("--alone some` measured commit abc");
+  expect(blockOf("cold")).not.toContain("also gave");
 });
 
 test("the part on latency redraws its chart if it runs alone", () => {
@@ -111,9 +109,9 @@ test("the part on latency redraws its chart if it runs alone", () => {
   expect(filesOfPart("latency", part, readPage).get(image)).toBe(publish().get(image));
 });
 
-test("the README repeats the figures of the page on performance", () => {
+test("the README repeats the figures of the pages on performance and on rates", () => {
   const page = readPage("docs/operating/performance.md");
-  expect(readPage("README.md")).toContain(headlineOf(page));
+  expect(readPage("README.md")).toContain(headlineOf(page, readPage("docs/internals/rates.md")));
   expect([...filesOfReadme(readPage)]).toEqual([["README.md", readPage("README.md")]]);
   const timesIn = (chart: string): readonly string[] => chart.match(/>\d+ ms</g) ?? [];
   expect(timesIn(readPage("docs/images/latency.svg"))).toEqual(timesIn(latencyChart(latenciesIn(page), "")));
@@ -122,7 +120,7 @@ test("the README repeats the figures of the page on performance", () => {
 test("the pages and the charts say if the machine was busy", () => {
   const warned = (wasBusy: boolean): number =>
     [...publish({}, wasBusy).values()].filter((text) => text.includes("shared the machine")).length;
-  expect([warned(false), warned(true)]).toEqual([0, 5]);
+  expect([warned(false), warned(true)]).toEqual([0, 6]);
 });
 
 test.each<[Partial<Report>, string]>([
