@@ -1,5 +1,5 @@
 /**
- * What a replica does after every event. No further event may come, so each call must finish all work that is possible
+ * What a replica does after every event. The event might be the last for a long time, so each call must finish all work that is possible
  * now, or set a timer for it. A comment gives the reason wherever the order matters, and
  * `test/unit/replica/advance.test.ts` checks those orders. Only `replica.ts` calls this file.
  */
@@ -36,7 +36,7 @@ export function advance(parts: ReplicaParts, step: Step): void {
 
   // Barriers start before the proposal. Otherwise they would find its votes, and the reads would wait for that batch.
   parts.readers.startBarriers(step);
-  // The replica's own commands enter the queue before the proposal, because no event may follow that proposes them.
+  // The replica's own commands enter the queue before the proposal, because a later event might not come.
   queueOwnCommands(parts, step);
   leadOrForward(parts, step);
 
@@ -130,6 +130,7 @@ function leadOrForward(parts: ReplicaParts, step: Step): void {
   // Deadlines are checked before the proposal, because a command that may be in the log cannot be refused (X4).
   if (leadership.leading) parts.knownOutcomes.checkOpenDeadlines(step, parts.queue, positionOf(store, leadership));
 
+  // Only the leader pushes jobs. Without a known leader, this replica is about to lead.
   const pushesHere = (leadership.leaderFor(region) ?? region) === region;
   if (parts.awaitedClaims.holdBatch(step, pushesHere)) return;
   if (parts.acceptors.members === null) return;
@@ -138,7 +139,7 @@ function leadOrForward(parts: ReplicaParts, step: Step): void {
   if (result === "locate") parts.barriers.join({ type: "locate" });
   checkContactIfInDoubt(parts, step);
 
-  // The search for the leader and the timers have just asked for barriers, and no event may follow that starts them.
+  // The search for the leader and the timers have just asked for barriers, which must not wait for a later event.
   parts.readers.startBarriers(step);
 }
 

@@ -41,7 +41,7 @@ export function applyChosen(parts: ReplicaParts, step: Step): void {
 function answerWrite(parts: ReplicaParts, step: Step, command: Command, outcome: Outcome): void {
   const { store, queue, acceptors, leadership } = parts;
   // The client has sent a past deadline, so the reply must tell it the log's time.
-  if (outcome.type === "past-deadline") acceptors.clock.isPast(store.logTime, step.now);
+  if (outcome.type === "past-deadline") acceptors.clock.raiseTo(store.logTime, step.now);
   if (queue.size === 0 || !queue.has(commandKey(command))) return;
 
   const withJobs = withClaimedJobs(step, store, command.operation, outcome);
@@ -49,7 +49,7 @@ function answerWrite(parts: ReplicaParts, step: Step, command: Command, outcome:
 }
 
 /**
- * Raises the floor: the slot below which the acceptors may delete their votes. Only the leader does that. Called when
+ * Raises the floor: the slot up to which the acceptors may delete their votes. Only the leader does that. Called when
  * this replica or a peer has applied further slots.
  */
 export function raiseFloor(parts: ReplicaParts, step: Step): void {

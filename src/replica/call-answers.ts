@@ -22,6 +22,7 @@ export function acceptorAnswered(parts: ReplicaParts, step: Step, answer: Accept
   if (purpose.type === "prepare" || purpose.type === "accept" || purpose.type === "inquire") {
     paxosCallAnswered(parts, step, purpose, sentAt, answer);
   } else if (purpose.type === "founding") {
+    // The call belongs to a search for the acceptor set.
     const tookMs = step.now - sentAt;
     const result = acceptors.answered(step, purpose, reply, tookMs, () => queue.timeLeftMs(step));
     if (result !== null) searchEnded(parts, step, result, tookMs);
@@ -128,7 +129,7 @@ export function peerAnswered(parts: ReplicaParts, step: Step, callId: number, re
       return succession.announced(step, purpose.region, reply !== null);
     case "departure":
       return succession.departureAnswered(step, reply);
-    // Nothing depends on the first answer, and the other calls go to acceptors.
+    // Nothing depends on the answer to an `ignored` call, and the other calls go to acceptors.
     case "ignored":
     case "handover":
     case "contact":

@@ -16,7 +16,7 @@ import { HeldClaims } from "./jobs/held-claims.ts";
 import { JobTimers } from "./jobs/job-timers.ts";
 import { Notices } from "./jobs/notices.ts";
 import { Barriers } from "./reads/barriers.ts";
-import { ExpiredReads } from "./reads/expired-reads.ts";
+import { TtlWaits } from "./reads/ttl-waits.ts";
 import { NextChange } from "./reads/next-change.ts";
 import { Readers, type ClientReader, type Reader } from "./reads/readers.ts";
 import { Watches } from "./reads/watches.ts";
@@ -41,7 +41,7 @@ export class ReplicaParts {
   // --- shared by all groups ---
   readonly region: string;
   readonly random: Random;
-  /** The only durable part: the rows that result from the applied slots. */
+  /** The durable rows that result from the applied slots. */
   readonly store: Store;
   /** Calls to acceptors and peers that have no answer yet. */
   readonly calls: Calls = new Calls();
@@ -142,10 +142,10 @@ export class ReplicaParts {
     this.applier = new Applier(store, log, (step) => this.comparison.applied(step));
     this.background = new BackgroundTasks(start, acceptors, barriers, queue, this.applier);
 
-    const expiredReads = new ExpiredReads<ClientReader>(store, acceptors.clock, queue, (step, command) =>
+    const ttlWaits = new TtlWaits<ClientReader>(store, acceptors.clock, queue, (step, command) =>
       this.background.propose(step, command),
     );
-    const waits = { barriers, expiredReads };
+    const waits = { barriers, ttlWaits };
     this.readers = new Readers(store, this.applier, waits, leadership, this.background.expiry, this.clientBatches);
     this.watches = new Watches(store);
     this.nextChange = new NextChange(store.revision);

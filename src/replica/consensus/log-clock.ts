@@ -83,7 +83,7 @@ export class LogClock {
   }
 
   /** Raises the reported time to `stamp`, which the log's time is known to have passed. */
-  isPast(stamp: number, now: Instant): void {
+  raiseTo(stamp: number, now: Instant): void {
     if (this.#reported === null || now + this.#reported.lead < stamp) this.record(stamp, now);
   }
 

@@ -16,7 +16,7 @@ export class AwaitedClaims {
   }
 
   /**
-   * Called once in each event, before commands are proposed.
+   * Called at most once in each event, before commands are proposed.
    * @param pushesHere false if the pusher of another region will claim the jobs.
    * @returns true if the next batch must wait.
    */

@@ -24,7 +24,7 @@ interface Barrier<Reader> {
   readonly failed: Set<string>;
   readonly contacted: Set<string>;
   /** When the contacted acceptors count as late, so that the others are asked. Null once all are contacted. */
-  lateAt: number | null;
+  hedgeAt: number | null;
   /** The slot that must be applied. Null until a majority has answered. */
   target: Slot | null;
 }
@@ -39,6 +39,9 @@ export interface Completed<Reader> {
 /** The id of a barrier that takes no further answers. No call has this id. */
 const ended = -1;
 
+/** The id in a call that only fetches votes. No barrier has this id. */
+export const noBarrier = 0;
+
 export class Barriers<Reader> {
   readonly #group: AcceptorGroup;
   readonly #log: Log;
@@ -48,7 +51,7 @@ export class Barriers<Reader> {
   #nextAsksAll = false;
   #nextId = 1;
   #highestReported = 0;
-  /** The applied slot when the oldest open target was last checked, and the time since which it has not changed. */
+  /** The applied slot when the open targets were last checked, and the time since which it has not changed. */
   #stuck: { readonly applied: Slot; readonly since: Instant } | null = null;
 
   constructor(group: AcceptorGroup, log: Log, acceptorLatency: AcceptorLatency) {
@@ -118,14 +121,14 @@ export class Barriers<Reader> {
       answers: new Map(),
       failed: new Set(),
       contacted: new Set(nearest),
-      lateAt: asksAll ? null : step.now + this.#acceptorLatency.hedgeDelayMs(nearest),
+      hedgeAt: asksAll ? null : step.now + this.#acceptorLatency.hedgeDelayMs(nearest),
       target: null,
     };
     this.#nextId += 1;
     this.#active.push(barrier);
 
     this.inquire(step, barrier.id, applied, nearest);
-    if (barrier.lateAt !== null) step.wakeBy(barrier.lateAt);
+    if (barrier.hedgeAt !== null) step.wakeBy(barrier.hedgeAt);
   }
 
   /** M20: after a change of the acceptor set, restarts barriers without a majority, so two sets' answers never mix. */
@@ -140,12 +143,12 @@ export class Barriers<Reader> {
   /** Asks the remaining acceptors if one of the nearest is late or has failed. */
   askOthers(step: Step, applied: Slot): void {
     for (const barrier of this.#active) {
-      if (barrier.target !== null || barrier.lateAt === null) continue;
+      if (barrier.target !== null || barrier.hedgeAt === null) continue;
 
       // After a failed call, the others are asked at once, and the remaining calls do not count as late.
       if (barrier.failed.size === 0) {
-        if (step.now < barrier.lateAt) {
-          step.wakeBy(barrier.lateAt);
+        if (step.now < barrier.hedgeAt) {
+          step.wakeBy(barrier.hedgeAt);
           continue;
         }
         const late = [...barrier.contacted].filter((region) => !barrier.answers.has(region));
@@ -154,7 +157,7 @@ export class Barriers<Reader> {
 
       const others = this.#everybody.filter((region) => !barrier.contacted.has(region));
       for (const region of others) barrier.contacted.add(region);
-      barrier.lateAt = null;
+      barrier.hedgeAt = null;
       this.inquire(step, barrier.id, applied, others);
     }
   }
@@ -182,7 +185,7 @@ export class Barriers<Reader> {
     return this.#group.knownMembers.map(({ region }) => region);
   }
 
-  /** Asks acceptors for their votes, by default all. With `barrier` 0 the answers count for no barrier. */
+  /** Asks acceptors for their votes, by default all. @param barrier its id, or `noBarrier`. */
   inquire(step: Step, barrier: number, applied: Slot, regions: readonly string[] = this.#everybody): void {
     assert(barrier !== ended, "M20 a barrier of an earlier set asks no acceptor of the new one");
     for (const region of regions) {
@@ -235,7 +238,7 @@ export class Barriers<Reader> {
   }
 
   /** R1: removes and returns the barriers whose target is applied. */
-  met(applied: Slot): readonly Completed<Reader>[] {
+  met(applied: Slot): readonly Pick<Barrier<Reader>, "readers" | "startedAt">[] {
     const met = this.#active.filter((b) => b.target !== null && b.target <= applied);
     if (met.length > 0) this.#active = this.#active.filter((b) => !met.includes(b));
     return met.map(({ readers, startedAt }) => ({ readers, startedAt }));

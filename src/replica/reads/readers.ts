@@ -10,7 +10,7 @@ import { bytesRead } from "../entries.ts";
 import type { Applier } from "../writes/applier.ts";
 import { replyOverQuota, type OverQuota } from "../writes/quota.ts";
 import type { Barriers, Completed } from "./barriers.ts";
-import type { ExpiredReads, TimedReader } from "./expired-reads.ts";
+import type { TtlWaits, TimedReader } from "./ttl-waits.ts";
 import { RequestPacing } from "../consensus/request-pacing.ts";
 import type { Expiry } from "../timers/expiry.ts";
 import type { JobTimers } from "../jobs/job-timers.ts";
@@ -31,7 +31,8 @@ export interface ClientReader extends TimedReader {
 /** The places in which readers wait. */
 interface Waits {
   readonly barriers: Barriers<Reader>;
-  readonly expiredReads: ExpiredReads<ClientReader>;
+  /** After its barrier, a read that covers a key past its ttl waits here until that key is deleted. */
+  readonly ttlWaits: TtlWaits<ClientReader>;
 }
 
 /** A request that waits for a barrier. */
@@ -54,7 +55,7 @@ export class Readers {
   readonly #store: Store;
   readonly #applier: Applier;
   readonly #barriers: Barriers<Reader>;
-  readonly #expiredReads: ExpiredReads<ClientReader>;
+  readonly #ttlWaits: TtlWaits<ClientReader>;
   readonly #leadership: Leadership;
   readonly #expiry: Expiry;
   readonly #batches: Batches;
@@ -69,7 +70,7 @@ export class Readers {
   constructor(
     store: Store,
     applier: Applier,
-    { barriers, expiredReads }: Waits,
+    { barriers, ttlWaits }: Waits,
     leadership: Leadership,
     expiry: Expiry,
     batches: Batches,
@@ -77,7 +78,7 @@ export class Readers {
     this.#store = store;
     this.#applier = applier;
     this.#barriers = barriers;
-    this.#expiredReads = expiredReads;
+    this.#ttlWaits = ttlWaits;
     this.#leadership = leadership;
     this.#expiry = expiry;
     this.#batches = batches;
@@ -94,7 +95,7 @@ export class Readers {
     if (request.type === "read" && !mayBeElsewhere && this.#freshEnough(step.now, request))
       return this.#serve(step, handle, request);
 
-    if (this.#barriers.readers + this.#expiredReads.size >= limits.log.waitingReads) {
+    if (this.#barriers.readers + this.#ttlWaits.size >= limits.log.waitingReads) {
       return this.#fail(step, handle, "overloaded", "too many reads are waiting at this replica");
     }
 
@@ -157,7 +158,7 @@ export class Readers {
 
     step.examinedByReads += this.#store.examined - examined;
     step.readBytes += bytesRead(result);
-    // Collecting now frees the results that exceed their batch's size limit, before further results are read.
+    // A client's batch replaces results beyond its size limit by failures. Doing that now frees their memory.
     if (step.readBytes >= limits.memory.readBytesPerEvent && isInBatch(handle)) this.#batches.collect(step);
   }
 
@@ -172,7 +173,7 @@ export class Readers {
   /** Asks further acceptors for the open barriers, and starts a barrier for all waiting readers, if one may start. */
   startBarriers(step: Step): void {
     // These reads have waited for the deletion of expired keys, and now need another barrier.
-    for (const reader of this.#expiredReads.takeReady(step)) {
+    for (const reader of this.#ttlWaits.takeReady(step)) {
       if (step.now < reader.until) this.#barriers.join(reader);
       else this.#fail(step, reader.handle, "overloaded", stillExpiring);
     }
@@ -198,11 +199,9 @@ export class Readers {
     }
 
     for (const { readers, startedAt } of this.#barriers.met(this.#store.appliedSlot)) {
-      if (startedAt !== null) {
-        this.#applier.confirm(startedAt);
-        this.#wasSlow = step.now - startedAt >= limits.log.slowMs;
-        this.#pacing.callAnswered(step.now, step.now - startedAt);
-      }
+      this.#applier.confirm(startedAt);
+      this.#wasSlow = step.now - startedAt >= limits.log.slowMs;
+      this.#pacing.callAnswered(step.now, step.now - startedAt);
       this.#expiry.progressed();
       for (const reader of readers) this.#confirmed(step, reader);
     }
@@ -240,7 +239,7 @@ export class Readers {
     }
 
     const { consistency } = request;
-    if (consistency.type === "linearizable" && this.#expiredReads.hold(step, reader, request.query)) return;
+    if (consistency.type === "linearizable" && this.#ttlWaits.hold(step, reader, request.query)) return;
     if (consistency.type === "session" && this.#store.revision < consistency.atLeast) {
       const detail = `at-least=${consistency.atLeast}, but the store is at revision ${this.#store.revision}`;
       return this.#fail(step, handle, "revision-in-future", detail);
@@ -260,7 +259,7 @@ export class Readers {
     return aside;
   }
 
-  /** Adds all held readers to the next barrier. Called when the acceptor set has become known or has changed. */
+  /** Adds the readers that were set aside to the next barrier. Called when the acceptor set has become known or has changed. */
   rejoin(): void {
     for (const reader of this.#takeAside()) this.#barriers.join(reader);
   }
@@ -287,15 +286,16 @@ export class Readers {
 
   failEverybody(step: Step, failure: Failure, detail: string): void {
     const everybody = this.#barriers.drop(() => true);
-    this.#endAll(step, [...this.#takeAside(), ...this.#expiredReads.takeAll(), ...everybody], failure, detail);
+    this.#endAll(step, [...this.#takeAside(), ...this.#ttlWaits.takeAll(), ...everybody], failure, detail);
   }
 
   /** Ends reads that have waited too long, and sets the next time to check. */
   expire(step: Step): void {
     const over = this.#barriers.drop((reader) => reader.type === "client" && reader.until <= step.now);
     for (const reader of over) {
-      // A majority has answered a read that was held, so its time has gone into the deletion of expired keys.
-      if ("heldAt" in reader) this.#fail(step, reader.handle, "overloaded", stillExpiring);
+      // A read that comes from `TtlWaits` has had its majority, so its time has gone into the deletion of expired keys.
+      const hasWaitedForTtl = "heldAt" in reader;
+      if (hasWaitedForTtl) this.#fail(step, reader.handle, "overloaded", stillExpiring);
       else this.#endAll(step, [reader], "no-quorum", "no majority of acceptors answered in time");
     }
     // While the store lacks its rows, only the replica's own tasks wait here. They have no time limit.

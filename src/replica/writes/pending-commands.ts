@@ -213,7 +213,7 @@ export class PendingCommands {
   }
 
   /** Asked by the leader before it takes a batch. @returns true if only renewals wait, and their time has not come. */
-  holdsBack(step: Step): boolean {
+  holdsRenewalsBack(step: Step): boolean {
     const holds = this.#waitsUntil > step.now && this.#waiting < limits.log.ampleBatch;
     if (holds) step.wakeBy(this.#waitsUntil);
     return holds;
@@ -394,7 +394,7 @@ export class PendingCommands {
    * Tells the peers that forwarded commands that this replica does not lead. Their commands are removed unless clients
    * here wait for them, too.
    */
-  dropGroups(step: Step, leader: string | null, keepRelayed: boolean): void {
+  refuseForwards(step: Step, leader: string | null, { keepRelayed }: { readonly keepRelayed: boolean }): void {
     for (const pending of [...this.#pending.values()]) {
       if (pending.groups.length === 0 || (keepRelayed && pending.relayed)) continue;
       for (const group of pending.groups) this.#refuse(step, group, leader);

@@ -36,7 +36,7 @@ const twins: readonly Omit<Twin, "area">[] = [
     name: "reads-an-expired-key",
     rule: "E17",
     wrong: "A read sees an expired key until a replica's timer deletes it.",
-    file: "src/replica/reads/expired-reads.ts",
+    file: "src/replica/reads/ttl-waits.ts",
     find: "Math.max(earliest, store.logTime)",
     replace: "store.logTime",
     check: "test/sim/key-ttl.test.ts",

@@ -59,7 +59,7 @@ export class PlanKeeper {
     this.#seenRevision = platform.store.revision;
     this.#setAlarm();
 
-    // A later region begins a check only at its start, because only then is its code previous to be the deployed one.
+    // A later region begins a check only at its start, because only then is its code known to be the deployed one.
     const mayCheck = this.#isFirst || this.#checkedAt === -Infinity || this.#isBehind;
     const isDue = mayCheck && Math.abs(platform.now() - this.#checkedAt) >= limits.jobs.declarationsMs;
     if (isDue && this.#checking === null) platform.afterwards(this.#startOrJoinCheck());

@@ -87,9 +87,9 @@ describe("a replica that asks no acceptor", () => {
     expect(clock.read(instant(now))).toBeNull();
     clock.record(now + 5_000, instant(now));
     expect(clock.read(instant(now + 10))).toBe(now + 5_010);
-    clock.isPast(now, instant(now + 20));
+    clock.raiseTo(now, instant(now + 20));
     expect(clock.read(instant(now + 20))).toBe(now + 5_020);
-    clock.isPast(now + 9_000, instant(now + 20));
+    clock.raiseTo(now + 9_000, instant(now + 20));
     expect(clock.read(instant(now + 20))).toBe(now + 9_000);
   });
 });

@@ -150,7 +150,7 @@ describe("the command queue", () => {
       false,
       stand(0),
     );
-    queue.dropGroups(step, "enam", true);
+    queue.refuseForwards(step, "enam", { keepRelayed: true });
     expect(step.replies).toEqual([{ handle: 7, body: { type: "not-leader", leader: "enam" } }]);
     expect(queue.take().map((c) => c.key)).toEqual([key(1)]);
   });

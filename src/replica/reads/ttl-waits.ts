@@ -20,7 +20,7 @@ export interface TimedReader {
   readonly heldAt?: number;
 }
 
-export class ExpiredReads<Reader extends TimedReader> {
+export class TtlWaits<Reader extends TimedReader> {
   readonly #store: Store;
   readonly #clock: Pick<LogClock, "earliest">;
   readonly #queue: Pick<PendingCommands, "has">;
