@@ -164,3 +164,13 @@ it("[E6] a replica with a lease sets its next alarm after one has rung", () => {
   deployment.ask(put("a"));
   expect(deployment.alarms.length).toBeGreaterThan(before);
 });
+
+it("[E6] the rows of a lease are written in the step that sets its alarm", () => {
+  const deployment = new Deployment();
+  for (const name of ["first", "second"]) deployment.ask(put(name));
+  expect([deployment.hasBufferedRows, deployment.alarms.length]).toEqual([true, 0]);
+
+  const operation = { type: "grant", lease: leaseId("L"), ttlMs: 60_000 } as const;
+  deployment.ask({ type: "write", id: requestId("grant"), operation });
+  expect([deployment.hasBufferedRows, deployment.alarms.length]).toEqual([false, 1]);
+});

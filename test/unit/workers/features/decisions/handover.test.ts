@@ -141,3 +141,19 @@ it("[P12] after a restart, a page waits until the survivor's votes are inherited
   await deployment.until(Promise.allSettled([forceSuccessor(context, first, batch)]));
   await expect(deployment.until(decisionPage(context, null))).rejects.toMatchObject({ code: "catching-up" });
 });
+
+it("[M21] a refusal during the handover does not make a later ballot that fails hand its decision over", async () => {
+  const deployment = await stuck();
+  const gateway = deployment.gateway("enam");
+  await gateway.must("PUT /decisions/during", "x");
+  deployment.fate = () => 0;
+  await deployment.pass(120_000);
+
+  // Only the first ballot gets no answers.
+  const lostUntil = deployment.now + 500;
+  deployment.fate = ({ by }) => (by === "gateway" && deployment.now < lostUntil ? "lost" : 0);
+  const calls = await deployment.callsOf(async () => gateway.must("PUT /decisions/after", "x"));
+  const ofDecision = calls.filter(({ message }) => message.includes("decision/after"));
+  expect(ofDecision.length).toBeGreaterThan(0);
+  expect(ofDecision.filter(({ to }) => first.includes(to.region))).toEqual([]);
+});

@@ -159,3 +159,16 @@ it("no cache of the isolate confuses two stores whose instances have equal names
     expect(json["instances"]).toMatchObject([{ port }]);
   }
 });
+
+it("[S5] a local lookup that has waited requires the revision of the change, because any replica may answer", async () => {
+  const { root, store } = new Gateway();
+  const first = await root.must("PUT /services/web/a", address);
+  const waiting = root.must(`GET /services/web?consistency=local&index=${String(first["revision"])}`);
+  await store.pass(1_000);
+
+  const second = await root.must("PUT /services/web/b", address);
+  await store.pass(1_000);
+  expect((await waiting)["instances"]).toHaveLength(2);
+  const lastRead = store.asked.findLast(({ type }) => type === "read");
+  expect(lastRead).toMatchObject({ consistency: { type: "session", atLeast: second["revision"] } });
+});
