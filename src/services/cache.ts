@@ -72,7 +72,7 @@ interface CachedService {
   readonly snapshot: ServiceSnapshot;
 }
 
-/** The entries of all stores in this isolate, by replica and service. Their weights are bytes of memory. */
+/** The entries of all stores in this isolate. `ServiceCache.set` limits them. A weight of 1 is 1 byte of memory. */
 const entries = isolateBudget.createCache<CachedService>(Infinity, Infinity, 1);
 let unnamedStores = 0;
 
@@ -102,7 +102,7 @@ export class ServiceCache {
     return null;
   }
 
-  /** A service above `cachedServiceBytes` is cached alone, if the buffers leave room for it. */
+  /** A service above `cachedServiceBytes` evicts all others. One above the isolate's `cacheRoom` is not cached. */
   set(service: ServiceName, snapshot: ServiceSnapshot): void {
     const key = this.#prefix + service;
     const bytes = estimateMemory(snapshot);

@@ -12,7 +12,7 @@ import type { KeyRange } from "../store/shared/transaction.ts";
 import type { RegistryReads } from "./bounded-reads.ts";
 import { maintenance, viewOf, worstOf, type StoredState, type AliasTarget } from "./health.ts";
 import * as keys from "./keys.ts";
-import { countsBefore } from "./migrations/0004-checks-of-all-machines.ts";
+import { cutoffRevisionOf } from "./migrations/0004-checks-of-all-machines.ts";
 import type {
   CheckDefinition,
   CheckStatus,
@@ -44,7 +44,10 @@ export function basisOf(reads: RegistryReads, ranges: readonly KeyRange[]): Look
 export interface StoredInstance {
   readonly ref: InstanceRef;
   readonly record: InstanceRecord;
-  /** True if an expired ttl check leaves a stored state, so that a check without a state has not reported yet. */
+  /**
+   * What a ttl check without a stored state means. True: it has not reported yet, because an expiry would have left a
+   * state. That saves a row. False: it has expired. Records of version 0.1.0 and of Consul's API have this form.
+   */
   readonly storesExpiry: boolean;
   /** The revisions of the instance's entry. The value is left out: it would double the size of a cached service. */
   readonly entry: Revisions;
@@ -82,8 +85,8 @@ export class Reader {
   #nodeBytes = 0;
   /** True if a wanted instance was not found. It could appear in any service, so the answer depends on all of them. */
   #missedInstance = false;
-  /** The result of `countsBefore` for each check of `agentNode`. */
-  readonly #countsBefore = new Map<CheckView, number>();
+  /** For each check of `agentNode`: it counts only for instances that were created before this revision. */
+  readonly #cutoffRevisions = new Map<CheckView, number>();
 
   constructor(reads: RegistryReads) {
     this.#reads = reads;
@@ -136,7 +139,7 @@ export class Reader {
     return { ref, ...decoded, entry, ...this.#storedStates(ref) };
   }
 
-  /** Finds the service of an instance. The keys of the instance and of its states name it, and share a known lease. */
+  /** Finds an instance's service. Its lease's id needs only these two names, and that lease's keys name the service. */
   #refByLease(node: NodeName, instance: InstanceName): InstanceRef | null {
     // The search skips the lease's keys that map a check's name to its instance. They sort first, and name no service.
     const [key] = this.#reads.leaseKeys(keys.instanceLease({ node, instance }), 1, keys.allServices.key);
@@ -208,6 +211,7 @@ export class Reader {
 
   /** The instance's registered checks with their states, and one more check while it is in maintenance. */
   #ownChecksOf({ ref, record, entry, states, storesExpiry }: StoredInstance): readonly CheckView[] {
+    // Without `storesExpiry` the state stays undefined, which `viewOf` shows as expired for a ttl check.
     const unreported = storesExpiry ? { status: "critical" as const, output: "", ...revisionsOf(entry) } : undefined;
     const views = record.checks.map((definition) => {
       const stored = states.get(definition.check);
@@ -230,24 +234,25 @@ export class Reader {
 
     // Many machines share `agentNode`, the default node. So only checks that version 0.1.0 stored there count (S12).
     return checks.filter((view) => {
-      const createdBefore = this.#countsBefore.get(view) ?? countsBefore(this.#reads, view);
-      this.#countsBefore.set(view, createdBefore);
-      return entry.createRevision < createdBefore;
+      const cutoff = this.#cutoffRevisions.get(view) ?? cutoffRevisionOf(this.#reads, view);
+      this.#cutoffRevisions.set(view, cutoff);
+      return entry.createRevision < cutoff;
     });
   }
 
   /**
    * The statuses of the instance or node whose status an alias check copies. The alias checks of that target are left
-   * out, so that aliases cannot form a cycle.
+   * out, so that aliases cannot form a cycle. If the alias is pinned to a service, an instance of another service
+   * counts as missing.
    */
-  readonly #aliasTarget: AliasTarget = ({ node, instance }, pinnedService) => {
+  readonly #aliasTarget: AliasTarget = ({ node, instance }, requiredService) => {
     if (instance === null) {
       const { view, checks } = this.node(node);
       return view === null ? null : statusesWithoutAliases(checks);
     }
 
     const target = this.#storedInstance(node, instance);
-    if (target === null || (pinnedService !== null && target.ref.service !== pinnedService)) return null;
+    if (target === null || (requiredService !== null && target.ref.service !== requiredService)) return null;
     const checks = target.record.checks.filter(({ kind }) => kind !== "alias");
     const { states, nodeStates } = this.#view({ ...target, record: { ...target.record, checks } });
     return statusesWithoutAliases([...states, ...nodeStates]);
@@ -342,7 +347,8 @@ export function stateOf(entry: Entry, ref: InstanceRef): InstanceState | null {
 
 /**
  * Whether a stored state fits the kind of this check. A check that is registered again as a ttl check must not inherit
- * a passing state that never expires (S8).
+ * a passing state that never expires (S8). A critical state fits even if it never expires, because an expiry would
+ * make the check critical too.
  */
 export const isOfKind = ({ kind }: CheckDefinition, { status, expires }: InstanceState): boolean =>
   kind === "ttl" ? expires || status === "critical" : !expires;

@@ -38,7 +38,7 @@ export function markOf(reads: Reads, entry: Entry): Transact | null {
  * has long had no effect, and must not suddenly take newer instances out of service.
  * @returns the revision before which an instance must have been created for the check to count.
  */
-export function countsBefore(reads: Reads, { definition: { check }, modRevision }: CheckView): number {
+export function cutoffRevisionOf(reads: Reads, { definition: { check }, modRevision }: CheckView): number {
   const definition = reads.get(keys.nodeCheckKey(keys.agentNode, check));
   if (definition === null) return 0;
   if (definition.createRevision <= reads.registryFormat.originalRevision || isMarked(reads, check, definition))

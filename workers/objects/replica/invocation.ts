@@ -31,9 +31,12 @@ interface WaitingCall {
 const maxHopsOf = (type: PeerRequest["type"]): number =>
   type === "learn" || type === "digest" ? limits.log.offerHops : limits.log.requestHops;
 
+/** The hops that a client's direct request has made when it reaches the replica. */
+const clientRequestHops = 2;
+
 export class Invocation {
   readonly #platform: InvocationPlatform;
-  /** The length of the chain of calls that led to the current invocation. 0 for a client's direct request. */
+  /** The length of the chain of calls that led to this invocation, less `clientRequestHops`: 0 for a direct request. */
   #hops = 0;
   #calls = 0;
   #fetches = 0;
@@ -104,8 +107,8 @@ export class Invocation {
         send: () => {
           this.#handlerCalls += 1;
           if (this.#handlerCalls === limits.jobs.handlerCalls) this.#platform.alarmNow();
-          // `#hops` leaves out the 2 hops of a client's request. The handler takes one more.
-          this.#countAndFetch(() => resolve(this.#hops + 3));
+          // The call of the handler is one more hop.
+          this.#countAndFetch(() => resolve(clientRequestHops + this.#hops + 1));
         },
       });
     });

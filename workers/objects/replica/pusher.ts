@@ -4,8 +4,8 @@
  * J71, J72), and other leases expire (J9). After a restart it releases the jobs that never reached their handler (J73).
  * The leader claims first. The other replicas claim a little later if jobs are still due. Upholds J78 to J80, and J82.
  *
- * A job passes through `look`, `#reserve`, a claim, `#startClaimed`, `#runAttempt` and `#report`. A "place" is the room
- * for one delivery, of which a replica has `pushesMost`.
+ * A job passes through `reportAndClaim`, `#reserve`, a claim, `#startClaimed`, `#runAttempt` and `#report`. A "place"
+ * is the room for one delivery, of which a replica has `pushesMost`.
  *
  * A claim of its own costs a round trip and an entry of the log, so claims share the batches of other commands.
  * Handlers stay on the replica's thread. An object for each attempt would avoid that, but is billed while its handler
@@ -69,6 +69,7 @@ export class Pusher {
   readonly #worker: string;
   // Both are null if no Worker has handlers.
   readonly #handled: HandledQueues | null;
+  /** A durable note of the attempts that have reached their handler. After a restart, the others are released. */
   readonly #sent: SentAttempts | null;
 
   /** The claims on their way, each with the store's revision at its start. They hold places. */
@@ -80,10 +81,10 @@ export class Pusher {
   /** The attempts whose delivery has ended, and whose reports are not sent yet. */
   readonly #ended: Ended[] = [];
   /** The record keys of the jobs whose last call has failed before their handler began (J94). */
-  readonly #lost = new Set<string>();
+  readonly #jobsWithLostCall = new Set<string>();
   #heldBytes = 0;
 
-  /** The end of a chain of turns, which lets handlers start in separate events. */
+  /** The last of the queued turns. A turn is a timer of 0 ms that is set when the turn before it has ended. */
   #lastTurn: Promise<unknown> = Promise.resolve();
   #renewal: Promise<void> | undefined;
   #renewalTimer: { readonly everyMs: number; readonly cancel: () => void } | null = null;
@@ -92,7 +93,8 @@ export class Pusher {
     this.#platform = platform;
     this.#worker = `push/${platform.region}`;
     const { handlers } = platform;
-    this.#handled = handlers === undefined ? null : new HandledQueues({ ...platform, ...handlers }, () => this.look());
+    this.#handled =
+      handlers === undefined ? null : new HandledQueues({ ...platform, ...handlers }, () => this.reportAndClaim());
     this.#sent = handlers === undefined ? null : new SentAttempts({ ...platform, orRestart: handlers.orRestart });
   }
 
@@ -102,7 +104,7 @@ export class Pusher {
   }
 
   /** Sends the reports, claims the due jobs, and sets the alarm. Called after each step of the replica. */
-  look(expectedQueues: readonly string[] = []): void {
+  reportAndClaim(expectedQueues: readonly string[] = []): void {
     const platform = this.#platform;
     if (!platform.hasLeft()) this.#releaseUnsent();
     const due = platform.hasLeft() ? [] : this.#setAlarmAndFindDue();
@@ -151,10 +153,10 @@ export class Pusher {
 
     let ownPlaces = 0;
     let freePlaces: number = limits.jobs.pushesMost;
-    for (const holder of [...this.#claims.keys(), ...this.#delivering]) {
-      const places = "max" in holder ? holder.max : 1;
+    for (const claimOrAttempt of [...this.#claims.keys(), ...this.#delivering]) {
+      const places = "max" in claimOrAttempt ? claimOrAttempt.max : 1;
       freePlaces -= places;
-      if (holder.queue === queue) ownPlaces += places;
+      if (claimOrAttempt.queue === queue) ownPlaces += places;
     }
     const room = Math.min(Math.ceil((freePlaces - ownPlaces) / 2), limits.jobs.claimedJobs);
     if (room <= 0) return null;
@@ -163,6 +165,7 @@ export class Pusher {
     const concurrency = this.#platform.store.queue(queue).settings.concurrency ?? Infinity;
     const max = Math.min(room, Math.max(1, concurrency - ownPlaces));
     const claim = { type: "claim", queue, max, worker: this.#worker, leaseGroup: null } as const;
+    // The note must name a handler's queue before the claim leaves. A restart searches only the queues that it names.
     if (this.#handled?.sourceOf(queue)) this.#sent?.cover(queue);
     this.#claims.set(claim, this.#platform.store.revision);
     return claim;
@@ -170,15 +173,19 @@ export class Pusher {
 
   /** Releases the jobs that this replica claimed before a restart, and that never reached their handler (J73). */
   #releaseUnsent(): void {
+    // An attempt that is newer than the start of an open claim is left alone: that claim's answer may still bring it.
     const unsent = this.#sent?.takeUnsent(this.#worker, this.#attempts.keys(), this.#claims.values()) ?? [];
     for (const attempt of unsent)
       this.#platform.afterwards(this.#write({ type: "report", reports: [{ ...attempt, update: unstarted }] }));
   }
 
-  /** Claims in a command of its own. After a claim without jobs it pauses, because `look` may repeat that claim. */
+  /** Claims in a command of its own. After an empty claim it pauses, because `reportAndClaim` may repeat that claim. */
   async #claimDue(claim: Claim): Promise<void> {
-    const hasDeclaredSettings =
-      !this.#handled?.changesOf(claim.queue) || (await this.#writeDeclared(claim.queue, this.#handled));
+    // If the queue's settings differ from those that its handler declares, they are written before the claim.
+    let hasDeclaredSettings = true;
+    if (this.#handled?.changesOf(claim.queue))
+      hasDeclaredSettings = await this.#writeDeclared(claim.queue, this.#handled);
+
     const sentAt = this.#platform.now();
     const answer = hasDeclaredSettings ? await this.#write(claim) : null;
 
@@ -212,7 +219,7 @@ export class Pusher {
     for (const { confirm } of ended) confirm(answer !== null);
 
     if (claim !== null) await this.#startClaimed(claim, answer?.type === "exchanged" ? answer.claimed : null, sentAt);
-    else this.look();
+    else this.reportAndClaim();
   }
 
   /** Delivers the jobs that a claim got, and frees its other places. */
@@ -230,7 +237,7 @@ export class Pusher {
     }
 
     this.#claims.delete(claim);
-    this.look();
+    this.reportAndClaim();
   }
 
   /** Makes this replica apply the log, by a read whose value is not needed. @returns false if the read has failed. */
@@ -248,7 +255,7 @@ export class Pusher {
     return (await this.#write({ type: "queue", command: { type: "update", queue, changes } })) !== null;
   }
 
-  /** Delivers one job, leaves its report for `look`, and keeps its lease until that report is answered. */
+  /** Delivers one job, leaves its report for `reportAndClaim`, and keeps its lease until that report is answered. */
   async #runAttempt(attempt: Attempt, stop: PushStop): Promise<void> {
     this.#attempts.set(attempt, stop);
     this.#delivering.add(attempt);
@@ -257,13 +264,13 @@ export class Pusher {
       const update = await this.#deliver(attempt, stop, reported.promise);
 
       // A command may name each job only once, so an earlier report of this job is sent first.
-      if (this.#ended.some(({ report }) => report.job === attempt.job)) this.look();
+      if (this.#ended.some(({ report }) => report.job === attempt.job)) this.reportAndClaim();
       this.#delivering.delete(attempt);
       this.#ended.push({ report: { ...attempt, update }, confirm: reported.resolve });
 
       // A command has room for only a few large reports, so those leave at once. Small ones gather for one turn.
-      if (JSON.stringify(update).length > limits.jobs.jobInlineBytes) this.look();
-      else if (this.#ended.length === 1) this.#platform.afterwards(this.#nextTurn().then(() => this.look()));
+      if (JSON.stringify(update).length > limits.jobs.jobInlineBytes) this.reportAndClaim();
+      else if (this.#ended.length === 1) this.#platform.afterwards(this.#nextTurn().then(() => this.reportAndClaim()));
       await reported.promise;
     } finally {
       reported.resolve(false);
@@ -280,9 +287,10 @@ export class Pusher {
     return this.#lastTurn;
   }
 
-  /** Handlers share this replica's thread, so they start one by one, and a due renewal goes first (J80). */
+  /** Waits for the handler's turn. @returns false if it must not start: the replica has left or loads a snapshot. */
   async #admitHandler(attempt: Attempt): Promise<boolean> {
     if ((await this.#sent?.add(attempt)) === false) return false;
+    // Handlers share this replica's thread, so they start one by one, and a due renewal goes first (J80).
     this.#lastTurn = this.#nextTurn().then(async () => this.#renewal);
     await this.#lastTurn;
     return true;
@@ -336,12 +344,14 @@ export class Pusher {
     const source = this.#handled?.sourceOf(job.queue) ?? null;
     if (handlers === undefined || source === null) return unstarted;
 
+    // `handlers.deliver` calls `noteLost` if its call fails before the handler began. After a first loss (true) it
+    // releases the job. After a second in a row (false) it reports a refusal, and the queue backs off.
     const key = recordKey(job.queue, job.job);
-    const wasLost = this.#lost.delete(key);
+    const wasLastCallLost = this.#jobsWithLostCall.delete(key);
     const noteLost = (): boolean => {
-      this.#lost.add(key);
+      this.#jobsWithLostCall.add(key);
       this.#handled?.refused(job.queue);
-      return !wasLost;
+      return !wasLastCallLost;
     };
 
     // The handler calls `begin` before it starts. While that call is open, the attempt counts as begun.

@@ -54,7 +54,7 @@ export class ReplicaAlarm {
     this.#write(now);
   }
 
-  /** Called when the alarm fires. No alarm is set afterwards. */
+  /** Called when the alarm fires. Records how late it was, and that no alarm is pending now. */
   rang(): void {
     const now = this.#platform.now();
     const firstDueAt = this.#overdueSince ?? this.#dueAt;

@@ -172,8 +172,9 @@ export class ReplicaExecutor {
       isAnswered = true;
       endSigns?.();
       const core = this.#running?.core;
+      const givesSigns = true;
       const encoded = (): string =>
-        encodeClientReply(body as ClientReply, core?.leaderFor(from), core?.logNow, core?.servingSet, true);
+        encodeClientReply(body as ClientReply, core?.leaderFor(from), core?.logNow, core?.servingSet, givesSigns);
       answer(() => withCutOff(encoded(), this.isCutOff), from);
     };
     this.#withFreshClock(sentAt, () =>
@@ -290,6 +291,7 @@ export class ReplicaExecutor {
   #persist(running: Running, { restsOnRows, alarmAt }: StepEffects): void {
     // A new alarm depends on the rows too, because they must exist when it rings.
     const needsRows = restsOnRows || this.#platform.othersReadRows() || this.durableAlarm.isSooner(alarmAt);
+    // With an empty buffer there is no write to share, but the store may still have deferred rows of keys to write.
     if (needsRows || !running.rows.hasBuffered) this.write(running);
     else this.#writeSoon(running);
     this.#restSoon(running, running.restMs);
@@ -378,7 +380,7 @@ export class ReplicaExecutor {
     });
   }
 
-  /** Writes the store's deferred rows, a few at a time, once the log is idle. The object's next start is then faster. */
+  /** Lets an idle store "rest": it writes its deferred rows, a few at a time. That speeds up the next start. */
   #restSoon(running: Running, afterMs: number): void {
     if (this.#willRest || !running.store.mayRest) return;
     this.#willRest = true;
@@ -433,8 +435,9 @@ export class ReplicaExecutor {
   }
 
   /**
-   * Runs `handleRequest` when this object's clock is up to date. After a pause, the platform holds the clock back at
-   * overdue timers. A timer for the missing time is then overdue too, and runs right after those timers (T5).
+   * Runs `handleRequest` when this object's clock is up to date (T5). After a pause, the platform holds the clock back
+   * until the overdue timers have run. So a request whose `sentAt` shows that the clock is behind waits for a timer of
+   * that difference. This timer is overdue too, so it runs right after the others.
    */
   #withFreshClock(sentAt: number | undefined, handleRequest: () => void): void {
     const platform = this.#platform;

@@ -45,6 +45,7 @@ const closeCodes = {
   compacted: 4410,
 } as const;
 
+/** A key is UTF-8 with one character for each byte. UTF-8 has no byte 0xff, so that character sorts after all keys. */
 const allKeys = { key: "", end: "\u00ff" } as Window["query"]["range"];
 const pageBounds = { events: limits.watches.watchSocketEvents, bytes: limits.watches.watchSocketBytes, changes: 2_000 };
 
@@ -60,6 +61,7 @@ interface Watcher {
   readonly socket: WebSocket;
   /** The query as text. Watches with the same query share the pages that are read. */
   readonly queryText: string;
+  /** The watch's query and progress: what was sent, and what the client has acknowledged. */
   window: Window;
   /** The position that is stored in the socket's attachment, which survives hibernation. */
   saved: EventPosition;

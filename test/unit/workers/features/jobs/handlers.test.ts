@@ -72,7 +72,7 @@ function settingsOf({ store }: Jobs): QueueSettings {
 function replicasOf(jobs: Jobs, ...workers: readonly Worker[]) {
   const counts = { writes: 0, updates: 0, alarms: 0 };
   const { store } = jobs;
-  const look = (): void => pushers.forEach((one) => one.look());
+  const look = (): void => pushers.forEach((one) => one.reportAndClaim());
   const pushers = workers.map((entrypoint, at): Pusher => {
     let alarm: { readonly at: number; readonly cancel: () => void } | null = null;
     const sources = [{ name: "SYNOD_JOBS", entrypoint }];
@@ -126,7 +126,7 @@ function replicasOf(jobs: Jobs, ...workers: readonly Worker[]) {
         counts.alarms += 1;
         const cancel = requestTimer(ms, () => {
           alarm = null;
-          pusher.look();
+          pusher.reportAndClaim();
         });
         alarm = { at: Date.now() + ms, cancel };
       },

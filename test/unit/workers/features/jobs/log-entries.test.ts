@@ -53,7 +53,7 @@ class Leader extends ReplicaHarness {
   override step(event: Event): StepEffects {
     const effects = super.step(event);
     for (const { handle, body } of effects.reply) this.#answers[handle]?.(body as ClientReply);
-    this.#pusher.look(effects.expectedQueues);
+    this.#pusher.reportAndClaim(effects.expectedQueues);
     return effects;
   }
 

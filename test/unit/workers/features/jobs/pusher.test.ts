@@ -60,11 +60,11 @@ function replicaOf(jobs: Jobs, follows = false, memory = unshared) {
       const timer = setTimeout(then, ms);
       return () => clearTimeout(timer);
     },
-    alarmIn: (ms) => void setTimeout(() => pusher.look(), ms),
+    alarmIn: (ms) => void setTimeout(() => pusher.reportAndClaim(), ms),
     afterwards: () => undefined,
   });
   const pass = async (ms: number): Promise<void> => {
-    pusher.look();
+    pusher.reportAndClaim();
     await vi.advanceTimersByTimeAsync(ms);
     jobs.now = Date.now();
     jobs.expire();
