@@ -17,18 +17,25 @@ const publicModules = {
   ...Object.fromEntries(["time", "clock", "hlc", "platform", "receipts", "time-source"].map((name) => [name, "time"])),
 };
 
-const library = Object.entries(publicModules).map(([name, file]): readonly [string, string] => [
-  `src/client/${name}.ts`,
-  `export * from "../../dist/${file}.js";`,
-]);
-
 const copiesOfBundles = `import { copyFileSync, cpSync } from "node:fs";
 export const bundleCommand = async (file: string) => copyFileSync(new URL("../../dist/synod.js", import.meta.url), file);
 export const bundleWorkerModule = async (file: string) => cpSync(new URL("../../dist/worker.js", import.meta.url), file);`;
 
+/** From 0.8.0 on, the test of the manual compiles its programs with these types. */
+const typesOfPackage = `import { join } from "node:path";
+export const declarationsOf = (entries: readonly string[]): readonly string[] =>
+  entries.map((entry) => "export * from " + JSON.stringify(join(import.meta.dirname, "../../dist", entry + ".js")));`;
+
 /** `restore --replace` saves a copy in its working directory, which some tests of releases leave at this repository. */
 const commandOutsideRepository = `if (process.argv[2] === "restore" && process.cwd() === ${JSON.stringify(root)}) process.chdir(import.meta.dirname);
 await import("../../dist/synod.js");`;
+
+const library: readonly (readonly [string, string])[] = [
+  ...Object.entries(publicModules).map(
+    ([name, file]) => [`src/client/${name}.ts`, `export * from "../../dist/${file}.js";`] as const,
+  ),
+  ["scripts/package/declarations.ts", typesOfPackage],
+];
 
 const command: readonly (readonly [string, string])[] = [
   ["src/cli/main.ts", commandOutsideRepository],

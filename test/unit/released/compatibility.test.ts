@@ -5,8 +5,8 @@ import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { differing } from "../../compatibility/differing.ts";
 import { testsIn, withRepeatsSkipped } from "../../compatibility/repeats.ts";
-import { testFilesOf } from "../../compatibility/selection.ts";
-import { faultsIn, type Differing, type Result } from "../../compatibility/verdict.ts";
+import { droppedFiles, emptyChoices, testFilesOf } from "../../compatibility/selection.ts";
+import { faultsIn, filesWithoutTests, type Differing, type Result } from "../../compatibility/verdict.ts";
 import { includes } from "../../released/versions.ts";
 
 it("each excuse for 0.11.0 or a later release says what a user would notice", () => {
@@ -33,6 +33,15 @@ describe("the verdict", () => {
     "refuses a failure with %o",
     (parts) => expect(kindsOf(result({}), result(parts))).toEqual(["BROKEN"]),
   );
+
+  it("refuses a file that has no tests, or skips all of them in a run with repeats", () => {
+    const files = [`0.2.0/${file}`];
+    const skipped = result({ state: "skipped" });
+    expect(filesWithoutTests(files, [], true)).toHaveLength(1);
+    expect(filesWithoutTests(files, [skipped], true)).toEqual([]);
+    expect(filesWithoutTests(files, [skipped], false)).toHaveLength(1);
+    expect(filesWithoutTests(files, [skipped, result({ state: "passed" })], false)).toEqual([]);
+  });
 
   it("refuses a listed test that passes", () => {
     expect(kindsOf(result({ state: "passed" }))).toEqual(["PASSES"]);
@@ -68,6 +77,35 @@ it("the selection follows the imports of a test and of its helpers", () => {
     "test/processes/command.test.ts",
     "test/processes/through-helper.test.ts",
   ]);
+});
+
+describe("a file that is left out", () => {
+  const client = { path: "client.test.ts", leftOut: null };
+  const bench = { path: "bench.test.ts", leftOut: "builds a Worker" };
+  const releases = [
+    { version: "0.1.0", files: [client, bench] },
+    { version: "0.2.0", files: [client, bench, { path: "manual.test.ts", leftOut: null }] },
+    { version: "0.3.0", files: [client, bench, { path: "manual.test.ts", leftOut: "drives a browser" }] },
+  ];
+  const faultsOf = (...only: readonly string[]): readonly string[] => emptyChoices(only, releases, ["0.3.0/backups"]);
+
+  it("is reported if it took part in the version before", () => {
+    expect(droppedFiles(releases)).toEqual(["0.3.0/manual.test.ts no longer takes part, because it drives a browser"]);
+  });
+
+  it("is reported if a text chooses nothing else in its release", () => {
+    expect(faultsOf("client", "manual")).toEqual([
+      "--only manual cannot run 0.3.0/manual.test.ts, because it drives a browser",
+    ]);
+  });
+
+  it("is accepted if the text also chooses a test of its release", () => {
+    expect(faultsOf("", "0.3.0", "0.2.0/manual", "backups")).toEqual([]);
+  });
+
+  it("differs from a text that matches nothing, which is reported beside any other text", () => {
+    expect(faultsOf("client", "0.2.0/backups")).toEqual(["--only 0.2.0/backups chooses nothing (see --list)"]);
+  });
 });
 
 describe("a test of a release", () => {
