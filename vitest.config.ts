@@ -61,7 +61,7 @@ await Promise.all([buildConsole(), buildApiDocument()]);
 
 export default defineConfig({
   test: {
-    reporters: ["default", "./test/support/failure-summary.ts"],
+    reporters: ["default", "./test/support/failure-summary.ts", "./test/support/unmatched-filters.ts"],
     sequence: { sequencer: LongestFirst },
     maxWorkers: availableParallelism(),
     coverage: {

@@ -4,6 +4,7 @@ import { defineConfig } from "vitest/config";
 export default defineConfig({
   test: {
     include: ["*.test.ts"],
+    reporters: ["default", "../support/unmatched-filters.ts"],
     fileParallelism: false,
     expect: { poll: { timeout: 120_000 } },
     testTimeout: 900_000,
