@@ -1,7 +1,7 @@
 /**
  * `npm run test:upgrade`: upgrades and rolls back clusters of real processes under load. The releases are built from the
- * git history. `--list` prints the scenarios, `--only TEXT` runs those whose name contains the text, and `--steps` prints
- * each step. `--gate` runs those of `.ci/run`.
+ * git history. `--list` prints the scenarios, and `--steps` prints each step. `--only TEXT`, also repeated, runs the
+ * scenarios whose name contains the text. `--gate` runs those of `.ci/run`, and `--rest` those of `.ci/full`.
  * Exit code 0: all passed. 1: one failed. 2: a wrong flag, or a build failed.
  * 3: git does not have the releases, as in a shallow clone.
  */
@@ -10,7 +10,7 @@ import { MissingHistory } from "../released/checkout.ts";
 import { keepTemporaryFilesInMemory } from "../support/memory-directory.ts";
 import { buildAll, type Builds } from "./builds.ts";
 import { Operator, type Scenario } from "./operator.ts";
-import { gateScenarios, scenarios } from "./scenarios.ts";
+import { gateScenarios, restScenarios, scenarios } from "./scenarios.ts";
 
 /** Scenarios spend much of their time waiting. */
 const atOnce = 2;
@@ -38,12 +38,21 @@ async function passes(builds: Builds, scenario: Scenario, printsSteps: boolean):
 async function main(): Promise<number> {
   const flag = { type: "boolean", default: false } as const;
   const { values } = parseArgs({
-    options: { only: { type: "string", default: "" }, list: flag, steps: flag, gate: flag },
+    options: {
+      only: { type: "string", multiple: true, default: [""] },
+      list: flag,
+      steps: flag,
+      gate: flag,
+      rest: flag,
+    },
   });
-  const offered = values.gate ? gateScenarios : scenarios;
-  const left = offered.filter(({ name }) => name.includes(values.only));
+  const parts = [...(values.gate ? gateScenarios : []), ...(values.rest ? restScenarios : [])];
+  const offered = values.gate || values.rest ? parts : scenarios;
+  const unmatched = values.only.find((text) => !offered.some(({ name }) => name.includes(text)));
+  if (unmatched !== undefined) throw new RangeError(`no scenario has "${unmatched}" in its name (see --list)`);
+
+  const left = offered.filter(({ name }) => values.only.some((text) => name.includes(text)));
   const chosen = left.length;
-  if (chosen === 0) throw new RangeError(`no scenario has "${values.only}" in its name (see --list)`);
   if (values.list) {
     for (const { name } of left) console.log(name);
     return 0;

@@ -115,3 +115,28 @@ export const scenarios: readonly Scenario[] = [...direct, ...peers.flatMap(ofRel
 
 /** The longest way, from the oldest release, and each kind of upgrade from the latest one. */
 export const gateScenarios: readonly Scenario[] = [...direct.slice(0, 1), ...peers.slice(-1).flatMap(ofRelease)];
+
+/**
+ * Whether a release stores anything in a new way: a format number of docs/internals/changing-a-stored-format.md, new log
+ * semantics, or a new kind of record. Each new release needs an entry.
+ */
+const hasNewFormat: Readonly<Record<Release, boolean>> = {
+  "0.1.0": true,
+  "0.2.0": true,
+  "0.3.0": true,
+  "0.4.0": true,
+  "0.5.0": true,
+  "0.6.0": true,
+  // It has the numbers of 0.6.0, but adds the tombstones of deleted namespaces.
+  "0.7.0": true,
+  "0.8.0": true,
+  "0.9.0": false,
+  "0.10.0": false,
+  "0.11.0": false,
+  "0.12.0": false,
+};
+
+/** What `.ci/full` adds to the gate. The list grows only with a new format. The nightly workflow runs all scenarios. */
+export const restScenarios: readonly Scenario[] = scenarios.filter(
+  ({ name, from }) => hasNewFormat[from] && !gateScenarios.some((inGate) => inGate.name === name),
+);
