@@ -25,6 +25,13 @@ const repairs: readonly Repair[] = [
   await pass(roundTripMs);
 `,
   },
+  // These manuals were written for ky 1. The repository has ky 2, which has renamed the option.
+  ...(["0.8.0", "0.9.0"] as const).map((version) => ({
+    version,
+    file: "docs/guides/services.md",
+    from: "prefixUrl:",
+    to: "prefix:",
+  })),
 ];
 
 /** @throws {Error} unless each text to replace occurs exactly once. */
