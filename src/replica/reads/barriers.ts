@@ -32,8 +32,7 @@ interface Barrier<Reader> {
 /** A barrier that has ended. Its readers are served or refused. */
 export interface Completed<Reader> {
   readonly readers: readonly Reader[];
-  /** Null if no majority answered. */
-  readonly startedAt: Instant | null;
+  readonly startedAt: Instant;
 }
 
 /** The id of a barrier that takes no further answers. No call has this id. */
@@ -234,11 +233,11 @@ export class Barriers<Reader> {
     barrier.failed.add(region);
     if (members.length - barrier.failed.size >= majorityOf(members.length)) return "nothing";
     this.#active = this.#active.filter((b) => b !== barrier);
-    return { readers: barrier.readers, startedAt: null };
+    return { readers: barrier.readers, startedAt: barrier.startedAt };
   }
 
   /** R1: removes and returns the barriers whose target is applied. */
-  met(applied: Slot): readonly Pick<Barrier<Reader>, "readers" | "startedAt">[] {
+  met(applied: Slot): readonly Completed<Reader>[] {
     const met = this.#active.filter((b) => b.target !== null && b.target <= applied);
     if (met.length > 0) this.#active = this.#active.filter((b) => !met.includes(b));
     return met.map(({ readers, startedAt }) => ({ readers, startedAt }));

@@ -219,7 +219,7 @@ export class Machine {
     }
     for (const { readers, startedAt } of this.barriers.met(slot(this.applied.length))) {
       for (const reader of readers) {
-        this.served.push({ ...reader, at: this.applied.length, startedAt: startedAt ?? step.now });
+        this.served.push({ ...reader, at: this.applied.length, startedAt });
       }
     }
   }

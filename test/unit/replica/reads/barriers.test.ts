@@ -121,7 +121,7 @@ describe("a read barrier", () => {
     barriers.join("a");
     start(10);
     expect(barriers.answered("wnam", 1, null, applied(0))).toBe("nothing");
-    expect(barriers.answered("enam", 1, null, applied(0))).toEqual({ readers: ["a"], startedAt: null });
+    expect(barriers.answered("enam", 1, null, applied(0))).toEqual({ readers: ["a"], startedAt: 10 });
     expect(barriers.readers).toBe(0);
   });
 
