@@ -25,7 +25,7 @@ jobs:
           - code first-steps package deployment starter
           - quick
           - processes
-          - simulations recovery
+          - simulations recovery runtime
           - installed proxy releases upgrades
     runs-on: ubuntu-24.04
     timeout-minutes: 45

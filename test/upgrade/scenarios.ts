@@ -138,5 +138,5 @@ const hasNewFormat: Readonly<Record<Release, boolean>> = {
 
 /** What `.ci/full` adds to the gate. The list grows only with a new format. The nightly workflow runs all scenarios. */
 export const restScenarios: readonly Scenario[] = scenarios.filter(
-  ({ name, from }) => hasNewFormat[from] && !gateScenarios.some((inGate) => inGate.name === name),
+  ({ name, from }) => from !== "current" && hasNewFormat[from] && !gateScenarios.some((inGate) => inGate.name === name),
 );
