@@ -45,8 +45,9 @@ export interface StoredInstance {
   readonly ref: InstanceRef;
   readonly record: InstanceRecord;
   /**
-   * What a ttl check without a stored state means. True: it has not reported yet, because an expiry would have left a
-   * state. That saves a row. False: it has expired. Records of version 0.1.0 and of Consul's API have this form.
+   * A check without a stored state is always critical. This decides only the output of a ttl check in that case.
+   * - True: the check has not reported yet, and has no output. An expiry would have stored a state.
+   * - False: the check has expired, which has deleted its state. Version 0.1.0 and Consul's API write such records.
    */
   readonly storesExpiry: boolean;
   /** The revisions of the instance's entry. The value is left out: it would double the size of a cached service. */
@@ -232,7 +233,8 @@ export class Reader {
     const { checks } = this.node(ref.node);
     if (!keys.sameNode(ref.node, keys.agentNode)) return checks;
 
-    // Many machines share `agentNode`, the default node. So only checks that version 0.1.0 stored there count (S12).
+    // Many machines share `agentNode`, the default node, so its checks count for no instance: their cutoff is 0. Checks
+    // that version 0.1.0 stored keep their effect: their cutoff is Infinity, or for an old maintenance its revision (S12).
     return checks.filter((view) => {
       const cutoff = this.#cutoffRevisions.get(view) ?? cutoffRevisionOf(this.#reads, view);
       this.#cutoffRevisions.set(view, cutoff);
@@ -271,6 +273,7 @@ export class Reader {
     const view = record === null || entry === null ? implicitNode(node) : nodeView(record, entry);
 
     // An alias check of this node may refer to an instance on it. Noting the node first prevents endless recursion.
+    // Such an alias then sees only the instance's own checks, without those of this node.
     this.#nodes.set(name, { view, checks: [] });
     const bytesBefore = this.scanner.bytes;
     const checks = [...this.#nodeChecks(node)];

@@ -1,4 +1,9 @@
-/** Scanner: reads ranges of the registry page by page, and counts what it has read. Each lookup has its own. */
+/**
+ * Scanner: reads ranges of the registry page by page, and counts what it has read. Each lookup has its own.
+ *
+ * `each` yields only existing keys, so one read may pass over any number of deleted ones, and exceed the limits of a
+ * lookup. `walk` is for a listing that must never fail so. It counts deleted keys too, and can stop among them.
+ */
 import { assert } from "../support/assert.ts";
 import type { ByteString } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
@@ -27,9 +32,9 @@ export class Scanner {
     return this.#bytes > limits.services.lookupPageBytes || this.#walkedKeys >= limits.services.lookupPageKeys;
   }
 
-  /** All entries whose keys begin with `prefix`, read page by page. */
-  *each(prefix: ByteString, from: ByteString | null = null): Generator<Entry, void> {
-    for (let after = from; ;) {
+  /** All entries whose keys begin with `prefix` and sort after `afterKey`, read page by page. */
+  *each(prefix: ByteString, afterKey: ByteString | null = null): Generator<Entry, void> {
+    for (let after = afterKey; ;) {
       const { entries, more } = this.#page(prefix, after);
       yield* entries;
       after = entries.at(-1)?.key ?? null;
@@ -40,7 +45,8 @@ export class Scanner {
   /**
    * Yields the entries of a range. If a read ends with a deleted key, it also yields that key, with `entry` null, so
    * that a listing can end its page there.
-   * @param firstKeys how many keys the first read takes. The number doubles with each read, up to a page.
+   * @param firstKeys how many keys the first read takes. The number doubles with each read, up to a page, so a
+   * caller that needs only the first entries reads few.
    */
   *walk(
     range: KeyRange,

@@ -7,6 +7,10 @@
  * A job passes through `reportAndClaim`, `#reserve`, a claim, `#startClaimed`, `#runAttempt` and `#report`. A "place"
  * is the room for one delivery, of which a replica has `pushesMost`.
  *
+ * A restart forgets which claimed jobs have started. So `SentAttempts` keeps a durable note: before a claim it gets the
+ * queue's name (`cover`), and before a handler starts it gets the attempt (`add`). After a restart, a running attempt
+ * of this worker in a named queue that the note lacks has never started, and `#releaseUnsent` releases it.
+ *
  * A claim of its own costs a round trip and an entry of the log, so claims share the batches of other commands.
  * Handlers stay on the replica's thread. An object for each attempt would avoid that, but is billed while its handler
  * waits.
@@ -289,7 +293,9 @@ export class Pusher {
 
   /** Waits for the handler's turn. @returns false if it must not start: the replica has left or loads a snapshot. */
   async #admitHandler(attempt: Attempt): Promise<boolean> {
+    // The note cannot be written in those two cases, and no handler may start without it.
     if ((await this.#sent?.add(attempt)) === false) return false;
+
     // Handlers share this replica's thread, so they start one by one, and a due renewal goes first (J80).
     this.#lastTurn = this.#nextTurn().then(async () => this.#renewal);
     await this.#lastTurn;
@@ -339,13 +345,16 @@ export class Pusher {
     this.#platform.memory?.hold("pushes", this.#heldBytes);
   }
 
+  /**
+   * Calls the job's handler by RPC (`features/jobs/push.ts`). At most one of two callbacks follows: `begin` when the call
+   * has reached the handler, or `noteLost` when it has failed before that.
+   */
   async #deliverToHandler(job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate> {
     const { handlers } = this.#platform;
     const source = this.#handled?.sourceOf(job.queue) ?? null;
     if (handlers === undefined || source === null) return unstarted;
 
-    // `handlers.deliver` calls `noteLost` if its call fails before the handler began. After a first loss (true) it
-    // releases the job. After a second in a row (false) it reports a refusal, and the queue backs off.
+    // A first lost call returns true, and only releases the job. After a second in a row, the queue backs off.
     const key = recordKey(job.queue, job.job);
     const wasLastCallLost = this.#jobsWithLostCall.delete(key);
     const noteLost = (): boolean => {
@@ -354,7 +363,7 @@ export class Pusher {
       return !wasLastCallLost;
     };
 
-    // The handler calls `begin` before it starts. While that call is open, the attempt counts as begun.
+    // The handler starts once `begin` returns true. Until the result is known, it must be assumed to start.
     let mayHaveBegun = false;
     const begin = async (): Promise<boolean> => {
       mayHaveBegun = true;
@@ -364,6 +373,7 @@ export class Pusher {
 
     const update = await handlers.deliver(source, { ...job, begin, noteLost }, stop);
     if (update.type === "refused") this.#handled?.refused(job.queue);
+    // `unstarted` is the release of a job whose handler has certainly not run.
     return update.type === "released" && !mayHaveBegun ? unstarted : update;
   }
 

@@ -3,6 +3,11 @@
  * effects. This class converts messages, answers, timers and alarms to events, and carries out the effects in a fixed
  * order: persist, send, reply, wake. Start reading at `#step`. The Durable Object (`replica.ts`) and the simulator
  * provide the platform.
+ *
+ * Two kinds of rows are written late:
+ * - Buffered rows are the SQL writes of recent steps. They wait a moment, so that several steps share one commit.
+ * - Deferred rows are the current values of keys, which a restart can rebuild from the stored history. They may stay in
+ *   memory for long. The store writes some after each step if there are too many, and more while it is idle (SPEC L9).
  */
 import { instant } from "../../../src/support/brand.ts";
 import { NewerFormat } from "../../../src/support/storage/formats.ts";
@@ -291,7 +296,7 @@ export class ReplicaExecutor {
   #persist(running: Running, { restsOnRows, alarmAt }: StepEffects): void {
     // A new alarm depends on the rows too, because they must exist when it rings.
     const needsRows = restsOnRows || this.#platform.othersReadRows() || this.durableAlarm.isSooner(alarmAt);
-    // With an empty buffer there is no write to share, but the store may still have deferred rows of keys to write.
+    // With an empty buffer, waiting would save no commit. `write` then only keeps the deferred rows within their limit.
     if (needsRows || !running.rows.hasBuffered) this.write(running);
     else this.#writeSoon(running);
     this.#restSoon(running, running.restMs);
@@ -362,7 +367,7 @@ export class ReplicaExecutor {
     this.durableAlarm.set(time);
   }
 
-  /** Writes the buffered rows, and the rows of keys that the store has deferred (SPEC L9). */
+  /** Writes all buffered rows, and some deferred rows if there are too many. */
   write(running: Running): void {
     if (running !== this.#running) return;
     this.runOrRestart("write", () => {
@@ -380,7 +385,7 @@ export class ReplicaExecutor {
     });
   }
 
-  /** Lets an idle store "rest": it writes its deferred rows, a few at a time. That speeds up the next start. */
+  /** Lets an idle store "rest": it writes further deferred rows, a few at a time. That speeds up the next start. */
   #restSoon(running: Running, afterMs: number): void {
     if (this.#willRest || !running.store.mayRest) return;
     this.#willRest = true;
