@@ -3,12 +3,15 @@
  * the simulator notices few wrong orders. These tests look at the effects of a single event.
  */
 import { afterEach, expect, it, vi } from "vitest";
+import { ballot } from "../../../src/paxos/ballot.ts";
+import { firstSet } from "../../../src/paxos/membership.ts";
 import type { ClientRequest } from "../../../src/replica/messages.ts";
 import type { Send, StepEffects } from "../../../src/replica/step.ts";
 import { operationTable } from "../../../src/store/commands/operation-table.ts";
 import { SEMANTICS } from "../../../src/store/shared/semantics.ts";
 import type { Store } from "../../../src/store/store.ts";
 import { logTime, requestId, revision, slot } from "../../../src/support/brand.ts";
+import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { version } from "../../../src/support/version.ts";
 import { Driver, grant, put } from "../../support/store/driver.ts";
@@ -74,11 +77,37 @@ it("[L1] a write that is chosen in the event in which its time ends gets its out
   expect(harness.answer(1)?.type).toBe("outcome");
 });
 
+it("[R1] the event whose votes complete a barrier's target serves the read", () => {
+  const [harness, writer] = [follower(), new Driver()];
+  const value = writer.batch([writer.command(put("a", "1"))]);
+  const votes = [{ slot: slot(1), ballot: ballot(1, "enam", "i"), value }];
+  const body = { type: "standing", promised: null, votes, floor: slot(0), highest: slot(1), next: null } as const;
+  for (const { call } of harness.ask(1, read).send.slice(0, 2))
+    harness.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } });
+
+  expect(harness.answer(1)).toMatchObject({ type: "result", result: { entry: { value: utf8("1") } } });
+});
+
 it("[R1] a read whose barrier is met in the event in which its time ends gets its result", () => {
   const harness = follower();
   harness.ask(1, read);
   majorityAnswers(harness, () => (harness.now += limits.log.readMs));
   expect(harness.answer(1)?.type).toBe("result");
+});
+
+it("[L34] the event that brings a page of the batches after a snapshot asks for the next page", () => {
+  const [harness, peer] = [follower(), new Driver()];
+  peer.one(put("a", "1"));
+  const page = peer.store.openSnapshot().page(null);
+  if (page.type !== "page") throw new Error("the snapshot has no page");
+  const entries = [{ slot: slot(2), value: peer.batch([peer.command(put("a", "2"))]) }];
+
+  harness.step({ type: "peer", handle: 0, from: "enam", request: { type: "digest", applied: slot(3), knows: 1 } });
+  harness.peerAnswers({ type: "gone", applied: slot(3) });
+  harness.peerAnswers({ type: "snapshot-page", id: "s", slot: slot(1), rows: page.rows, next: null });
+  harness.peerAnswers({ type: "entries", entries, applied: slot(3) });
+
+  expect(harness.sent.at(-1)?.message).toEqual({ type: "catch-up", from: 3 });
 });
 
 it("[L13] the event that finds wrong rows asks for a snapshot", () => {
@@ -105,6 +134,24 @@ it("[L4] a write that waits for the peers' versions is answered although the rep
   harness.now += limits.log.semanticsMs;
   harness.step({ type: "wake" });
   expect(harness.answer(1)).toMatchObject({ type: "failed", failure: "unknown-semantics" });
+});
+
+it("[L4] a replica that has halted refuses a write without proposing it", () => {
+  const harness = leader();
+  harness.learn("no batch");
+
+  expect(kindsIn(harness.ask(1, { ...write, id: requestId("refused") }))).toEqual([]);
+  expect(harness.answer(1)).toMatchObject({ failure: "unknown-semantics", outcome: "not-applied" });
+});
+
+it("[M21] a read sends no barrier to a new acceptor set that is still opening", () => {
+  const harness = follower();
+  const first = firstSet(members);
+  const set = { ...first, epoch: 1, plan: "next", previous: first };
+  harness.step({ type: "peer", handle: 0, from: "enam", request: { type: "ping" }, set });
+
+  expect(kindsIn(harness.ask(1, read))).not.toContain("inquire");
+  expect(harness.answer(1)).toBeNull();
 });
 
 it("[L10] the event that brings the last peer's version proposes the write that has waited for it", () => {

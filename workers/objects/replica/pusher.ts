@@ -373,7 +373,6 @@ export class Pusher {
 
     const update = await handlers.deliver(source, { ...job, begin, noteLost }, stop);
     if (update.type === "refused") this.#handled?.refused(job.queue);
-    // `unstarted` is the release of a job whose handler has certainly not run.
     return update.type === "released" && !mayHaveBegun ? unstarted : update;
   }
 

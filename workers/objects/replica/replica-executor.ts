@@ -6,7 +6,7 @@
  *
  * Two kinds of rows are written late:
  * - Buffered rows are the SQL writes of recent steps. They wait a moment, so that several steps share one commit.
- * - Deferred rows are the current values of keys, which a restart can rebuild from the stored history. They may stay in
+ * - Deferred rows are the current values of keys, which a restart can rebuild from the stored batches. They may stay in
  *   memory for long. The store writes some after each step if there are too many, and more while it is idle (SPEC L9).
  */
 import { instant } from "../../../src/support/brand.ts";

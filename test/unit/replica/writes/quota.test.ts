@@ -152,8 +152,10 @@ it.each([
   replica.applies(replica.command(remove("a"), "meets-the-expired-key"), 8);
   expect(replica.admitted).toBe(0);
   replica.now += limits.store.expiredHistoryMs;
-  replica.step({ type: "wake" });
+  const { send } = replica.step({ type: "wake" });
   expect(replica.admitted).toBe(compactions);
+  // The same event begins to look for the leader.
+  expect(send.some(({ to }) => to.kind === "acceptor")).toBe(compactions > 0);
 });
 
 /** Lets a key expire, and waits for the watches. @returns the number of compactions that the replica has proposed. */
