@@ -45,9 +45,10 @@ export interface StoredInstance {
   readonly ref: InstanceRef;
   readonly record: InstanceRecord;
   /**
-   * A check without a stored state is always critical. This decides only the output of a ttl check in that case.
-   * - True: the check has not reported yet, and has no output. An expiry would have stored a state.
-   * - False: the check has expired, which has deleted its state. Version 0.1.0 and Consul's API write such records.
+   * How to read a ttl check without a stored state. It is critical in both cases, but its output differs.
+   * - False: the state was deleted when its ttl ended, so the output is "TTL expired".
+   * - True: the end of a ttl replaces the state by that output. So the check has not reported yet, and has no output.
+   *   Such a registration need not store a first state, which saves a row.
    */
   readonly storesExpiry: boolean;
   /** The revisions of the instance's entry. The value is left out: it would double the size of a cached service. */
@@ -140,9 +141,12 @@ export class Reader {
     return { ref, ...decoded, entry, ...this.#storedStates(ref) };
   }
 
-  /** Finds an instance's service. Its lease's id needs only these two names, and that lease's keys name the service. */
+  /**
+   * Finds an instance whose service is unknown. Its key begins with the service's name, but the id of its lease needs
+   * only the node and the instance. So the keys under that lease lead to it.
+   */
   #refByLease(node: NodeName, instance: InstanceName): InstanceRef | null {
-    // The search skips the lease's keys that map a check's name to its instance. They sort first, and name no service.
+    // The lease also holds keys of an index, which sort before all services. So the search begins where services begin.
     const [key] = this.#reads.leaseKeys(keys.instanceLease({ node, instance }), 1, keys.allServices.key);
     return key === undefined ? null : (keys.serviceKeyOf(key)?.ref ?? null);
   }
@@ -218,7 +222,7 @@ export class Reader {
       const stored = states.get(definition.check);
       const state = stored !== undefined && isOfKind(definition, stored) ? stored : unreported;
       const view = viewOf(definition, state, entry, this.#aliasTarget);
-      // A ttl check shows the `createRevision` of its instance, because its state may first be stored later.
+      // The check's `createRevision` must not change when its first report stores a state, so it is the instance's.
       return storesExpiry && definition.kind === "ttl" ? { ...view, createRevision: entry.createRevision } : view;
     });
 
@@ -233,8 +237,8 @@ export class Reader {
     const { checks } = this.node(ref.node);
     if (!keys.sameNode(ref.node, keys.agentNode)) return checks;
 
-    // Many machines share `agentNode`, the default node, so its checks count for no instance: their cutoff is 0. Checks
-    // that version 0.1.0 stored keep their effect: their cutoff is Infinity, or for an old maintenance its revision (S12).
+    // Many machines share `agentNode`, the default node, so its checks do not count. The exception is for checks that
+    // version 0.1.0 stored. The migration knows them, and says how old an instance must be to be affected (S12).
     return checks.filter((view) => {
       const cutoff = this.#cutoffRevisions.get(view) ?? cutoffRevisionOf(this.#reads, view);
       this.#cutoffRevisions.set(view, cutoff);

@@ -52,7 +52,7 @@ export class PlanKeeper {
   }
 
   /** Called after each step of the replica. It leaves an empty namespace empty, so that a backup can be restored there. */
-  look(): void {
+  checkIfDue(): void {
     const platform = this.#platform;
     if (platform.store.revision <= 1 || platform.earlierRegions() === null) return;
     if (platform.store.revision !== this.#seenRevision) this.noteUse();
@@ -65,7 +65,7 @@ export class PlanKeeper {
     if (isDue && this.#checking === null) platform.afterwards(this.#startOrJoinCheck());
   }
 
-  /** Called for a write or a request, which may come from newer code. The next `look` sets the alarm. */
+  /** Called for a write or a request, which may come from newer code. The next `checkIfDue` sets the alarm. */
   noteUse(): void {
     this.#newCodeAt = this.#platform.now() + limits.jobs.codeUpdateMs;
   }
@@ -73,7 +73,7 @@ export class PlanKeeper {
   /** For a request. In the first region, it settles when the plans are stored, or that has failed. */
   async check(): Promise<void> {
     this.noteUse();
-    if (!this.#isFirst) return this.look();
+    if (!this.#isFirst) return this.checkIfDue();
     this.#setAlarm();
     await this.#startOrJoinCheck();
   }

@@ -7,6 +7,9 @@
  * A job passes through `reportAndClaim`, `#reserve`, a claim, `#startClaimed`, `#runAttempt` and `#report`. A "place"
  * is the room for one delivery, of which a replica has `pushesMost`.
  *
+ * A Worker's code declares its queues with their handlers and settings. `HandledQueues` keeps these declarations. A
+ * queue is "ready" while they are valid, and its stored settings match them.
+ *
  * A restart forgets which claimed jobs have started. So `SentAttempts` keeps a durable note: before a claim it gets the
  * queue's name (`cover`), and before a handler starts it gets the attempt (`add`). After a restart, a running attempt
  * of this worker in a named queue that the note lacks has never started, and `#releaseUnsent` releases it.
@@ -88,8 +91,12 @@ export class Pusher {
   readonly #jobsWithLostCall = new Set<string>();
   #heldBytes = 0;
 
-  /** The last of the queued turns. A turn is a timer of 0 ms that is set when the turn before it has ended. */
+  /**
+   * The end of a queue of turns, which are taken in the order of arrival. Each turn is an event of its own (a timer of
+   * 0 ms), so requests and other timers run between two handlers.
+   */
   #lastTurn: Promise<unknown> = Promise.resolve();
+  /** The last periodic renewal. No handler starts while it is on its way. */
   #renewal: Promise<void> | undefined;
   #renewalTimer: { readonly everyMs: number; readonly cancel: () => void } | null = null;
 
@@ -305,6 +312,7 @@ export class Pusher {
   /**
    * Sends the job to its URL or handler. Releases the job instead if this replica does not yet have the claim's data, if the queue
    * no longer pushes, or if the attempt must stop.
+   * @param reported tells the handler whether its result was stored. If not, the handler reports it by itself (J71).
    */
   async #deliver({ queue, job, token }: Attempt, stop: PushStop, reported: Promise<boolean>): Promise<AttemptUpdate> {
     const { store, namespace, region } = this.#platform;
@@ -354,7 +362,8 @@ export class Pusher {
     const source = this.#handled?.sourceOf(job.queue) ?? null;
     if (handlers === undefined || source === null) return unstarted;
 
-    // A first lost call returns true, and only releases the job. After a second in a row, the queue backs off.
+    // A failed call may mean that the handler is gone, so `refused` stops the queue until new declarations are read.
+    // If `noteLost` returns true, `deliver` releases the job. Otherwise it reports a refusal, and the queue backs off.
     const key = recordKey(job.queue, job.job);
     const wasLastCallLost = this.#jobsWithLostCall.delete(key);
     const noteLost = (): boolean => {

@@ -88,7 +88,7 @@ class App extends Gateway {
   /** Some time later, each replica takes a step. */
   async step(): Promise<void> {
     this.store.skip(limits.jobs.declarationsMs);
-    for (const keeper of this.keepers.values()) keeper.look();
+    for (const keeper of this.keepers.values()) keeper.checkIfDue();
     await this.store.quiet();
   }
 
