@@ -46,9 +46,9 @@ export interface StoredInstance {
   readonly record: InstanceRecord;
   /**
    * How to read a ttl check without a stored state. It is critical in both cases, but its output differs.
-   * - False: the state was deleted when its ttl ended, so the output is "TTL expired".
-   * - True: the end of a ttl replaces the state by that output. So the check has not reported yet, and has no output.
-   *   Such a registration need not store a first state, which saves a row.
+   * - False, for registrations through Consul's API or by version 0.1.0: the check has expired ("TTL expired").
+   * - True, for Synod's own API: the check has not reported yet (no output), because an expiry would have stored a
+   *   state. Such a registration need not store a first state, which saves a row.
    */
   readonly storesExpiry: boolean;
   /** The revisions of the instance's entry. The value is left out: it would double the size of a cached service. */
@@ -277,7 +277,7 @@ export class Reader {
     const view = record === null || entry === null ? implicitNode(node) : nodeView(record, entry);
 
     // An alias check of this node may refer to an instance on it. Noting the node first prevents endless recursion.
-    // Such an alias then sees only the instance's own checks, without those of this node.
+    // While the checks are being read, an alias sees the instances of this node without them.
     this.#nodes.set(name, { view, checks: [] });
     const bytesBefore = this.scanner.bytes;
     const checks = [...this.#nodeChecks(node)];

@@ -184,7 +184,8 @@ export class Pusher {
 
   /** Releases the jobs that this replica claimed before a restart, and that never reached their handler (J73). */
   #releaseUnsent(): void {
-    // An attempt that is newer than the start of an open claim is left alone: that claim's answer may still bring it.
+    // An attempt's token is the revision of its claim. A token above the revision at which an open claim left may be
+    // from that very claim, whose answer is still on its way. Such an attempt is left alone.
     const unsent = this.#sent?.takeUnsent(this.#worker, this.#attempts.keys(), this.#claims.values()) ?? [];
     for (const attempt of unsent)
       this.#platform.afterwards(this.#write({ type: "report", reports: [{ ...attempt, update: unstarted }] }));
@@ -354,16 +355,18 @@ export class Pusher {
   }
 
   /**
-   * Calls the job's handler by RPC (`features/jobs/push.ts`). At most one of two callbacks follows: `begin` when the call
-   * has reached the handler, or `noteLost` when it has failed before that.
+   * Calls the job's handler by RPC (`features/jobs/push.ts`). The call takes one of three courses:
+   * - It reaches the handler, which calls `begin` and then runs. The handler's result is reported.
+   * - It fails before that, and `noteLost` returns true. The job is released, and soon tried again.
+   * - It fails so for the second time in a row, and `noteLost` returns false. The update is then "refused", which makes
+   *   the whole queue back off.
    */
   async #deliverToHandler(job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate> {
     const { handlers } = this.#platform;
     const source = this.#handled?.sourceOf(job.queue) ?? null;
     if (handlers === undefined || source === null) return unstarted;
 
-    // A failed call may mean that the handler is gone, so `refused` stops the queue until new declarations are read.
-    // If `noteLost` returns true, `deliver` releases the job. Otherwise it reports a refusal, and the queue backs off.
+    // Any failed call may mean that the handler is gone, so the queue's declarations are read again.
     const key = recordKey(job.queue, job.job);
     const wasLastCallLost = this.#jobsWithLostCall.delete(key);
     const noteLost = (): boolean => {
