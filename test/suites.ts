@@ -70,13 +70,22 @@ const quickSimulations = filesOf("sim", ["trouble/trouble"]);
 /** `npm test` leaves these files to the gate. Quick files test the same features with fewer cases. */
 const slowInGate = [
   ...filesOf("unit", [
+    "backup/histories",
+    "cli/{import-file,job-command}",
     "client/{running-clock,send-window,with-gateway}",
+    "paxos/change/planning",
     "scripts/library-reference",
-    "store/{jobs/queues/snooze,tables/page-digest}",
-    "workers/features/regions/lost-majority",
-    "workers/http/waiting-streams",
+    "store/{jobs/queues/snooze,snapshot/snapshot,tables/page-digest}",
+    "workers/features/{decisions/catching-up,regions/lost-majority}",
+    "workers/http/{permissions/services,waiting-streams}",
   ]),
-  ...filesOf("runtime", ["compat/consul/agent", "features/jobs/{reports,workflows}", "http/examples"]),
+  ...filesOf("runtime", [
+    "compat/consul/{agent,health,sessions}",
+    "features/{backup/schedule,settings/quota,watch/watch-sockets}",
+    "features/jobs/{reports,workflows}",
+    "http/examples",
+    "objects/checker",
+  ]),
 ];
 
 /** The long tests of the gate. A simulation that demands rare events does not belong here, because its seeds go stale. */
