@@ -45,10 +45,8 @@ export interface StoredInstance {
   readonly ref: InstanceRef;
   readonly record: InstanceRecord;
   /**
-   * How to read a ttl check without a stored state. It is critical in both cases, but its output differs.
-   * - False, for registrations through Consul's API or by version 0.1.0: the check has expired ("TTL expired").
-   * - True, for Synod's own API: the check has not reported yet (no output), because an expiry would have stored a
-   *   state. Such a registration need not store a first state, which saves a row.
+   * True if an expired ttl check always leaves a state, so that one without a state has not reported yet. False for
+   * registrations through Consul's API or by version 0.1.0, where a missing state means that the check has expired.
    */
   readonly storesExpiry: boolean;
   /** The revisions of the instance's entry. The value is left out: it would double the size of a cached service. */
@@ -215,21 +213,25 @@ export class Reader {
   }
 
   /** The instance's registered checks with their states, and one more check while it is in maintenance. */
-  #ownChecksOf({ ref, record, entry, states, storesExpiry }: StoredInstance): readonly CheckView[] {
-    // Without `storesExpiry` the state stays undefined, which `viewOf` shows as expired for a ttl check.
-    const unreported = storesExpiry ? { status: "critical" as const, output: "", ...revisionsOf(entry) } : undefined;
-    const views = record.checks.map((definition) => {
-      const stored = states.get(definition.check);
-      const state = stored !== undefined && isOfKind(definition, stored) ? stored : unreported;
-      const view = viewOf(definition, state, entry, this.#aliasTarget);
-      // The check's `createRevision` must not change when its first report stores a state, so it is the instance's.
-      return storesExpiry && definition.kind === "ttl" ? { ...view, createRevision: entry.createRevision } : view;
-    });
+  #ownChecksOf(instance: StoredInstance): readonly CheckView[] {
+    const views = instance.record.checks.map((definition) => this.#ownCheck(instance, definition));
 
-    const maintenanceCheck = maintenance(ref.instance);
-    const maintenanceState = states.get(maintenanceCheck.check);
+    const maintenanceCheck = maintenance(instance.ref.instance);
+    const maintenanceState = instance.states.get(maintenanceCheck.check);
     if (maintenanceState === undefined) return views;
-    return [...views, viewOf(maintenanceCheck, maintenanceState, entry, this.#aliasTarget)];
+    return [...views, viewOf(maintenanceCheck, maintenanceState, instance.entry, this.#aliasTarget)];
+  }
+
+  #ownCheck({ entry, states, storesExpiry }: StoredInstance, definition: CheckDefinition): CheckView {
+    // A state that is left from an earlier check of another kind counts as missing. A check without a state is critical.
+    const stored = states.get(definition.check);
+    const state = stored !== undefined && isOfKind(definition, stored) ? stored : undefined;
+    const view = viewOf(definition, state, entry, this.#aliasTarget);
+    if (definition.kind !== "ttl" || !storesExpiry) return view;
+
+    // This check gets its state only with its first report. Until then it has no output, instead of "TTL expired".
+    // Its `createRevision` is the instance's, so that the first report does not change it.
+    return { ...view, output: state?.output ?? "", createRevision: entry.createRevision };
   }
 
   /** The checks of the node that count for an instance's health. */
@@ -276,8 +278,8 @@ export class Reader {
     const record = entry === null ? null : decodeNode(entry.value);
     const view = record === null || entry === null ? implicitNode(node) : nodeView(record, entry);
 
-    // An alias check of this node may refer to an instance on it. Noting the node first prevents endless recursion.
-    // While the checks are being read, an alias sees the instances of this node without them.
+    // An alias check of this node may lead back to this node. The node is therefore first noted without checks, which
+    // ends the recursion. Only in such a cycle does an alias miss the checks of its target's node.
     this.#nodes.set(name, { view, checks: [] });
     const bytesBefore = this.scanner.bytes;
     const checks = [...this.#nodeChecks(node)];
