@@ -42,7 +42,7 @@ class WatchedSql implements Sql {
 
   all(statement: string, ...bindings: readonly SqlValue[]): readonly SqlRow[] {
     const rows = this.#sql.all(statement, ...bindings);
-    if (this.isWatching) this.checkIfDue();
+    if (this.isWatching) this.look();
     return rows;
   }
 
@@ -71,7 +71,7 @@ function measure(name: string, work: (watched: WatchedSql) => void, watched: Wat
   watched.peak = before;
   work(watched);
   const ms = performance.now() - begin;
-  watched.checkIfDue();
+  watched.look();
   gc?.();
   const [kept, rssAfter] = [inUse(), process.memoryUsage.rss()];
   found.push({ name, ms, peakBytes: watched.peak - before, keptBytes: kept - before, rssBytes: rssAfter - rss });
@@ -112,7 +112,7 @@ measure("filling", (watched) => {
     deadline = logTime(now + limits.store.commandLifeMs);
     apply(store, Array.from({ length: Math.min(limits.log.batchCommands, keys - written) }, putNext));
     store.takeTouched();
-    watched.checkIfDue();
+    watched.look();
   }
   // Advancing the time expires the outcomes, so they do not grow with the keys.
   now += 2 * limits.store.commandLifeMs;
@@ -168,7 +168,7 @@ measure("a snapshot, page by page", () => {
   for (let cursor: string | null = null; ;) {
     const read = snapshot.page(cursor);
     if (read.type !== "page") throw new Error(read.type);
-    sql.checkIfDue();
+    sql.look();
     // Keeps one page at a time, as when sending to a peer.
     pages[0] = read;
     if (read.next === null) break;
@@ -186,7 +186,7 @@ measure(
       const read = snapshot.page(cursor);
       if (read.type !== "page") throw new Error(read.type);
       watched.commit(() => expect(copy.loadPage(read.rows) === null, "a page"));
-      watched.checkIfDue();
+      watched.look();
       if (read.next === null) break;
       cursor = read.next;
     }
@@ -210,7 +210,7 @@ measure("a backup, restored in place through the log", (watched) => {
     const batch = { semantics: 5, stamp: time, commands };
     const [outcome] = copy.apply(nextSlot(copy.appliedSlot), batchText(batch), batch);
     expect(outcome?.type === "restore" && outcome.result === "ok", "a step of the restore");
-    watched.checkIfDue();
+    watched.look();
   };
   // The rows of the copy are compared with those of the store below.
   other.all("BEGIN");

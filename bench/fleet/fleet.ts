@@ -252,7 +252,7 @@ export class Fleet {
   async watch(forMs: number, everyMs: number): Promise<readonly LookupResult[]> {
     const from = this.looks.length;
     for (let passed = 0; passed < forMs; passed += everyMs) {
-      this.checkIfDue();
+      this.look();
       await this.pass(everyMs);
     }
     while (this.#looking > 0) await this.pass(100);

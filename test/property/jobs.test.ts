@@ -200,7 +200,7 @@ class Judge {
     // Starts in the same ms as a higher rate still count, which the model leaves out.
     this.jobs.now += 1;
     this.#tend();
-    this.checkIfDue();
+    this.look();
     const before = this.settings;
     this.settings = { ...before, ...changes };
     expect(this.jobs.update(changes)).toEqual(this.settings);
@@ -358,7 +358,7 @@ test("[J1] [J2] [J3] [J4] [J36] [J38] [J93] [J94] whatever happens, each job has
       const judge = new Judge();
       for (const one of steps) {
         judge.do(one);
-        judge.checkIfDue();
+        judge.look();
       }
     }),
     // The twins of jobs rely on these runs, so they are the same each time.
@@ -379,7 +379,7 @@ test.each(saids)("[J94] a report after the timeout counts as the model says: %j"
   ];
   for (const one of steps) {
     judge.do(one);
-    judge.checkIfDue();
+    judge.look();
   }
   expect(judge.jobs.state.running).toBe(Number(update.type === "beat"));
 });
