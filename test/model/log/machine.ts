@@ -126,7 +126,7 @@ export class Machine {
     if (input.type === "ask again") this.waited += aWhile;
     const step = new Step(instant(input.now + this.waited));
     this.#act(step, input);
-    this.#applyChosen(step);
+    this.#applyChosen();
     if (step.round !== null) this.round = step.round;
     return this.#sent(step);
   }
@@ -209,7 +209,7 @@ export class Machine {
   }
 
   /** L1: applies the contiguous prefix, each slot once. */
-  #applyChosen(step: Step): void {
+  #applyChosen(): void {
     for (;;) {
       const next = this.log.nextChosen(slot(this.applied.length));
       if (next === null) break;
