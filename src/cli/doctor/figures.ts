@@ -6,8 +6,8 @@ import { mainJobs, silenceSeconds, type Measurement, type Sample } from "./measu
 /** The simulated times of the manual's page on performance, for a caller in the leader's region, in ms. */
 export const simulatedMs = {
   start: 300,
-  warm: { proposal: 107, lookup: 91, time: 0 },
-  cold: { proposal: 503, lookup: 470, time: 383 },
+  warm: { proposal: 119, lookup: 94, time: 0 },
+  cold: { proposal: 500, lookup: 472, time: 388 },
 } as const;
 
 export interface Figure {
