@@ -26,14 +26,14 @@ export function applyChosen(parts: ReplicaParts, step: Step): void {
   if (acceptors.isCutOff(step.clock)) acceptors.checkContact(step);
 
   // Some leader makes progress, so the pauses after failures start anew.
-  leadership.progressed();
+  leadership.asFollower.progressed();
   parts.background.expiry.progressed();
 
   // A follower does not announce mere renewals. A peer gets them with the barrier that it runs before it ends a lease (E14).
   const hasOnlyRenewed = commands > 0 && renewals === commands;
   if (leadership.leading || !hasOnlyRenewed) parts.peers.activity(step);
 
-  if (leadership.leading) leadership.batchEnded(step, applier.ageAt(step.now));
+  if (leadership.leading) leadership.asLeader.batchEnded(step, applier.ageAt(step.now));
   raiseFloor(parts, step);
 }
 

@@ -80,7 +80,7 @@ function inquiryAnswered(
 
   if (result === "nothing") return;
   // A majority has reported its promises. The proposer of the highest ballot is taken for the leader.
-  if (result === "answered") return parts.leadership.located(parts.log.highestBallot?.proposer ?? null);
+  if (result === "answered") return parts.leadership.asFollower.located(parts.log.highestBallot?.proposer ?? null);
 
   // The barrier can no longer get a majority. The acceptor set may have been replaced.
   parts.readers.barrierFailed(step, result);

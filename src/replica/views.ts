@@ -53,9 +53,9 @@ export const sourceOf = (store: Store, leading: boolean): LogSource => ({
   },
 });
 
-export const positionOf = (store: Store, { leader, successor }: Leadership): StorePosition => ({
+export const positionOf = (store: Store, { leader, asLeader }: Leadership): StorePosition => ({
   slot: store.appliedSlot,
   revision: store.revision,
   leader,
-  successor,
+  successor: asLeader.successor,
 });

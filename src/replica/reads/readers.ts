@@ -318,7 +318,7 @@ export class Readers {
           reader.timers.postponed(step.now);
           break;
         case "locate":
-          this.#leadership.notLocated(step);
+          this.#leadership.asFollower.notLocated(step);
           break;
         case "refresh":
           // Nobody is told. The next request that needs a fresh state starts another barrier.

@@ -5,7 +5,7 @@ const area = "gray-failures";
 const check = "test/sim/gray-failures.test.ts";
 const cuts = "test/sim/gray/cuts.test.ts";
 const holders = "test/sim/gray/holders.test.ts";
-const [forwarding, leadership] = ["src/replica/consensus/forwarding.ts", "src/replica/consensus/leadership.ts"];
+const [forwarding, follower] = ["src/replica/consensus/forwarding.ts", "src/replica/consensus/follower-role.ts"];
 
 export const grayFailures: readonly Twin[] = [
   {
@@ -35,9 +35,9 @@ export const grayFailures: readonly Twin[] = [
     area,
     rule: "L33",
     wrong: "One region that cannot reach the leader deposes it for all.",
-    file: leadership,
-    find: "if (hop === null && !this.#forwarding.isAlive(step, leader))",
-    replace: "if (hop?.region !== leader)",
+    file: follower,
+    find: "if (hop !== null || !this.#forwarding.isAlive(step, leader)) return hop;",
+    replace: "return hop?.region === leader ? hop : null;",
     check,
     expected: /\[L33\] ballots without a failure/,
   },
@@ -145,8 +145,8 @@ export const grayFailures: readonly Twin[] = [
     area,
     rule: "L33",
     wrong: "A region that hears nothing deposes the healthy leader.",
-    file: "src/replica/consensus/leadership.ts",
-    find: 'relayFailed(region, lateLeader);\n      this.#search = "not-asked";',
+    file: follower,
+    find: "relayFailed(region, lateLeader);\n      this.#search.invalidate();",
     replace: "relayFailed(region, lateLeader);",
     check: cuts,
     expected: /\[L33\] ballots beside/,

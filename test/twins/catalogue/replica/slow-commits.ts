@@ -33,7 +33,7 @@ export const slowCommits: readonly Twin[] = [
     area,
     rule: "L46",
     wrong: "Each leader sends its followers away before its first batch is chosen.",
-    file: "src/replica/consensus/leadership.ts",
+    file: "src/replica/consensus/leader-role.ts",
     find: "this.#batchEndedAt) > limits.log.writeCallMs",
     replace: "this.#batchEndedAt) > limits.log.stalledMs",
     check,
