@@ -32,13 +32,7 @@ function leader(earlier?: Store): ReplicaHarness {
   const batches = earlier?.batchesFrom(slot(1), 100_000, 100) ?? "gone";
   if (batches !== "gone") harness.learn(...batches.map(({ value }) => value));
 
-  harness.ask(100, write);
-  harness.acceptorsHaveNothing();
-  harness.peerAnswers({ type: "not-leader", leader: null });
-  harness.now += 1000;
-  harness.step({ type: "wake" });
-  harness.acceptorsPromise();
-  harness.acceptorsVote();
+  harness.takeOver(100);
   expect(harness.answer(100)?.type).toBe("outcome");
 
   harness.now += 1000;

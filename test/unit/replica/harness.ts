@@ -116,6 +116,16 @@ export class ReplicaHarness {
     }
     return applied;
   }
+  /** Makes this replica the leader, by a write with this handle. */
+  takeOver(handle: number): void {
+    this.ask(handle, write);
+    this.acceptorsHaveNothing();
+    this.peerAnswers({ type: "not-leader", leader: null });
+    this.now += 1000;
+    this.step({ type: "wake" });
+    this.acceptorsPromise();
+    this.acceptorsVote();
+  }
   get answered(): readonly number[] {
     return this.replies.map((r) => r.handle);
   }

@@ -4,7 +4,7 @@ import { requestId, slot } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
 import { decodePeerRequest, encodePeerRequest } from "../../../../src/wire/peer-codec.ts";
-import { ReplicaHarness, members, write } from "../harness.ts";
+import { ReplicaHarness, members } from "../harness.ts";
 import { Jobs } from "../../../support/store/job-driver.ts";
 
 const job = { data: "1", key: null, group: "", priority: 5, delayMs: 0, attemptsMax: 0 };
@@ -26,13 +26,7 @@ test.each([
     const earlier = Object.assign(new Jobs(), { now: leader.now });
     earlier.add({});
     teach(leader, earlier);
-    leader.ask(100, write);
-    leader.acceptorsHaveNothing();
-    leader.peerAnswers({ type: "not-leader", leader: null });
-    leader.now += 1000;
-    leader.step({ type: "wake" });
-    leader.acceptorsPromise();
-    leader.acceptorsVote();
+    leader.takeOver(100);
     teach(peer, leader);
     let notices = 0;
     for (let at = 1; at <= adds; at += 1) {

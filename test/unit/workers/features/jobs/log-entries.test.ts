@@ -9,7 +9,7 @@ import { seededRandom } from "../../../../../src/support/random.ts";
 import { requestTimer } from "../../../../../workers/adapters/timers.ts";
 import { Pusher } from "../../../../../workers/objects/replica/pusher.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
-import { members, ReplicaHarness, write } from "../../../replica/harness.ts";
+import { members, ReplicaHarness } from "../../../replica/harness.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -41,13 +41,7 @@ class Leader extends ReplicaHarness {
     for (const queue of ["a", "b", "c"]) Object.assign(earlier, { queue }).update({ push });
     const batches = earlier.store.batchesFrom(slot(1), 100_000, 100);
     this.learn(...(batches === "gone" ? [] : batches.map(({ value }) => value)));
-    this.ask(0, write);
-    this.acceptorsHaveNothing();
-    this.peerAnswers({ type: "not-leader", leader: null });
-    this.now += 1000;
-    this.step({ type: "wake" });
-    this.acceptorsPromise();
-    this.acceptorsVote();
+    this.takeOver(0);
   }
 
   override step(event: Event): StepEffects {
