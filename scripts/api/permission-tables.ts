@@ -190,6 +190,45 @@ function declaredIn(document: ApiDocument, api: string | undefined): Declared {
   return operationsOf(document).map((one) => [one.request, Reflect.get(one, "x-permission") as EtcdPermission]);
 }
 
+interface SharedNeed {
+  readonly subject: string;
+  readonly text: string;
+  /** What a route's row says instead of `text`. */
+  readonly reference: string;
+}
+
+const [, checkPhrase, checkCondition] = activeCheck;
+const activeCheckText = `${alsoNeeds(checkCondition)} \`services:check\` ${checkPhrase}`;
+const aliasText = rightsText({ scope: "body", rights: ["services:read"] }, "POST /services");
+
+/** Long texts that many rows would repeat. A row whose text differs in any word keeps its own text. */
+const sharedNeeds: readonly SharedNeed[] = [
+  {
+    subject: "operations on keys",
+    text: rightsText({ scope: "body", rights: ["keys:write", "keys:read"] }, "POST /txn"),
+    reference: "`keys:write` or `keys:read`, or both, [depending on the operations](#shared-requirements)",
+  },
+  {
+    subject: "health checks that it registers for a service",
+    text: `${activeCheckText}. ${alsoNeeds(conditions["alias"])} ${aliasText}`,
+    reference: "Some health checks need [further permissions](#shared-requirements)",
+  },
+];
+
+export const sharedNeedsTable = (): readonly (readonly string[])[] => [
+  ["A request with", "Needs"],
+  ...sharedNeeds.map(({ subject, text }) => [subject, text]),
+];
+
+/** Leaves out what the page states once, before its tables. */
+function withoutSharedText(text: string, api: string | undefined): string {
+  const linked = sharedNeeds.reduce((row, shared) => row.replace(shared.text, shared.reference), text);
+  const short = linked.replaceAll("` in the namespace", "`");
+
+  // Only the native routes show the name in their path, as in `/queues/{queue}`.
+  return api === "native" ? short.replaceAll(/` on the [a-z ]+ in the path/g, "`") : short;
+}
+
 /** Requests with the same text share a row. */
 export const permissionsTable = (document: ApiDocument, [api]: readonly string[]): readonly (readonly string[])[] => [
   ["Request", "Needs"],
@@ -197,5 +236,5 @@ export const permissionsTable = (document: ApiDocument, [api]: readonly string[]
     ...Map.groupBy(declaredIn(document, api), ([request, permission]) =>
       textOf(permission, request, api === "consul" ? "session" : "lease"),
     ),
-  ].map(([text, same]) => [same.map(([request]) => `\`${request}\``).join(", "), text]),
+  ].map(([text, same]) => [same.map(([request]) => `\`${request}\``).join(", "), withoutSharedText(text, api)]),
 ];

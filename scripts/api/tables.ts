@@ -3,7 +3,7 @@ import type { JsonSchema } from "./json-schema.ts";
 import { problemCodes, problemKind } from "../../workers/http/responses/problems.ts";
 import { operationsOf, type ApiDocument, type Operation } from "./document.ts";
 import { alertsTable, attentionTable, seriesTable } from "./monitoring-tables.ts";
-import { permissionsTable } from "./permission-tables.ts";
+import { permissionsTable, sharedNeedsTable } from "./permission-tables.ts";
 
 /** The first row has the titles. */
 type Table = readonly (readonly string[])[];
@@ -70,32 +70,41 @@ function queryTable(document: ApiDocument, [id]: readonly string[]): Table {
   return [["Parameter", "Meaning"], ...rows];
 }
 
-/** Says which kinds have a field, and whether they require it. @param kinds empty if all kinds have the field. */
-function presenceOf(kinds: readonly unknown[], isRequired: boolean): string {
-  if (kinds.length === 0) return isRequired ? "Required" : "";
-  const only = `Only for the ${kinds.length === 1 ? "kind" : "kinds"} ${listed(kinds.map(code))}`;
-  return isRequired ? `${only}, where it is required` : only;
+/** The kinds of a schema that has several, or else the schema itself. */
+const kindsOf = (schema: JsonSchema = {}): readonly JsonSchema[] => schema.oneOf ?? [schema];
+
+const kindName = ({ properties }: JsonSchema): unknown => properties?.["kind"]?.const;
+const fieldsOf = ({ properties = {} }: JsonSchema): readonly string[] => Object.keys(properties);
+
+/** The fields that only some of the kinds have, for each kind. */
+function kindsTable({ components }: ApiDocument, [name = ""]: readonly string[]): Table {
+  const kinds = kindsOf(components.schemas[name]);
+  const isCommon = (field: string): boolean => kinds.every((kind) => fieldsOf(kind).includes(field));
+  const cell = (fields: readonly string[]): string => fields.map(code).join(", ") || "none";
+
+  const rows = kinds.map((kind) => {
+    const own = fieldsOf(kind).filter((field) => !isCommon(field));
+    const isRequired = (field: string): boolean => kind.required?.includes(field) === true;
+    return [code(kindName(kind)), cell(own.filter(isRequired)), cell(own.filter((field) => !isRequired(field)))];
+  });
+  return [["Kind", "Required fields", "Optional fields"], ...rows];
 }
 
 /**
- * The fields of a schema, as in `fields Lease` or `fields Lease without id ttl`. For a schema with several kinds, the
- * table states the kinds that have each field.
+ * The fields of a schema, as in `fields Lease` or `fields Lease without id ttl`. For a schema with several kinds,
+ * `kindsTable` says which kinds have or require a field that is not common to all.
  */
 function fieldsTable({ components }: ApiDocument, [name = "", , ...leftOut]: readonly string[]): Table {
-  const schema = components.schemas[name] ?? {};
-  const kinds = schema.oneOf ?? [schema];
-  const names = new Set(kinds.flatMap(({ properties = {} }) => Object.keys(properties)));
+  const kinds = kindsOf(components.schemas[name]);
+  const names = new Set(kinds.flatMap(fieldsOf));
   for (const field of leftOut) names.delete(field);
-  const kindOf = ({ properties }: JsonSchema): unknown => properties?.["kind"]?.const;
   const isRequest = kinds[0]?.additionalProperties === false;
+
   const rows = [...names].map((field) => {
-    const owners = kinds.filter(({ properties = {} }) => field in properties);
-    const { properties = {}, required = [] } = owners[0] ?? {};
-    const found = properties[field] ?? {};
-    const values = field === "kind" ? choiceOf(kinds.map(kindOf)) : valuesOf(found);
-    const limitedTo = owners.length < kinds.length ? owners.map(kindOf) : [];
-    const presence = presenceOf(limitedTo, isRequest && required.includes(field));
-    return [code(field), sentences(presence, found.description, values)];
+    const found = kinds.find((kind) => fieldsOf(kind).includes(field))?.properties?.[field] ?? {};
+    const values = field === "kind" ? choiceOf(kinds.map(kindName)) : valuesOf(found);
+    const isRequired = isRequest && kinds.every(({ required = [] }) => required.includes(field));
+    return [code(field), sentences(isRequired ? "Required" : "", found.description, values)];
   });
   return [["Field", "Meaning"], ...merged(rows)];
 }
@@ -131,10 +140,12 @@ const tables: Readonly<Record<string, (document: ApiDocument, names: readonly st
   routes: routesTable,
   query: queryTable,
   fields: fieldsTable,
+  kinds: kindsTable,
   "request-headers": requestHeadersTable,
   "response-headers": responseHeadersTable,
   problems: problemsTable,
   permissions: permissionsTable,
+  "shared-permissions": sharedNeedsTable,
   series: (_, subjects) => seriesTable(subjects),
   attention: attentionTable,
   alerts: alertsTable,
