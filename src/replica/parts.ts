@@ -158,7 +158,7 @@ export class ReplicaParts {
 
   /** Resets everything that belongs to the previous acceptor set. */
   #acceptorSetChanged(): void {
-    this.leadership.moved();
+    this.leadership.acceptorSetChanged();
     this.barriers.moved();
     this.readers.rejoin();
     this.peers.moved(this.acceptors.regions, this.acceptors.previousRegions);

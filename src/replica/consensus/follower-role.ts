@@ -3,12 +3,16 @@
  * `Relaying` chooses the way, and `Forwarding` sends the commands and says when an answer is late. Affects liveness only.
  *
  * The commands try these ways in turn (SPEC L33):
- * 1. They go to the leader.
+ * 1. They go directly to the leader.
  * 2. If its answer is late, they go to a third replica, the relay, which passes them on. Otherwise two regions that
  *    reach only the third would take over from each other at every write. A relay uses no further relay.
- * 3. If the relay fails too, no way is left, and `Leadership` takes over.
+ * 3. If the relay fails too, but the leader is alive, they begin again at 1. Otherwise `Leadership` takes over.
  *
- * Later commands skip the ways that have failed, until a forward gets results or the leader changes.
+ * Three facts about the leader decide this:
+ * - Its ways have *failed* (`Relaying`). Later commands skip them, until `forgetFailures` gives them a new chance.
+ * - It is *alive* (`Forwarding`) if it has recently been `heard`: it has sent results or chosen values.
+ * - It is in *doubt* (`Forwarding`) if somebody has waited too long for it since it was last heard. The wait for its
+ *   answers then counts from that last sign of life, so that no command repeats a wait that is already over.
  */
 import { limits } from "../../support/limits.ts";
 import type { PeerReply } from "../messages.ts";
@@ -18,7 +22,7 @@ import type { Forwarding } from "./forwarding.ts";
 import type { Invitation } from "./invitation.ts";
 import type { LeaderSearch } from "./leader-search.ts";
 import type { Log } from "./log.ts";
-import type { NextHop, Relaying } from "./relaying.ts";
+import { directHop, type NextHop, type Relaying } from "./relaying.ts";
 
 interface FollowerParts {
   readonly log: Log;
@@ -92,7 +96,7 @@ export class FollowerRole {
     this.#search.backOff(step);
   }
 
-  /** Some leader makes progress, so earlier refusals mean nothing any more. */
+  /** Some leader makes progress. Only that ends a competition between proposers: a won phase 1 does not. */
   progressed(): void {
     this.#notLeading.clear();
     this.#search.resetBackOff();
@@ -119,13 +123,15 @@ export class FollowerRole {
 
   /** Forwards the waiting commands to the leader or to a relay. */
   forward(step: Step): "forwarded" | "no-way" {
-    // A leader that was late before gets no new wait, so its forward can be late at once. The loop then tries the next way.
-    do {
+    for (;;) {
       const hop = this.#chooseHop(step);
       if (hop === null) return "no-way";
       this.#forwarding.send(step, hop);
-    } while (this.requeueLateForward(step));
-    return "forwarded";
+
+      // The new forward is late at once if the leader is in doubt and not alive. The next round then uses the relay.
+      // The loop ends there, because a relay gets a wait of its own. So does a leader that is alive.
+      if (!this.requeueLateForward(step)) return "forwarded";
+    }
   }
 
   #chooseHop(step: Step): NextHop | null {
@@ -134,9 +140,9 @@ export class FollowerRole {
     const hop = this.#relaying.nextHop(leader);
     if (hop !== null || !this.#forwarding.isAlive(step, leader)) return hop;
 
-    // A leader that is late and still completes batches is only busy. A takeover would only move its load.
+    // All ways have failed, but the leader is alive. So it is only overloaded, and a takeover would move its load here.
     this.#relaying.forgetFailures();
-    return { region: leader };
+    return directHop(leader);
   }
 
   /** Returns the commands of a late forward to the queue, and marks its way as failed. @returns false if none is late. */
@@ -146,66 +152,76 @@ export class FollowerRole {
     return hop !== null;
   }
 
-  /** `lateLeader` is set if the forward went to a relay. */
-  #wayFailed({ now }: Step, { region, lateLeader }: NextHop): void {
-    const wasForFormerLeader = (lateLeader ?? region) !== this.#leader;
-    if (wasForFormerLeader) return;
+  #wayFailed({ now }: Step, { way, region, leader }: NextHop): void {
+    // A forward to a former leader says nothing about the present one.
+    if (leader !== this.#leader) return;
 
-    if (lateLeader === undefined) {
-      this.#relaying.leaderSilent(region);
-      this.#forwarding.doubt(now, region);
+    if (way === "direct") {
+      this.#relaying.leaderSilent(leader);
+      this.#forwarding.doubt(now, leader);
     } else {
       // The relay may have taken over, or this replica may hear nobody. The acceptors can tell.
-      this.#relaying.relayFailed(region, lateLeader);
+      this.#relaying.relayFailed(region, leader);
       this.#search.invalidate();
     }
   }
 
   /**
-   * A peer or a gateway in `from` has waited too long for the replica in `region`. This replica then doubts that leader:
-   * it does not repeat the wait. An older peer names no region.
+   * A peer or a gateway in the region `reporter` has waited too long for a leader.
+   * @param suspect that leader. Peers of older versions name none.
    */
-  doubted({ now }: Step, from: string, region = this.#leader): void {
-    const isAboutFormerLeader = this.#leader !== null && region !== this.#leader;
-    if (region === null || isAboutFormerLeader) return;
-    this.#forwarding.doubt(now, region);
+  doubted({ now }: Step, reporter: string, suspect = this.#leader): void {
+    const isAboutFormerLeader = this.#leader !== null && suspect !== this.#leader;
+    if (suspect === null || isAboutFormerLeader) return;
+    this.#forwarding.doubt(now, suspect);
     // A report from another region is already the second opinion that a relay would give.
-    if (from !== this.#ownRegion) this.#relaying.skipRelays();
+    if (reporter !== this.#ownRegion) this.#relaying.skipRelays();
   }
 
   /**
-   * How long the leader may leave a slot open that readers wait for. That is twice the wait for a forward, because a
-   * takeover then follows without a relay's second opinion.
+   * How long another leader may leave a slot open that readers wait for. That is twice the wait for a forward, because
+   * a takeover then follows without a relay's second opinion.
    */
-  silenceMs(step: Step): number {
-    if (this.#log.phase === "leading" || this.#leader === null) return limits.log.silenceMinMs;
+  openSlotWaitMs(step: Step): number {
+    const hasOtherLeader = this.#log.phase !== "leading" && this.#leader !== null;
+    if (!hasOtherLeader) return limits.log.silenceMinMs;
     return Math.min(limits.log.silenceMaxMs, 2 * this.#forwarding.silenceMs(step));
   }
 
   // --- answers to forwards ---
 
-  /** Learns who leads from the answer to a `forward` call. @returns the call's commands, or null if it is unknown. */
+  /**
+   * Learns from the answer to a `forward` call who leads. `Forwarding` requeues or fails the commands without results.
+   * @returns the call's commands. Null if the call is unknown.
+   */
   answered(step: Step, batch: number, reply: PeerReply | null): ForwardResults["commands"] | null {
     const forwarded = this.#forwarding.answered(step, batch, reply);
     if (forwarded === null) return null;
-    const { hop, commands } = forwarded;
-    const wasLate = forwarded.missedMs !== null;
 
-    if (reply?.type === "results") {
-      // A late reply from another replica may name a leader that is long replaced.
-      if (!wasLate || hop.region === this.#leader) this.#gotResults(step, hop, reply.leader);
-    } else if (reply?.type === "not-leader" && hop.lateLeader === undefined) {
-      this.#redirected(step, hop.region, reply.leader);
-    } else if (reply?.type !== "busy" && !wasLate) {
-      // The way of a late forward was marked as failed when it became late.
-      this.#wayFailed(step, hop);
+    // A late forward has already marked its way as failed.
+    const { hop, commands } = forwarded;
+    const isInTime = forwarded.missedMs === null;
+    switch (reply?.type) {
+      case "results":
+        // A late reply from another replica than the present leader may name a leader that is long replaced.
+        if (isInTime || hop.region === this.#leader) this.#gotResults(step, hop, reply.leader);
+        break;
+      case "not-leader":
+        if (hop.way === "direct") this.#redirected(step, hop.region, reply.leader);
+        else if (isInTime) this.#wayFailed(step, hop);
+        break;
+      case "busy":
+        // The way works. The leader's queue is full.
+        break;
+      default:
+        if (isInTime) this.#wayFailed(step, hop);
     }
     return commands;
   }
 
-  /** @param named the region to which the reply tells this replica to turn next. */
-  #gotResults({ now }: Step, { region, lateLeader }: NextHop, named: string | null): void {
-    const isFromLeader = lateLeader === undefined;
+  /** @param named the region that leads or should lead, according to the reply. */
+  #gotResults({ now }: Step, { way, region }: NextHop, named: string | null): void {
+    const isFromLeader = way === "direct";
     this.progressed();
     this.#relaying.forgetFailures();
     if (isFromLeader) this.#forwarding.heard(now, region);
@@ -216,6 +232,7 @@ export class FollowerRole {
       return this.#invitation.receive(now, { leader: region, slowMs: null });
     }
 
+    // A relay names the leader that it has reached. That region may have left the acceptor set since.
     const leader = named ?? region;
     this.#leader = this.#log.regions.includes(leader) ? leader : null;
   }

@@ -33,8 +33,8 @@ export class Invitation {
     this.#probe = null;
   }
 
-  /** @returns the invitation, once, if this replica has proved fast enough. */
-  accepted(step: Step, applied: Slot): Invited | null {
+  /** Measures this replica's delay, and then uses the invitation up. @returns it if this replica is fast enough. */
+  takeIfFast(step: Step, applied: Slot): Invited | null {
     const open = this.#open;
     if (open === null || step.now - this.#receivedAt > limits.log.callMs) return null;
     this.#probe ??= probeAt(step.now);

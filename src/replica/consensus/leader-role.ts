@@ -1,7 +1,7 @@
 /**
  * What a replica does while it leads: it proposes the queued commands in batches, and notices if it has lost its
- * majority. It also offers the leadership to the region with most writes (`LeaderPlacement`), or to any other region if
- * it finds itself slow (`SlowLeader`). Affects liveness only.
+ * majority. It also feeds the two parts that invite another replica to take over. `LeaderPlacement` names the region
+ * with most writes as the `successor`, which the replies carry. `SlowLeader` sends an offer if this replica is slow.
  */
 import type { Instant, LogTime, Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
@@ -83,7 +83,7 @@ export class LeaderRole {
       this.#recordSemantics(step, store);
     }
 
-    // The leader measures its delay by asking the acceptors for votes above its last slot, so the replies are small.
+    // The leader measures its delay with a read of the acceptors' votes above its last slot, so the replies are small.
     if (this.#placement.enabled) this.#slow.measure(step, this.#log.nextSlot ?? store.applied);
     this.#wakeForStall(step);
   }
@@ -106,7 +106,7 @@ export class LeaderRole {
     }
   }
 
-  /** An idle leader proposes an empty batch. A replica that starts later then need not ask every other replica (L4). */
+  /** Records new semantics in an empty batch. A replica that starts later need not ask its peers for them then (L4). */
   #recordSemantics(step: Step, { applied, logTime, unrecorded }: Applied): void {
     const isIdle = this.#log.nextSlot === applied + 1;
     if (unrecorded !== null && isIdle) this.#log.propose(step, [], logTime, unrecorded);

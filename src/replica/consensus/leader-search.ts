@@ -1,6 +1,6 @@
 /**
- * Decides when a follower must ask the acceptors who leads, and when it must pause. It neither forwards nor takes over
- * until a majority has answered: a replica that hears no majority cannot lead, but would depose the leader (L33).
+ * Decides when a follower must ask the acceptors who leads, and when it must pause. The follower's commands wait until
+ * a majority has answered: a replica that hears no majority cannot lead, but would depose the leader (SPEC L33).
  * An answer stays valid until something suggests that this replica is cut off. Affects liveness only.
  */
 import { limits } from "../../support/limits.ts";
@@ -11,7 +11,7 @@ import type { Step } from "../step.ts";
 export class LeaderSearch {
   readonly #random: Random;
   #state: "due" | "asking" | "answered" = "due";
-  /** The searches and takeovers that have failed since the log last made progress. */
+  /** The failed searches and lost ballots since the log last made progress. */
   #failures = 0;
   #pausedUntil = 0;
 
@@ -19,7 +19,7 @@ export class LeaderSearch {
     this.#random = random;
   }
 
-  /** @returns "ask" once for each search. The caller then asks the acceptors for their promised ballots. */
+  /** @returns "ask" once for each search. The caller then asks the acceptors, and calls `answered` or `invalidate`. */
   nextAction(step: Step): "wait" | "ask" | "proceed" {
     if (step.now < this.#pausedUntil) {
       step.wakeBy(this.#pausedUntil);

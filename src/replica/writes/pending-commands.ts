@@ -141,6 +141,7 @@ export class PendingCommands {
   get isAmple(): boolean {
     return this.waiting >= limits.log.ampleBatch;
   }
+  /** The number of all unanswered commands, whether they wait or were sent. */
   get size(): number {
     return this.#pending.size;
   }

@@ -10,7 +10,7 @@ export const takeover: readonly Twin[] = [
     rule: "liveness",
     wrong: "Between regions that are far apart, each read deposes the leader, and writes fail.",
     file: "src/replica/sync/missing-slots.ts",
-    find: "this.#leadership.asFollower.silenceMs(step)",
+    find: "this.#leadership.asFollower.openSlotWaitMs(step)",
     replace: "limits.log.silenceMinMs",
     check: "test/sim/far-regions.test.ts",
     expected: /leadership stays where it is/,

@@ -134,7 +134,7 @@ describe("a leader after a slow batch", () => {
 describe("an invited replica", () => {
   function acceptances(invitation: Invitation, ms: number): number {
     let count = 0;
-    pass(ms, (step) => void (count += Number(invitation.accepted(step, slot(0)) !== null)));
+    pass(ms, (step) => void (count += Number(invitation.takeIfFast(step, slot(0)) !== null)));
     return count;
   }
 
