@@ -7,9 +7,10 @@ import type { Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import { isolateBudget } from "../support/memory/memory-budget.ts";
 import type { RegistryReads } from "./bounded-reads.ts";
+import type { StoredInstance } from "./instance-decoder.ts";
 import * as keys from "./keys.ts";
 import type { InstanceView, NodeView, ServiceName } from "./model.ts";
-import { basisOf, Reader, type LookupBasis, type StoredInstance } from "./reader.ts";
+import { basisOf, Reader, type LookupBasis } from "./reader.ts";
 
 /** A service with all of its instances, at one revision of the store. */
 export interface ServiceSnapshot extends LookupBasis {
@@ -47,7 +48,7 @@ export function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceS
 
   // If only a node or the target of an alias has changed, the instances need not be decoded again.
   const reader = new Reader(reads);
-  const stored = hasSameOwnKeys ? cached.stored : reader.storedInstances(service);
+  const stored = hasSameOwnKeys ? cached.stored : reader.decoder.allOf(service);
   const bytes = hasSameOwnKeys ? cached.bytes : reader.scanner.bytes;
 
   const views = reader.views(service, stored);

@@ -25,7 +25,10 @@ export interface StoredState extends CheckState {
   readonly modRevision: Revision;
 }
 
-type Revisions = Pick<StoredState, "createRevision" | "modRevision">;
+export type Revisions = Pick<StoredState, "createRevision" | "modRevision">;
+
+/** Copies the revisions alone, so that a cached service does not keep the bytes of its entries. */
+export const revisionsOf = ({ createRevision, modRevision }: Revisions): Revisions => ({ createRevision, modRevision });
 
 /** The state of a ttl check that its owner has not renewed in time. */
 export const expiredState: CheckState = { status: "critical", output: "TTL expired" };

@@ -1,32 +1,32 @@
 /**
- * Reader: turns the entries of a store into instances and nodes with their health. It first decodes an instance and the
- * states of its checks (`StoredInstance`). It then adds the checks of the node and the statuses that alias checks copy
- * (`InstanceView`). It notes each service and node that it reads, because the answer depends on their keys (`ranges`).
+ * Reader: gives instances and nodes their health. An instance has the worst status of its own checks and of its node's
+ * checks. An alias check copies the status of its target, which is another instance or a node.
  *
- * Each lookup creates its own `Reader`. Never reads a clock: whether a lease has ended is known from the log.
+ * So an answer may depend on the keys of several services and nodes. The Reader notes each one that it reads, and
+ * `ranges` returns their keys, so that a client can wait for a change. Each lookup creates its own Reader.
  */
-import { revision, type LeaseId, type Revision } from "../support/brand.ts";
+import { revision, type Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import type { Entry } from "../store/shared/entry.ts";
 import type { KeyRange } from "../store/shared/transaction.ts";
 import type { RegistryReads } from "./bounded-reads.ts";
-import { maintenance, viewOf, worstOf, type StoredState, type AliasTarget } from "./health.ts";
+import { stateIn, type StoredCheck } from "./checks/stored-states.ts";
+import { revisionsOf, viewOf, worstOf, type AliasTarget, type Revisions, type StoredState } from "./health.ts";
+import { InstanceDecoder, type StoredInstance } from "./instance-decoder.ts";
 import * as keys from "./keys.ts";
-import { cutoffRevisionOf } from "./migrations/0004-checks-of-all-machines.ts";
+import { LegacyAgentChecks } from "./migrations/0004-checks-of-all-machines.ts";
 import type {
   CheckDefinition,
   CheckStatus,
   CheckView,
   InstanceName,
-  InstanceRef,
-  InstanceRecord,
   InstanceView,
   NodeName,
   NodeRecord,
   NodeView,
   ServiceName,
 } from "./model.ts";
-import { agentRecord, decodeNode, decodeNodeCheck, decodeState, decodeStored } from "./records.ts";
+import { agentRecord, decodeNode, decodeNodeCheck } from "./records.ts";
 import { Scanner } from "./scanner.ts";
 
 /** What an answer depends on. A change outside these ranges does not affect it (SPEC S5). */
@@ -40,31 +40,6 @@ export function basisOf(reads: RegistryReads, ranges: readonly KeyRange[]): Look
   return { index: revision(Math.max(1, ...ranges.map((range) => reads.lastChange(range)))), ranges };
 }
 
-/** An instance as it is stored, with the stored states of its checks. */
-export interface StoredInstance {
-  readonly ref: InstanceRef;
-  readonly record: InstanceRecord;
-  /**
-   * True if an expired ttl check always leaves a state, so that one without a state has not reported yet. False for
-   * registrations through Consul's API or by version 0.1.0, where a missing state means that the check has expired.
-   */
-  readonly storesExpiry: boolean;
-  /** The revisions of the instance's entry. The value is left out: it would double the size of a cached service. */
-  readonly entry: Revisions;
-  readonly states: ReadonlyMap<string, InstanceState>;
-  /**
-   * True if the lease of the instance or of one of its states has run out, but is kept because renewals of most other
-   * leases in its group are missing too (SPEC H1).
-   */
-  readonly suspect: boolean;
-}
-
-/** The stored state of an instance's check. */
-interface InstanceState extends StoredState {
-  /** True if the state is not under the instance's lease, like that of a ttl check, which expires by itself. */
-  readonly expires: boolean;
-}
-
 interface NodeWithChecks {
   /** Null if the node does not exist. */
   readonly view: NodeView | null;
@@ -76,199 +51,78 @@ const rangesPerNode = 3;
 
 export class Reader {
   readonly scanner: Scanner;
+  readonly decoder: InstanceDecoder;
   readonly #reads: RegistryReads;
+  readonly #legacyAgentChecks: LegacyAgentChecks;
 
   // What has been read so far.
   readonly #services = new Set<ServiceName>();
-  /** By their names in lower case. No node is read twice. */
+  /** By their names in lower case. */
   readonly #nodes = new Map<string, NodeWithChecks>();
   #nodeBytes = 0;
   /** True if a wanted instance was not found. It could appear in any service, so the answer depends on all of them. */
   #missedInstance = false;
-  /** For each check of `agentNode`: it counts only for instances that were created before this revision. */
-  readonly #cutoffRevisions = new Map<CheckView, number>();
 
   constructor(reads: RegistryReads) {
     this.#reads = reads;
     this.scanner = new Scanner(reads);
+    this.decoder = new InstanceDecoder(reads, this.scanner);
+    this.#legacyAgentChecks = new LegacyAgentChecks(reads);
   }
 
-  // --- step 1: instances as they are stored ---
+  // --- instances ---
 
-  /** The instances of a service in the order of their names, at most `limits.services.instancesPerService`. */
-  storedInstances(service: ServiceName): readonly StoredInstance[] {
-    const statesById = new Map<string, Map<string, InstanceState>>();
-    const idsWithSuspectState = new Set<string>();
-    const instances: StoredInstance[] = [];
-
-    // One pass is enough, because all states of a service sort before its instances.
-    for (const entry of this.scanner.each(keys.serviceRange(service).key)) {
-      const key = keys.serviceKeyOf(entry.key);
-      if (key === null) continue;
-      const { ref } = key;
-      const id = `${ref.node}\0${ref.instance}`;
-
-      if (key.type === "state") {
-        const state = stateOf(entry, ref);
-        if (state === null) continue;
-        const states = statesById.get(id) ?? new Map<string, InstanceState>();
-        statesById.set(id, states.set(key.check, state));
-        if (this.#isStateSuspect(entry, ref)) idsWithSuspectState.add(id);
-      } else {
-        const decoded = decodeStored(entry.value);
-        if (decoded === null) continue;
-        const states = statesById.get(id) ?? new Map<string, InstanceState>();
-        const suspect = idsWithSuspectState.has(id) || this.#isSuspect(keys.instanceLease(ref));
-        instances.push({ ref, ...decoded, entry: revisionsOf(entry), states, suspect });
-        if (instances.length === limits.services.instancesPerService) break;
-      }
-    }
-    return instances;
-  }
-
-  #storedInstance(node: NodeName, instance: InstanceName): StoredInstance | null {
-    const ref = this.#refByLease(node, instance);
-    const entry = ref === null ? null : this.#reads.get(keys.instanceKey(ref));
-    const decoded = entry === null ? null : decodeStored(entry.value);
-    if (ref === null || entry === null || decoded === null) {
-      this.#missedInstance = true;
-      return null;
-    }
-
-    this.#services.add(ref.service);
-    return { ref, ...decoded, entry, ...this.#storedStates(ref) };
-  }
-
-  /**
-   * Finds an instance whose service is unknown. Its key begins with the service's name, but the id of its lease needs
-   * only the node and the instance. So the keys under that lease lead to it.
-   */
-  #refByLease(node: NodeName, instance: InstanceName): InstanceRef | null {
-    // The lease also holds keys of an index, which sort before all services. So the search begins where services begin.
-    const [key] = this.#reads.leaseKeys(keys.instanceLease({ node, instance }), 1, keys.allServices.key);
-    return key === undefined ? null : (keys.serviceKeyOf(key)?.ref ?? null);
-  }
-
-  #storedStates(ref: InstanceRef): Pick<StoredInstance, "states" | "suspect"> {
-    const states = new Map<string, InstanceState>();
-    let suspect = this.#isSuspect(keys.instanceLease(ref));
-    for (const entry of this.scanner.each(keys.statesRange(ref).key)) {
-      const key = keys.serviceKeyOf(entry.key);
-      const state = key?.type === "state" ? stateOf(entry, key.ref) : null;
-      if (key?.type !== "state" || state === null) continue;
-      states.set(key.check, state);
-      suspect ||= this.#isStateSuspect(entry, ref);
-    }
-    return { states, suspect };
-  }
-
-  /** Only a state with a lease of its own, like that of a ttl check, can be suspect apart from its instance. */
-  #isStateSuspect(entry: Entry, ref: InstanceRef): boolean {
-    if (entry.lease === null || entry.lease === keys.instanceLease(ref)) return false;
-    return this.#isSuspect(entry.lease);
-  }
-
-  #isSuspect(lease: LeaseId): boolean {
-    return (this.#reads.lease(lease)?.heldUntil ?? null) !== null;
-  }
-
-  // --- step 2: instances with their health ---
-
+  /** The decoded instances of a service, with their health. */
   views(service: ServiceName, stored: readonly StoredInstance[]): readonly InstanceView[] {
     this.#services.add(service);
-    return stored.map((instance) => this.#view(instance));
+    return stored.map((instance) => this.withHealth(instance));
   }
 
-  /** One instance of any service. */
+  /** One instance of any service, with its health. */
   instance(node: NodeName, instance: InstanceName): InstanceView | null {
-    const stored = this.#storedInstance(node, instance);
-    return stored === null ? null : this.#view(stored);
+    const stored = this.#findInstance(node, instance);
+    return stored === null ? null : this.withHealth(stored);
   }
 
-  /** The instance of one entry. Null if the entry holds no instance, or if `isWanted` rejects its record. */
-  instanceIn(entry: Entry, isWanted: (record: InstanceRecord) => boolean): InstanceView | null {
-    const decoded = decodeStored(entry.value);
-    if (decoded === null || !isWanted(decoded.record)) return null;
-    const ref = keys.serviceKeyOf(entry.key)?.ref;
-    return ref === undefined ? null : this.#view({ ref, ...decoded, entry, ...this.#storedStates(ref) });
+  #findInstance(node: NodeName, instance: InstanceName): StoredInstance | null {
+    const stored = this.decoder.find(node, instance);
+    if (stored === null) this.#missedInstance = true;
+    else this.#services.add(stored.ref.service);
+    return stored;
   }
 
-  #view(stored: StoredInstance): InstanceView {
-    const { ref, record, entry } = stored;
-    const node = this.node(ref.node);
-    const nodeStates = this.#nodeChecksFor(stored);
-    const states = this.#ownChecksOf(stored);
+  /** Does not note the instance's own service for `ranges`. */
+  withHealth(stored: StoredInstance): InstanceView {
+    const { ref, record, revisions, suspect } = stored;
+    const node = this.node(ref.node).view;
+    const nodeChecks = this.#nodeChecksCountingFor(stored);
+    const ownChecks = stored.checks.map((check) => this.#checkView(check, revisions));
+
     return {
       ...ref,
-      node: node.view?.name ?? ref.node,
+      node: node?.name ?? ref.node,
       ...record,
-      status: worstOf([...states, ...nodeStates].map(({ status }) => status)),
-      suspect: stored.suspect,
-      states,
-      nodeStates,
-      nodeAddress: node.view?.address ?? "",
-      createRevision: entry.createRevision,
-      modRevision: entry.modRevision,
+      status: worstOf([...ownChecks, ...nodeChecks].map(statusOf)),
+      suspect,
+      states: ownChecks,
+      nodeStates: nodeChecks,
+      nodeAddress: node?.address ?? "",
+      createRevision: revisions.createRevision,
+      modRevision: revisions.modRevision,
     };
   }
 
-  /** The instance's registered checks with their states, and one more check while it is in maintenance. */
-  #ownChecksOf(instance: StoredInstance): readonly CheckView[] {
-    const views = instance.record.checks.map((definition) => this.#ownCheck(instance, definition));
-
-    const maintenanceCheck = maintenance(instance.ref.instance);
-    const maintenanceState = instance.states.get(maintenanceCheck.check);
-    if (maintenanceState === undefined) return views;
-    return [...views, viewOf(maintenanceCheck, maintenanceState, instance.entry, this.#aliasTarget)];
-  }
-
-  #ownCheck({ entry, states, storesExpiry }: StoredInstance, definition: CheckDefinition): CheckView {
-    // A state that is left from an earlier check of another kind counts as missing. A check without a state is critical.
-    const stored = states.get(definition.check);
-    const state = stored !== undefined && isOfKind(definition, stored) ? stored : undefined;
-    const view = viewOf(definition, state, entry, this.#aliasTarget);
-    if (definition.kind !== "ttl" || !storesExpiry) return view;
-
-    // This check gets its state only with its first report. Until then it has no output, instead of "TTL expired".
-    // Its `createRevision` is the instance's, so that the first report does not change it.
-    return { ...view, output: state?.output ?? "", createRevision: entry.createRevision };
-  }
-
-  /** The checks of the node that count for an instance's health. */
-  #nodeChecksFor({ ref, entry }: StoredInstance): readonly CheckView[] {
+  #nodeChecksCountingFor({ ref, revisions }: StoredInstance): readonly CheckView[] {
     const { checks } = this.node(ref.node);
     if (!keys.sameNode(ref.node, keys.agentNode)) return checks;
 
-    // Many machines share `agentNode`, the default node, so its checks do not count. The exception is for checks that
-    // version 0.1.0 stored. The migration knows them, and says how old an instance must be to be affected (S12).
-    return checks.filter((view) => {
-      const cutoff = this.#cutoffRevisions.get(view) ?? cutoffRevisionOf(this.#reads, view);
-      this.#cutoffRevisions.set(view, cutoff);
-      return entry.createRevision < cutoff;
-    });
+    // Many machines share `agentNode`, the default node, so its checks do not count, except for legacy ones (SPEC S12).
+    return checks.filter((check) => this.#legacyAgentChecks.countsFor(check, revisions));
   }
-
-  /**
-   * The statuses of the instance or node whose status an alias check copies. The alias checks of that target are left
-   * out, so that aliases cannot form a cycle. If the alias is pinned to a service, an instance of another service
-   * counts as missing.
-   */
-  readonly #aliasTarget: AliasTarget = ({ node, instance }, requiredService) => {
-    if (instance === null) {
-      const { view, checks } = this.node(node);
-      return view === null ? null : statusesWithoutAliases(checks);
-    }
-
-    const target = this.#storedInstance(node, instance);
-    if (target === null || (requiredService !== null && target.ref.service !== requiredService)) return null;
-    const checks = target.record.checks.filter(({ kind }) => kind !== "alias");
-    const { states, nodeStates } = this.#view({ ...target, record: { ...target.record, checks } });
-    return statusesWithoutAliases([...states, ...nodeStates]);
-  };
 
   // --- nodes ---
 
-  /** A node with its checks. `agentNode` exists without being registered. */
+  /** A node with its checks. No node is read twice. */
   node(node: NodeName): NodeWithChecks {
     const name = node.toLowerCase();
     const alreadyRead = this.#nodes.get(name);
@@ -278,12 +132,13 @@ export class Reader {
     const record = entry === null ? null : decodeNode(entry.value);
     const view = record === null || entry === null ? implicitNode(node) : nodeView(record, entry);
 
-    // An alias check of this node may lead back to this node. The node is therefore first noted without checks, which
-    // ends the recursion. Only in such a cycle does an alias miss the checks of its target's node.
+    // An alias check of this node may lead back to this node. That inner call finds this placeholder as `alreadyRead`,
+    // which ends the cycle. Such an alias sees the node without checks.
     this.#nodes.set(name, { view, checks: [] });
     const bytesBefore = this.scanner.bytes;
-    const checks = [...this.#nodeChecks(node)];
+    const checks = this.#readNodeChecks(node);
     this.#nodeBytes += (entry?.value.length ?? 0) + this.scanner.bytes - bytesBefore;
+
     this.#nodes.set(name, { view, checks });
     return { view, checks };
   }
@@ -294,23 +149,54 @@ export class Reader {
     return [...names.values()].map((name) => this.node(name).view).filter((view) => view !== null);
   }
 
-  *#nodeChecks(node: NodeName): Generator<CheckView, void> {
+  #readNodeChecks(node: NodeName): readonly CheckView[] {
+    const views: CheckView[] = [];
     for (const entry of this.scanner.each(keys.nodeChecksRange(node).key)) {
       const check = decodeNodeCheck(entry.value);
       if (check === null) continue;
+
       // The state of a ttl check has its own key, so that it can expire. Other states are stored with the definition.
-      const { definition, state } = check;
-      const stored =
-        definition.kind === "ttl" ? this.#nodeTtlState(node, definition) : { ...state, ...revisionsOf(entry) };
-      yield viewOf(definition, stored, entry, this.#aliasTarget);
+      const { definition } = check;
+      const state =
+        definition.kind === "ttl" ? this.#readTtlState(node, definition) : { ...check.state, ...revisionsOf(entry) };
+      views.push(this.#checkView({ definition, state }, entry));
     }
+    return views;
   }
 
-  #nodeTtlState(node: NodeName, { check }: CheckDefinition): StoredState | undefined {
+  #readTtlState(node: NodeName, { check }: CheckDefinition): StoredState | undefined {
     const entry = this.#reads.get(keys.nodeStateKey(node, check));
-    this.#nodeBytes += entry?.value.length ?? 0;
-    return entry === null ? undefined : (stateIn(entry) ?? undefined);
+    if (entry === null) return undefined;
+    this.#nodeBytes += entry.value.length;
+    return stateIn(entry) ?? undefined;
   }
+
+  // --- checks and aliases ---
+
+  /** `viewOf` calls `#statusesOfTarget` only for an alias check. */
+  #checkView({ definition, state }: StoredCheck, owner: Revisions): CheckView {
+    return viewOf(definition, state, owner, this.#statusesOfTarget);
+  }
+
+  /**
+   * The statuses that an alias check copies, or null if its target is missing. The target's own alias checks are left
+   * out, so aliases form no chains. Reading the target's node can call this function again, for the node's alias
+   * checks. That recursion ends, because no node is read twice.
+   * @param requiredService if not null, an instance of another service counts as missing.
+   */
+  readonly #statusesOfTarget: AliasTarget = ({ node, instance }, requiredService) => {
+    if (instance === null) {
+      const { view, checks } = this.node(node);
+      return view === null ? null : checks.filter(isNoAlias).map(statusOf);
+    }
+
+    const target = this.#findInstance(node, instance);
+    if (target === null || (requiredService !== null && target.ref.service !== requiredService)) return null;
+
+    const nodeChecks = this.#nodeChecksCountingFor(target).filter(isNoAlias);
+    const ownChecks = target.checks.filter(isNoAlias).map((check) => this.#checkView(check, target.revisions));
+    return [...ownChecks, ...nodeChecks].map(statusOf);
+  };
 
   // --- what has been read ---
 
@@ -337,30 +223,9 @@ export class Reader {
   }
 }
 
-const statusesWithoutAliases = (checks: readonly CheckView[]): readonly CheckStatus[] =>
-  checks.filter(({ definition }) => definition.kind !== "alias").map(({ status }) => status);
+const isNoAlias = ({ definition }: StoredCheck | CheckView): boolean => definition.kind !== "alias";
 
-type Revisions = Pick<Entry, "createRevision" | "modRevision">;
-
-const revisionsOf = ({ createRevision, modRevision }: Revisions): Revisions => ({ createRevision, modRevision });
-
-function stateIn(entry: Entry): StoredState | null {
-  const state = decodeState(entry.value);
-  return state === null ? null : { ...state, ...revisionsOf(entry) };
-}
-
-export function stateOf(entry: Entry, ref: InstanceRef): InstanceState | null {
-  const state = stateIn(entry);
-  return state === null ? null : { ...state, expires: entry.lease !== keys.instanceLease(ref) };
-}
-
-/**
- * Whether a stored state fits the kind of this check. A check that is registered again as a ttl check must not inherit
- * a passing state that never expires (S8). A critical state fits even if it never expires, because an expiry would
- * make the check critical too.
- */
-export const isOfKind = ({ kind }: CheckDefinition, { status, expires }: InstanceState): boolean =>
-  kind === "ttl" ? expires || status === "critical" : !expires;
+const statusOf = ({ status }: CheckView): CheckStatus => status;
 
 export const nodeView = (record: NodeRecord, entry: Entry): NodeView => ({ ...record, ...revisionsOf(entry) });
 

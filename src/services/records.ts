@@ -206,8 +206,8 @@ const ownerTag = "synod:owner";
 export interface StoredRecord {
   readonly record: InstanceRecord;
   /**
-   * True if a ttl check that expires leaves a stored state, so a check without a state has not reported yet. False in
-   * records of version 0.1.0: there, the state of an expired check is missing.
+   * True if a ttl check that expires leaves a stored state, so a check without a state has not reported yet. False if
+   * an expiry deletes the state. `checks/stored-states.ts` compares the two forms.
    */
   readonly storesExpiry: boolean;
 }

@@ -1,8 +1,9 @@
 /**
  * Scanner: reads ranges of the registry page by page, and counts what it has read. Each lookup has its own.
  *
- * `each` yields only existing keys, so one read may pass over any number of deleted ones, and exceed the limits of a
- * lookup. `walk` is for a listing that must never fail so. It counts deleted keys too, and can stop among them.
+ * A deleted key stays in the store as history, and passing over it costs work. There are two ways to read a range:
+ * - `each` and `next` skip deleted keys. If these are too many, `bounded-reads.ts` refuses the whole lookup.
+ * - `walk` is never refused. It lets its caller stop among deleted keys, and continue there on the next page.
  */
 import { assert } from "../support/assert.ts";
 import type { ByteString } from "../support/brand.ts";
@@ -22,7 +23,7 @@ export class Scanner {
     this.#reads = reads;
   }
 
-  /** The size of all pages that were read. */
+  /** The size of all keys and values that were read. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -43,27 +44,29 @@ export class Scanner {
   }
 
   /**
-   * Yields the entries of a range. If a read ends with a deleted key, it also yields that key, with `entry` null, so
-   * that a listing can end its page there.
-   * @param firstKeys how many keys the first read takes. The number doubles with each read, up to a page, so a
-   * caller that needs only the first entries reads few.
+   * Yields the entries of a range, which it reads in stretches of a limited number of keys, deleted ones included. If a
+   * stretch ends with a deleted key, it also yields that key, with `entry` null, as a place at which to stop.
+   * @param firstStretchKeys small for a caller that needs only the first entries. Each further stretch is twice as
+   * long, up to a page.
    */
   *walk(
     range: KeyRange,
-    firstKeys: number = limits.requests.pageKeys,
+    firstStretchKeys: number = limits.requests.pageKeys,
   ): Generator<{ readonly key: ByteString; readonly entry: Entry | null }, void> {
     let from = range.key;
-    for (let maxKeys = firstKeys; ; maxKeys = Math.min(2 * maxKeys, limits.requests.pageKeys)) {
+    for (let maxKeys = firstStretchKeys; ; maxKeys = Math.min(2 * maxKeys, limits.requests.pageKeys)) {
       const stretch = this.#reads.stretch({ key: from, end: range.end }, maxKeys);
       if (stretch === null) return;
-      const { entries, last } = stretch;
-      for (const { key, value } of entries) this.#bytes += key.length + value.length;
+      const { entries, last: lastKey } = stretch;
+      this.#countBytes(entries);
       this.#walkedKeys += stretch.keys;
 
       for (const entry of entries) yield { key: entry.key, entry };
-      if (entries.at(-1)?.key !== last) yield { key: last, entry: null };
+      const endsWithDeletedKey = entries.at(-1)?.key !== lastKey;
+      if (endsWithDeletedKey) yield { key: lastKey, entry: null };
+
       if (!stretch.more) return;
-      from = keys.after(last);
+      from = keys.after(lastKey);
     }
   }
 
@@ -76,7 +79,11 @@ export class Scanner {
     const bounds = { limit, maxBytes: limits.requests.pageBytes };
     const page = this.#reads.list({ prefix, ...bounds, ...(after === null ? {} : { after }) });
     assert(page.type === "page", "the current revision is readable");
-    for (const { key, value } of page.entries) this.#bytes += key.length + value.length;
+    this.#countBytes(page.entries);
     return page;
+  }
+
+  #countBytes(entries: readonly Entry[]): void {
+    for (const { key, value } of entries) this.#bytes += key.length + value.length;
   }
 }

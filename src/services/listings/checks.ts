@@ -111,8 +111,10 @@ function nodeCheckAt(reader: Reader, key: ByteString): readonly LocatedCheck[] {
 }
 
 function instanceChecksIn(reader: Reader, entry: Entry, activeOnly: boolean): readonly LocatedCheck[] {
-  const instance = reader.instanceIn(entry, ({ checks }) => !activeOnly || checks.some(needsChecker));
-  return instance?.states.map((check) => checkOfInstance(instance, check)) ?? [];
+  const stored = reader.decoder.fromEntry(entry, ({ checks }) => !activeOnly || checks.some(needsChecker));
+  if (stored === null) return [];
+  const instance = reader.withHealth(stored);
+  return instance.states.map((check) => checkOfInstance(instance, check));
 }
 
 export const checkOfNode = (node: NodeName, view: CheckView): LocatedCheck => ({

@@ -32,16 +32,33 @@ export function markOf(reads: Reads, entry: Entry): Transact | null {
   return txn([{ range: one(entry.key), result: "equal", operand }], [mark]);
 }
 
-/**
- * Decides which instances a check of `agentNode` counts for. Version 0.2.0 left no marks, but only version 0.1.0 can
- * have stored a maintenance of this node. An unmarked maintenance counts only for instances that are older than it: it
- * has long had no effect, and must not suddenly take newer instances out of service.
- * @returns the revision before which an instance must have been created for the check to count.
- */
-export function cutoffRevisionOf(reads: Reads, { definition: { check }, modRevision }: CheckView): number {
+/** Decides, for one lookup, whether a check of `agentNode` still counts for an instance. Reads once for each check. */
+export class LegacyAgentChecks {
+  readonly #reads: Reads;
+  /** A check counts for the instances that were created before its cutoff revision. */
+  readonly #cutoffs = new Map<CheckView, number>();
+
+  constructor(reads: Reads) {
+    this.#reads = reads;
+  }
+
+  countsFor(check: CheckView, instance: Pick<Entry, "createRevision">): boolean {
+    const cutoff = this.#cutoffs.get(check) ?? cutoffOf(this.#reads, check);
+    this.#cutoffs.set(check, cutoff);
+    return instance.createRevision < cutoff;
+  }
+}
+
+const [noInstance, everyInstance] = [0, Infinity];
+
+function cutoffOf(reads: Reads, { definition: { check }, modRevision }: CheckView): number {
   const definition = reads.get(keys.nodeCheckKey(keys.agentNode, check));
-  if (definition === null) return 0;
-  if (definition.createRevision <= reads.registryFormat.originalRevision || isMarked(reads, check, definition))
-    return Infinity;
-  return check === keys.nodeMaintenanceCheck ? modRevision : 0;
+  if (definition === null) return noInstance;
+
+  const isOriginal = definition.createRevision <= reads.registryFormat.originalRevision;
+  if (isOriginal || isMarked(reads, check, definition)) return everyInstance;
+
+  // Only version 0.1.0 can have stored a maintenance of this node. Its mark is missing if version 0.2.0 ran since. It
+  // has then long had no effect, and must not suddenly take newer instances out of service.
+  return check === keys.nodeMaintenanceCheck ? modRevision : noInstance;
 }

@@ -7,11 +7,11 @@ import type { ByteString, LeaseId } from "../../support/brand.ts";
 import type { Entry } from "../../store/shared/entry.ts";
 import { covers, type Compare } from "../../store/shared/transaction.ts";
 import { instanceOfLease } from "../checks/expired-checks.ts";
+import { instanceStateIn, isLeftFromOtherKind } from "../checks/stored-states.ts";
 import * as keys from "../keys.ts";
 import type { CheckDefinition, CheckName, InstanceRef } from "../model.ts";
 import { deleteKey, modifiedAt, txn, untie, type Transact } from "../parts.ts";
 import type { RegistryReads } from "../bounded-reads.ts";
-import { isOfKind, stateOf } from "../reader.ts";
 import { decodeInstance, decodeNodeCheck } from "../records.ts";
 import { pinOf } from "../health.ts";
 
@@ -30,10 +30,10 @@ function repairState(reads: Reads, entry: Entry, ref: InstanceRef, name: CheckNa
   if (name === keys.maintenanceCheck(ref.instance)) {
     return entry.lease !== null && reads.get(keys.instanceKey(ref)) === null ? untieAsRead(entry) : null;
   }
-  const state = stateOf(entry, ref);
+  const state = instanceStateIn(entry, ref);
   if (state === null) return null;
   const counts = (one: CheckDefinition): boolean =>
-    one.check === name && (one.kind !== "alias" || pinOf(state) !== null) && isOfKind(one, state);
+    one.check === name && (one.kind !== "alias" || pinOf(state) !== null) && !isLeftFromOtherKind(state, one);
   return deleteUnlessListed(reads, entry, ref, counts);
 }
 

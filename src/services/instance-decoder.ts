@@ -1,0 +1,124 @@
+/**
+ * InstanceDecoder: reads instances, with the states of their checks, from the keys of their service. The result depends
+ * on no node and on no other service. `reader.ts` adds the health, which does.
+ *
+ * Never reads a clock: whether a lease has ended is known from the log.
+ */
+import type { LeaseId } from "../support/brand.ts";
+import { limits } from "../support/limits.ts";
+import type { Entry } from "../store/shared/entry.ts";
+import type { RegistryReads } from "./bounded-reads.ts";
+import { checksWithStates, instanceStateIn, type InstanceState, type StoredCheck } from "./checks/stored-states.ts";
+import { revisionsOf, type Revisions } from "./health.ts";
+import * as keys from "./keys.ts";
+import type { InstanceName, InstanceRecord, InstanceRef, NodeName, ServiceName } from "./model.ts";
+import { decodeStored, type StoredRecord } from "./records.ts";
+import type { Scanner } from "./scanner.ts";
+
+export interface StoredInstance {
+  readonly ref: InstanceRef;
+  readonly record: InstanceRecord;
+  readonly revisions: Revisions;
+  readonly checks: readonly StoredCheck[];
+  /**
+   * True if the lease of the instance or of one of its states has run out, but is kept because renewals of most other
+   * leases in its group are missing too (SPEC H1).
+   */
+  readonly suspect: boolean;
+}
+
+export class InstanceDecoder {
+  readonly #reads: RegistryReads;
+  readonly #scanner: Scanner;
+
+  constructor(reads: RegistryReads, scanner: Scanner) {
+    this.#reads = reads;
+    this.#scanner = scanner;
+  }
+
+  /** The instances of a service in the order of their names, at most `limits.services.instancesPerService`. */
+  allOf(service: ServiceName): readonly StoredInstance[] {
+    const statesById = new Map<string, Map<string, InstanceState>>();
+    const idsWithSuspectState = new Set<string>();
+    const instances: StoredInstance[] = [];
+
+    // One pass is enough, because all states of a service sort before its instances.
+    for (const entry of this.#scanner.each(keys.serviceRange(service).key)) {
+      const key = keys.serviceKeyOf(entry.key);
+      if (key === null) continue;
+      const { ref } = key;
+      const id = `${ref.node}\0${ref.instance}`;
+
+      if (key.type === "state") {
+        const state = instanceStateIn(entry, ref);
+        if (state === null) continue;
+        const states = statesById.get(id) ?? new Map<string, InstanceState>();
+        statesById.set(id, states.set(key.check, state));
+        if (this.#hasSuspectLeaseOfItsOwn(entry, ref)) idsWithSuspectState.add(id);
+      } else {
+        const stored = decodeStored(entry.value);
+        if (stored === null) continue;
+        const checks = checksWithStates(ref, stored, entry, statesById.get(id) ?? noStates);
+        const suspect = idsWithSuspectState.has(id) || this.#isSuspect(keys.instanceLease(ref));
+        instances.push({ ref, record: stored.record, revisions: revisionsOf(entry), checks, suspect });
+        if (instances.length === limits.services.instancesPerService) break;
+      }
+    }
+    return instances;
+  }
+
+  /** One instance of any service. */
+  find(node: NodeName, instance: InstanceName): StoredInstance | null {
+    const ref = this.#refByLease(node, instance);
+    if (ref === null) return null;
+
+    const entry = this.#reads.get(keys.instanceKey(ref));
+    const stored = entry === null ? null : decodeStored(entry.value);
+    return entry === null || stored === null ? null : this.#withStates(ref, stored, entry);
+  }
+
+  /** The instance of one entry. Null if the entry holds no instance, or if `isWanted` rejects its record. */
+  fromEntry(entry: Entry, isWanted: (record: InstanceRecord) => boolean): StoredInstance | null {
+    const stored = decodeStored(entry.value);
+    if (stored === null || !isWanted(stored.record)) return null;
+
+    const ref = keys.serviceKeyOf(entry.key)?.ref;
+    return ref === undefined ? null : this.#withStates(ref, stored, entry);
+  }
+
+  /**
+   * Finds an instance whose service is unknown. Its key begins with the service's name, but the id of its lease needs
+   * only the node and the instance. So the keys under that lease lead to it.
+   */
+  #refByLease(node: NodeName, instance: InstanceName): InstanceRef | null {
+    // The lease also holds keys of an index, which sort before all services. So the search begins where services begin.
+    const [key] = this.#reads.leaseKeys(keys.instanceLease({ node, instance }), 1, keys.allServices.key);
+    return key === undefined ? null : (keys.serviceKeyOf(key)?.ref ?? null);
+  }
+
+  #withStates(ref: InstanceRef, stored: StoredRecord, instanceEntry: Entry): StoredInstance {
+    const states = new Map<string, InstanceState>();
+    let suspect = this.#isSuspect(keys.instanceLease(ref));
+    for (const entry of this.#scanner.each(keys.statesRange(ref).key)) {
+      const key = keys.serviceKeyOf(entry.key);
+      if (key?.type !== "state") continue;
+      const state = instanceStateIn(entry, key.ref);
+      if (state === null) continue;
+      states.set(key.check, state);
+      suspect ||= this.#hasSuspectLeaseOfItsOwn(entry, ref);
+    }
+
+    const checks = checksWithStates(ref, stored, instanceEntry, states);
+    return { ref, record: stored.record, revisions: revisionsOf(instanceEntry), checks, suspect };
+  }
+
+  #hasSuspectLeaseOfItsOwn({ lease }: Entry, ref: InstanceRef): boolean {
+    return lease !== null && lease !== keys.instanceLease(ref) && this.#isSuspect(lease);
+  }
+
+  #isSuspect(lease: LeaseId): boolean {
+    return (this.#reads.lease(lease)?.heldUntil ?? null) !== null;
+  }
+}
+
+const noStates: ReadonlyMap<string, InstanceState> = new Map();
