@@ -1,6 +1,7 @@
 /**
- * Serves or refuses reads that wait until the store is fresh enough. A barrier ensures that: it asks a majority of
- * acceptors for their last votes. The replica's own tasks wait for barriers here, too. Upholds R1-R4, R19 and F6.
+ * Readers: holds each read until the store is fresh enough, and then serves or refuses it. A read waits for a barrier,
+ * which asks a majority of acceptors for the last slot in which they voted. The barrier is met once the store has
+ * applied that slot. The replica's own tasks wait for barriers here, too. Upholds R1-R4, R19 and F6.
  */
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
@@ -61,9 +62,9 @@ export class Readers {
   readonly #batches: Batches;
   /** Readers that wait for the lookup of the acceptor set. */
   #aside: readonly Reader[] = [];
-  readonly #pacing = new RequestPacing(limits.log.barrierGapMs);
   /** When the lookup of the acceptor set was sent. */
   #asideAt = instant(0);
+  readonly #pacing = new RequestPacing(limits.log.barrierGapMs);
   /** True if the last barrier has failed, or has taken at least `slowMs`. */
   #wasSlow = false;
 
@@ -84,6 +85,8 @@ export class Readers {
     this.#batches = batches;
   }
 
+  // --- a read arrives ---
+
   /**
    * Serves a client's read: at once if the store is fresh enough, otherwise after a barrier. A write that seems to
    * exceed the namespace's storage quota (`OverQuota`) also waits here for a barrier before it is refused, because this
@@ -100,7 +103,7 @@ export class Readers {
     }
 
     const reader = { type: "client", handle, request, until: instant(step.now + limits.log.readMs) } as const;
-    if (!mayBeElsewhere && this.#follow(step, reader)) return;
+    if (!mayBeElsewhere && this.#followRunningBarrier(step, reader)) return;
     this.#pacing.requestArrived(step);
     this.#barriers.join(reader);
   }
@@ -110,22 +113,13 @@ export class Readers {
    * during the round trip would cause a further barrier.
    * @returns false if the read needs a barrier of its own.
    */
-  #follow(step: Step, reader: ClientReader): boolean {
+  #followRunningBarrier(step: Step, reader: ClientReader): boolean {
     const { slowMs } = limits.log;
     const maxAgeMs = maxAgeOf(reader.request);
     if (maxAgeMs === null || maxAgeMs < slowMs) return false;
     // A slow barrier would be too old at its end, and the read would wait twice.
     if (this.#wasSlow) return false;
     return this.#barriers.follow({ ...reader, follows: true }, step.now - slowMs);
-  }
-
-  /**
-   * M22: starts a barrier if the store is empty, because the replica may have lost its rows. Reads that need no barrier
-   * would never reveal the loss, unless a peer sends new slots.
-   */
-  confirmIfEmpty({ now }: Step): void {
-    const isUnconfirmed = this.#store.appliedSlot === 0 && this.#applier.ageAt(now) === null;
-    if (isUnconfirmed && this.#barriers.readers === 0) this.#barriers.join({ type: "refresh" });
   }
 
   #freshEnough(now: Instant, { consistency, query }: ReadRequest): boolean {
@@ -143,9 +137,10 @@ export class Readers {
   }
 
   #serve(step: Step, handle: number, { query, consistency }: ReadRequest): void {
-    // The rows must be durable. Otherwise such a read could find an older state here after a restart (D1).
+    // This reply waits until the store's rows are durable. Otherwise a restart could undo what the client saw (D1).
     if (consistency.type !== "linearizable") step.restsOnRows = true;
 
+    // All reads of one event share a budget of keys. Once it is spent, only small reads are served.
     const { revision, examined } = this.#store;
     const result =
       step.examinedByReads < limits.store.readKeysPerEvent
@@ -162,12 +157,19 @@ export class Readers {
     if (step.readBytes >= limits.memory.readBytesPerEvent && isInBatch(handle)) this.#batches.collect(step);
   }
 
-  #fail(step: Step, handle: number, failure: Failure, detail: string): void {
-    step.reply(handle, { type: "failed", failure, outcome: "not-applied", detail });
-  }
+  // --- starting barriers ---
 
   onTimer(lateMs: number): void {
     this.#pacing.timerFired(lateMs);
+  }
+
+  /**
+   * M22: starts a barrier if the store is empty, because the replica may have lost its rows. Reads that need no barrier
+   * would never reveal the loss, unless a peer sends new slots.
+   */
+  confirmIfEmpty({ now }: Step): void {
+    const isUnconfirmed = this.#store.appliedSlot === 0 && this.#applier.ageAt(now) === null;
+    if (isUnconfirmed && this.#barriers.readers === 0) this.#barriers.join({ type: "refresh" });
   }
 
   /** Asks further acceptors for the open barriers, and starts a barrier for all waiting readers, if one may start. */
@@ -187,6 +189,8 @@ export class Readers {
     this.#pacing.callSent(step.now);
   }
 
+  // --- a barrier is met ---
+
   /**
    * Serves all readers whose barrier is met.
    * @param othersMayHelp false if no peer could supply what this replica lacks. Clients then keep waiting here, because
@@ -195,7 +199,7 @@ export class Readers {
   serveReady(step: Step, othersMayHelp: boolean): void {
     if (this.#store.loading) {
       const clients = this.#barriers.drop((reader) => reader.type === "client");
-      return this.#endAll(step, clients, "catching-up", halfLoaded);
+      return this.#failAll(step, clients, "catching-up", halfLoaded);
     }
 
     for (const { readers, startedAt } of this.#barriers.met(this.#store.appliedSlot)) {
@@ -203,14 +207,13 @@ export class Readers {
       this.#wasSlow = step.now - startedAt >= limits.log.slowMs;
       this.#pacing.callAnswered(step.now, step.now - startedAt);
       this.#expiry.progressed();
-      for (const reader of readers) this.#confirmed(step, reader);
+      for (const reader of readers) this.#onBarrierMet(step, reader);
     }
 
     if (othersMayHelp) this.#sendElsewhere(step);
   }
 
-  /** Handles a reader whose barrier is met. */
-  #confirmed(step: Step, reader: Reader): void {
+  #onBarrierMet(step: Step, reader: Reader): void {
     if (reader.type === "expiry") return this.#expiry.confirmed();
     if (reader.type === "timers") return reader.timers.confirmed();
     if (reader.type !== "client") return;
@@ -220,19 +223,14 @@ export class Readers {
       this.#barriers.join(reader);
       return step.wakeBy(step.now);
     }
-    this.#serveConfirmed(step, reader);
+    this.#serveAfterBarrier(step, reader);
   }
 
-  /** Refuses reads for which this replica is too far behind, so that the gateway asks another replica. */
-  #sendElsewhere(step: Step): void {
-    const farthestTarget = this.#store.appliedSlot + limits.log.readBehindSlots;
-    const clients = this.#barriers.drop((reader, target) => reader.type === "client" && (target ?? 0) > farthestTarget);
-    this.#endAll(step, clients, "catching-up", farBehind);
-  }
-
-  #serveConfirmed(step: Step, reader: ClientReader): void {
+  #serveAfterBarrier(step: Step, reader: ClientReader): void {
     const { handle, request } = reader;
     if (request.type === "over-quota") return step.reply(handle, replyOverQuota(this.#store, request));
+
+    // A barrier that had started before the read arrived may be too old for it. The read then needs one of its own.
     if (reader.follows === true && !this.#freshEnough(step.now, request)) {
       this.#barriers.join({ ...reader, follows: false });
       return step.wakeBy(step.now);
@@ -246,6 +244,15 @@ export class Readers {
     }
     this.#serve(step, handle, request);
   }
+
+  /** Refuses reads for which this replica is too far behind, so that the gateway asks another replica. */
+  #sendElsewhere(step: Step): void {
+    const farthestTarget = this.#store.appliedSlot + limits.log.readBehindSlots;
+    const clients = this.#barriers.drop((reader, target) => reader.type === "client" && (target ?? 0) > farthestTarget);
+    this.#failAll(step, clients, "catching-up", farBehind);
+  }
+
+  // --- before the acceptor set is known, no barrier can start ---
 
   /** Sets the waiting readers aside. The lookup of the acceptor set that is sent next serves only them (R2). */
   setAside(now: Instant): void {
@@ -270,23 +277,25 @@ export class Readers {
    */
   serveUninitialized(step: Step): void {
     this.#applier.confirm(this.#asideAt);
-    for (const reader of this.#takeAside()) this.#confirmed(step, reader);
-  }
-
-  /** Fails the readers of a barrier that has reached no majority. */
-  barrierFailed(step: Step, barrier: Completed<Reader>): void {
-    this.#wasSlow = true;
-    this.#endAll(step, barrier.readers, "no-quorum", "no majority of acceptors answered");
+    for (const reader of this.#takeAside()) this.#onBarrierMet(step, reader);
   }
 
   /** Fails the readers that waited for the lookup of the acceptor set, because the lookup has failed. */
   failAside(step: Step, failure: Failure, detail: string): void {
-    this.#endAll(step, this.#takeAside(), failure, detail);
+    this.#failAll(step, this.#takeAside(), failure, detail);
+  }
+
+  // --- failures ---
+
+  /** Fails the readers of a barrier that has reached no majority. */
+  barrierFailed(step: Step, barrier: Completed<Reader>): void {
+    this.#wasSlow = true;
+    this.#failAll(step, barrier.readers, "no-quorum", "no majority of acceptors answered");
   }
 
   failEverybody(step: Step, failure: Failure, detail: string): void {
     const everybody = this.#barriers.drop(() => true);
-    this.#endAll(step, [...this.#takeAside(), ...this.#ttlWaits.takeAll(), ...everybody], failure, detail);
+    this.#failAll(step, [...this.#takeAside(), ...this.#ttlWaits.takeAll(), ...everybody], failure, detail);
   }
 
   /** Ends reads that have waited too long, and sets the next time to check. */
@@ -296,13 +305,17 @@ export class Readers {
       // A read that comes from `TtlWaits` has had its majority, so its time has gone into the deletion of expired keys.
       const hasWaitedForTtl = "heldAt" in reader;
       if (hasWaitedForTtl) this.#fail(step, reader.handle, "overloaded", stillExpiring);
-      else this.#endAll(step, [reader], "no-quorum", "no majority of acceptors answered in time");
+      else this.#failAll(step, [reader], "no-quorum", "no majority of acceptors answered in time");
     }
     // While the store lacks its rows, only the replica's own tasks wait here. They have no time limit.
     if (this.#barriers.readers > 0 && !this.#store.loading) step.wakeBy(step.now + limits.log.readMs);
   }
 
-  #endAll(step: Step, readers: readonly Reader[], failure: Failure, detail: string): void {
+  #fail(step: Step, handle: number, failure: Failure, detail: string): void {
+    step.reply(handle, { type: "failed", failure, outcome: "not-applied", detail });
+  }
+
+  #failAll(step: Step, readers: readonly Reader[], failure: Failure, detail: string): void {
     for (const reader of readers) {
       switch (reader.type) {
         case "client": {
