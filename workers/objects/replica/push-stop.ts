@@ -10,7 +10,7 @@ import { jobErrorPhrases } from "../../../src/support/text/phrases.ts";
 
 type Clock = Pick<HandlersPlatform, "now" | "after">;
 
-interface ClaimTimes {
+export interface ClaimTimes {
   /** When the claim, the request for the job, was sent. The lease began after this time. */
   readonly sentAt: number;
   /** When the response to the claim arrived. The timeout counts from this time. */

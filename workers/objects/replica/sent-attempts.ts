@@ -2,13 +2,16 @@
  * A replica's durable note of the attempts that have reached their handlers. After a restart, the note tells which of the
  * replica's claimed jobs never started, so that the `Pusher` can release them (SPEC J73). A lost note releases nothing.
  */
-import type { AttemptReport } from "../../../src/store/jobs/queues/job-commands.ts";
+import type { AttemptReport, AttemptUpdate, JobExchange } from "../../../src/store/jobs/queues/job-commands.ts";
 import { partsOf, recordKey } from "../../../src/store/jobs/storage/keys.ts";
 import { readJob } from "../../../src/store/jobs/storage/record.ts";
 import type { Store } from "../../../src/store/store.ts";
 import { limits } from "../../../src/support/limits.ts";
 
 export type Attempt = Omit<AttemptReport, "update">;
+
+/** The release of an attempt that no handler has begun (J94). */
+export const unstarted: AttemptUpdate = { type: "released", isUnstarted: true };
 
 export interface NotePlatform {
   readonly store: Pick<
@@ -46,6 +49,8 @@ export class SentAttempts {
   #searchedRevision = 0;
   /** The attempts that a search has returned already. */
   readonly #found: Attempt[] = [];
+  /** For each open claim, the store's revision before the claim was sent. */
+  readonly #revisionBeforeClaim = new Map<JobExchange["claim"], number>();
 
   // The attempts whose handlers wait for the next write of the note, and that write.
   readonly #arrived: Attempt[] = [];
@@ -57,11 +62,20 @@ export class SentAttempts {
     this.#searchUntil = platform.logNow() + 2 * limits.store.commandLifeMs;
   }
 
-  /** Makes the note cover the queue's claims from now on. Must precede each claim for a handler. Writes only once. */
-  cover(queue: string): void {
+  /** Must precede each claim for a handler, because a restart searches only the queues in the note. Writes only once. */
+  rememberQueue(queue: string): void {
     const { since, sent } = this.#read();
     if (this.#store.loading || since.some(([name]) => name === queue)) return;
     this.#write({ since: [...since, [queue, this.#store.revision]], sent });
+  }
+
+  /** Until `claimClosed`, the claim's attempts may be in the store but not yet in memory. `takeUnsent` skips them. */
+  claimOpened(claim: JobExchange["claim"]): void {
+    this.#revisionBeforeClaim.set(claim, this.#store.revision);
+  }
+
+  claimClosed(claim: JobExchange["claim"]): void {
+    this.#revisionBeforeClaim.delete(claim);
   }
 
   /**
@@ -90,14 +104,13 @@ export class SentAttempts {
   /**
    * The worker's running attempts that were never sent, each only once.
    * @param held the attempts that the replica has in memory.
-   * @param claimedAfter for each claim on its way, a revision that is below its token.
    */
-  takeUnsent(worker: string, held: Iterable<Attempt>, claimedAfter: Iterable<number> = []): readonly Attempt[] {
+  takeUnsent(worker: string, held: Iterable<Attempt>): readonly Attempt[] {
     if (this.#searchedAt > this.#searchUntil || this.#store.loading) return [];
     this.#searchedAt = this.#store.logTime;
 
-    // A claim's token is its revision. A token above `settled` may belong to a claim whose answer is still on its way.
-    const settled = Math.min(this.#store.revision, ...claimedAfter);
+    // An attempt's token is the revision of its claim. So only a token above `settled` can belong to an open claim.
+    const settled = Math.min(this.#store.revision, ...this.#revisionBeforeClaim.values());
     if (this.#store.takeChangedQueues("unsent")?.size !== 0) this.#changedRevision = this.#store.revision;
     if (this.#searchedRevision >= Math.min(settled, this.#changedRevision)) return [];
     this.#searchedRevision = settled;

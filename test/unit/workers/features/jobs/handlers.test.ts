@@ -519,7 +519,7 @@ const noteOf = ({ store }: Jobs): SentAttempts =>
 it("[J73] a restarted replica releases only its own jobs that no handler has begun", async () => {
   const jobs = newJobs();
   const [note, beforeNote] = [noteOf(jobs), claimedBy(jobs, "push/region-0")];
-  note.cover("q");
+  note.rememberQueue("q");
   const [begun, unsent] = [claimedBy(jobs, "push/region-0"), claimedBy(jobs, "push/region-0")];
   const foreign = claimedBy(jobs, "push/region-1");
   await Promise.all([note.add(begun), vi.advanceTimersByTimeAsync(1)]);
@@ -537,7 +537,7 @@ it("[J73] the note keeps a running attempt when a later one begins", async () =>
   const jobs = newJobs();
   claimedBy(jobs, "another worker");
   const note = noteOf(jobs);
-  note.cover("q");
+  note.rememberQueue("q");
   for (const attempt of [claimedBy(jobs, "push/region-0"), claimedBy(jobs, "push/region-0")])
     await Promise.all([note.add(attempt), vi.advanceTimersByTimeAsync(1)]);
   const unsent = claimedBy(jobs, "push/region-0");
@@ -548,7 +548,7 @@ it("[J73] the handlers of an app of 0.4.0 are noted too, all with one write", as
   const [jobs, worker] = [newJobs(), new Worker({ q: {} })];
   worker.respond = async (stopped) => stopped().then(() => Response.json(null));
   jobs.add({}, {}, {});
-  noteOf(jobs).cover("q");
+  noteOf(jobs).rememberQueue("q");
   const written = vi.spyOn(jobs.store.notes, "set");
   await replicasOf(jobs, worker).pass(1000);
   jobs.add({});
@@ -559,11 +559,16 @@ it("[J73] a job from before the restart is released while claims are always on t
   const jobs = newJobs();
   claimedBy(jobs, "another worker");
   const note = noteOf(jobs);
-  note.cover("q");
-  const [before, late] = [jobs.store.revision, claimedBy(jobs, "push/region-0")];
+  note.rememberQueue("q");
+  const first = { type: "claim", queue: "q", max: 1, worker: "push/region-0", leaseGroup: null } as const;
+  const second = { ...first };
+  note.claimOpened(first);
+  const late = claimedBy(jobs, "push/region-0");
+  note.claimOpened(second);
   claimedBy(jobs, "push/region-0");
-  expect(note.takeUnsent("push/region-0", [], [before])).toEqual([]);
-  expect(note.takeUnsent("push/region-0", [], [late.token])).toEqual([late]);
+  expect(note.takeUnsent("push/region-0", [])).toEqual([]);
+  note.claimClosed(first);
+  expect(note.takeUnsent("push/region-0", [])).toEqual([late]);
 });
 
 it("[J79] a handler with a concurrency of null runs up to the cap", async () => {
