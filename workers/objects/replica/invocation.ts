@@ -1,11 +1,11 @@
 /**
- * Keeps a replica within the platform's limits of one invocation. The platform attributes everything that an object
- * does to the newest call or alarm that has reached it, also work that began earlier. So two objects that call each
- * other in turn make one chain of calls, and the platform refuses the 17th hop. An object that nobody calls stays in
- * one invocation, and uses up its subrequests.
+ * Keeps a replica within the platform's limits of one invocation (W2). An invocation begins with each call or alarm
+ * that reaches the object. The platform attributes all further work to it, also work that began earlier. It limits:
+ * - The hops of a chain of calls. Two objects that call each other in turn make one chain, whose 17th hop is refused.
+ * - The outgoing calls and HTTP requests. An object that nobody calls stays in one invocation, and uses them up.
  *
  * Near a limit, outgoing calls wait for the next invocation. An alarm starts one if no call arrives. To the protocol
- * that is only a delay. Calls to acceptors never wait, because acceptors answer without a call. Upholds W2.
+ * that is only a delay. Calls to acceptors never wait, because acceptors answer without a call.
  */
 import type { PeerRequest } from "../../../src/replica/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -36,14 +36,17 @@ const clientRequestHops = 2;
 
 export class Invocation {
   readonly #platform: InvocationPlatform;
-  /** The length of the chain of calls that led to this invocation, less `clientRequestHops`: 0 for a direct request. */
+  /** The hops that led to this invocation, beyond `clientRequestHops`. Infinity after a refused call. */
   #hops = 0;
+
+  // What this invocation has sent: calls of objects, and HTTP requests, of which some went to handlers of jobs.
   #calls = 0;
   #fetches = 0;
   #handlerCalls = 0;
+
   /** The calls that wait for the next invocation. */
   #waiting: WaitingCall[] = [];
-  #willAskForAlarm = false;
+  #hasAlarmTimer = false;
 
   constructor(platform: InvocationPlatform) {
     this.#platform = platform;
@@ -67,12 +70,13 @@ export class Invocation {
     if (this.#waiting.length > 0) for (const call of this.#waiting.splice(0)) this.#sendOrWait(call);
   }
 
-  /** The platform has refused a call, so the chain is longer than was known. */
+  /** The platform has refused a call, so the counts were too low. Further calls wait for the next invocation. */
   refused(): void {
     this.#hops = Infinity;
     this.#askForAlarmIfNeeded();
   }
 
+  /** Counts a call of another object. The executor counts its calls to acceptors itself, because they never wait. */
   countCall(): void {
     this.#calls += 1;
     this.#askForAlarmIfNeeded();
@@ -90,8 +94,8 @@ export class Invocation {
   }
 
   /**
-   * Resolves when this invocation may send one more HTTP request. The target may be a Worker that calls Synod, which adds up
-   * to 5 hops to the chain. So from `pushHops` (7) on, the request waits for the next invocation.
+   * Resolves when this invocation may send one more HTTP request. The target may be a Worker that calls Synod and so
+   * lengthens the chain. HTTP requests therefore have a lower limit of hops than requests to peers.
    */
   async fetchTurn(): Promise<void> {
     return new Promise((resolve) => {
@@ -106,6 +110,7 @@ export class Invocation {
         maySend: () => this.#mayFetch() && this.#handlerCalls < limits.jobs.handlerCalls,
         send: () => {
           this.#handlerCalls += 1;
+          // The next call of a handler would have to wait, so the next invocation is requested without a delay.
           if (this.#handlerCalls === limits.jobs.handlerCalls) this.#platform.alarmNow();
           // The call of the handler is one more hop.
           this.#countAndFetch(() => resolve(clientRequestHops + this.#hops + 1));
@@ -146,10 +151,10 @@ export class Invocation {
 
   /** Sets the alarm after a delay. An alarm is billed, and in a busy namespace a call usually arrives first. */
   #askForAlarmIfNeeded(): void {
-    if (this.#willAskForAlarm || !this.#needsAlarm()) return;
-    this.#willAskForAlarm = true;
+    if (this.#hasAlarmTimer || !this.#needsAlarm()) return;
+    this.#hasAlarmTimer = true;
     this.#platform.after(limits.log.newInvocationMs, () => {
-      this.#willAskForAlarm = false;
+      this.#hasAlarmTimer = false;
       if (this.#needsAlarm()) this.#platform.alarmNow();
     });
   }

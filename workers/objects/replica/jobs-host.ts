@@ -1,6 +1,6 @@
 /**
- * Connects the two parts of a replica that call users' code to the platform: the `Pusher`, which delivers jobs, and the
- * `PlanKeeper`, which stores the workflows and schedules that the code declares. Only the replica's Durable Object calls
+ * Owns the two parts of a replica that call users' code: the `Pusher`, which delivers jobs, and the `PlanKeeper`, which
+ * stores the workflows and schedules that the code declares (its "plans"). Only the replica's Durable Object calls
  * this file. Each outgoing call first waits for a turn, which keeps the invocation within the platform's limits (W2).
  */
 import { limits } from "../../../src/support/limits.ts";
@@ -21,11 +21,11 @@ import { Pusher, type Handlers } from "./pusher.ts";
 import type { ReplicaExecutor, Running } from "./replica-executor.ts";
 
 /** What the Durable Object provides. */
-export interface JobsHost {
+export interface JobsPlatform {
   readonly env: Bindings;
   readonly running: Running;
   readonly executor: ReplicaExecutor;
-  /** The Workers that have handlers. */
+  /** The Workers that have handlers of jobs: this Worker itself, and bound ones. */
   readonly sources: readonly HandlerSource[];
   readonly after: (ms: number, then: () => void) => () => void;
   /** Sends a request to this replica, as a client would. */
@@ -34,50 +34,94 @@ export interface JobsHost {
   readonly afterwards: (work: Promise<unknown>) => void;
 }
 
+export class JobsHost {
+  readonly #platform: JobsPlatform;
+  /** Exists before the first step, because it must notice every write: any write may come from newer code. */
+  readonly planKeeper: PlanKeeper;
+  #pusher: Pusher | null = null;
+
+  constructor(platform: JobsPlatform) {
+    this.#platform = platform;
+    this.planKeeper = newPlanKeeper(platform);
+  }
+
+  /** Null until there may be a job to push. */
+  get pusher(): Pusher | null {
+    return this.#pusher;
+  }
+
+  /** @param expectedQueues the queues in which the next batch of the log may create jobs (J82). */
+  onStepped(expectedQueues: readonly string[]): void {
+    if (this.#mayHaveJobsToPush() || expectedQueues.length > 0) {
+      this.#pusher ??= newPusher(this.#platform);
+      this.#pusher.reportAndClaim(expectedQueues);
+    }
+    if (this.#mayHavePlans()) this.planKeeper.checkIfDue();
+  }
+
+  /** A job is pushed to a handler, or to a URL. The store has a timer for the jobs of the second kind. */
+  #mayHaveJobsToPush(): boolean {
+    const { sources, running } = this.#platform;
+    return sources.length > 0 || running.store.firstTimer("pushTimers") < Infinity;
+  }
+
+  #mayHavePlans(): boolean {
+    const { sources, env, running } = this.#platform;
+    if (sources.length > 0) return true;
+
+    // If Synod runs inside a user's Worker, any deployment may bring the first handlers.
+    const isInUsersWorker = "SYNOD_OWN_JOBS" in env;
+    if (isInUsersWorker) return true;
+
+    // A stored schedule may come from handlers that are gone, and must then stop.
+    return running.store.firstTimer("scheduleTimers") < Infinity;
+  }
+}
+
 /** Whether a newer core has taken this one's place, as after the rows were deleted for a restore (M23). */
-const isReplaced = ({ running, executor }: JobsHost): boolean => running.core !== executor.running?.core;
+const isReplaced = ({ running, executor }: JobsPlatform): boolean => running.core !== executor.running?.core;
 
 /** True if all handlers are in this Worker. They then change only with a deployment, which restarts the object. */
-const hasOnlyOwnCode = ({ sources }: JobsHost): boolean => sources.every(({ name }) => name === ownJobs);
+const hasOnlyOwnCode = ({ sources }: JobsPlatform): boolean => sources.every(({ name }) => name === ownJobs);
 
-export function newPusher(host: JobsHost): Pusher {
-  const { env, executor, after } = host;
-  const { core, store, row, memory } = host.running;
+function newPusher(platform: JobsPlatform): Pusher {
+  const { env, executor, after } = platform;
+  const { core, store, row, memory } = platform.running;
   const { namespace, region } = row;
 
   return new Pusher({
     namespace,
     region,
-    handlers: host.sources.length === 0 ? undefined : handlersOf(host),
+    handlers: platform.sources.length === 0 ? undefined : handlersOf(platform),
     store,
     memory,
     random: platformRandom,
     now: () => Date.now(),
     logNow: () => core.logNow ?? Math.max(Date.now(), store.logTime),
-    hasLeft: () => core.hasLeft || isReplaced(host),
+    hasLeft: () => core.hasLeft || isReplaced(platform),
     follows: () => (core.leaderFor(region) ?? region) !== region,
     // The pusher is called at the end of a step. The promise delays its request until that step has returned.
-    ask: async (request) => Promise.resolve(request).then(host.ask),
+    ask: async (request) => Promise.resolve(request).then(platform.ask),
     deliver: async (push, job, stop) => {
       await executor.invocation.fetchTurn();
       return deliver(push, job, allowedIn(configOf(env)), stop, after);
     },
     after,
     alarmIn: (ms) => executor.setAlarm(Date.now() + ms),
-    afterwards: host.afterwards,
+    afterwards: platform.afterwards,
   });
 }
 
-function handlersOf(host: JobsHost): Handlers {
-  const { executor, sources, after } = host;
-  const { store, row } = host.running;
+function handlersOf(platform: JobsPlatform): Handlers {
+  const { executor, sources, after } = platform;
+  const { store, row } = platform.running;
   const { invocation } = executor;
 
   return {
     store,
     orRestart: (write) => executor.runOrRestart("note-attempts", write),
     codeVersion,
-    validMs: hasOnlyOwnCode(host) ? Infinity : limits.jobs.declarationsMs,
+    validMs: hasOnlyOwnCode(platform) ? Infinity : limits.jobs.declarationsMs,
     declarations: async () => {
       // Each source gets one call.
       await Promise.all(sources.map(async () => invocation.handlerTurn()));
@@ -99,9 +143,9 @@ function handlersOf(host: JobsHost): Handlers {
  * Only one region may write the plans, so that two versions of the code do not overwrite each other. The regions have a
  * fixed order. A later region asks the earlier ones to check the plans, and writes only if none answers (J63).
  */
-export function newPlanKeeper(host: JobsHost): PlanKeeper {
-  const { env, executor, sources, after } = host;
-  const { store, row } = host.running;
+function newPlanKeeper(platform: JobsPlatform): PlanKeeper {
+  const { env, executor, sources, after } = platform;
+  const { store, row } = platform.running;
   const { namespace } = row;
   const { invocation } = executor;
 
@@ -110,8 +154,8 @@ export function newPlanKeeper(host: JobsHost): PlanKeeper {
     store,
     random: platformRandom,
     codeVersion,
-    isOwnCode: hasOnlyOwnCode(host),
-    earlierRegions: () => (isReplaced(host) ? null : earlierRegions(host)),
+    isOwnCode: hasOnlyOwnCode(platform),
+    earlierRegions: () => (isReplaced(platform) ? null : earlierRegions(platform)),
     // The other replica calls the handlers' Worker, so this call counts like a call of a handler.
     askToCheck: async (region) => {
       const [transport, hops] = [transportOf(env, after), await invocation.handlerTurn()];
@@ -123,14 +167,14 @@ export function newPlanKeeper(host: JobsHost): PlanKeeper {
       return plansOf(sources, { namespace, after, clock: () => Date.now() });
     },
     now: () => Date.now(),
-    ask: host.ask,
+    ask: platform.ask,
     alarmAt: (time) => executor.setAlarm(time),
-    afterwards: host.afterwards,
+    afterwards: platform.afterwards,
   });
 }
 
 /** @returns the regions before this one in that order, or null if this region has no replica of the namespace. */
-function earlierRegions({ env, running: { core, row } }: JobsHost): readonly string[] | null {
+function earlierRegions({ env, running: { core, row } }: JobsPlatform): readonly string[] | null {
   // The configuration lists the current regions and the former ones. Until the core has found its acceptor set, the
   // namespace may be in any of these lists.
   const { namespace, region } = row;

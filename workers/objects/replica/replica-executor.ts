@@ -78,8 +78,8 @@ export interface ReplicaPlatform extends AlarmPlatform {
   onUndecodable?(why: Undecodable): void;
   /** Restarts the object from its storage, because its state in memory may be wrong. */
   stop(event: string, error: unknown): void;
-  /** Whether code other than the core reads the SQL rows. If so, buffered rows are written before messages are sent. */
-  othersReadRows(): boolean;
+  /** True while watches get events after each step. The rows of a step are then written before it sends anything. */
+  mustWriteEachStep(): boolean;
   /** Called when the core has been created, before it has applied anything. */
   onStarted(running: Running): void;
   /** Called after the effects of each step were carried out. */
@@ -119,8 +119,8 @@ export class ReplicaExecutor {
 
   // The timers: for the core's next `wake` event, for the buffered rows, and for the store's deferred rows.
   #wakeTimer: { readonly at: number; readonly cancel: () => void } | null = null;
-  #willWrite = false;
-  #willRest = false;
+  #hasWriteTimer = false;
+  #hasRestTimer = false;
 
   constructor(platform: ReplicaPlatform) {
     this.#platform = platform;
@@ -133,13 +133,13 @@ export class ReplicaExecutor {
     });
   }
 
-  /** Null until the first call or alarm. */
+  /** Null until `ensureStarted` has run, which the first call or alarm causes. */
   get running(): Running | null {
     return this.#running;
   }
 
   /** The set of acceptors that this replica reports to its peers. */
-  get #set(): AcceptorSet | null {
+  get #acceptorSet(): AcceptorSet | null {
     return this.#running?.core.reportedSet ?? null;
   }
 
@@ -168,7 +168,7 @@ export class ReplicaExecutor {
     this.invocation.begin(decoded.hops);
     const { body: request, region: from = address.region, mayWait = false, lateAt, clock: sentAt } = decoded;
 
-    const refusal = this.#beginOrRefuse(address);
+    const refusal = this.#startOrRefuse(address);
     if (refusal !== null) return answer(() => encodeClientReply(refusal, null), from);
 
     let isAnswered = false;
@@ -203,8 +203,9 @@ export class ReplicaExecutor {
     this.#withFreshClock(decoded.clock, () =>
       this.request(
         address,
-        (handle) => ({ type: "peer", handle, from, request, set: setIn(decoded, this.#set) }),
-        (body) => answer(withSet(encodePeerReply(body as PeerReply, this.#running?.core.logNow ?? null), this.#set)),
+        (handle) => ({ type: "peer", handle, from, request, set: setIn(decoded, this.#acceptorSet) }),
+        (body) =>
+          answer(withSet(encodePeerReply(body as PeerReply, this.#running?.core.logNow ?? null), this.#acceptorSet)),
       ),
     );
   }
@@ -215,7 +216,7 @@ export class ReplicaExecutor {
     event: (handle: number) => Event,
     answer: (body: ClientReply | PeerReply) => void,
   ): void {
-    const running = this.begin(address);
+    const running = this.ensureStarted(address);
     const handle = this.#nextHandle;
     this.#nextHandle += 1;
     this.#answerByHandle.set(handle, answer);
@@ -223,7 +224,7 @@ export class ReplicaExecutor {
   }
 
   /**
-   * Handles the durable alarm. A restarted object finds its address in its row, unless that row is a copy (L8).
+   * Handles the durable alarm. An alarm brings no address, so a restarted object reads the stored one.
    * @param fallback the address to use without a row.
    * @returns the address; null when there is nothing to do.
    */
@@ -231,12 +232,12 @@ export class ReplicaExecutor {
     this.invocation.begin();
     this.durableAlarm.rang();
     const address = this.#running?.row ?? this.#addressByRow() ?? fallback;
-    if (address !== null) this.#step(this.begin(address), { type: "alarm" });
+    if (address !== null) this.#step(this.ensureStarted(address), { type: "alarm" });
     return address;
   }
 
   /** Loads the store and creates the core, unless they are running. */
-  begin(address: ObjectAddress): Running {
+  ensureStarted(address: ObjectAddress): Running {
     if (this.#running !== null) return this.#running;
     const platform = this.#platform;
     const row = platform.transaction(() => this.#storage.loadFor(address));
@@ -277,7 +278,7 @@ export class ReplicaExecutor {
     this.#platform.onStepped(running, effects.expectedQueues);
   }
 
-  /** Steps the core, and saves its round and its set, in one transaction. The store's rows go to the buffer. */
+  /** Steps the core, and saves its round and its acceptor set, in one transaction. The store's rows go to the buffer. */
   #stepCore(running: Running, event: Event): StepEffects {
     const platform = this.#platform;
     return this.runOrRestart(event.type, () =>
@@ -293,13 +294,14 @@ export class ReplicaExecutor {
   }
 
   /** Writes the buffered rows now if anything depends on them. Otherwise several steps share a later write. */
-  #persist(running: Running, { restsOnRows, alarmAt }: StepEffects): void {
+  #persist(running: Running, { restsOnRows: effectsNeedRows, alarmAt }: StepEffects): void {
     // A new alarm depends on the rows too, because they must exist when it rings.
-    const needsRows = restsOnRows || this.#platform.othersReadRows() || this.durableAlarm.isSooner(alarmAt);
+    const needsRows = effectsNeedRows || this.#platform.mustWriteEachStep() || this.durableAlarm.isSooner(alarmAt);
     // With an empty buffer, waiting would save no commit. `write` then only keeps the deferred rows within their limit.
     if (needsRows || !running.rows.hasBuffered) this.write(running);
     else this.#writeSoon(running);
-    this.#restSoon(running, running.restMs);
+
+    this.#restWhenIdle(running, running.restMs);
   }
 
   /** Sends a message to an acceptor or to another replica. Its answer, or the lack of one, becomes a new step. */
@@ -314,11 +316,16 @@ export class ReplicaExecutor {
     } else if (!isAcceptorRequest) {
       // From this time, the leader can tell whether its own clock is behind (T5).
       const clock = message.type === "forward" ? this.#platform.now() : null;
-      const encoded = withSet(encodePeerRequest(running.row.region, message, clock), this.#set);
+      const encoded = withSet(encodePeerRequest(running.row.region, message, clock), this.#acceptorSet);
       this.invocation.callPeer(message.type, (hops) => {
         this.#platform.call("peer", address, withHops(encoded, hops), timeoutMs, (text) => {
           const decoded = this.#decoded(text, decodePeerReply);
-          this.#step(running, { type: "replica-answer", call, ...answerIn(decoded), set: setIn(decoded, this.#set) });
+          this.#step(running, {
+            type: "replica-answer",
+            call,
+            ...answerIn(decoded),
+            set: setIn(decoded, this.#acceptorSet),
+          });
         });
       });
     }
@@ -377,25 +384,25 @@ export class ReplicaExecutor {
   }
 
   #writeSoon(running: Running): void {
-    if (this.#willWrite) return;
-    this.#willWrite = true;
+    if (this.#hasWriteTimer) return;
+    this.#hasWriteTimer = true;
     this.#platform.after(limits.log.heldRowsMs, () => {
-      this.#willWrite = false;
+      this.#hasWriteTimer = false;
       this.write(this.#running ?? running);
     });
   }
 
   /** Lets an idle store "rest": it writes further deferred rows, a few at a time. That speeds up the next start. */
-  #restSoon(running: Running, afterMs: number): void {
-    if (this.#willRest || !running.store.mayRest) return;
-    this.#willRest = true;
+  #restWhenIdle(running: Running, afterMs: number): void {
+    if (this.#hasRestTimer || !running.store.mayRest) return;
+    this.#hasRestTimer = true;
     const slotBefore = running.store.appliedSlot;
     this.#platform.after(afterMs, () => {
-      this.#willRest = false;
+      this.#hasRestTimer = false;
       if (running !== this.#running) return;
       const isQuiet = running.store.appliedSlot === slotBefore;
       if (isQuiet) this.runOrRestart("rest", () => running.store.rest());
-      this.#restSoon(running, isQuiet ? limits.store.restGapMs : running.restMs);
+      this.#restWhenIdle(running, isQuiet ? limits.store.restGapMs : running.restMs);
     });
   }
 
@@ -405,7 +412,7 @@ export class ReplicaExecutor {
     this.#wakeTimer = null;
     this.#running = null;
 
-    const running = this.begin(row);
+    const running = this.ensureStarted(row);
     this.#reply(effects);
     this.#step(running, "handle" in event ? event : { type: "wake" });
   }
@@ -421,9 +428,9 @@ export class ReplicaExecutor {
   }
 
   /** Starts the replica. @returns the error for every client if a newer version of Synod wrote the rows, or null. */
-  #beginOrRefuse(address: ObjectAddress): ClientReply | null {
+  #startOrRefuse(address: ObjectAddress): ClientReply | null {
     try {
-      this.begin(address);
+      this.ensureStarted(address);
       return null;
     } catch (error) {
       if (!(error instanceof NewerFormat)) throw error;
@@ -432,6 +439,7 @@ export class ReplicaExecutor {
     }
   }
 
+  /** The stored address. Rows that name another object are a copy, and are deleted (L8). */
   #addressByRow(): ReplicaRow | null {
     const row = this.#storage.load();
     if (row === null || this.#platform.isHere(row)) return row;

@@ -1,8 +1,12 @@
 /**
- * The WebSockets of one replica. Each is a watch with its own position, and gets events from the store when that has
- * changed. Events are never queued: if a client is slow, they are read from the store again later. The platform keeps
- * hibernating sockets and answers their pings while the object sleeps. A restarted object finds the sockets with their
- * positions (SPEC N1-N4). Never changes the store.
+ * The WebSockets of one replica (SPEC N1-N4). Each is a watch with its own position in the store's history. A "pass"
+ * (`sendEvents`) visits every watch and sends the events after its position. `WatchPacer` decides when a pass runs.
+ *
+ * Events are never queued. A watch is "blocked" while its client, or all clients together, have too much to
+ * acknowledge. Its events are then read from the store later. This file never changes the store.
+ *
+ * The platform keeps hibernating sockets and answers their pings while the object sleeps. A restarted object finds each
+ * socket with the position that was last saved in its attachment.
  */
 import { utf8Length } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -86,8 +90,9 @@ export class WatchSockets {
   readonly #watchers = new Map<WebSocket, Watcher>();
   /** All watches that are not blocked have received every event before this position. Null: unknown. */
   #sentTo: EventPosition | null = null;
+  /** The bytes that all clients together have not acknowledged: the "shared buffer". */
   #unackedSize = 0;
-  /** True if a watch is blocked because all sockets together have too many unacknowledged bytes. */
+  /** True if a watch is blocked because the shared buffer is full. */
   #waitsForSharedBuffer = false;
   #hasOldPositions = false;
 
@@ -135,8 +140,8 @@ export class WatchSockets {
   }
 
   /**
-   * Sends new events to all watches. Called when the store has changed, and when watches may be unblocked.
-   * @returns whether another pass is needed.
+   * Makes one pass. Called when the store has changed, and when watches may be unblocked.
+   * @returns whether another pass is needed, because this one has read as much as it may.
    */
   sendEvents(store: Store, now: number): boolean {
     if (this.#watchers.size === 0 || store.loading) return false;
@@ -156,7 +161,20 @@ export class WatchSockets {
     return pass.changesLeft <= 0;
   }
 
-  /** @returns "unblocked" if the watch may get more events now, "progress" if the client asks for its position. */
+  /** Sends events to one watch that is new or was blocked. @returns whether another pass over all watches is needed. */
+  sendEventsTo(socket: WebSocket, store: Store, now: number): boolean {
+    const watcher = this.#watchers.get(socket);
+    const pass = newPass(store, now);
+    // The room that this watch has freed in the shared buffer may unblock other watches.
+    const othersMayWait = this.#waitsForSharedBuffer;
+    if (watcher !== undefined && !store.loading) this.#sendPages(watcher, pass);
+    return othersMayWait || pass.changesLeft <= 0;
+  }
+
+  /**
+   * Handles a message from a client.
+   * @returns "unblocked" if the watch may get more events now, "progress" if the client asks for its position.
+   */
   message(socket: WebSocket, message: string | ArrayBuffer, now: number): "unblocked" | "progress" | "nothing" {
     const watcher = this.#findOrRestore(socket);
     if (watcher === null) return "nothing";
@@ -189,6 +207,42 @@ export class WatchSockets {
       case "ack":
         return this.#acknowledge(watcher, decoded.next);
     }
+  }
+
+  /** @param confirmed whether this replica has applied every write that was acknowledged before the client asked. */
+  answerProgress(socket: WebSocket, { revision }: Store, confirmed: boolean): void {
+    const watcher = this.#watchers.get(socket);
+    if (watcher === undefined) return;
+    this.#send(watcher, { type: "progress", revision, next: encodePosition(watcher.window.next), confirmed });
+  }
+
+  /** Called when the client closes the connection. Answers with the same close code. */
+  closed(socket: WebSocket, code: number, reason: string): void {
+    this.forget(socket);
+    // These codes mean that the close frame had no code, or that there was no close frame. They cannot be sent.
+    close(socket, code === 1005 || code === 1006 ? 1000 : code, reason);
+  }
+
+  /** Closes all sockets with a code that tells the clients to reconnect. */
+  closeAll(reason: string): void {
+    for (const watcher of this.#watchers.values()) this.#refuse(watcher, closeCodes.reconnect, reason);
+  }
+
+  forget(socket: WebSocket): void {
+    const watcher = this.#watchers.get(socket);
+    if (watcher !== undefined) this.#addUnacked(-unackedSize(watcher.window));
+    this.#watchers.delete(socket);
+  }
+
+  /** Whether saved positions are so old that a restarted object would read many revisions again. */
+  get hasOldPositions(): boolean {
+    return this.#hasOldPositions;
+  }
+
+  savePositions(): void {
+    this.#hasOldPositions = false;
+    for (const watcher of this.#watchers.values())
+      if (isBefore(watcher.saved, watcher.window.next)) this.#save(watcher);
   }
 
   #acknowledge(watcher: Watcher, position: EventPosition): "unblocked" | "nothing" {
@@ -233,41 +287,6 @@ export class WatchSockets {
     return Math.max(pingedAt, window.heardAt ?? 0);
   }
 
-  /** Sends events to one watch that is new or was blocked. @returns whether another pass over all watches is needed. */
-  sendEventsTo(socket: WebSocket, store: Store, now: number): boolean {
-    const watcher = this.#watchers.get(socket);
-    const pass = newPass(store, now);
-    // The room that this watch has freed in the shared buffer may unblock other watches.
-    const othersMayWait = this.#waitsForSharedBuffer;
-    if (watcher !== undefined && !store.loading) this.#sendPages(watcher, pass);
-    return othersMayWait || pass.changesLeft <= 0;
-  }
-
-  /** @param confirmed whether this replica has applied every write that was acknowledged before the client asked. */
-  answerProgress(socket: WebSocket, { revision }: Store, confirmed: boolean): void {
-    const watcher = this.#watchers.get(socket);
-    if (watcher === undefined) return;
-    this.#send(watcher, { type: "progress", revision, next: encodePosition(watcher.window.next), confirmed });
-  }
-
-  /** Called when the client closes the connection. Answers with the same close code. */
-  closed(socket: WebSocket, code: number, reason: string): void {
-    this.forget(socket);
-    // These codes mean that the close frame had no code, or that there was no close frame. They cannot be sent.
-    close(socket, code === 1005 || code === 1006 ? 1000 : code, reason);
-  }
-
-  /** Closes all sockets with a code that tells the clients to reconnect. */
-  closeAll(reason: string): void {
-    for (const watcher of this.#watchers.values()) this.#refuse(watcher, closeCodes.reconnect, reason);
-  }
-
-  forget(socket: WebSocket): void {
-    const watcher = this.#watchers.get(socket);
-    if (watcher !== undefined) this.#addUnacked(-unackedSize(watcher.window));
-    this.#watchers.delete(socket);
-  }
-
   /** Restores a watch from the socket's attachment after the object slept. */
   #findOrRestore(socket: WebSocket): Watcher | null {
     const watcher = this.#watchers.get(socket);
@@ -295,7 +314,7 @@ export class WatchSockets {
     this.#memory.hold("events", this.#unackedSize);
   }
 
-  #isBufferFull(): boolean {
+  #isSharedBufferFull(): boolean {
     return this.#unackedSize >= limits.watches.watchAllUnackedBytes || this.#memory.isExceeded("events");
   }
 
@@ -315,24 +334,13 @@ export class WatchSockets {
     else this.#hasOldPositions ||= saved.revision + limits.watches.watchPositionRevisions < revision;
   }
 
-  /** Whether saved positions are so old that a restarted object would read many revisions again. */
-  get hasOldPositions(): boolean {
-    return this.#hasOldPositions;
-  }
-
-  savePositions(): void {
-    this.#hasOldPositions = false;
-    for (const watcher of this.#watchers.values())
-      if (isBefore(watcher.saved, watcher.window.next)) this.#save(watcher);
-  }
-
   /** Sends pages until the watch is up to date or blocked, or until the pass may read no more. */
   #sendPages(watcher: Watcher, pass: Pass): void {
     const { store, now } = pass;
     for (;;) {
       const { window } = watcher;
       if (window.next.revision > store.revision) return this.#moveTo(watcher, window.next, store);
-      const isFull = this.#isBufferFull();
+      const isFull = this.#isSharedBufferFull();
       if (isFull || !hasRoom(window)) return this.#block(watcher, isFull, now);
       if (pass.changesLeft <= 0) return;
 

@@ -97,14 +97,14 @@ it("[L42] a socket still opens if all replicas are cut off", { tags: "long" }, a
 
 it("[L35] a paused replica closes its sockets, and new ones open at the next replica", { tags: "long" }, async () => {
   const ns = freshNamespace();
-  const begin = vi.spyOn(ReplicaExecutor.prototype, "begin");
+  const starts = vi.spyOn(ReplicaExecutor.prototype, "ensureStarted");
   const delay = vi.spyOn(limits.watches, "cutOffSocketMs", "get").mockReturnValue(10_000 as never);
-  onTestFinished(() => [begin, delay].forEach((spy) => spy.mockRestore()));
+  onTestFinished(() => [starts, delay].forEach((spy) => spy.mockRestore()));
   await put(`${ns}/kv/a`, "1");
   // On a busy machine, a socket may open at another replica.
   while ((await socketsAtNearest(ns)) === 0) await Socket.open(ns);
   // `unit/replica/sync/paused.test.ts` tests when a replica pauses.
-  for (const { running } of new Set(begin.mock.contexts as readonly ReplicaExecutor[])) {
+  for (const { running } of new Set(starts.mock.contexts as readonly ReplicaExecutor[])) {
     if (running?.row.region === "wnam") vi.spyOn(running.core, "isPaused", "get").mockReturnValue(true);
   }
   await put(`${ns}/kv/a`, "2");

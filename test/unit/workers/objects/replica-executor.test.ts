@@ -51,7 +51,7 @@ class Deployment {
   changedKeys(): readonly string[] {
     const range = prefixRange(userKey(utf8("")));
     const query = { range, from: { revision: revision(1), index: 0 }, puts: true, deletes: true, previous: false };
-    const page = this.#replica.begin(address).store.events(query, { events: 100, bytes: 10_000, changes: 100 });
+    const page = this.#replica.ensureStarted(address).store.events(query, { events: 100, bytes: 10_000, changes: 100 });
     return page.type === "compacted" ? [] : page.events.map(({ entry }) => entry.key);
   }
 
@@ -119,7 +119,7 @@ class Deployment {
         void this.#after(1, () => answer(this.#askAcceptor(region, message))),
       setAlarm: (at) => void this.alarms.push(at),
       stop: () => this.restart(),
-      othersReadRows: () => false,
+      mustWriteEachStep: () => false,
       onStarted: () => undefined,
       onStepped: () => undefined,
     };
