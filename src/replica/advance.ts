@@ -130,7 +130,7 @@ function leadOrForward(parts: ReplicaParts, step: Step): void {
   // Deadlines are checked before the proposal, because a command that may be in the log cannot be refused (X4).
   if (leadership.leading) parts.knownOutcomes.checkOpenDeadlines(step, parts.queue, positionOf(store, leadership));
 
-  // Only the leader pushes jobs. Without a known leader, this replica is about to lead.
+  // Only the leader's claims can join the batch. Without a known leader, this replica is about to lead.
   const pushesHere = (leadership.leaderFor(region) ?? region) === region;
   if (parts.awaitedClaims.holdBatch(step, pushesHere)) return;
   if (parts.acceptors.members === null) return;

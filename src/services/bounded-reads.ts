@@ -100,6 +100,7 @@ function boundedReads(store: Store, maxKeys: number): RegistryReads {
       used.indexKeys += store.examined - before;
       return index;
     },
+    // Reads of leases do not count.
     lease: (id) => store.lease(id),
     leases: (after, limit) => store.leases(after, limit),
     leaseKeys: (id, limit, after) => store.leaseKeys(id, limit, after),

@@ -70,7 +70,7 @@ export class Scanner {
     }
   }
 
-  /** The first entry after a key. Costs one seek. */
+  /** The first entry after a key. */
   next(prefix: ByteString, after: ByteString): Entry | null {
     return this.#page(prefix, after, 1).entries[0] ?? null;
   }

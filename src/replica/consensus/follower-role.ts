@@ -2,17 +2,22 @@
  * What a replica does while it follows: it keeps track of who leads, and gets its commands to that leader.
  * `Relaying` chooses the way, and `Forwarding` sends the commands and says when an answer is late. Affects liveness only.
  *
- * The commands try these ways in turn (SPEC L33):
- * 1. They go directly to the leader.
- * 2. If its answer is late, they go to a third replica, the relay, which passes them on. Otherwise two regions that
- *    reach only the third would take over from each other at every write. A relay uses no further relay.
- * 3. If the relay fails too, but the leader is alive, they begin again at 1. Otherwise `Leadership` takes over.
+ * Commands go directly to the leader. If its answer is late, they go to a third replica, the relay, which passes them on.
+ * Otherwise two regions that reach only the third would take over from each other at every write (SPEC L33).
  *
- * Three facts about the leader decide this:
- * - Its ways have *failed* (`Relaying`). Later commands skip them, until `forgetFailures` gives them a new chance.
- * - It is *alive* (`Forwarding`) if it has recently been `heard`: it has sent results or chosen values.
- * - It is in *doubt* (`Forwarding`) if somebody has waited too long for it since it was last heard. The wait for its
- *   answers then counts from that last sign of life, so that no command repeats a wait that is already over.
+ * | What has failed | The leader is | The next commands                       |
+ * | --------------- | ------------- | --------------------------------------- |
+ * | nothing         |               | go directly                             |
+ * | the direct way  |               | go to the relay                         |
+ * | both ways       | alive         | go directly again                       |
+ * | both ways       | not alive     | have no way, so `Leadership` takes over |
+ *
+ * A way fails when a forward gets an error, or no answer within the usual time plus a margin. The leader is alive if it
+ * has sent results or chosen values within that time. For commands that this replica itself relays, the relay's way
+ * counts as failed.
+ *
+ * A leader is in doubt once anybody has waited too long for it. Until its next sign of life, the wait counts from its
+ * last one, instead of from the forward. So a client, a follower and a relay do not each repeat the same wait.
  */
 import { limits } from "../../support/limits.ts";
 import type { PeerReply } from "../messages.ts";
@@ -128,8 +133,8 @@ export class FollowerRole {
       if (hop === null) return "no-way";
       this.#forwarding.send(step, hop);
 
-      // The new forward is late at once if the leader is in doubt and not alive. The next round then uses the relay.
-      // The loop ends there, because a relay gets a wait of its own. So does a leader that is alive.
+      // If the leader is in doubt, the wait may be over already. The forward still leaves, in case the leader is back,
+      // but the next round sends its commands to the relay too. The wait for a relay is never over at once.
       if (!this.requeueLateForward(step)) return "forwarded";
     }
   }
@@ -157,7 +162,7 @@ export class FollowerRole {
     if (leader !== this.#leader) return;
 
     if (way === "direct") {
-      this.#relaying.leaderSilent(leader);
+      this.#relaying.directWayFailed(leader);
       this.#forwarding.doubt(now, leader);
     } else {
       // The relay may have taken over, or this replica may hear nobody. The acceptors can tell.
@@ -174,7 +179,7 @@ export class FollowerRole {
     const isAboutFormerLeader = this.#leader !== null && suspect !== this.#leader;
     if (suspect === null || isAboutFormerLeader) return;
     this.#forwarding.doubt(now, suspect);
-    // A report from another region is already the second opinion that a relay would give.
+    // Another region cannot reach the leader either, so a relay would be of no use. Its way counts as failed.
     if (reporter !== this.#ownRegion) this.#relaying.skipRelays();
   }
 
@@ -200,13 +205,14 @@ export class FollowerRole {
 
     // A late forward has already marked its way as failed.
     const { hop, commands } = forwarded;
-    const isInTime = forwarded.missedMs === null;
+    const isInTime = !forwarded.isLate;
     switch (reply?.type) {
       case "results":
         // A late reply from another replica than the present leader may name a leader that is long replaced.
         if (isInTime || hop.region === this.#leader) this.#gotResults(step, hop, reply.leader);
         break;
       case "not-leader":
+        // The assumed leader's own word counts however late it is. From a relay, this reply is only a failure.
         if (hop.way === "direct") this.#redirected(step, hop.region, reply.leader);
         else if (isInTime) this.#wayFailed(step, hop);
         break;

@@ -58,7 +58,9 @@ export function checksWithStates(
  * | `storesExpiry`                     | The key is created    | An expiry        | A missing key means |
  * | ---------------------------------- | --------------------- | ---------------- | ------------------- |
  * | false: Consul's API, version 0.1.0 | with the instance     | deletes the key  | expired             |
- * | true: Synod's API, to save a row   | by the first report   | rewrites the key | not reported yet    |
+ * | true: Synod's API, to save a row   | by the first report*  | rewrites the key | not reported yet    |
+ *
+ * (*) Or with the instance, if the first state is not critical or has an output.
  *
  * This function makes the second form look like the first, so that no later code needs to know of both.
  */

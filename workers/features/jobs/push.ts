@@ -80,8 +80,8 @@ export interface PushedJob extends FoundJob {
   readonly attemptLimit?: number;
   /** Notes that the job has reached its handler. @returns false if the handler must not start. */
   readonly begin?: () => Promise<boolean>;
-  /** Notes that the call has failed before the handler began. @returns false if the job's previous call did so too. */
-  readonly noteLost?: () => boolean;
+  /** Decides what to report if the call has failed before the handler began. */
+  readonly onCallLost?: () => "released" | "refused";
   /** Resolves after the delivery: true if the log has the replica's report of this attempt. */
   readonly reported?: Promise<boolean>;
 }
@@ -207,7 +207,7 @@ export async function deliverToHandler(
     const why = `the call of ${name} failed (${message})`;
     if (begun !== undefined) return interruption ?? failure(why, true);
     // A queue that backs off starts no job until its running ones have ended. One lost call does not justify that.
-    return job.noteLost?.() === true ? { type: "released" } : refusal(why);
+    return job.onCallLost?.() === "released" ? { type: "released" } : refusal(why);
   } finally {
     // A call that arrives after its failure must not start the handler.
     begun ??= Promise.resolve(false);

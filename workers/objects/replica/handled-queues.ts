@@ -131,7 +131,7 @@ export class HandledQueues {
   }
 
   /** The Worker may have lost the handler, so the queue waits for new declarations. The store backs off (J28). */
-  refused(queue: string): void {
+  forgetDeclaration(queue: string): void {
     if (!this.#declared.delete(queue)) return;
     this.#isIncomplete = true;
     this.#validUntil = this.#platform.now() + limits.jobs.pushPauseFirstMs;

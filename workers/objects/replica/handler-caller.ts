@@ -1,6 +1,13 @@
 /**
  * Delivers a job to its handler in a Worker, by RPC (`features/jobs/push.ts`). The Worker calls back to ask whether the
  * handler may begin, and waits for the answer. Only a handler that has begun uses an attempt (SPEC J94).
+ *
+ * If the handler has not begun, the job waits again, after one of two reports:
+ * - `unstarted`, a release: the attempt was stopped, or the call was "lost", which means that it failed.
+ * - A refusal: the Worker lacks the handler, or this job's call was lost twice in a row. The whole queue backs off (J28).
+ *
+ * After a lost call or a refusal, a deployment may have removed the handler. So the queue's declaration is forgotten,
+ * and this replica claims none of its jobs until the Worker has declared it again.
  */
 import type { AttemptUpdate } from "../../../src/store/jobs/queues/job-commands.ts";
 import { recordKey } from "../../../src/store/jobs/storage/keys.ts";
@@ -24,7 +31,7 @@ export class HandlerCaller {
   readonly #handlers: HandlerParts;
   readonly #turns: Turns;
   readonly #leases: LeaseRenewer;
-  /** The record keys of the jobs whose latest call was lost: it failed before the Worker asked to begin. */
+  /** The record keys of the jobs whose latest call was lost. */
   readonly #jobsWithLostCall = new Set<string>();
 
   constructor(handlers: HandlerParts, turns: Turns, leases: LeaseRenewer) {
@@ -39,10 +46,7 @@ export class HandlerCaller {
     const source = queues.sourceOf(job.queue);
     if (source === null) return unstarted;
 
-    const wasPreviousCallLost = this.#jobsWithLostCall.delete(recordKey(job.queue, job.job));
-    const noteLost = (): boolean => this.#onCallLost(job, wasPreviousCallLost);
-
-    // The call can end while `#admit` still waits. The handler then counts as begun.
+    // `deliver` calls this when the Worker asks to begin. If the call ends while `#admit` waits, the attempt is used.
     let mayHaveBegun = false;
     const begin = async (): Promise<boolean> => {
       mayHaveBegun = true;
@@ -50,8 +54,17 @@ export class HandlerCaller {
       return mayHaveBegun;
     };
 
-    const update = await rpc.deliver(source, { ...job, begin, noteLost }, stop);
-    if (update.type === "refused") queues.refused(job.queue);
+    // `deliver` calls this instead if the call fails before the Worker asks.
+    const key = recordKey(job.queue, job.job);
+    const wasPreviousCallLost = this.#jobsWithLostCall.delete(key);
+    const onCallLost = (): "released" | "refused" => {
+      this.#jobsWithLostCall.add(key);
+      queues.forgetDeclaration(job.queue);
+      return wasPreviousCallLost ? "refused" : "released";
+    };
+
+    const update = await rpc.deliver(source, { ...job, begin, onCallLost }, stop);
+    if (update.type === "refused") queues.forgetDeclaration(job.queue);
     return update.type === "released" && !mayHaveBegun ? unstarted : update;
   }
 
@@ -62,21 +75,10 @@ export class HandlerCaller {
     if (!isNoted) return false;
 
     // Handlers share this replica's thread, and could block it until the leases expire. So they start one by one, and
-    // none starts while a renewal awaits its answer (J80).
+    // none starts while the periodic renewal awaits its answer (J80).
     const mayStart = this.#turns.wait().then(async () => this.#leases.periodicRenewal);
     this.#turns.holdUntil(mayStart);
     await mayStart;
     return true;
-  }
-
-  /**
-   * One lost call only releases its job. A second one in a row is a refusal, which makes the whole queue back off.
-   * @returns true for a release, and false for a refusal.
-   */
-  #onCallLost({ queue, job }: PushedJob, wasPreviousCallLost: boolean): boolean {
-    this.#jobsWithLostCall.add(recordKey(queue, job));
-    // In both cases the handler may be gone, so the queue waits until the Worker declares it again.
-    this.#handlers.queues.refused(queue);
-    return !wasPreviousCallLost;
   }
 }

@@ -3,9 +3,15 @@
  * that reaches the object. The platform attributes all further work to it, also work that began earlier. It limits:
  * - The hops of a chain of calls. Two objects that call each other in turn make one chain, whose 17th hop is refused.
  * - The outgoing calls and HTTP requests. An object that nobody calls stays in one invocation, and uses them up.
+ * - The Workers that it may invoke. Each call of a job's handler invokes one, and one more if the handler calls Synod.
  *
  * Near a limit, outgoing calls wait for the next invocation. An alarm starts one if no call arrives. To the protocol
  * that is only a delay. Calls to acceptors never wait, because acceptors answer without a call.
+ *
+ * The platform does not reveal the length of a chain, so each message states it, as the "extra hops" beyond those of a
+ * client's direct request. A client's write reaches a follower with 0, the leader with 1, and the leader's offer of the
+ * chosen batch reaches a peer with 2. An alarm begins at 0 again. As the chain grows, the kinds of calls stop in turn:
+ * offers at `offerHops`, pushed jobs at `pushHops`, and all others at `requestHops`. `limits.log` explains the margins.
  */
 import type { PeerRequest } from "../../../src/replica/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -24,9 +30,8 @@ interface WaitingCall {
 }
 
 /**
- * The longest chain of calls in which a message may be sent. Messages that only offer data (`learn`, `digest`) have a
- * lower limit than requests, so they are held back first. A replica that is fetching data from the sender then gets no
- * more calls. Its own chain stops growing, so it can continue even if its alarm is late.
+ * The extra hops at which a message must wait. Offers of data (`learn`, `digest`) stop first, because the peer can also
+ * request that data. Once the offers stop, nothing lengthens that peer's chain, so its requests need no alarm.
  */
 const maxHopsOf = (type: PeerRequest["type"]): number =>
   type === "learn" || type === "digest" ? limits.log.offerHops : limits.log.requestHops;
@@ -36,8 +41,8 @@ const clientRequestHops = 2;
 
 export class Invocation {
   readonly #platform: InvocationPlatform;
-  /** The hops that led to this invocation, beyond `clientRequestHops`. Infinity after a refused call. */
-  #hops = 0;
+  /** The extra hops of the call that began this invocation. Infinity once the platform has refused a call. */
+  #extraHops = 0;
 
   // What this invocation has sent: calls of objects, and HTTP requests, of which some went to handlers of jobs.
   #calls = 0;
@@ -52,18 +57,21 @@ export class Invocation {
     this.#platform = platform;
   }
 
-  /** Starts an invocation for an alarm or a client's call. `hops` is capped, so the client's request need not wait. */
-  begin(hops = 0): void {
-    this.#begin(Math.min(hops, limits.log.requestHops - 1));
+  /**
+   * Starts an invocation for an alarm or a client's call. However long a client's chain is, the replica still tries to
+   * forward its request. If the platform refuses that call, `refused` handles it.
+   */
+  begin(extraHops = 0): void {
+    this.#begin(Math.min(extraHops, limits.log.requestHops - 1));
   }
 
   /** Starts an invocation for another replica's call. */
-  beginByPeer(hops: number): void {
-    this.#begin(hops);
+  beginByPeer(extraHops: number): void {
+    this.#begin(extraHops);
   }
 
-  #begin(hops: number): void {
-    this.#hops = hops;
+  #begin(extraHops: number): void {
+    this.#extraHops = extraHops;
     this.#calls = 0;
     this.#fetches = 0;
     this.#handlerCalls = 0;
@@ -72,7 +80,7 @@ export class Invocation {
 
   /** The platform has refused a call, so the counts were too low. Further calls wait for the next invocation. */
   refused(): void {
-    this.#hops = Infinity;
+    this.#extraHops = Infinity;
     this.#askForAlarmIfNeeded();
   }
 
@@ -82,13 +90,13 @@ export class Invocation {
     this.#askForAlarmIfNeeded();
   }
 
-  /** Calls `send` now or in a later invocation, with the hops that the message must state. */
-  callPeer(type: PeerRequest["type"], send: (hops: number) => void): void {
+  /** Calls `send` now or in a later invocation, with the extra hops that the message must state. */
+  callPeer(type: PeerRequest["type"], send: (extraHops: number) => void): void {
     this.#sendOrWait({
       maySend: () => this.#mayStart(maxHopsOf(type)),
       send: () => {
         this.countCall();
-        send(this.#hops + 1);
+        send(this.#extraHops + 1);
       },
     });
   }
@@ -103,7 +111,10 @@ export class Invocation {
     });
   }
 
-  /** Resolves when one call of a Worker with handlers may be sent. @returns the hops of that Worker's invocation. */
+  /**
+   * Resolves when one call of a Worker with handlers may be sent. The call counts as an HTTP request, too.
+   * @returns the whole length of the chain with that call, not only its extra hops. The handler's client states it.
+   */
   async handlerTurn(): Promise<number> {
     return new Promise((resolve) => {
       this.#sendOrWait({
@@ -112,8 +123,7 @@ export class Invocation {
           this.#handlerCalls += 1;
           // The next call of a handler would have to wait, so the next invocation is requested without a delay.
           if (this.#handlerCalls === limits.jobs.handlerCalls) this.#platform.alarmNow();
-          // The call of the handler is one more hop.
-          this.#countAndFetch(() => resolve(clientRequestHops + this.#hops + 1));
+          this.#countAndFetch(() => resolve(clientRequestHops + this.#extraHops + 1));
         },
       });
     });
@@ -132,7 +142,7 @@ export class Invocation {
 
   /** Whether a call may be sent now. A quarter of the calls is kept for acceptors, so that begun work can end. */
   #mayStart(maxHops: number): boolean {
-    return this.#hops < maxHops && this.#calls < 0.75 * this.#platform.allowed().calls;
+    return this.#extraHops < maxHops && this.#calls < 0.75 * this.#platform.allowed().calls;
   }
 
   #sendOrWait(call: WaitingCall): void {
@@ -145,7 +155,10 @@ export class Invocation {
   #needsAlarm(): boolean {
     const { calls, fetches } = this.#platform.allowed();
     return (
-      this.#waiting.length > 0 || this.#hops === Infinity || this.#calls >= calls / 2 || this.#fetches >= fetches / 2
+      this.#waiting.length > 0 ||
+      this.#extraHops === Infinity ||
+      this.#calls >= calls / 2 ||
+      this.#fetches >= fetches / 2
     );
   }
 
