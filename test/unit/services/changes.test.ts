@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import {
   agentNode,
+  checkLease,
   instanceLease,
   maintenanceCheck,
   nodeMaintenanceCheck,
@@ -414,4 +415,30 @@ describe("suspicion", () => {
     registry.do(operations.renew(refs[0] ?? web1));
     expect([suspects(), registry.find("web").index > index]).toEqual([11, true]);
   });
+
+  test("[H1] an instance whose ttl check is held is suspect, also when it is looked up alone", () => {
+    const registry = new Registry();
+    const refs = Array.from({ length: 12 }, (_, i) => refOf("web", `i${i}`));
+    const initial = { [ttl.check]: { status: "passing", output: "" } } as const;
+    for (const of of refs) registry.register(of, { ttlMs: null, checks: [ttl] }, { initial });
+    const guard = { percent: 85, atLeast: 10, holdTtls: 3 };
+    registry.driver.now += ttl.ttlMs + 1000;
+    for (const of of refs) {
+      const lease = registry.driver.store.lease(checkLease(of, ttl.check));
+      if (lease === null) throw new Error("no lease");
+      registry.do({ type: "expire", lease: lease.id, renewal: lease.renewal, guard });
+    }
+    expect(registry.find("web").instances[0]?.suspect).toBe(true);
+    expect(findInstance(registry.driver.store, agentNode, instanceOf("i0")).instance?.suspect).toBe(true);
+  });
+});
+
+test("the first report of a ttl check does not change the revision of its creation", () => {
+  const registry = new Registry();
+  const record = recordOf({ checks: [ttl] });
+  registry.register(web1, record);
+  const state = () => registry.find("web").instances[0]?.states[0];
+  const createRevision = state()?.createRevision;
+  registry.do(setState({ ...web1, ...record }, ttl, { status: "passing", output: "" }));
+  expect(state()).toMatchObject({ status: "passing", createRevision });
 });

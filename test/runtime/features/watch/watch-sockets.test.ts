@@ -220,6 +220,18 @@ describe("a replica with sockets", () => {
     await expect.poll(alarm).toBeNull();
   });
 
+  it("counts the time to its next alarm from the alarm that has rung", async () => {
+    const ns = freshNamespace();
+    const socket = await Socket.open(ns);
+    await socket.progress();
+    await scheduler.wait(20);
+    const rungAt = Date.now();
+    expect(await runDurableObjectAlarm(replicaOf(ns))).toBe(true);
+    const alarm = async (): Promise<number | null> =>
+      runInDurableObject(replicaOf(ns), async (_, state) => state.storage.getAlarm());
+    await expect.poll(alarm, { timeout: 10_000 }).toBeGreaterThanOrEqual(rungAt + limits.watches.watchAlarmMs);
+  });
+
   it("takes no more of them than it may: the client that was silent longest gives way", async () => {
     const ns = freshNamespace();
     const most = vi.spyOn(limits.watches, "watchSockets" as never, "get" as never);
