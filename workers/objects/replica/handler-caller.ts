@@ -1,10 +1,15 @@
 /**
  * Delivers a job to its handler in a Worker, by RPC (`features/jobs/push.ts`). The Worker calls back to ask whether the
- * handler may begin, and waits for the answer. Only a handler that has begun uses an attempt (SPEC J94).
+ * handler may begin, and waits for the answer. A call that ends without an outcome is reported as follows (SPEC J94):
  *
- * If the handler has not begun, the job waits again, after one of two reports:
- * - `unstarted`, a release: the attempt was stopped, or the call was "lost", which means that it failed.
- * - A refusal: the Worker lacks the handler, or this job's call was lost twice in a row. The whole queue backs off (J28).
+ * | What has happened                                      | Report      | Effect                          |
+ * | ------------------------------------------------------ | ----------- | ------------------------------- |
+ * | The call was "lost": it failed before the Worker asked | `unstarted` | The job waits again             |
+ * | The attempt was stopped before the handler could begin | `unstarted` | The job waits again             |
+ * | The job's second call in a row was lost                | `refused`   | The whole queue backs off (J28) |
+ * | The call failed after the Worker had asked             | a failure   | The job has used an attempt     |
+ *
+ * `unstarted` is the report `released` with a mark, which tells the store that no handler has touched the job.
  *
  * After a lost call or a refusal, a deployment may have removed the handler. So the queue's declaration is forgotten,
  * and this replica claims none of its jobs until the Worker has declared it again.
@@ -46,7 +51,7 @@ export class HandlerCaller {
     const source = queues.sourceOf(job.queue);
     if (source === null) return unstarted;
 
-    // `deliver` calls this when the Worker asks to begin. If the call ends while `#admit` waits, the attempt is used.
+    // `deliver` calls this when the Worker asks to begin. Until `#admit` has denied that, the handler may have begun.
     let mayHaveBegun = false;
     const begin = async (): Promise<boolean> => {
       mayHaveBegun = true;

@@ -95,7 +95,7 @@ export class Pusher {
       platform.afterwards(writeToLog(platform, { type: "report", reports: [{ ...attempt, update: unstarted }] }));
   }
 
-  /** Sets the alarm. @returns the queues that can start a job and have no open claim, longest waiting first. */
+  /** Sets the alarm. @returns the queues that can start a job and have no open claim, those with a URL first. */
   #setAlarmAndFindDue(): readonly string[] {
     const platform = this.#platform;
     // A follower sees each job as due a little later, so that the leader claims first.

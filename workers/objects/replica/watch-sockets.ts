@@ -88,7 +88,7 @@ export class WatchSockets {
   readonly #memory: MemoryShare;
   readonly #awakeHandlers: SocketHandlers | null;
   readonly #watchers = new Map<WebSocket, Watcher>();
-  /** All watches that are not blocked have received every event before this position. Null: unknown. */
+  /** The end of the events at the last pass. A watch at this position needs only newer events. Null: unknown. */
   #sentTo: EventPosition | null = null;
   /** The bytes that all clients together have not acknowledged: the "shared buffer". */
   #unackedSize = 0;
