@@ -79,7 +79,7 @@ export interface ReplicaPlatform extends AlarmPlatform {
   /** Restarts the object from its storage, because its state in memory may be wrong. */
   stop(event: string, error: unknown): void;
   /** True while watches get events after each step. The rows of a step are then written before it sends anything. */
-  mustWriteEachStep(): boolean;
+  othersReadRows(): boolean;
   /** Called when the core has been created, before it has applied anything. */
   onStarted(running: Running): void;
   /** Called after the effects of each step were carried out. */
@@ -296,7 +296,7 @@ export class ReplicaExecutor {
   /** Writes the buffered rows now if anything depends on them. Otherwise several steps share a later write. */
   #persist(running: Running, { restsOnRows: effectsNeedRows, alarmAt }: StepEffects): void {
     // A new alarm depends on the rows too, because they must exist when it rings.
-    const needsRows = effectsNeedRows || this.#platform.mustWriteEachStep() || this.durableAlarm.isSooner(alarmAt);
+    const needsRows = effectsNeedRows || this.#platform.othersReadRows() || this.durableAlarm.isSooner(alarmAt);
     // With an empty buffer, waiting would save no commit. `write` then only keeps the deferred rows within their limit.
     if (needsRows || !running.rows.hasBuffered) this.write(running);
     else this.#writeSoon(running);

@@ -119,7 +119,7 @@ class Deployment {
         void this.#after(1, () => answer(this.#askAcceptor(region, message))),
       setAlarm: (at) => void this.alarms.push(at),
       stop: () => this.restart(),
-      mustWriteEachStep: () => false,
+      othersReadRows: () => false,
       onStarted: () => undefined,
       onStepped: () => undefined,
     };
