@@ -107,6 +107,7 @@ export const requestsSince: GroupsByRelease = {
   "0.10.0": { "consul locality": consulLocality },
   "0.11.0": {},
   "0.12.0": {},
+  "0.13.0": {},
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -123,4 +124,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.10.0": { "shared token": async (client) => readSharedToken(client, await writeSharedToken(client)) },
   "0.11.0": {},
   "0.12.0": {},
+  "0.13.0": {},
 };
