@@ -120,6 +120,7 @@ const gate = [
     "faults/service-callers",
     "in-worker/clock",
     "in-worker/library",
+    "in-worker/visitors/{calls,opposites,webhooks}",
     "job-guides",
     "manual",
     "miniflare",

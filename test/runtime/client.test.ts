@@ -1,4 +1,5 @@
 /** The client library inside the runtime, as a Worker uses it: through a binding, created at module level. */
+import { createExecutionContext, waitOnExecutionContext } from "cloudflare:test";
 import { exports } from "cloudflare:workers";
 import { expect, it } from "vitest";
 import type * as declared from "../../scripts/package/worker.d.ts";
@@ -48,3 +49,14 @@ it("bounds the true time", async () => {
 
 /** The types that users of `synod/worker` see are written by hand. They must fit the module. */
 export const fits = (module: typeof implemented): typeof declared => module;
+
+it("[G56] a test that holds a lock does not wait for it when it waits for its execution context", async () => {
+  const ctx = createExecutionContext();
+  const client = new Synod(exports.default, { waitUntil: (work) => ctx.waitUntil(work) });
+  await using _lock = await client.lock(crypto.randomUUID(), { ttl: 60, wait: 60 });
+
+  // The plugin waits for all work of `ctx.waitUntil`, here and after each file. That would take 30 s for this lock.
+  const began = Date.now();
+  await waitOnExecutionContext(ctx);
+  expect(Date.now() - began).toBeLessThan(25_000);
+});
