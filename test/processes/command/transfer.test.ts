@@ -5,9 +5,11 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { op, Synod } from "../../../src/client/index.ts";
 import { limits } from "../../../src/support/limits.ts";
+import { hasProgram } from "../../support/missing.ts";
+import { blocksOf } from "../support/manual-page.ts";
 import { commandFixture } from "./fixture.ts";
 
-const { run, url, proxy, directory, command } = commandFixture();
+const { run, startProgram, url, proxy, directory, command } = commandFixture();
 
 function clientIn(namespace: string): Synod {
   const synod = new Synod(url(), { namespace, timeout: 60 });
@@ -163,4 +165,30 @@ it("[E19] with --leased, each key keeps its own time of expiry, and only a key w
   await run(["import", "--leased", "--namespace", "leased"], { input: lines.join("\n") });
   const { entries } = await clientIn("leased").list("");
   expect(entries.map(({ expires }) => expires)).toEqual(expiries.map((at): unknown => at && expect.closeTo(at, -6)));
+});
+
+it.runIf(hasProgram("jq"))("the manual's filter imports a file of Workers KV with its times of expiry", async () => {
+  const inAnHour = Math.floor(Date.now() / 1000) + 3_600;
+  const records = [
+    { key: "plain", value: "é", metadata: { a: 1 } },
+    { key: "encoded", value: "aGk=", base64: true },
+    { key: "relative", value: "", expiration_ttl: 600 },
+    { key: "absolute", value: "", expiration: inAnHour },
+  ];
+  writeFileSync(join(directory, "kv.json"), JSON.stringify(records));
+  const pipeline = blocksOf("docs/operating/moving-keys.md").find(({ text }) => text.includes("kv.json"))?.text;
+  const script = `synod() { $SYNOD "$@" --namespace workers-kv; }\n${pipeline}`;
+  expect(await startProgram(["sh", "-c", script]).ended).toMatchObject({ code: 0 });
+
+  const imported = (await exported("workers-kv")).trim().split("\n");
+  const minutesLeft = (expires?: number) => expires && Math.round((expires - Date.now()) / 600_000) * 10;
+  const found = imported
+    .map((line) => JSON.parse(line) as { key: string; value: string; expires?: number })
+    .map(({ key, value, expires }) => [key, value, minutesLeft(expires)]);
+  expect(found).toEqual([
+    ["absolute", "", 60],
+    ["encoded", "hi", undefined],
+    ["plain", "é", undefined],
+    ["relative", "", 10],
+  ]);
 });
