@@ -36,7 +36,9 @@ const sourcesIn = (stage: string, folder: string, ending: string): readonly stri
 
 /** Writes each block into a file beside its page, such as `docs/client.md.2.ts`. @returns those files. */
 function extractBlocks(stage: string): readonly string[] {
-  return ["README.md", ...sourcesIn(stage, "docs", ".md")].flatMap((page) =>
+  // The pages for contributors show parts of Synod's own source, which are no programs of a user.
+  const pages = sourcesIn(stage, "docs", ".md").filter((page) => !page.startsWith(join("docs", "internals")));
+  return ["README.md", ...pages].flatMap((page) =>
     [...readFileSync(join(stage, page), "utf8").matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, text], at) => {
       writeFileSync(join(stage, `${page}.${at + 1}.ts`), `${text}export {};\n`);
       return `${page}.${at + 1}.ts`;
