@@ -115,6 +115,11 @@ export class DoctorSession {
     return this.#connect(doctorNamespace(this.generation), secret);
   }
 
+  /** A transport to another namespace. @throws {SynodError} for an invalid name. */
+  connectTo(namespace: string): Transport {
+    return this.#connect(namespace);
+  }
+
   /** Opens a connection for the next request. The gateway calls no Durable Object, because the request has no token. */
   async openConnection(): Promise<void> {
     await this.send("GET", "/time", undefined, { through: this.#withoutToken, timeoutMs: 5_000 }).catch(() => null);

@@ -16,8 +16,16 @@ export interface Declaration {
   readonly settings: Partial<QueueSettings>;
 }
 
+export interface SharedQueue {
+  readonly queue: string;
+  /** The names of the Workers that declare the queue. The first one gets its jobs. */
+  readonly handlers: string[];
+}
+
 export interface Declarations {
   readonly byQueue: ReadonlyMap<string, Declaration>;
+  /** The queues that several Workers declare. */
+  readonly shared: readonly SharedQueue[];
   /** False if a Worker has not answered. Its queues are then missing. */
   readonly isComplete: boolean;
 }
@@ -39,11 +47,18 @@ export async function declarationsOf(
   );
   const probed = isDoctorNamespace(namespace) ? sources.filter((_, at) => answers[at] !== null) : [];
   const probes = probed.map((source) => [probeQueue(source.name), { source, settings: { attempts: 1 } }] as const);
+  const declared = answers.flatMap((one) => one ?? []);
   return {
-    byQueue: new Map([...probes, ...answers.flatMap((one) => one ?? [])].toReversed()),
+    byQueue: new Map([...probes, ...declared].toReversed()),
+    shared: sharedAmong(declared),
     isComplete: !answers.includes(null),
   };
 }
+
+const sharedAmong = (declared: readonly (readonly [string, Declaration])[]): readonly SharedQueue[] =>
+  [...Map.groupBy(declared, ([queue]) => queue)]
+    .map(([queue, entries]) => ({ queue, handlers: entries.map(([, { source }]) => source.name) }))
+    .filter(({ handlers }) => handlers.length > 1);
 
 /** The declarations for a request of the gateway. */
 export const declarationsIn = async (context: RequestContext): Promise<Declarations> =>

@@ -77,6 +77,12 @@ export const queuePageSchema = named(
   "QueuePage",
   fields({
     queues: v.array(named("ListedQueue", fields({ ...queueFields, oldestReadyAt: v.optional(oldestReadyAt) }))),
+    sharedQueues: about(
+      "The queues that several Workers declare in this namespace, also those without jobs. `handlers` names these " +
+        "Workers as the field `handler` of a queue does, and the first one gets all jobs. Each page has the whole " +
+        "list. Present only if Synod is connected to the handlers of several Workers",
+      v.optional(v.array(fields({ queue: v.string(), handlers: v.array(v.string()) }))),
+    ),
     cursor: cursorField,
     revision: revisionField,
   }),

@@ -233,7 +233,11 @@ it.each([{ paused: false }, { push: null }, { declared: {} }, { attempts: 0 }, {
   "[J44] a Worker cannot declare %j",
   async (settings) => {
     const sources = [{ name: "SYNOD_JOBS", entrypoint: new Worker({ q: settings as object }) }];
-    expect(await declarationsOf(sources, "default", requestTimer)).toEqual({ byQueue: new Map(), isComplete: false });
+    expect(await declarationsOf(sources, "default", requestTimer)).toEqual({
+      byQueue: new Map(),
+      shared: [],
+      isComplete: false,
+    });
   },
 );
 
