@@ -56,6 +56,11 @@ it.each(["app", "standalone"] as const)(
   },
 );
 
+it.each(["app", "standalone"] as const)("the %s has a package name that does not hide the library", (template) => {
+  const written = filesOf({ ...project, template, name: "synod" });
+  expect(JSON.parse(String(written["package.json"]))).toMatchObject({ name: "synod-worker", private: true });
+});
+
 it.each(["app", "standalone"] as const)("only npm run dev opens the %s, and only for local host names", (template) => {
   const lines = Object.values(templates()[template]).flatMap((text) => text.split("\n"));
   expect(lines.filter((line) => line.includes("SYNOD_OPEN")).map((line) => line.trim())).toEqual([
