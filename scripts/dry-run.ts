@@ -30,7 +30,7 @@ if (given.length === 0) {
 /** Runs the page's steps before the upload, repeatedly. @returns the path of the secrets file, and the token in it. */
 function writeSecrets(directory: string): { readonly file: string; readonly token: string } {
   const page = readFileSync(join(root, "docs/operating/deploying.md"), "utf8");
-  const [, steps, name] = /^npx wrangler login\n([^`]*?)^npm run deploy -- --secrets-file (\S+)$/m.exec(page) ?? [];
+  const [, steps, name] = /^npx wrangler login\n([^`]*?)^npx wrangler deploy --secrets-file (\S+)$/m.exec(page) ?? [];
   assert.ok(steps !== undefined && name !== undefined, "the page on deploying has no steps with --secrets-file");
   const file = join(directory, name);
   const runSteps = (): string => {

@@ -25,6 +25,10 @@ runMenu("suite", {
     summary: "the guide for frameworks, with SvelteKit's dev command and its built Worker",
     command: "vitest run --root test/platforms frameworks.test.ts --testNamePattern sveltekit-3",
   },
+  teams: {
+    summary: "the manual's deployments and its pnpm workspace, against a mock of Cloudflare's API",
+    command: "vitest run --root test/platforms deploying.test.ts workspace.test.ts",
+  },
   recipes: {
     summary: "the manual's recipes for other packages",
     command: "npm ci --prefix test/recipes --ignore-scripts --prefer-offline && npm test --prefix test/recipes --",

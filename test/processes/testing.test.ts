@@ -23,7 +23,9 @@ const dist = join(project, "node_modules/synod/dist");
 const authority = certificateAuthority(project);
 const day = 86_400;
 const guide = readFileSync(join(root, "docs/guides/testing.md"), "utf8");
-const [inNode = "", inWorker = "", inOutage = ""] = [...guide.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code);
+const blocks = [...guide.matchAll(/^```js\n(.*?)^```/gms)].map(([, code = ""]) => code);
+const [inNode = "", inWorker = ""] = blocks;
+const inOutage = blocks.find((code) => code.startsWith("// outage.test.mjs")) ?? "";
 
 async function node(...args: readonly string[]): Promise<string> {
   const env = { ...process.env, NO_COLOR: "1" };

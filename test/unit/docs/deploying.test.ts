@@ -1,4 +1,4 @@
-/** All pages deploy with the same steps, which `npm run suite -- dry-run` runs. */
+/** All pages deploy with the same steps, which `npm run suite -- teams` runs against a mock of Cloudflare's API. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -11,14 +11,30 @@ const git = (...args: string[]): readonly string[] =>
 it("each page that logs in uploads the Worker and its token with one command", () => {
   const pages = git("grep", "-l", "^npx wrangler login", "--", "*.md");
   const steps = pages.map(
-    (page) => /^npx wrangler login\n[^`]*?^npm run deploy.*\n.*/m.exec(readFileSync(join(root, page), "utf8"))?.[0],
+    (page) =>
+      /^npx wrangler login\n[^`]*?^npx wrangler deploy.*\n.*/m.exec(readFileSync(join(root, page), "utf8"))?.[0],
   );
   expect(pages).toContain("docs/operating/deploying.md");
   // A secrets file that stayed would bring back the old token after a change of the token.
   expect([...new Set(steps)]).toEqual([expect.stringMatching(/--secrets-file (\.env\.secrets\.json)\nrm \1$/)]);
 });
 
+it("each page has the same dry run", () => {
+  const dryRuns = git("grep", "-h", "^np.* --dry-run$", "--", "*.md");
+  expect(new Set(dryRuns)).toEqual(
+    new Set(["npx wrangler deploy --dry-run", "npx wrangler deploy --env staging --dry-run"]),
+  );
+});
+
+// pnpm passes on a `--`, after which wrangler ignores all flags. Without the `--`, npm keeps the flags for itself.
+it("nothing that users read passes a flag to a script that runs wrangler", () => {
+  const forUsers = ["*.md", ":!CHANGELOG.md", "examples", "src", "workers", "console", "scripts/package"];
+  const uses = git("grep", "-E", "(npm|yarn|bun) (run )?(deploy|dev)", "--", ...forUsers);
+  expect(uses).toContainEqual(expect.stringContaining("docs/operating/deploying.md"));
+  expect(uses.filter((line) => /(npm|yarn|bun) (run )?(deploy|dev) +-/.test(line))).toEqual([]);
+});
+
 it("git ignores the files with a root token", () => {
-  const files = ["token", ".env.secrets.json", ".env.staging-token"];
+  const files = ["token", ".env.secrets.json", ".env.staging-token", ".env.preview"];
   expect(git("check-ignore", ...files)).toEqual(files);
 });
