@@ -120,7 +120,7 @@ const gate = [
     "faults/service-callers",
     "in-worker/clock",
     "in-worker/library",
-    "in-worker/visitors/{calls,opposites,token,webhooks}",
+    "in-worker/visitors/{calls,opposites,template,token,webhooks}",
     "job-guides",
     "manual",
     "miniflare",

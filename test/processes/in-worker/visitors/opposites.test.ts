@@ -32,7 +32,9 @@ describe.each(arrangements)("[G56] %s", (arrangement) => {
   });
 
   it("a client takes locks in later requests than that of its option near", async () => {
-    expect(await site.visit("/write-with-first-client/first")).toBe("done");
+    await using synod = clientOf(site);
+    const release = await leaveWhileWaiting(site, synod, "write-with-first-client", "first");
+    await release();
     expect(await site.visit("/write-with-first-client/second")).toBe("done");
   });
 });
