@@ -87,6 +87,24 @@ describe("startSynod", () => {
     expect(warnings()).toMatch(/reset: the option time .*\n.*advance: the option timeout /);
   });
 
+  it("[T8] has no warning of a clock after advance, or after a reset to an earlier time", async () => {
+    const signals = async (): Promise<unknown> => {
+      const { warnings } = (await (await fetch(`${test.url}/status`)).json()) as { warnings: string[] };
+      return [warnings.filter((warning) => warning.includes("clock")), (await fetch(`${test.url}/monitor`)).status];
+    };
+    for (const move of [
+      async () => test.advance(day),
+      async () => test.reset(),
+      async () => test.reset({ now: "2020-01-01T00:00:00Z" }),
+    ]) {
+      await synod.put("written", "before");
+      await move();
+      expect(await signals()).toEqual([[], 200]);
+      await synod.put("written", "after");
+      expect(await signals()).toEqual([[], 200]);
+    }
+  });
+
   it("frees the name of a deleted namespace in a reset", async () => {
     const write = async (): Promise<Response> => fetch(`${test.url}/ns/shop/kv/a`, { method: "PUT", body: "1" });
     await write();

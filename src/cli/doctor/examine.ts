@@ -18,6 +18,7 @@ import {
   openAccessFinding,
   regionsFinding,
   roundTripsFinding,
+  setBackFinding,
   silentParts,
   versionsFinding,
   wrongListFinding,
@@ -184,6 +185,7 @@ export async function runChecks(
   // A local server without a token is meant to be open.
   const isExposed = (session.hasToken || isDeployed(session.url)) && (await session.isOpen());
   const lost = lostMajorities(warnings);
+  const setBack = setBackFinding(new Map([...warnings, [doctorNamespace(session.generation), status.warnings]]));
   const namespaces = lost === null && namespacesFinding(warnings, status);
   const overview = {
     regions: lost ?? regionsFinding(status),
@@ -192,7 +194,7 @@ export async function runChecks(
     "data-centres": dataCentresFinding(status, session.url),
     versions: versionsFinding(status, hasJobs),
     "round-trips": roundTripsFinding(status, time),
-    clock: clockFinding(status, time),
+    clock: setBack ?? clockFinding(status, time),
     ...(app && { "app-region": appRegionFinding(app) }),
   };
   for (const [check, finding] of Object.entries(overview)) await run(check, async () => Promise.resolve(finding));

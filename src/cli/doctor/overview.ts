@@ -63,7 +63,8 @@ const withoutOwnFinding = (warnings: readonly string[]): readonly string[] =>
     (text) =>
       !text.endsWith(warningPhrases.silent) &&
       !text.includes(warningPhrases.sharedDataCentre) &&
-      !text.includes(warningPhrases.clock),
+      !text.includes(warningPhrases.clock) &&
+      !text.includes(warningPhrases.setBack),
   );
 
 /**
@@ -108,6 +109,9 @@ export function regionsFinding(status: ReportedStatus): Finding {
   const isBroken = [halted, retired, lostData, fullDisk, disputed].some((phrase) => detail.includes(phrase));
   const runbook = "See the runbook in the manual's page on operations.";
   if (detail.includes(accountLimit)) return failed(detail, planAdvice);
+  // Objects cannot start on a full disk, so they look like lost regions.
+  if (detail.includes(`database ${fullDisk}`) && silent.length > 0)
+    return failed(detail, "Make room on the disk. No data is lost, and Synod then continues by itself.");
   if (detail.includes(warningPhrases.noMajority))
     return failed(
       detail,
@@ -187,6 +191,19 @@ export function roundTripsFinding({ clocks }: ReportedStatus, own: TimeSample | 
   const slow = measured.filter(({ delayMs = 0 }) => delayMs > longRoundTripMs);
   if (slow.length === 0) return ok(detail);
   return warning(detail, `Distance does not explain the time to ${regionNames(slow)}. ${platformAdvice}`);
+}
+
+/**
+ * The doctor's own namespace may have no recent write, and then works although the clocks were set back (T8).
+ * @param warnings by namespace. @returns null unless one of them refuses writes for that reason.
+ */
+export function setBackFinding(warnings: ReadonlyMap<string, readonly string[]>): Finding | null {
+  const found = [...warnings].flatMap(([namespace, texts]) =>
+    texts.filter((text) => text.includes(warningPhrases.setBack)).map((text) => `in ${namespace}: ${text}`),
+  );
+  if (found.length === 0) return null;
+  const advice = `Wait, or correct the clock if it is now behind. See "A clock is wrong" in the manual's page on operations.`;
+  return failed(found.join("; "), advice);
 }
 
 /** Fails if a clock of Synod is more than `maxSkewMs` from the regions' median. This machine's clock only warns. */

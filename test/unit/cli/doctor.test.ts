@@ -29,6 +29,7 @@ import { checkLock } from "../../../src/cli/doctor/store-checks.ts";
 import { served } from "../../support/served.ts";
 import { invoke } from "../../../src/cli/command.ts";
 import { doctor } from "../../../src/cli/doctor/command.ts";
+import { fullDiskWarnings } from "../../../workers/features/status/routes/plan-limits.ts";
 
 const parts = ["wnam", "enam", "weur"].map((region) => ({ region, reachable: true }));
 const clocks = parts.map((part) => ({ ...part, offsetMs: 0, delayMs: 100 }));
@@ -228,4 +229,14 @@ it("the notes of --measure explain the assumed times, and give a next step", () 
   expect(notes).toContain(`assume ${simulatedMs.start} ms more than the manual's table`);
   expect(notes).toContain("so it is a best case");
   expect(notes).toContain("If a figure is far above the assumption");
+});
+
+it("[G58] regions that are silent because of a full disk get no advice to recover", () => {
+  const acceptors = parts.map((part) => ({ ...part, reachable: false }));
+  const warnings = [`${warningPhrases.noMajority} answers`, ...fullDiskWarnings([{ weur: 0 }])];
+  const finding = regionsFinding({ ...healthy, acceptors, warnings });
+  expect(finding).toMatchObject({
+    result: "failed",
+    advice: expect.stringMatching(/^Make room on the disk/) as string,
+  });
 });

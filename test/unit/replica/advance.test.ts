@@ -71,6 +71,18 @@ it("[L1] a write that is chosen in the event in which its time ends gets its out
   expect(harness.answer(1)?.type).toBe("outcome");
 });
 
+it("[T8] a replica whose own clock alone is behind blames the missing majority, and no clock", () => {
+  const harness = leader();
+  harness.now -= 3_600_000;
+  harness.ask(1, { ...write, id: requestId("unanswered") });
+  harness.now += limits.log.writeMs;
+  harness.step({ type: "wake" });
+  expect(harness.answer(1)).toMatchObject({
+    failure: "no-quorum",
+    detail: "no majority of acceptors answered in time",
+  });
+});
+
 it("[R1] the event whose votes complete a barrier's target serves the read", () => {
   const [harness, writer] = [follower(), new Driver()];
   const value = writer.batch([writer.command(put("a", "1"))]);

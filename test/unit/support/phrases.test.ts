@@ -35,6 +35,7 @@ it("the phrases keep the words that stored data and other versions of Synod have
     "synod check",
     "synod recover",
     "the Cloudflare account has reached a limit",
+    "the clocks were set back",
     "the median",
     "the namespace has new acceptors",
     "the result has more than",

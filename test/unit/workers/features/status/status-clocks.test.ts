@@ -1,6 +1,6 @@
 /** How `/status` evaluates the regions' clocks. */
 import { describe, expect, it } from "vitest";
-import { leadsOf } from "../../../../../workers/features/status/routes/clocks.ts";
+import { leadsOf, setBackWarnings } from "../../../../../workers/features/status/routes/clocks.ts";
 
 const clock = (region: string, offsetMs: number, delayMs = 10) => ({ region, reachable: true, offsetMs, delayMs });
 const silent = { region: "oc", reachable: false };
@@ -25,4 +25,24 @@ describe("the clocks of regions and gateway", () => {
     const clocks = [clock("wnam", 5_000), silent, silent];
     expect(leadsOf(clocks)).toEqual({ gateway: null, clocks, warnings: [] });
   });
+});
+
+it.each([
+  { behind: [60_000, 60_000, 60_000], wait: "50 s" },
+  { behind: [60_000, 60_000, 0], wait: "50 s" },
+  { behind: [10_001, 10_001, 10_001], wait: "1 s" },
+  { behind: [10_000, 10_000, 10_000], wait: null },
+  { behind: [60_000, 0, 0], wait: null },
+  { behind: [60_000, null, null], wait: null },
+])("[T8] clocks that are $behind ms behind the last write give the wait $wait", ({ behind, wait }) => {
+  const logTime = 1_800_000_000_000;
+  // The gateway's own clock is wrong by a day, which must not matter.
+  const dayMs = 86_400_000;
+  const clocks = behind.map((ms, at) => ({
+    region: `r${at}`,
+    reachable: ms !== null,
+    ...(ms !== null && { offsetMs: dayMs - ms }),
+  }));
+  const warnings = setBackWarnings([{ logTime: 0 }, null, { logTime }], leadsOf(clocks).gateway, logTime - dayMs);
+  expect(warnings).toEqual(wait === null ? [] : [expect.stringContaining(`writes fail for another ${wait}`)]);
 });
