@@ -1,9 +1,10 @@
 /**
- * Remembers for `/status` which calls and writes failed because a disk is full, or because the account has reached a limit of
+ * Remembers for `/status` and for errors which calls and writes failed because a disk is full, or because the account has reached a limit of
  * its plan. An object cannot remember such a failure, because the platform restarts it after a failed write. So the
  * failures are kept in variables of the isolate.
  */
 import { limits } from "../../src/support/limits.ts";
+import { warningPhrases } from "../../src/support/text/phrases.ts";
 
 /** What Cloudflare's errors say at each limit of an account. */
 const accountErrors = {
@@ -40,3 +41,19 @@ export const exhaustedLimits = (now: number): { readonly fullDisks: Ages; readon
   fullDisks: recent(diskFullAt, now),
   accountLimits: recent(limitReachedAt, now),
 });
+
+/**
+ * A full disk or a limit of the account looks like a lost message to the protocol. So the error of a request that no
+ * majority has answered also names those that this isolate has seen (G58).
+ */
+export function withRecentCauses(detail: string, now: number = Date.now()): string {
+  const { fullDisks, accountLimits } = exhaustedLimits(now);
+  const regions = Object.keys(fullDisks).toSorted().join(", ");
+
+  const sentences = [detail];
+  if (regions !== "")
+    sentences.push(`A recent write in ${regions} failed, because its disk or its database ${warningPhrases.fullDisk}`);
+  if (Object.keys(accountLimits).length > 0)
+    sentences.push(`A recent call failed, because ${warningPhrases.accountLimit}`);
+  return sentences.join(". ");
+}

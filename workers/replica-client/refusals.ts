@@ -5,6 +5,7 @@ import type { ClientReply, Failure } from "../../src/replica/messages.ts";
 import type { AddRefusal, Outcome } from "../../src/store/shared/command.ts";
 import { bytesOf } from "../../src/support/bytes.ts";
 import { bytesField } from "../../src/wire/bytes-field.ts";
+import { withRecentCauses } from "../adapters/exhausted-limits.ts";
 import { tagOf } from "../http/conditions.ts";
 import { outcomeOf, type WriteOutcome } from "../http/responses/outcome.ts";
 import { Problem, withOutcome } from "../http/responses/problems.ts";
@@ -29,10 +30,11 @@ export const isFinal = (failure: Failure): boolean => final.includes(failure);
 export const isOpen = (reply: ClientReply): boolean => reply.type === "failed" && reply.outcome === "unknown";
 
 /** The problem for a request that no replica has served. @param last the last failure, or null after only timeouts. */
-export const failureOf = (last: FailedReply | null, outcome: WriteOutcome): Problem =>
-  last === null
-    ? new Problem("no-quorum", "no replica answered in time", { outcome })
-    : new Problem(last.failure, last.detail, { outcome });
+export function failureOf(last: FailedReply | null, outcome: WriteOutcome): Problem {
+  const { failure, detail } = last ?? ({ failure: "no-quorum", detail: "no replica answered in time" } as const);
+  const isUnanswered = failure === "no-quorum" || failure === "founding-incomplete";
+  return new Problem(failure, isUnanswered ? withRecentCauses(detail) : detail, { outcome });
+}
 
 /** The problem for a write that the store refused. @param inDoubt another copy may have been applied (SPEC U1). */
 export function refusal(outcome: Outcome, inDoubt: boolean, headers: Readonly<Record<string, string>> = {}): Problem {

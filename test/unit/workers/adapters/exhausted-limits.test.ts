@@ -1,7 +1,7 @@
 /** What `/status` says of full disks and of the limits of Cloudflare's plans. */
 import { expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
-import { exhaustedLimits, noteFailure } from "../../../../workers/adapters/exhausted-limits.ts";
+import { exhaustedLimits, noteFailure, withRecentCauses } from "../../../../workers/adapters/exhausted-limits.ts";
 import {
   accountWarnings,
   freePlanWarnings,
@@ -32,6 +32,8 @@ it.each([
   const now = 2 * turn * limits.log.fullDiskMs;
   noteFailure("weur", new Error(error), now);
   expect(accountWarnings([exhaustedLimits(now + 1_000).accountLimits])).toEqual([expect.stringContaining(explanation)]);
+  expect(withRecentCauses("silence", now + 1_000)).toMatch(/^silence\. .*account has reached a limit$/);
+  expect(withRecentCauses("silence", now + limits.log.fullDiskMs + 1)).toBe("silence");
 });
 
 it("a namespace without a quota of its own is warned before it fills an object of the free plan", () => {

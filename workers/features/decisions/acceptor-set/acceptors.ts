@@ -14,6 +14,7 @@ import { describeWrongRegions, type WrongRegions } from "../../../../src/paxos/u
 import { limits } from "../../../../src/support/limits.ts";
 import { listsOf } from "../../../config.ts";
 import type { RequestContext } from "../../../context.ts";
+import { withRecentCauses } from "../../../adapters/exhausted-limits.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { heal } from "./driving.ts";
@@ -181,7 +182,7 @@ function problemOfSearch(result: FailedSearch, mode: SearchMode): Problem {
       // A write that creates the set needs all acceptors, while a read needs only a majority.
       const code = mode === "initialize" ? "founding-incomplete" : "no-quorum";
       const detail = `these acceptors did not answer: ${result.regions.join(", ")}`;
-      return new Problem(code, detail, { outcome: "not-applied" });
+      return new Problem(code, withRecentCauses(detail), { outcome: "not-applied" });
     }
     case "wrong-regions":
       return new Problem("wrong-regions", describeWrongRegions(result));

@@ -10,6 +10,7 @@ import { limits } from "../../../../src/support/limits.ts";
 import { handoverPhrase } from "../../../../src/support/text/phrases.ts";
 import { pauseAfter } from "../../../../src/support/timing/back-off.ts";
 import { pause, type RequestContext } from "../../../context.ts";
+import { withRecentCauses } from "../../../adapters/exhausted-limits.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { doubtSet, findSet, noteRefusal, requireUnused } from "./acceptors.ts";
@@ -68,7 +69,7 @@ export async function askMajority(
     throw new Problem("catching-up", `the new acceptors are ${handoverPhrase} of the previous ones`, { outcome });
   const asked = obstacle === "silent" ? "acceptors" : "acceptors from before the change of regions";
   const detail = `no majority of the ${asked} answered for their decisions within ${limits.log.decisionMs} ms`;
-  throw new Problem("no-quorum", detail, { outcome });
+  throw new Problem("no-quorum", withRecentCauses(detail), { outcome });
 }
 
 /** P12: during a handover, each chosen value has a vote in every majority of the previous set, or of the new one. */

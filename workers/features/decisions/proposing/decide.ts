@@ -18,6 +18,7 @@ import { decisionSubject, type Subject } from "../../../../src/paxos/messages.ts
 import { limits } from "../../../../src/support/limits.ts";
 import { pauseAfter } from "../../../../src/support/timing/back-off.ts";
 import { pause, type RequestContext } from "../../../context.ts";
+import { withRecentCauses } from "../../../adapters/exhausted-limits.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import { refuseDeleted } from "../../namespaces/deleted.ts";
@@ -46,7 +47,7 @@ export const decisionDeadline = (context: RequestContext): number => context.now
 /** @param outcome `unknown` if the proposal may have been sent. It can then be chosen at any later time (U1). */
 export function noMajority(outcome: "unknown" | "not-applied"): Problem {
   const detail = `no majority of the acceptors answered within ${limits.log.decisionMs} ms`;
-  return new Problem("no-quorum", detail, { outcome });
+  return new Problem("no-quorum", withRecentCauses(detail), { outcome });
 }
 
 /**
