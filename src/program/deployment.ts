@@ -1,7 +1,8 @@
 /** Requests to the deployment that `--from` names. A failed request becomes a one-line error with exit code 1. */
-import { SynodError, withTokenHint } from "../client/error.ts";
+import { SynodError } from "../client/error.ts";
 import { Transport } from "../client/transport/transport.ts";
 import { CommandError, UsageError } from "./errors.ts";
+import { withVariableHint } from "./token-advice.ts";
 
 /** @throws {UsageError} for an API token that cannot be sent. */
 export function deploymentAt(url: string, token: string | undefined): Transport {
@@ -19,6 +20,6 @@ export async function getJson(from: string, path: string, token: string | undefi
   } catch (error) {
     if (!SynodError.is(error)) throw error;
     const answered = error.status === 0 ? "" : `${from}${path} answered ${error.status} ${error.code}: `;
-    throw new CommandError(`${answered}${withTokenHint(error.message, " (set SYNOD_TOKEN)")}`);
+    throw new CommandError(`${answered}${withVariableHint(error.message)}`);
   }
 }

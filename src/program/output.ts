@@ -14,7 +14,7 @@ const flushMs = 1_000;
 interface Stream {
   readonly isTTY?: boolean;
   readonly writableLength: number;
-  write(text: string | Uint8Array): unknown;
+  write(text: string | Uint8Array, done?: (error?: Error | null) => void): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
 }
 
@@ -24,10 +24,16 @@ function shownOn({ isTTY }: Stream, text: string | Uint8Array): string | Uint8Ar
   return visibleLines(typeof text === "string" ? text : new TextDecoder("utf-8", { ignoreBOM: true }).decode(text));
 }
 
+/** After these errors nobody reads the output any more. Others can pass, as when a full disk has room again. */
+const isReaderGone = (error: NodeJS.ErrnoException | undefined): boolean =>
+  error?.code === "EPIPE" || error?.code === "EIO";
+
 class Output {
   readonly #stream: Stream;
   readonly #closing = new AbortController();
   #dropped = 0;
+  /** The log lines whose write has failed, and that no later line has reported. */
+  #lost = 0;
 
   constructor(stream: Stream) {
     this.#stream = stream;
@@ -41,8 +47,8 @@ class Output {
   }
 
   /** Prints text that other programs or people wait for. Never dropped. */
-  print(text: string | Uint8Array): void {
-    if (!this.closed.aborted) this.#stream.write(text);
+  print(text: string | Uint8Array, done?: (error?: Error | null) => void): void {
+    if (!isReaderGone(this.closed.reason as NodeJS.ErrnoException | undefined)) this.#stream.write(text, done);
   }
 
   /** Prints a log line. The line is dropped if too much output is still unread. */
@@ -54,7 +60,14 @@ class Output {
     if (this.#dropped > 0)
       this.print(`synod: ${this.#dropped} log lines were dropped, because the output was not read\n`);
     this.#dropped = 0;
-    this.print(shownOn(this.#stream, `${line}\n`));
+
+    // A full disk may have cut the last line short, so the notice begins with a line break (G57).
+    const lost = this.#lost;
+    const notice = lost === 0 ? "" : `\nsynod: ${lost} log lines were lost, because the output could not be written\n`;
+    this.#lost = 0;
+    this.print(shownOn(this.#stream, `${notice}${line}\n`), (error) => {
+      if (error) this.#lost += lost + 1;
+    });
   }
 }
 
@@ -83,7 +96,7 @@ export async function deliver(text: string): Promise<boolean> {
 /** Why standard output could not be written, such as a full disk. A reader that has ended is no failure. */
 export function outputFailure(): string | undefined {
   const error = outputs?.standard.closed.reason as NodeJS.ErrnoException | undefined;
-  return error?.code === "EPIPE" || error?.code === "EIO" ? undefined : error?.message;
+  return isReaderGone(error) ? undefined : error?.message;
 }
 
 /** Ends the program after `flushMs`, even if its output was not read. */

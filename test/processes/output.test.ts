@@ -1,6 +1,6 @@
-/** A launcher outlives its log: standard output and standard error may be closed, or never read. */
+/** A launcher outlives its log: standard output and standard error may be closed, never read, or on a full disk. */
 import { spawn, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -76,4 +76,28 @@ const hasScript = isInstalled(spawnSync("script", ["--version"]).status === 0, "
 it.skipIf(!hasScript)("neither waits nor grows when its terminal is stopped, and ends", async () => {
   const program = writeChatter();
   await expectToEnd(program, ["script", "-qec", run(program).join(" "), "/dev/null"]);
+});
+
+it("[G57] resumes its log when the file can grow again, and counts the lost lines", () => {
+  const [program, file] = [join(directory, "logger.ts"), join(directory, "log")];
+  const text = `
+    import { truncateSync } from "node:fs";
+    import { setImmediate } from "node:timers/promises";
+    import { log } from ${JSON.stringify(join(root, "src/program/output.ts"))};
+    for (const line of ["x".repeat(5000), "lost", "lost too"]) await setImmediate(log(line));
+    truncateSync(${JSON.stringify(file)}, 3);
+    for (const line of ["first", "second"]) await setImmediate(log(line));
+  `;
+  writeFileSync(program, text);
+
+  // Beyond the limit of its size, a file refuses writes as on a full disk. The first line is cut short.
+  const descriptor = openSync(file, "a");
+  const env = { ...process.env, NODE_DISABLE_COMPILE_CACHE: "1" };
+  const { status } = spawnSync("sh", ["-c", 'ulimit -f 1; exec "$@"', "sh", ...run(program)], {
+    stdio: ["ignore", "ignore", descriptor],
+    env,
+  });
+  closeSync(descriptor);
+  const notice = "synod: 2 log lines were lost, because the output could not be written";
+  expect([status, readFileSync(file, "utf8")]).toEqual([0, `xxx\n${notice}\nfirst\nsecond\n`]);
 });

@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Dispatcher, type Peer } from "./dispatch.ts";
-import { RpcError } from "./errors.ts";
+import { codes, RpcError } from "./errors.ts";
 import { GrpcCall } from "./grpc-call.ts";
 import { etcdLimits } from "./limits.ts";
 import { listen, type Address, type Certificates } from "./listener.ts";
@@ -43,7 +43,7 @@ export async function serveEtcd({
   clientUrls,
   log,
 }: EtcdOptions): Promise<EtcdServer> {
-  const upstream = new Upstream(from, log);
+  const upstream = new Upstream(from, log, token);
   const majority = new Majority(async (sent, timeoutMs) => upstream.isReady(sent, timeoutMs));
   const dispatcher = new Dispatcher({ token, majority, log });
   const methods = new Map(Object.entries(methodsOf(upstream, majority)));
@@ -82,6 +82,8 @@ export async function serveEtcd({
     async checkUpstream() {
       await upstream.call("maintenance/alarm", {}, { token }).catch((error: unknown) => {
         if (!(error instanceof RpcError) || error.isTransient) return;
+        // `Upstream` has already logged that Synod refuses the token.
+        if (error.code === codes.unauthenticated) return;
         const needsLogin = "needs an API token: clients must log in with one as the password, or give --token-file";
         log(
           `${from} ${token === undefined && /user name/.test(error.message) ? needsLogin : `refuses: ${error.message}`}`,

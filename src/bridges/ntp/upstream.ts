@@ -11,6 +11,7 @@ import type { Conclusion } from "../../time/estimator/estimator.ts";
 import type { Reading } from "../../time/reading.ts";
 import { referenceIdOf } from "../../time/ntp-packet.ts";
 import { deploymentAt } from "../../program/deployment.ts";
+import { refusedBridgeToken } from "../../program/token-advice.ts";
 import type { ClockReading } from "./responder.ts";
 
 export interface UpstreamOptions {
@@ -114,7 +115,8 @@ function singleAttempts(from: string, token: string | undefined, failed: (what: 
     try {
       const response = await deployment.open(`${pathname}${search}`, { signal });
       const isPage = response.headers.get("content-type")?.startsWith("text/html") === true;
-      const answer = `${response.status}${isPage ? " with a web page" : ""}`;
+      const cause = isPage ? " with a web page" : response.status === 401 ? `: ${refusedBridgeToken}` : "";
+      const answer = `${response.status}${cause}`;
       if (!response.ok || isPage) failed(`${from}${pathname} answers ${answer}${redirectAdvice(from, response)}`);
       else deployment.recognise();
       return response;

@@ -4,6 +4,7 @@ import { connectionFlags, explained, transportOf } from "../verbs/client.ts";
 import { UsageError } from "../../program/errors.ts";
 import { endSoon, log } from "../../program/output.ts";
 import { onEndingSignals } from "../../program/signals.ts";
+import { withVariableHint } from "../../program/token-advice.ts";
 import { Agent } from "../../bridges/check/agent.ts";
 import { runCheck } from "../../bridges/check/run.ts";
 
@@ -39,7 +40,7 @@ Runs until SIGINT or SIGTERM, also while Synod cannot be reached. Exit code 2: w
         node: values.node ?? sharedNode,
         addresses,
         run: async (one, stop) => runCheck(one, switches.has("commands"), stop),
-        log: (line) => log(`synod check: ${line}`),
+        log: (line) => log(`synod check: ${withVariableHint(line)}`),
       }).run();
       endSoon();
       return 0;

@@ -47,7 +47,7 @@ async function run({ values }: Invocation<keyof typeof flags>): Promise<number> 
   const log = (line: string): void => output.log(`synod: ${line}`);
   const urls = from.map((url) => `${url}${path}/dns-query`);
   const bridge = new Bridge({
-    ask: upstreamOf({ urls, token, log }),
+    ask: upstreamOf({ urls, token }),
     now: () => performance.now(),
     // On loopback an answer may have any size, because datagrams are never fragmented there.
     datagramBytes: isLoopback(listen.address) ? messageBytes : ednsUdpBytes,

@@ -5,6 +5,7 @@ import { readNumber } from "../flags.ts";
 import { log } from "../../program/output.ts";
 import { CannotStart } from "../../program/processes/child.ts";
 import { onEndingSignals } from "../../program/signals.ts";
+import { withVariableHint } from "../../program/token-advice.ts";
 import { clientOf, connectionFlags, connectionNotes, environmentOf, explained } from "../verbs/client.ts";
 import { runCommand } from "./job-command.ts";
 
@@ -46,7 +47,7 @@ async function runWorker({
     concurrency: readNumber("--concurrency", values.concurrency),
     signal: ending.signal,
     sigterm: false,
-    onError: (error: unknown): void => log(`synod: ${(error as Error).message}`),
+    onError: (error: unknown): void => log(`synod: ${withVariableHint((error as Error).message)}`),
     // The handler below logs one line. The stack would show only this command's own code.
     onFailure: (): void => undefined,
   };

@@ -9,6 +9,7 @@ import { readNumber } from "../flags.ts";
 import { log } from "../../program/output.ts";
 import { defaultGraceMs, exitCodeOf, runChild } from "../../program/processes/child.ts";
 import { onEndingSignals } from "../../program/signals.ts";
+import { withVariableHint } from "../../program/token-advice.ts";
 import { clientOf, connectionFlags, environmentOf, explained } from "../verbs/client.ts";
 
 const defaultTtl = 15;
@@ -52,13 +53,17 @@ export async function runHolding<Kind extends HeldEntry>(
   let held: Kind | undefined;
   // The listener stays until after the release, so that no signal ends this process before the release.
   const stopListening = onEndingSignals((name) => held === undefined && waiting.abort(name));
+  // After a jump of the clock, only a read of `aborted` reveals the loss. So this listener stays until the last read.
+  const reportLoss = (): void => {
+    if (held !== undefined) log(`synod: ${withVariableHint((held.signal.reason as Error).message)}`);
+  };
   try {
     const acquired = await explained(async () => acquire(clientOf(values), { ttl, signal: waiting.signal }));
     held = acquired;
     waiting.signal.throwIfAborted();
     const { signal } = acquired;
-    const reportLoss = (): void => log(`synod: ${(signal.reason as Error).message}`);
-    signal.addEventListener("abort", reportLoss);
+    if (signal.aborted) reportLoss();
+    else signal.addEventListener("abort", reportLoss);
     const env = environmentOf(values);
     // `signal` aborts at least a fifth of the ttl before expiry, so SIGKILL after a tenth of the ttl is in time.
     const abortGraceMs = (ttl * 1000) / 10;
@@ -69,18 +74,19 @@ export async function runHolding<Kind extends HeldEntry>(
       abortGraceMs,
       leftoverGraceMs,
       deadline: () => acquired.deadline + abortGraceMs,
-    }).finally(() => signal.removeEventListener("abort", reportLoss));
+    });
     if (isOverdue && !signal.aborted) log("synod: this process was stopped for too long, so it counts as lost");
     return signal.aborted || isOverdue ? lostCode : code;
   } catch (error) {
     if (waiting.signal.aborted) return exitCodeOf(waiting.signal.reason as NodeJS.Signals);
-    const isLost = held?.signal.aborted === true && error === held.signal.reason;
-    if (!isLost && (held !== undefined || !(error instanceof CommandError) || error instanceof UsageError)) throw error;
+    if (held?.signal.aborted === true && error === held.signal.reason) return lostCode;
+    if (held !== undefined || !(error instanceof CommandError) || error instanceof UsageError) throw error;
     const { message, cause } = error as Error;
     log(`synod: ${message}`);
     return SynodError.is(cause, "lock-held") || SynodError.is(cause, "not-elected") ? notAcquiredCode : lostCode;
   } finally {
     const wasHeld = held?.signal.aborted === false;
+    held?.signal.removeEventListener("abort", reportLoss);
     // The release fails if another client has removed the lock by force. This may be the first sign of that loss.
     if ((await held?.release()) === false && wasHeld)
       log("synod: the release failed: it was lost already, or the release is repeated now");

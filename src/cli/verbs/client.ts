@@ -1,11 +1,11 @@
 /** What the commands that use the client library share: connection flags, the client, JSON output, and exit codes. */
-import { withTokenHint } from "../../client/error.ts";
 import { causeOf } from "../../client/errors/call-site.ts";
 import { Synod, SynodError, type Change, type Entry, type Value, type Watched } from "../../client/index.ts";
 import { Transport, type TransportOptions } from "../../client/transport/transport.ts";
 import { base64Of, textOf } from "../../support/bytes.ts";
 import type { Flag } from "../command.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
+import { withVariableHint } from "../../program/token-advice.ts";
 import { readNumber, apiTokenOf } from "../flags.ts";
 import { fetchWithDigits, withoutMarks } from "./digits.ts";
 import { fenceHeaders, type Fencing } from "./fences.ts";
@@ -79,7 +79,7 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
     if (!SynodError.is(error)) throw error;
     const { code, status, retryable, outcome } = error;
     const doubt = outcome === "unknown" ? "; the write may have been applied" : "";
-    const text = `${withTokenHint(causeOf(error), " (set SYNOD_TOKEN)")} (${code}${doubt})${adviceOn(error)}`;
+    const text = `${withVariableHint(causeOf(error))} (${code}${doubt})${adviceOn(error)}`;
     // These errors get exit code 2, because a script would read exit code 1 as "the key does not exist".
     const isWrong =
       ["invalid-argument", "unauthorized", "forbidden", "not-synod", "not-found", "method-not-allowed"].includes(

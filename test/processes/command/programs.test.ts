@@ -1,11 +1,11 @@
 /** The programs that `synod` runs: none of their processes outlives its lock, its job or its watch. */
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { isRunning } from "../../support/running.ts";
 import { commandFixture } from "./fixture.ts";
 
-const { directory, startProgram, start, run, client, url, proxy } = commandFixture();
+const { directory, command, startProgram, start, run, client, url, proxy } = commandFixture();
 
 /** An orphan that prints its id when it ignores all signals. */
 const orphan = `(sh -c 'trap "" TERM INT HUP QUIT; echo $$; exec sleep 1000' &)`;
@@ -130,6 +130,40 @@ it.each([
   const { code, stderr } = await holder.ended;
   expect([code, stderr.match(/\(lock-lost\)/g)?.length]).toEqual([0, writes.length]);
   expect((await client().get(name))?.text()).toBe("early");
+});
+
+describe("after a jump of the clock", () => {
+  /** Starts the command, and moves its clock forward by a day once its program runs. */
+  async function jumped(args: readonly string[]) {
+    const preload = join(directory, "jump.cjs");
+    writeFileSync(preload, 'const { now } = Date; process.on("SIGUSR2", () => (Date.now = () => now() + 86_400_000));');
+    const program = shell("echo $$ >&2; exec sleep 1000");
+    const running = startProgram([process.execPath, "--require", preload, command, ...args, "--", ...program]);
+    await pidIn(() => running.printed.stderr);
+    running.child.kill("SIGUSR2");
+    return running;
+  }
+
+  // With a long ttl, the program is killed before the timer of a renewal can notice the jump.
+  it.each([["lock", "jumped"], ["elect", "jumped-leader", "--value", "a"], ["lease"]])(
+    "[G57] synod %s says once why it has killed its program",
+    async (...args) => {
+      const { code, stderr } = await (await jumped([...args, "--ttl", "600"])).ended;
+      expect({ code, stderr }).toEqual({
+        code: 125,
+        stderr: expect.stringMatching(/^\d+\nsynod: .* is lost.*\n$/) as string,
+      });
+    },
+  );
+
+  it("[G57] synod work says why it has killed its program", async () => {
+    await client().queue("jumped").put({ lease: 600 });
+    await client().enqueue("jumped", 1);
+    const worker = await jumped(["work", "jumped"]);
+    await expect.poll(() => worker.printed.stderr).toContain("synod: jumped:");
+    worker.child.kill("SIGKILL");
+    expect(worker.printed.stderr).toContain("another worker may have the job");
+  });
 });
 
 describe("synod work", () => {

@@ -136,7 +136,8 @@ describe.each([
   it("is logged by the bridge for DNS, which does not repeat the request", async () => {
     const { logins } = await behindProxy([status]);
     const lines: string[] = [];
-    await upstreamOf({ urls: [url], token: undefined, log: (line) => lines.push(line) })(zoneQuery);
+    const ask = upstreamOf({ urls: [url], token: undefined });
+    await ask(zoneQuery, (asked, result) => "why" in result && lines.push(`${asked} ${result.why}`));
 
     expect(lines).toEqual([`${url} cannot be reached: ${text}`]);
     expect(logins).toHaveLength(1);
@@ -145,7 +146,7 @@ describe.each([
 
 it("the bridge for DNS repeats a request after a busy proxy", async () => {
   const { logins } = await behindProxy([503]);
-  await upstreamOf({ urls: [url], token: undefined, log: () => undefined })(zoneQuery);
+  await upstreamOf({ urls: [url], token: undefined })(zoneQuery);
   expect(logins).toHaveLength(2);
 });
 

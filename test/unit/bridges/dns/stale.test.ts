@@ -56,7 +56,7 @@ async function bridgeWithExpiredAnswers(staleMs = hourMs, ask: AskUpstream = dep
   const upstream = { ask };
   const lines: string[] = [];
   const bridge = new Bridge({
-    ask: async (query) => upstream.ask(query),
+    ask: async (query, onResult) => upstream.ask(query, onResult),
     now: () => Date.now(),
     datagramBytes: messageBytes,
     staleMs,
@@ -89,6 +89,61 @@ const stale = { rcode: "NOERROR", isStale: true, answers: [{ ttl: 5, data: "10.0
 const current = { rcode: "NOERROR", isStale: false };
 const begun = expect.stringContaining("an outage has begun") as string;
 const ended = expect.stringContaining("the outage has ended") as string;
+
+describe.each([0, hourMs])("the log of a deployment, with a stale time of %i ms", (staleMs) => {
+  /** Passes on each result, as `upstreamOf` does. */
+  const reporting =
+    (ask: AskUpstream): AskUpstream =>
+    async (query, onResult) => {
+      const found = await ask(query);
+      onResult?.("URL", found === null || found === "denied" ? { why: "fails" } : found);
+      return found;
+    };
+  const ofDeployment = (lines: readonly string[]): readonly string[] => lines.filter((line) => line.startsWith("URL"));
+
+  it("[S26] mistyped names do not end a failure while the regions hang", async () => {
+    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers(staleMs, reporting(deployments.working));
+    expect(lines).toEqual([]);
+    upstream.ask = reporting(hangingRegions(dnsCodes.NXDOMAIN));
+    for (let at = 0; at < 3; at += 1) {
+      await resolve(web);
+      await vi.advanceTimersByTimeAsync(bridgeLimits.answerMs);
+      await resolve(`other.n${at}.synod`);
+    }
+    expect(ofDeployment(lines)).toEqual(["URL fails"]);
+
+    upstream.ask = reporting(deployments.working);
+    await resolve(db);
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(ofDeployment(lines)).toEqual(["URL fails", "URL answers again"]);
+  });
+
+  it("[S26] a request that times out after the recovery begins no second failure, but a later one does", async () => {
+    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers(staleMs);
+    upstream.ask = reporting(deployments.unreachable);
+    await resolve(web);
+    upstream.ask = reporting(deployments.silent);
+    const hanging = resolve("new.service.synod");
+    await vi.advanceTimersByTimeAsync(100);
+    upstream.ask = reporting(deployments.working);
+    await resolve(db);
+    await hanging;
+    expect(ofDeployment(lines)).toEqual(["URL fails", "URL answers again"]);
+
+    upstream.ask = reporting(deployments.unreachable);
+    await resolve("newer.service.synod");
+    expect(ofDeployment(lines)).toEqual(["URL fails", "URL answers again", "URL fails"]);
+  });
+
+  it("[S26] a gateway's own answer ends the failure of that same query", async () => {
+    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers(staleMs);
+    upstream.ask = reporting(deployments.unreachable);
+    await resolve("other.n1.synod");
+    upstream.ask = reporting(hangingRegions(dnsCodes.NXDOMAIN));
+    await resolve("other.n1.synod");
+    expect(ofDeployment(lines)).toEqual(["URL fails", "URL answers again"]);
+  });
+});
 
 describe("without --serve-stale", () => {
   it("[S26] an outage gives SERVFAIL, and the log names the flag once", async () => {

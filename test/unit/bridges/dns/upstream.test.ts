@@ -47,6 +47,11 @@ const good: Deployment = (_, body, response) => {
 const codeIn = (found: Awaited<ReturnType<AskUpstream>>): number | "denied" | null =>
   found === null || found === "denied" ? found : codeOf(found.bytes);
 
+const notingFailures =
+  (ask: AskUpstream, lines: string[]): AskUpstream =>
+  async (query) =>
+    ask(query, (url, result) => "why" in result && lines.push(`${url} ${result.why}`));
+
 describe("upstreamOf", () => {
   it("sends the question with id 0 and the token, and reads the answer and its age", async () => {
     const seen: unknown[] = [];
@@ -60,7 +65,7 @@ describe("upstreamOf", () => {
       ]);
       good(request, body, response);
     });
-    const found = await upstreamOf({ urls: [url], token: "secret", log: () => undefined })(asked);
+    const found = await upstreamOf({ urls: [url], token: "secret" })(asked);
     expect(seen).toEqual([["POST", "/dns-query", "application/dns-message", "Bearer secret", 0]]);
     expect(found).toMatchObject({ ageSeconds: 2, layout: { question: asked.question } });
   });
@@ -72,7 +77,7 @@ describe("upstreamOf", () => {
     const url = await deployment((_, __, response) =>
       response.writeHead(200, { ...dnsMessage, ...headers }).end(replyTo(asked, 1).bytes),
     );
-    expect(await upstreamOf({ urls: [url], token: undefined, log: () => undefined })(asked)).toMatchObject({
+    expect(await upstreamOf({ urls: [url], token: undefined })(asked)).toMatchObject({
       isFromRegion,
     });
   });
@@ -84,7 +89,7 @@ describe("upstreamOf", () => {
   ])("after %s sends %i requests to its last deployment", async (_name, count, failing) => {
     let requests = 0;
     const url = await deployment((...exchange) => ((requests += 1) === 1 ? failing : good)(...exchange));
-    const found = await upstreamOf({ urls: [url], token: undefined, log: () => undefined })(asked);
+    const found = await upstreamOf({ urls: [url], token: undefined })(asked);
     expect({ requests, code: codeIn(found) }).toEqual({ requests: count, code: count === 2 ? dnsCodes.NOERROR : null });
   });
 
@@ -119,7 +124,7 @@ describe("upstreamOf", () => {
       "redirected to http://127.0.0.1:1/",
     ],
     ["nothing", (_, __, response) => response.destroy(), "cannot be reached"],
-  ])("rejects %s, logs it once, asks the next deployment and retries the first later", async (_, bad, why) => {
+  ])("rejects %s, reports it once, asks the next deployment and retries the first later", async (_, bad, why) => {
     const lines: string[] = [];
     const counts = { bad: 0, good: 0 };
     const urls = [
@@ -132,11 +137,11 @@ describe("upstreamOf", () => {
         good(...of);
       }),
     ];
-    const ask = upstreamOf({ urls, token: undefined, log: (line) => lines.push(line) });
+    const ask = notingFailures(upstreamOf({ urls, token: undefined }), lines);
     for (let i = 0; i < 3; i += 1) expect(await ask(asked)).not.toBeNull();
     expect(counts).toEqual({ bad: 1, good: 3 });
     expect(lines).toEqual([expect.stringContaining(why)]);
-    const alone = upstreamOf({ urls: urls.slice(0, 1), token: undefined, log: () => undefined });
+    const alone = upstreamOf({ urls: urls.slice(0, 1), token: undefined });
     expect(await alone(asked)).toBe(why === "answers 401" ? "denied" : null);
   });
 
@@ -147,9 +152,9 @@ describe("upstreamOf", () => {
         response.writeHead(200, dnsMessage).end(replyTo(asked, 0, code).bytes),
       );
       const urls = [refusing, await deployment(good)];
-      const found = await upstreamOf({ urls, token: undefined, log: () => undefined })(asked);
+      const found = await upstreamOf({ urls, token: undefined })(asked);
       expect(codeIn(found)).toBe(dnsCodes.NOERROR);
-      const alone = await upstreamOf({ urls: [refusing], token: undefined, log: () => undefined })(asked);
+      const alone = await upstreamOf({ urls: [refusing], token: undefined })(asked);
       expect(codeIn(alone)).toBe(code);
     },
   );
@@ -167,25 +172,32 @@ describe("upstreamOf", () => {
       ),
       await deployment((_, __, response) => response.writeHead(status, problem).end()),
     ];
-    expect(codeIn(await upstreamOf({ urls, token: undefined, log: () => undefined })(asked))).toBe(expected);
+    expect(codeIn(await upstreamOf({ urls, token: undefined })(asked))).toBe(expected);
+  });
+
+  it.each([
+    [401, "the API token is missing, wrong, revoked or expired"],
+    [403, "the API token does not allow"],
+    [410, "the namespace was deleted"],
+  ])("[G57] names the cause of the status %i", async (status, cause) => {
+    const url = await deployment((_, __, response) => response.writeHead(status, problem).end());
+    const lines: string[] = [];
+    await notingFailures(upstreamOf({ urls: [url], token: "t" }), lines)(asked);
+    expect(lines).toEqual([expect.stringContaining(`answers ${status}: ${cause}`)]);
   });
 
   it.each([401, 403, 410])("[S27] a firewall's page with the status %i is no refusal", async (status) => {
     const url = await deployment((_, __, response) =>
       response.writeHead(status, { "content-type": "text/html" }).end(),
     );
-    expect(await upstreamOf({ urls: [url], token: undefined, log: () => undefined })(asked)).toBeNull();
+    expect(await upstreamOf({ urls: [url], token: undefined })(asked)).toBeNull();
   });
 
   it("times out on a silent deployment, sooner if there is another", async () => {
     const silent = await deployment(() => undefined);
     const started = performance.now();
     const lines: string[] = [];
-    const ask = upstreamOf({
-      urls: [silent, await deployment(good)],
-      token: undefined,
-      log: (line) => lines.push(line),
-    });
+    const ask = notingFailures(upstreamOf({ urls: [silent, await deployment(good)], token: undefined }), lines);
     expect(await ask(asked)).not.toBeNull();
     expect(performance.now() - started).toBeGreaterThanOrEqual(bridgeLimits.attemptMs - 1);
     expect(lines).toEqual([`${silent} does not answer in time`]);

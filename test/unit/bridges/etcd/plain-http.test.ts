@@ -34,6 +34,18 @@ it("the probes show whether Synod has a majority, also without an API token", as
   expect(await ask(`${bridge.url}/v3/kv/put`, { method: "POST" })).toMatch(/^503 .*request timed out/);
 });
 
+it("[I26] the JSON gateway logs a refusal of the bridge's API token once, and none of a client's token", async () => {
+  const { bridge, lines } = await bridged((response) => response.writeHead(401).end(), { token: "own" });
+  const post = async (headers: Record<string, string>): Promise<string> =>
+    ask(`${bridge.url}/v3/kv/put`, { method: "POST", body: "{}", headers });
+  await post({ authorization: "theirs" });
+  await ask(`${bridge.url}/health`, { headers: { authorization: "theirs" } });
+  expect(lines).toEqual([]);
+
+  for (let count = 0; count < 2; count += 1) await post({});
+  expect(lines).toEqual([expect.stringContaining("refuses the API token of --token-file")]);
+});
+
 it("[I3] the JSON gateway is passed on with the client's API token, or else the bridge's", async () => {
   const { bridge, seen } = await bridged(
     (response, path, { headers }) =>

@@ -30,7 +30,7 @@ describe("API tokens", () => {
     await Promise.all([without.bridge.checkUpstream(), wrong.bridge.checkUpstream()]);
     expect([...without.lines, ...wrong.lines]).toEqual([
       expect.stringContaining("URL/ns/a needs an API token"),
-      "URL/ns/a refuses: etcdserver: invalid auth token",
+      expect.stringContaining("URL/ns/a refuses the API token of --token-file"),
     ]);
   });
 });
