@@ -130,6 +130,7 @@ const gate = [
     "released-api",
     "released-commands",
     "released-data",
+    "signals/signals",
     "testing",
     "token-rotation",
   ]),
