@@ -75,7 +75,7 @@ itOnTerminal("status lists a new warning before old dead jobs", async () => {
   await run(["queue", "pause", "mail"], { url });
   await run(["enqueue", "mail", "1"], { url });
   await expect.poll(list).toContain(`\nNeeds attention:\n${paused}${older}`);
-  expect(await list()).toMatch(/without a retry\n$/);
+  expect(await list()).toMatch(/without a retry\. The last one died 2 h ago\n$/);
 
   const checks = [{ kind: "plain", status: "critical" }];
   await send("/services", { register: [{ service: "web", instance: "a", address: "127.0.0.1", port: 9, checks }] });
