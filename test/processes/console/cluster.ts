@@ -42,7 +42,7 @@ it("shows the leader and failing regions, and repeats a refused save under its k
   await cluster.kill("weur");
   cluster.heal();
   await card("weur").getByText("Unreachable", { exact: true }).waitFor();
-  await sees(/A majority works.*weur does not answer\. Writes go on with \w+ and \w+\..*2 of 3/s);
+  await sees(/The region weur does not answer.*Writes go on with \w+ and \w+\..*2 of 3/s);
   expect(await violationsOf(page)).toEqual([]);
 
   await show("keys/colour");

@@ -23,7 +23,7 @@ it("decides while one region hangs, fails while two hang, and catches up", { tim
   await turn("wnam", true);
   await propose(fixture, "dinner", "soup");
   await sees(/dinner is soup.*Confirmed by 2 of 3 regions.*wnam Unreachable/);
-  await sees("wnam does not answer. Writes go on with enam and weur. wnam has missed decisions");
+  await sees(/The region wnam does not answer.*Writes go on with enam and weur\.wnam has missed decisions/);
   expect(await page.locator(".attention, .problem").allInnerTexts()).toEqual([]);
   expect([await violationsOf(page), await sidewaysPixels(page)]).toEqual([[], 0]);
 

@@ -1,7 +1,7 @@
 /** What the overview of the console says about a response of `/status`. */
 import { expect, it } from "vitest";
-import { headlineOf, regionsOf, summaryOf } from "../../../console/views/overview/health.ts";
-import type { AcceptorStatusJson, ReplicaStatusJson } from "../../../src/client/json-types.ts";
+import { headlineOf, regionNotes, regionsOf, summaryOf } from "../../../console/views/overview/health.ts";
+import type { AcceptorStatusJson, AttentionItemJson, ReplicaStatusJson } from "../../../src/client/json-types.ts";
 
 const voter = { reachable: true, identity: "enrolled" } as const;
 const silent = { reachable: false };
@@ -68,13 +68,53 @@ it("asks for no attention while a region catches up", () => {
   expect(regionsOf(status).map(({ state }) => state)).toEqual(["Up to date", "Catching up", "Up to date"]);
   const item = { kind: "server", severity: "warning", message, command: "" } as const;
   const attention = { items: [item], filtered: false, region: null, ageMs: null };
-  expect(headlineOf(summaryOf(status), attention).text).toBe("A majority works");
-  const items = [item, { ...item, message: "a disk is full" }];
-  expect(headlineOf(summaryOf(status), { ...attention, items }).text).toBe("1 item needs attention");
+  expect(headlineOf(summaryOf(status), attention).text).toBe("A region is catching up");
+  const items = [item, { ...item, message: "a token expires" }];
+  expect(headlineOf(summaryOf(status), { ...attention, items }).text).toBe(
+    "A region is catching up, and 1 item needs attention",
+  );
 });
 
-it("asks for no attention while one region is silent", () => {
-  const item = { kind: "lost-region", severity: "warning", message: "r2 does not answer", command: "" } as const;
-  const attention = { items: [item], filtered: false, region: null, ageMs: null };
-  expect(headlineOf(summaryOf(statusOf([voter, voter, silent])), attention).text).toBe("A majority works");
+const listOf = (...items: readonly AttentionItemJson[]) => ({ items, filtered: false, region: null, ageMs: null });
+const dead = { kind: "dead-jobs", severity: "critical", message: "", command: "" } as const;
+const oldDead = { ...dead, old: true } as const;
+const sick = { ...dead, kind: "critical-service", severity: "warning" } as const;
+const unchecked = { ...dead, kind: "unchecked", severity: "notice" } as const;
+const lost = (name: string): AttentionItemJson => ({
+  ...{ kind: "lost-region", severity: "warning", name, command: "" },
+  message: `${name} does not answer. Writes go on with r0`,
+});
+
+it.each<[readonly AttentionItemJson[], string, string]>([
+  [[oldDead], "idle", "Nothing new, but 1 older item needs attention"],
+  [[oldDead, sick], "warn", "1 item needs attention, besides 1 older one"],
+  [[dead, oldDead, sick], "bad", "2 items need attention, besides 1 older one"],
+  [[lost("r2")], "warn", "The region r2 does not answer"],
+  [[oldDead, lost("r2")], "warn", "The region r2 does not answer"],
+  [[lost("r1"), lost("r2")], "warn", "The regions r1 and r2 do not answer"],
+  [[dead, lost("r2")], "bad", "The region r2 does not answer, and 1 item needs attention"],
+  [[lost("r2"), unchecked], "warn", "The region r2 does not answer, and 1 item needs attention"],
+])("takes the headline and its colour from what is wrong now: %#", (items, tone, text) => {
+  expect(headlineOf(undefined, listOf(...items))).toEqual({ tone, text });
+});
+
+it("says below the headline, once, what silent regions mean for writes", () => {
+  expect(regionNotes([dead, lost("r1"), lost("r2")])).toEqual(["Writes go on with r0"]);
+});
+
+it("shows a warning of the status that the list does not have yet", () => {
+  const regions = summaryOf(statusOf([voter, voter, voter], {}, ["something is wrong"]));
+  for (const attention of [undefined, listOf(), listOf(oldDead), { ...listOf(), filtered: true }]) {
+    expect(headlineOf(regions, attention)).toMatchObject({ tone: "warn", text: "A majority works, with 1 warning" });
+  }
+});
+
+it.each([
+  ["the disk in r1 is full", "bad"],
+  ["the clocks were set back", "bad"],
+  ["writes that add data are refused", "bad"],
+  ["writes that add data will soon be refused", "warn"],
+  ["the scheduled backup has failed: the disk is full", "warn"],
+])("is red only for a warning under which writes fail: %s", (warning, tone) => {
+  expect(headlineOf(summaryOf(statusOf([voter, voter, voter], {}, [warning])), listOf()).tone).toBe(tone);
 });
