@@ -1,6 +1,6 @@
 /** Keyboard shortcuts. They are single letters, so a setting switches them off (WCAG 2.1.4). */
 import { sections } from "./sections.ts";
-import { refresh, togglePause } from "./state/activity.ts";
+import { refreshForUser, togglePause } from "./state/activity.ts";
 import { go, linkTo } from "./state/address.ts";
 import { settings } from "./state/settings.ts";
 
@@ -15,7 +15,12 @@ export const shortcuts: readonly (readonly [keys: string, effect: string])[] = [
 /** @returns a function that removes the listener. */
 export function followShortcuts(showHelp: () => void): () => void {
   const search = (): void => document.querySelector<HTMLElement>("main input[type=search]")?.focus();
-  const actions: Readonly<Record<string, () => void>> = { r: refresh, p: togglePause, "/": search, "?": showHelp };
+  const actions: Readonly<Record<string, () => void>> = {
+    r: refreshForUser,
+    p: togglePause,
+    "/": search,
+    "?": showHelp,
+  };
   let previous = "";
   const listener = (event: KeyboardEvent): void => {
     const { key, target, ctrlKey, metaKey, altKey } = event;

@@ -1,7 +1,7 @@
 /** The frame of each view: its title, the time of its data, and the buttons that pause and refresh it. */
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { activity, checkHold, refresh, togglePause } from "../state/activity.ts";
+import { activity, checkHold, refreshForUser, togglePause } from "../state/activity.ts";
 import { address, linkTo } from "../state/address.ts";
 import { relativeText, timeText, visible } from "../state/format.ts";
 import { localState } from "../state/local-state.ts";
@@ -26,7 +26,8 @@ const workingLabels = {
 } as const;
 
 /** The description of a view whose page has `isFixed`. */
-export const fixedPageNote = "This page shows the same revision as the first one. Only that one is live.";
+export const fixedPageNote =
+  "This page shows the same revision as the first one. Only that one is live, so Refresh returns to it.";
 
 interface Props {
   /** A `Name` is the name of a key, job or other resource, and is shown as code. */
@@ -136,7 +137,7 @@ function Freshness({
       <button class="plain" aria-label="Pause" title="Pause (p)" aria-pressed={isPaused} onClick={togglePause}>
         <Icon name={isPaused ? "play" : "pause"} />
       </button>
-      <button class="plain" aria-label="Refresh" title="Refresh (r)" onClick={refresh}>
+      <button class="plain" aria-label="Refresh" title="Refresh (r)" onClick={refreshForUser}>
         <Icon name="refresh" />
       </button>
     </div>

@@ -23,6 +23,8 @@ interface Activity {
   readonly isHeld: boolean;
   /** Counts refreshes. Each increase reloads the view's data, even while updates are paused or held. */
   readonly refreshes: number;
+  /** Counts the refreshes that the user has asked for. A write, or a return to the tab, causes the others. */
+  readonly userRefreshes: number;
 }
 
 export const activity = new Shared<Activity>({
@@ -31,6 +33,7 @@ export const activity = new Shared<Activity>({
   isPaused: false,
   isHeld: false,
   refreshes: 0,
+  userRefreshes: 0,
 });
 
 export const mayRequest = (): boolean =>
@@ -39,6 +42,11 @@ export const mayRequest = (): boolean =>
 export const isFrozen = (): boolean => activity.value.isPaused || activity.value.isHeld;
 
 export const refresh = (): void => activity.update({ refreshes: activity.value.refreshes + 1 });
+
+export function refreshForUser(): void {
+  const { refreshes, userRefreshes } = activity.value;
+  activity.update({ refreshes: refreshes + 1, userRefreshes: userRefreshes + 1 });
+}
 
 export const togglePause = (): void => activity.update({ isPaused: !activity.value.isPaused });
 

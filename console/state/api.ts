@@ -5,6 +5,7 @@
 import { invalid, SynodError, withTokenHint } from "../../src/client/error.ts";
 import { newIdentity } from "../../src/client/transport/identity.ts";
 import { Transport } from "../../src/client/transport/transport.ts";
+import { keepDigits } from "../../src/support/json/json-numbers.ts";
 import { refresh } from "./activity.ts";
 import { address, serverUrl } from "./address.ts";
 import { localState, noteLocal, noteMajority } from "./local-state.ts";
@@ -100,12 +101,22 @@ async function sendOnce<Json>(
       signal: AbortSignal.any([deadline, signal ?? deadline]),
     });
     if (response.ok || response.status === 404) served?.(response.headers);
-    return (await transport.jsonIn(response)) as Json;
+    return (await jsonWithDigits(transport, response)) as Json;
   } catch (error) {
     if (!deadline.aborted) throw error;
     const text = `${serverUrl} did not respond within ${timeoutMs / 1000} s`;
     throw new SynodError("deadline", text, { retryable: true, outcome: "unknown" });
   }
+}
+
+/**
+ * Parses a response, and keeps the numbers in users' data as they are stored, such as `1.0` or an id of 64 bits. Such a
+ * number becomes an object for which `JSON.stringify` writes the stored digits. Synod's own numbers stay numbers.
+ */
+async function jsonWithDigits(transport: Transport, response: Response): Promise<unknown> {
+  if (!("rawJSON" in JSON)) return transport.jsonIn(response);
+  const copy = response.clone();
+  return keepDigits(await transport.jsonIn(response), await copy.text());
 }
 
 /** The last write that failed and may be retried. `key` is its idempotency key. */

@@ -42,6 +42,13 @@ export function durationText(seconds: number): string {
   return `${countText(Math.floor(whole / first[1]))} ${first[0]}${rest === 0 ? "" : ` ${rest} ${second?.[0]}`}`;
 }
 
+/** A duration that a user has set. Where two units would round it, it is given in seconds: "0.5 s" or "3661 s". */
+export function exactDurationText(seconds: number): string {
+  const largest = units.findIndex(([, size]) => seconds >= size);
+  const [, step = 1] = (largest < 0 ? undefined : units[largest + 1]) ?? [];
+  return seconds % step === 0 ? durationText(seconds) : `${seconds} s`;
+}
+
 export function relativeText(at: number, now: number): string {
   const text = durationText(Math.abs(now - at) / 1000);
   if (text === "0 s") return "now";

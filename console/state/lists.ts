@@ -1,4 +1,6 @@
 /** Lists in pages. The current page is part of the user's place, so Back and a reload keep it. */
+import { useLayoutEffect } from "preact/hooks";
+import { activity } from "./activity.ts";
 import { send } from "./api.ts";
 import { queryOf, type Query } from "./names.ts";
 import { usePlace } from "./place.ts";
@@ -46,6 +48,15 @@ export function useList<Json extends { readonly cursor: string | null }, Row>(
   const [turned, setTurned] = usePlace<Turned>("pages", { list, cursors: [] });
   const cursors = turned.list === list ? turned.cursors : [];
   const isFixed = keepsRevision && cursors.length > 0;
+
+  // The cursor of a fixed page names its revision, so only the first page can show the present.
+  useLayoutEffect(() => {
+    if (!isFixed) return undefined;
+    const { userRefreshes } = activity.value;
+    return activity.listen(() => {
+      if (activity.value.userRefreshes !== userRefreshes) setTurned({ list, cursors: [] });
+    });
+  }, [list, isFixed]);
 
   async function loadPage(signal: AbortSignal): Promise<Page<Row>> {
     const rows: Row[] = [];

@@ -7,7 +7,7 @@ import { Empty, Facts, Loaded, Panel } from "../parts/panel.tsx";
 import { ListPanel } from "../parts/table.tsx";
 import { View } from "../parts/view.tsx";
 import { go, linkTo } from "../state/address.ts";
-import { countText, durationText } from "../state/format.ts";
+import { countText, durationText, exactDurationText } from "../state/format.ts";
 import { nameOf, path, type Name } from "../state/names.ts";
 import { useList, usePages } from "../state/lists.ts";
 import { useJson } from "../state/resource.ts";
@@ -34,7 +34,7 @@ export function Leases(): VNode {
         textOf={({ id }) => id}
         columns={[
           ["Lease", ({ id }) => <Code of={id} href={linkTo("leases", id)} />, "wide"],
-          ["Time to live", ({ ttl }) => durationText(ttl), "number"],
+          ["Time to live", ({ ttl }) => exactDurationText(ttl), "number"],
           ["Remaining", remainingOf],
         ]}
       />
@@ -62,7 +62,7 @@ export function Lease({ name }: { readonly name: Name }): VNode {
     <View title={name} above={[["Leases", linkTo("leases")]]} source={lease} tools={revoke}>
       <Panel title="Lease">
         <Loaded from={lease}>
-          {(json) => <Facts of={{ "Time to live": durationText(json.ttl), Remaining: remainingOf(json) }} />}
+          {(json) => <Facts of={{ "Time to live": exactDurationText(json.ttl), Remaining: remainingOf(json) }} />}
         </Loaded>
       </Panel>
       {lease.data !== undefined && (

@@ -9,7 +9,7 @@ import { Empty } from "../parts/panel.tsx";
 import { ListPanel } from "../parts/table.tsx";
 import { View } from "../parts/view.tsx";
 import { parameter } from "../state/address.ts";
-import { countText, durationText } from "../state/format.ts";
+import { countText, durationText, exactDurationText } from "../state/format.ts";
 import { nameOf, path } from "../state/names.ts";
 import { useList } from "../state/lists.ts";
 
@@ -57,13 +57,10 @@ export function RateLimits(): VNode {
           )
         }
         idOf={({ name }) => name}
+        troubles={[({ allowed }) => !allowed]}
         columns={[
           ["Name", ({ name }) => <Code of={name} />, "wide"],
-          [
-            "Limit",
-            ({ limit, per }) => `${countText(limit)} in ${Number.isInteger(per) ? durationText(per) : `${per} s`}`,
-            "number",
-          ],
+          ["Limit", ({ limit, per }) => `${countText(limit)} in ${exactDurationText(per)}`, "number"],
           ["Remaining", remainingOf],
           ["State", stateOf],
           ["Actions", resetOf, "actions"],

@@ -8,7 +8,7 @@ import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
 import { ListPanel, Table } from "../../parts/table.tsx";
 import { View } from "../../parts/view.tsx";
 import { linkTo } from "../../state/address.ts";
-import { capitalized, countText, durationText } from "../../state/format.ts";
+import { capitalized, countText, exactDurationText } from "../../state/format.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useList } from "../../state/lists.ts";
 import { useJson } from "../../state/resource.ts";
@@ -16,7 +16,16 @@ import { JsonPanel } from "./job.tsx";
 
 type Listed = SchedulePageJson["schedules"][number];
 
-const stateOf = ({ paused }: Listed): VNode => (paused ? <State state="paused" /> : <Badge tone="good">active</Badge>);
+/** True if the last planned time started nothing, and the schedule's own settings are not the reason. */
+function isFailing({ paused, last, lastSkipped }: Listed): boolean {
+  if (paused || lastSkipped === undefined || ["missed", "overlap"].includes(lastSkipped.reason)) return false;
+  return last === undefined || Date.parse(last.at) < Date.parse(lastSkipped.at);
+}
+
+function stateOf(schedule: Listed): VNode {
+  if (isFailing(schedule)) return <Badge tone="bad">last start failed</Badge>;
+  return schedule.paused ? <State state="paused" /> : <Badge tone="good">active</Badge>;
+}
 
 const timingOf = ({ cron, every, zone }: Listed): VNode | string =>
   every === undefined ? (
@@ -24,7 +33,7 @@ const timingOf = ({ cron, every, zone }: Listed): VNode | string =>
       <Code of={cron} /> <Muted>{zone}</Muted>
     </>
   ) : (
-    `every ${durationText(every)}`
+    `every ${exactDurationText(every)}`
   );
 
 function targetOf({ job, run }: Listed): VNode {
@@ -49,6 +58,7 @@ export function Schedules(): VNode {
         list={list}
         empty={<Empty>This namespace has no schedules.</Empty>}
         idOf={({ schedule }) => schedule}
+        troubles={[isFailing, ({ paused }) => paused]}
         textOf={({ schedule, job, run, last }) =>
           [schedule, job?.queue, run?.workflow, last && timeForms(Date.parse(last.at))].join(" ")
         }

@@ -1,6 +1,6 @@
 /** What the console tells about a step: the steps that it needs, its kind and its progress. Pure. */
 import type { RunJson, StepJson } from "../../../src/client/json-types.ts";
-import { countText, durationText } from "../../state/format.ts";
+import { countText, exactDurationText } from "../../state/format.ts";
 
 /**
  * The steps that this step depends on. `each`, `until`, `if` and `unless` are paths that begin with a step's name, or
@@ -14,7 +14,7 @@ export function needsOf(step: StepJson): readonly string[] {
 export function kindOf({ queue, each, event, sleep, until }: StepJson): string {
   if (queue !== undefined) return `${each === undefined ? "job" : "jobs"} in ${queue}`;
   if (event !== undefined) return `event ${event}`;
-  return sleep === undefined ? `until ${until}` : `sleep ${durationText(sleep)}`;
+  return sleep === undefined ? `until ${until}` : `sleep ${exactDurationText(sleep)}`;
 }
 
 type Run = Pick<RunJson, "input" | "steps" | "definition">;
@@ -36,7 +36,9 @@ function plannedJobs({ input, steps, definition }: Run, { each = "", chunk = 1, 
   if (key !== undefined || definition?.[source]?.each !== undefined) return 0;
   const fieldOf = (parent: unknown, field: string): unknown => (Object(parent) as Record<string, unknown>)[field];
   const list = fields.reduce(fieldOf, source === "input" ? input : steps[source]?.result);
-  return Math.ceil((Array.isArray(list) ? list.length : typeof list === "number" ? list : 0) / chunk);
+  // A count such as `3.0` is an object that keeps its digits, so it is read from its JSON.
+  const count = Array.isArray(list) ? list.length : Number(JSON.stringify(list));
+  return Number.isNaN(count) ? 0 : Math.ceil(count / chunk);
 }
 
 export interface Progress {

@@ -4,6 +4,7 @@ import { expect, it } from "vitest";
 import { layOut } from "../../../console/views/jobs/layout.ts";
 import { kindOf, needsOf, progressOf } from "../../../console/views/jobs/steps.ts";
 import type { RunStepJson, StepJson } from "../../../src/client/json-types.ts";
+import { parseWithDigits } from "../../../src/support/json/json-numbers.ts";
 
 const layoutOf = (needs: Readonly<Record<string, readonly string[]>>, last?: readonly string[]) =>
   layOut(new Map(Object.entries(needs)), last);
@@ -77,4 +78,10 @@ it.each<[StepJson, RunStepJson, string, number]>([
     text,
     done,
   });
+});
+
+it("counts the jobs of a step whose count has kept its digits", () => {
+  const step = { state: "running", jobs: { open: 1, done: 2, failed: 0 } } as RunStepJson;
+  const run = { input: parseWithDigits("13.0"), steps: { step }, definition: { step: { each: "input" } } };
+  expect(progressOf(run, "step").text).toBe("2 of 13");
 });

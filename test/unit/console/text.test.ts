@@ -7,6 +7,7 @@ import {
   commandIn,
   storageText,
   durationText,
+  exactDurationText,
   hexText,
   indented,
   plainText,
@@ -32,6 +33,13 @@ it("keeps every byte of a name through an address, and of a value through hex", 
   expect(nameInAddress("50%/é%2f").text).toBe("50%/é/");
   expect(nameOf("/w==", "base64")).toMatchObject({ text: "%FF", isText: false });
   expect(["f f", "0x", "abc"].map(bytesOfHex)).toEqual([null, null, null]);
+});
+
+it("never rounds a duration that a user has set", () => {
+  const seconds = [0, 0.5, 1.5, 30, 90, 90.25, 3_660, 3_661, 86_400, 86_460];
+  expect(seconds.map(exactDurationText).join()).toBe(
+    "0 s,0.5 s,1.5 s,30 s,1 min 30 s,90.25 s,1 h 1 min,3661 s,1 d,86460 s",
+  );
 });
 
 it("encodes the values of paths and queries", () => {
