@@ -64,6 +64,19 @@ describe.each([
 
   if (manager !== "pnpm") return;
 
+  // The mock has no route for domains, so a deployment that takes one fails.
+  it("staging does not take over production's domain", async () => {
+    const before = read("wrangler.jsonc");
+    const routes = '"routes": [{ "pattern": "synod.invalid", "custom_domain": true }],';
+    write(app, { "wrangler.jsonc": withEntries(before, routes) });
+    try {
+      await type(inlineCodeOf(environmentsPage, "wrangler deploy --env staging"));
+      await expect(type("npx wrangler deploy")).rejects.toThrow(/domains/);
+    } finally {
+      write(app, { "wrangler.jsonc": before });
+    }
+  });
+
   it("flags that follow the script's -- are lost, as the manual warns", async () => {
     await type("npm run deploy -- --dry-run --env staging");
     expect(api.uploads.map(({ name }) => name)).toEqual(["my-app"]);

@@ -10,8 +10,13 @@ import type { DoctorSession } from "./session.ts";
 const maxListedNamespaces = 20;
 /** A namespace that does not answer within this time is left out. */
 const answerMs = 10_000;
+/** Staging and production declare all of their queues twice. So the finding names only the first ones. */
+const maxNamedConflicts = 5;
 
-const namespacesSchema = v.object({ namespaces: v.array(v.object({ name: v.string() })) });
+const namespacesSchema = v.object({
+  namespaces: v.array(v.object({ name: v.string() })),
+  cursor: v.nullish(v.string()),
+});
 const queuesSchema = v.object({
   sharedQueues: v.optional(v.array(v.object({ queue: v.string(), handlers: v.array(v.string()) }))),
 });
@@ -22,28 +27,30 @@ const advice =
 
 /** @param names the namespaces to ask even if nobody has written to them yet. */
 export async function checkSharedQueues(session: DoctorSession, names: readonly string[]): Promise<Finding> {
-  const namespaces = [...new Set([...names, ...(await listedNamespaces(session))])].filter(
+  const page = await firstNamespaces(session);
+  const listed = page?.namespaces.map(({ name }) => name) ?? [];
+  const namespaces = [...new Set([...names, ...listed])].filter(
     (name) => name !== systemNamespace && !isDoctorNamespace(name),
   );
   const answers = await Promise.all(namespaces.map(async (name) => conflictsIn(session, name)));
 
   const conflicts = answers.flatMap((answer) => answer ?? []);
-  if (conflicts.length > 0) return warning(conflicts.join("; "), advice);
+  if (conflicts.length > 0) {
+    const rest = conflicts.splice(maxNamedConflicts);
+    return warning([...conflicts, ...(rest.length > 0 ? [`and ${rest.length} more`] : [])].join("; "), advice);
+  }
 
   const checked = namespaces.filter((_, at) => answers[at] !== null);
-  if (checked.length === 0) return skipped("needs Synod 0.14.0 or newer, and a namespace whose queues can be listed");
-  return ok(`no two apps declare the same queue in ${checked.join(", ")}`);
+  if (checked.length === 0) return skipped("needs Synod 0.14.0 or newer, and an answer from each app");
+  const isWhole = page !== null && !page.cursor && checked.length === namespaces.length;
+  const others = isWhole ? "" : ". Other namespaces were not checked: name one in SYNOD_NAMESPACE to check it";
+  return ok(`no two apps declare the same queue in ${checked.join(", ")}${others}`);
 }
 
-async function listedNamespaces(session: DoctorSession): Promise<readonly string[]> {
+async function firstNamespaces(session: DoctorSession): Promise<v.InferOutput<typeof namespacesSchema> | null> {
+  const options = { through: session.connectTo("default"), timeoutMs: answerMs };
   const path = `/namespaces?limit=${maxListedNamespaces}`;
-  const page = await unlessFailing(async () =>
-    session.ask(namespacesSchema, "GET", path, undefined, {
-      through: session.connectTo("default"),
-      timeoutMs: answerMs,
-    }),
-  );
-  return page?.namespaces.map(({ name }) => name) ?? [];
+  return unlessFailing(async () => session.ask(namespacesSchema, "GET", path, undefined, options));
 }
 
 /** @returns a sentence for each shared queue, or null if Synod does not report on the namespace. */

@@ -72,3 +72,9 @@ it("[Z22] the list of queues names a shared queue only to a token that may read 
   expect(await listAsReaderOf("mail")).toMatchObject({ sharedQueues: [mail] });
   expect(await listAsReaderOf("report")).toMatchObject({ sharedQueues: [] });
 });
+
+it("claims nothing while an app does not answer", async () => {
+  const url = await startWith({ SYNOD_JOBS: "Production", SYNOD_JOBS_BROKEN: "Broken" });
+  const { findings } = await doctor.report(["--url", url], token);
+  expect(findings["shared-queues"]?.result).toBe("skipped");
+});

@@ -1,4 +1,5 @@
 /** A separate Synod, and the handlers of apps that all have a queue `mail`. A test binds two of those apps to Synod. */
+import { WorkerEntrypoint } from "cloudflare:workers";
 import type { Binding } from "../../../src/client/index.ts";
 import type { Given } from "../../../workers/defaults.ts";
 import { jobs } from "../../../workers/package.ts";
@@ -13,3 +14,9 @@ const ofShop = { synod, namespaces: ["default", "shop-*"] };
 export const Production = jobs({ mail: () => "production", report: () => "production" }, ofShop);
 export const Staging = jobs({ mail: () => "staging" }, ofShop);
 export const Blog = jobs({ mail: () => "blog" }, { synod, namespaces: ["blog"] });
+
+export class Broken extends WorkerEntrypoint {
+  override fetch(): Response {
+    throw new Error("this app does not start");
+  }
+}

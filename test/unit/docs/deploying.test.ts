@@ -8,6 +8,12 @@ const root = resolve(import.meta.dirname, "../../..");
 const git = (...args: string[]): readonly string[] =>
   execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim().split("\n");
 
+it("each staging environment of the guide empties the routes that it would inherit", () => {
+  const page = readFileSync(join(root, "docs/guides/environments.md"), "utf8");
+  const firstEntries = [...page.matchAll(/"staging": \{\s*("\w+": \[\]|.*)/g)].map(([, entry]) => entry);
+  expect(firstEntries).toEqual(Array.from({ length: 3 }, () => '"routes": []'));
+});
+
 it("each page that logs in uploads the Worker and its token with one command", () => {
   const pages = git("grep", "-l", "^npx wrangler login", "--", "*.md");
   const steps = pages.map(
