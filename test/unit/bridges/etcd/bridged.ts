@@ -15,7 +15,11 @@ export function limit(changed: Partial<Record<keyof typeof etcdLimits, number>>)
   onTestFinished(() => void Object.assign(etcdLimits, before));
 }
 
-export async function bridged(script: Script = (response) => response.end("{}"), options: Partial<EtcdOptions> = {}) {
+export async function bridged(
+  script: Script = (response) => response.end("{}"),
+  options: Partial<EtcdOptions> = {},
+  namespacePath = "/ns/a",
+) {
   const seen: { path: string; token: string | undefined; body: string; port: number | undefined }[] = [];
   const synod = await served(
     createServer((request, response) => {
@@ -30,7 +34,7 @@ export async function bridged(script: Script = (response) => response.end("{}"),
   const log = (line: string): void => void lines.push(line.replace(synod.url, "URL"));
   const bridge = await serveEtcd({
     listen: { address: "127.0.0.1", port: 0 },
-    from: `${synod.url}/ns/a`,
+    from: synod.url + namespacePath,
     log,
     ...options,
   });

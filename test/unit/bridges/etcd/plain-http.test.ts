@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, type IncomingHttpHeaders } from "node:http2";
 import { text } from "node:stream/consumers";
 import { expect, it } from "vitest";
-import { bridged } from "./bridged.ts";
+import { bridged, limit, type Script } from "./bridged.ts";
 
 async function ask(url: string, init?: RequestInit): Promise<string> {
   const response = await fetch(url, init);
@@ -90,4 +90,14 @@ it("HTTP/2 gets the same", async () => {
     expect([headers[":status"], await text(stream)]).toEqual([200, body]);
   }
   session.destroy();
+});
+
+it.each([403, 429])("[I26] the status %d for the bridge's token fails no probe outside a namespace", async (status) => {
+  limit({ tokenTestMs: 3_600_000 });
+  const respond: Script = (response, path) => response.writeHead(path.startsWith("/ns/") ? status : 200).end();
+  const { bridge, seen, lines } = await bridged(respond, { token: "own" }, "");
+
+  for (let count = 0; count < 3; count += 1) expect(await ask(`${bridge.url}/readyz`)).toBe("200 ok");
+  expect(seen.map(({ path }) => path)).toEqual(["/readyz", "/ns/default/readyz", "/readyz", "/readyz"]);
+  expect(lines).toEqual([]);
 });

@@ -21,6 +21,15 @@ describe("API tokens", () => {
     expect(new Set(seen.map(({ port }) => port)).size).toBe(1);
   });
 
+  it("[I26] a call that needs no token does not show that the bridge's token works again", async () => {
+    const refusingKeys: Script = (response, path) =>
+      path.includes("/kv/") ? failWith(response, 401, 16, "etcdserver: invalid auth token") : response.end("{}");
+    const { bridge, client, lines } = await bridged(refusingKeys, { token: "wrong" });
+    await expect(client.call("Put")).rejects.toThrow("invalid auth token");
+    await bridge.checkUpstream();
+    expect(lines).toEqual([expect.stringContaining("refuses the API token")]);
+  });
+
   it("a missing token and a wrong one get etcd's errors, and the start says so", async () => {
     const refusing: Script = (response) => failWith(response, 401, 16, "etcdserver: invalid auth token");
     const [without, wrong] = [await bridged(refusing), await bridged(refusing, { token: "wrong" })];
