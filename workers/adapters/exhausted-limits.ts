@@ -33,8 +33,9 @@ export function noteFailure(region: string, error: unknown, now: number): void {
 }
 
 function recent(failedAt: ReadonlyMap<string, number>, now: number): Ages {
-  const ages = [...failedAt].map(([name, at]) => [name, Math.max(0, now - at)] as const);
-  return Object.fromEntries(ages.filter(([, age]) => age <= limits.log.fullDiskMs));
+  // After the clock was set back, an old failure lies far in the future.
+  const near = [...failedAt].filter(([, at]) => Math.abs(now - at) <= limits.log.fullDiskMs);
+  return Object.fromEntries(near.map(([name, at]) => [name, Math.max(0, now - at)]));
 }
 
 export const exhaustedLimits = (now: number): { readonly fullDisks: Ages; readonly accountLimits: Ages } => ({

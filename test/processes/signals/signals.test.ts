@@ -173,6 +173,19 @@ it("[T8] writes work again after the announced wait, and an idle namespace works
   await expectQuiet(site);
 });
 
+it("[T8] /monitor also names a clock that stops only the writes of API tokens", async () => {
+  const site = await startSite();
+  await site.moveClock(-7_200);
+  await site.must("PUT /kv/a", "1");
+  await site.moveClock(7_200);
+  await site.createToken("new");
+  await setBack.cause(site);
+
+  await expect.poll(async () => (await signalsOf(site)).monitor).toMatch(/^503 in _system: the clocks were set back/);
+  await setBack.repair(site);
+  await expectQuiet(site);
+});
+
 describe("an API token that ends", () => {
   const expire = async (site: Site): Promise<void> => site.moveClock(3_601);
   const bridgeFlags = (site: Site): readonly string[] => ["--listen", "127.0.0.1:0", "--from", site.url];
@@ -198,7 +211,7 @@ describe("an API token that ends", () => {
     await expire(site);
     await expect.poll(put).toContain("invalid auth token");
     await expect.poll(bridge.said).toContain("refuses the API token of --token-file");
-    expect(await probes()).toEqual([503, 503, 200]);
+    await expect.poll(probes).toEqual([503, 503, 200]);
 
     const change = site.start(["token", "change", "bridge", "--expires", "never"]);
     expect(await change.ended, change.said()).toBe(0);

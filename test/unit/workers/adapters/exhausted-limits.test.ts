@@ -1,7 +1,8 @@
 /** What `/status` says of full disks and of the limits of Cloudflare's plans. */
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { exhaustedLimits, noteFailure, withRecentCauses } from "../../../../workers/adapters/exhausted-limits.ts";
+import { noMajority } from "../../../../workers/features/decisions/proposing/decide.ts";
 import {
   accountWarnings,
   freePlanWarnings,
@@ -34,6 +35,14 @@ it.each([
   expect(accountWarnings([exhaustedLimits(now + 1_000).accountLimits])).toEqual([expect.stringContaining(explanation)]);
   expect(withRecentCauses("silence", now + 1_000)).toMatch(/^silence\. .*account has reached a limit$/);
   expect(withRecentCauses("silence", now + limits.log.fullDiskMs + 1)).toBe("silence");
+  expect(withRecentCauses("silence", -2 * limits.log.fullDiskMs)).toBe("silence");
+});
+
+it("[G58] the error of a proposal names a full disk", () => {
+  noteFailure("weur", new Error("SQLITE_FULL"), Date.now());
+  // Other test files share this module.
+  onTestFinished(() => noteFailure("weur", new Error("SQLITE_FULL"), 0));
+  expect(noMajority("unknown").message).toContain("its disk or its database is full");
 });
 
 it("a namespace without a quota of its own is warned before it fills an object of the free plan", () => {
