@@ -27,7 +27,7 @@ const workingLabels = {
 
 /** The description of a view whose page has `isFixed`. */
 export const fixedPageNote =
-  "This page shows the same revision as the first one. Only that one is live, so Refresh returns to it.";
+  "This page shows the same revision as the first one. Only the first page is live, so Refresh returns there.";
 
 interface Props {
   /** A `Name` is the name of a key, job or other resource, and is shown as code. */

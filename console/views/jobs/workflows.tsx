@@ -1,14 +1,20 @@
 /** Workflows, and one workflow with its steps and its runs by state. */
 import type { VNode } from "preact";
-import type { RunPageJson, WorkflowJson, WorkflowPageJson } from "../../../src/client/json-types.ts";
+import type {
+  AttentionJson,
+  RunPageJson,
+  WorkflowJson,
+  WorkflowPageJson,
+  WorkflowVersionJson,
+} from "../../../src/client/json-types.ts";
 import { Tabs } from "../../parts/controls.tsx";
-import { Code, State, Time, timeForms } from "../../parts/inline.tsx";
+import { Badge, Code, State, Time, timeForms } from "../../parts/inline.tsx";
 import { Empty, Loaded, Panel } from "../../parts/panel.tsx";
 import { ListPanel } from "../../parts/table.tsx";
 import { Clipped } from "../../parts/clipped.tsx";
 import { View } from "../../parts/view.tsx";
 import { linkTo, parameter } from "../../state/address.ts";
-import { capitalized, durationText } from "../../state/format.ts";
+import { capitalized, durationText, plural } from "../../state/format.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useList } from "../../state/lists.ts";
 import { useDefaultTab } from "../../state/place.ts";
@@ -19,11 +25,24 @@ import { Why } from "./waiting.tsx";
 
 const states = ["running", "done", "failed", "cancelled"] as const;
 
+/** `/attention` reads much, and the list needs it only for its order. */
+const attentionIntervalMs = 60_000;
+
 export const durationOf = ({ createdAt, endedAt = Date.now() }: RunPageJson["runs"][number]): string =>
   durationText((endedAt - createdAt) / 1000);
 
 export function Workflows(): VNode {
   const list = useList("/workflows", { limit: 500 }, ({ workflows }: WorkflowPageJson) => workflows);
+  // The list of workflows says nothing about their runs.
+  const attention = useJson<AttentionJson>("/attention", attentionIntervalMs);
+  const failuresOf = ({ workflow }: WorkflowVersionJson): number =>
+    attention.data?.items.find(({ kind, name }) => kind === "failed-runs" && name === workflow)?.count ?? 0;
+  const nameCell = (row: WorkflowVersionJson): VNode => (
+    <>
+      <Code of={row.workflow} href={linkTo("workflows", row.workflow)} />{" "}
+      {failuresOf(row) > 0 && <Badge tone="bad">{plural(failuresOf(row), "failed run")}</Badge>}
+    </>
+  );
   return (
     <View
       title="Workflows"
@@ -37,8 +56,9 @@ export function Workflows(): VNode {
         empty={<Empty>This namespace has no workflows.</Empty>}
         idOf={({ workflow }) => workflow}
         textOf={({ workflow }) => workflow}
+        troubles={[(row) => failuresOf(row) > 0]}
         columns={[
-          ["Workflow", ({ workflow }) => <Code of={workflow} href={linkTo("workflows", workflow)} />, "wide"],
+          ["Workflow", nameCell, "wide"],
           ["Version", ({ version }) => version, "number"],
         ]}
       />

@@ -35,6 +35,23 @@ it("lists queues with dead or stalled jobs first, and says that each page is sor
   await sees("Page 1. Each page lists its own trouble first.");
 });
 
+it("lists a queue whose attempts fail first, and a workflow with a failed run", async () => {
+  const fixture = await createFixture();
+  const { ask, sees } = fixture;
+  await ask("PUT", "/queues/a", {});
+  await ask("PUT", "/queues/b", { backoff: { delay: 3_600, max: 3_600 } });
+  await ask("POST", "/queues/b/jobs", {});
+  const { jobs } = await ask<ClaimJson>("POST", "/queues/b/claims", {});
+  await ask("POST", "/attempts", { attempts: jobs.map(({ id, token }) => ({ id, token, failed: { message: "no" } })) });
+  await expectOrder(fixture, "queues", ["b", "a"]);
+
+  for (const name of ["a", "b"]) await ask("PUT", `/workflows/${name}`, { steps: { only: { queue: "work" } } });
+  await ask("POST", "/workflows/b/runs", {});
+  await failAll(fixture, "work", () => "no");
+  await expectOrder(fixture, "workflows", ["b", "a"]);
+  await sees("1 failed run");
+});
+
 it("lists locks with waiters first, but not elections with standbys", async () => {
   const fixture = await createFixture();
   const { ask } = fixture;

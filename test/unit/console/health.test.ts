@@ -87,6 +87,7 @@ const lost = (name: string): AttentionItemJson => ({
 
 it.each<[readonly AttentionItemJson[], string, string]>([
   [[oldDead], "idle", "Nothing new, but 1 older item needs attention"],
+  [[{ ...oldDead, kind: "stalled-queue" }], "warn", "Nothing new, but 1 older item needs attention"],
   [[oldDead, sick], "warn", "1 item needs attention, besides 1 older one"],
   [[dead, oldDead, sick], "bad", "2 items need attention, besides 1 older one"],
   [[lost("r2")], "warn", "The region r2 does not answer"],
