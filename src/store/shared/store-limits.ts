@@ -10,6 +10,7 @@ export interface StoreLimits {
   readonly historyRevisions: number;
   readonly unchangedBatchMs: number;
   readonly keptSlots: number;
+  /** The most delayed rows. */
   readonly unwrittenRows: number;
   readonly pendingCommandCharacters: number;
   readonly clearedBatchesPerApply: number;

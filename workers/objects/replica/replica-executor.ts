@@ -6,7 +6,7 @@
  *
  * Two kinds of rows are written late:
  * - Buffered rows are the SQL writes of recent steps. They wait a moment, so that several steps share one commit.
- * - Deferred rows are the current values of keys, which a restart can rebuild from the stored batches. They may stay in
+ * - Delayed rows are the current values of keys, which a restart can rebuild from the stored batches. They may stay in
  *   memory for long. The store writes some after each step if there are too many, and more while it is idle (SPEC L9).
  */
 import { instant } from "../../../src/support/brand.ts";
@@ -117,7 +117,7 @@ export class ReplicaExecutor {
   readonly #staleClock = new StaleClock();
   readonly #waitingForClock = new Set<() => void>();
 
-  // The timers: for the core's next `wake` event, for the buffered rows, and for the store's deferred rows.
+  // The timers: for the core's next `wake` event, for the buffered rows, and for the store's delayed rows.
   #wakeTimer: { readonly at: number; readonly cancel: () => void } | null = null;
   #hasWriteTimer = false;
   #hasRestTimer = false;
@@ -297,7 +297,7 @@ export class ReplicaExecutor {
   #persist(running: Running, { restsOnRows: effectsNeedRows, alarmAt }: StepEffects): void {
     // A new alarm depends on the rows too, because they must exist when it rings.
     const needsRows = effectsNeedRows || this.#platform.othersReadRows() || this.durableAlarm.isSooner(alarmAt);
-    // With an empty buffer, waiting would save no commit. `write` then only keeps the deferred rows within their limit.
+    // With an empty buffer, waiting would save no commit. `write` then only keeps the delayed rows within their limit.
     if (needsRows || !running.rows.hasBuffered) this.write(running);
     else this.#writeSoon(running);
 
@@ -374,7 +374,7 @@ export class ReplicaExecutor {
     this.durableAlarm.set(time);
   }
 
-  /** Writes all buffered rows, and some deferred rows if there are too many. */
+  /** Writes all buffered rows, and some delayed rows if there are too many. */
   write(running: Running): void {
     if (running !== this.#running) return;
     this.runOrRestart("write", () => {
@@ -392,7 +392,7 @@ export class ReplicaExecutor {
     });
   }
 
-  /** Lets an idle store "rest": it writes further deferred rows, a few at a time. That speeds up the next start. */
+  /** Lets an idle store "rest": it writes further delayed rows, a few at a time. That speeds up the next start. */
   #restWhenIdle(running: Running, afterMs: number): void {
     if (this.#hasRestTimer || !running.store.mayRest) return;
     this.#hasRestTimer = true;

@@ -18,7 +18,7 @@ import { ByNamespace } from "../memory.ts";
 import type { Kind } from "../stages/choose-lane.ts";
 import { LargeCalls } from "./large-calls.ts";
 
-type Standing =
+type Liveness =
   /** Nothing speaks against the replica. */
   | "answering"
   /** The gateway has begun to avoid the replica, and has heard nothing from it since. It probably still hangs. */
@@ -27,7 +27,7 @@ type Standing =
   | "suspect";
 
 interface ReplicaState {
-  standing: Standing;
+  liveness: Liveness;
   /** Until when the replica is asked last. Null if it was never avoided, or has answered promptly since. */
   avoidedUntil: number | null;
   /** When an answer became late. `never` again as soon as the replica sends something. */
@@ -36,7 +36,10 @@ interface ReplicaState {
   heardAt: number;
   /** When the replica last completed a write of this gateway. */
   wroteAt: number;
-  /** False if the replica runs a version before 0.6.0. */
+  /**
+   * False if the replica runs a version before 0.6.0, which no cluster may mix in any more (record 0082). The member stays
+   * for the fixtures of the unit tests, whose scripted replicas give no signs of life.
+   */
   givesSignsOfLife: boolean;
   /** The recent answer times of small requests, by their kind. */
   readonly answerTimes: Readonly<Record<Kind, Patience>>;
@@ -47,7 +50,7 @@ interface ReplicaState {
 const never = -Infinity;
 
 const newState = (): ReplicaState => ({
-  standing: "answering",
+  liveness: "answering",
   avoidedUntil: null,
   lateSince: never,
   heardAt: never,
@@ -80,7 +83,7 @@ export class ReplicaStates {
   heard(region: string, now: number): void {
     const state = this.#stateOf(region);
     state.heardAt = now;
-    state.standing = "answering";
+    state.liveness = "answering";
     state.lateSince = never;
   }
 
@@ -136,19 +139,19 @@ export class ReplicaStates {
     const state = this.#stateOf(region);
     if (state.avoidedUntil === null) this.#trouble.avoidedReplicas += 1;
     state.avoidedUntil = now + limits.gateway.unreachableMs;
-    if (state.standing === "answering") state.standing = "silent";
+    if (state.liveness === "answering") state.liveness = "silent";
   }
 
   /** The replica was just avoided only because its region was late in another namespace. */
   suspect(region: string): void {
-    this.#stateOf(region).standing = "suspect";
+    this.#stateOf(region).liveness = "suspect";
   }
 
   /** The time for a test read at a suspect is over. An answer would have ended the suspicion, so a suspect is late. */
   probeEnded(region: string, now: number): void {
     const state = this.#stateOf(region);
-    if (state.standing !== "suspect") return;
-    state.standing = "silent";
+    if (state.liveness !== "suspect") return;
+    state.liveness = "silent";
     state.lateSince = now;
   }
 
@@ -182,9 +185,9 @@ export class ReplicaStates {
 
   /** The wait for the answer to a small request, in ms. Null if no recent answer was measured. */
   measuredWaitMs(region: string, kind: Kind, sentAt: number): number | null {
-    const { standing, answerTimes } = this.#stateOf(region);
+    const { liveness, answerTimes } = this.#stateOf(region);
     // A replica that probably still hangs gets the shortest wait.
-    if (standing !== "answering") return patienceMs(0);
+    if (liveness !== "answering") return patienceMs(0);
 
     const longestMs = answerTimes[kind].longestMs(sentAt);
     return longestMs === null ? null : patienceMs(longestMs);
@@ -222,7 +225,7 @@ export class ReplicaStates {
   /** The first of the regions whose replica must be probed before a write may name it as late. */
   nearestSuspect(regions: readonly string[], now: number): string | undefined {
     if (this.#isAllWell) return undefined;
-    return regions.find((region) => this.isAvoided(region, now) && this.#stateOf(region).standing === "suspect");
+    return regions.find((region) => this.isAvoided(region, now) && this.#stateOf(region).liveness === "suspect");
   }
 
   lateSince(region: string): number {

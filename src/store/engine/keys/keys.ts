@@ -78,7 +78,7 @@ export class Keys {
   /** The newest rows of keys that were recently read or written. Most writes are to existing keys. */
   readonly #newest = new Map<ByteString, Newest>();
   /** Rows of the current batch that are not in the table yet. Several are inserted with one statement. */
-  #unwritten: SqlValue[] = [];
+  #queued: SqlValue[] = [];
   readonly #behind: WriteBehind;
   readonly #large: LargeValues;
   /** Counts the writes to the namespace's settings. `NamespaceSettings` reads them again when the count changes. */
@@ -230,8 +230,8 @@ export class Keys {
       this.#writeLarge(key, row, value);
       return;
     }
-    this.#unwritten.push(bytesOf(key), row.modRevision, row.createRevision, row.version, row.lease, value);
-    if (this.#unwritten.length >= rowsAtOnce * columnsOfRow) this.#writeQueued();
+    this.#queued.push(bytesOf(key), row.modRevision, row.createRevision, row.version, row.lease, value);
+    if (this.#queued.length >= rowsAtOnce * columnsOfRow) this.#writeQueued();
   }
 
   #writeLarge(key: ByteString, { modRevision, createRevision, version, lease }: KeyRow, value: Uint8Array): void {
@@ -285,9 +285,9 @@ export class Keys {
   }
 
   #writeQueued(): void {
-    if (this.#unwritten.length === 0) return;
-    const values = this.#unwritten;
-    this.#unwritten = [];
+    if (this.#queued.length === 0) return;
+    const values = this.#queued;
+    this.#queued = [];
     const rows = Array(values.length / columnsOfRow).fill("(?, ?, ?, ?, ?, ?)");
     this.#sql.all(
       `INSERT OR REPLACE INTO entries (key, mod, create_revision, version, lease, value) VALUES ${rows.join()}`,

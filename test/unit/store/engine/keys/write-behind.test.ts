@@ -155,7 +155,7 @@ describe("[L9] keys written behind their batches", () => {
     expect(rowCount(pair.behind)).toBe(rowCount(pair.atOnce));
   });
 
-  test("[X1] [L9] are deferred only if the batch contains their outcome", () => {
+  test("[X1] [L9] are delayed only if the batch contains their outcome", () => {
     const { behind } = new Pair(10_000);
     behind.one(put("plain", "x"));
     behind.one(put("keyed", "x"), { fingerprint: "f" });
