@@ -1,6 +1,9 @@
 /** `npm run suite -- site`: uses the website in the `chromium` on the PATH, or in the browser that `CHROMIUM` names. */
 import assert from "node:assert/strict";
-import { execSync } from "node:child_process";
+import { execFileSync, execSync } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, test } from "node:test";
 import { chromium } from "playwright-core";
 import { questions } from "./questions.ts";
@@ -39,6 +42,16 @@ void test("the first hit answers", async (context) => {
       await input.fill(question);
       assert.match((await first.getAttribute("href")) ?? "", answer);
     });
+});
+
+void test("the pages build as a static site", () => {
+  const outDir = mkdtempSync(join(tmpdir(), "synod-site-"));
+  try {
+    execFileSync("npx", ["--no-install", "vitepress", "build", "--outDir", outDir], { cwd: import.meta.dirname });
+    assert.ok(existsSync(join(outDir, "docs/guides/getting-started.html")));
+  } finally {
+    rmSync(outDir, { recursive: true, force: true });
+  }
 });
 
 void test("no script fails, and nothing is loaded from another host", () => assert.deepEqual(problems, []));

@@ -17,6 +17,8 @@ export default defineConfig({
   title: "Synod",
   description: "The manual of Synod",
   srcDir: "pages",
+  // The guides link to the reader's own local servers.
+  ignoreDeadLinks: "localhostLinks",
   head: [["link", { rel: "icon", href: "data:," }]],
   themeConfig: {
     sidebar: sidebarOf(sitePages(resolve(site, ".."))),
