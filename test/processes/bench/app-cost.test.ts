@@ -8,6 +8,7 @@ import { rowsByTable } from "../../support/cost/counts.ts";
 
 const mostRows: Readonly<Record<(typeof appOperations)[number], number>> = {
   decision: 13,
+  lookup: 3,
   get: 3,
   put: 19,
   lock: 43,

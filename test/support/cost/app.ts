@@ -9,7 +9,7 @@ import { Client, inTurn, together } from "./client.ts";
 import { Counted } from "./counted.ts";
 import { difference, wrote, type Counts } from "./counts.ts";
 
-export const appOperations = ["decision", "get", "put", "lock", "limit", "job", "step", "firing"] as const;
+export const appOperations = ["decision", "lookup", "get", "put", "lock", "limit", "job", "step", "firing"] as const;
 /**
  * A put whose key expires after 30 s, a job that snoozes for 60 s, and a job whose handler waits for 0.3 s. The counts of
  * the first two hold for one call a minute.
@@ -65,6 +65,8 @@ export async function countApp(entry: string, operation: AppOperation, traffic: 
     await client.put("first");
     // A schedule's interval is a whole number of seconds.
     const every = Math.max(1, Math.round(traffic.everyMs / 1000));
+    if (operation === "lookup")
+      await client.ask("PUT", "/services/web/web-1", { address: "127.0.0.1", port: 80, ttl: 86_400 });
     if (operation === "snooze") await client.ask("POST", "/queues/poll/jobs", {});
     if (operation !== "firing") return await count(synod, operation, traffic);
     await together(traffic.callers, async (at) =>

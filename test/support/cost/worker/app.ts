@@ -65,6 +65,7 @@ const data = "x".repeat(300);
 /** Each gets a name that differs between concurrent callers. */
 const operations: Readonly<Record<string, (synod: Synod, name: string) => Promise<unknown>>> = {
   decision: async (synod) => synod.decide(crypto.randomUUID(), "red"),
+  lookup: async (synod) => synod.service("web").instances(),
   get: async (synod, name) => synod.get(name),
   put: async (synod, name) => synod.put(name, "x"),
   ttl: async (synod) => synod.put(crypto.randomUUID(), "x", { ttl: 30 }),
