@@ -27,7 +27,7 @@ import {
   type Stored,
 } from "../../replica-client/system.ts";
 import { issuersOf, managerOf, reaches, requireManageable, requireWithin, type Manager } from "./delegation.ts";
-import { digestOf } from "./lookup.ts";
+import { digestOf } from "./credentials.ts";
 import { changedTrust, nextGeneration, requireAcceptable, trustsOf } from "./trusts.ts";
 
 export interface Changed {

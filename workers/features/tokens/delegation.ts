@@ -17,7 +17,7 @@ import { unauthorized } from "../../http/permissions/auth.ts";
 import { isStored } from "../../http/permissions/token-memory.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { readRecords, unchanged } from "../../replica-client/system.ts";
-import { readCredential } from "./lookup.ts";
+import { readCredential } from "./credentials.ts";
 
 type TokenAction = "tokens:read" | "tokens:write";
 

@@ -25,7 +25,7 @@ import { writeAs } from "../../replica-client/writes.ts";
 import { drawLeaseId } from "../locks/lease-ids.ts";
 import { admitLogin, countFailedLogin } from "./failed-logins.ts";
 import { keysOf } from "./issuers.ts";
-import { digestOf } from "./lookup.ts";
+import { digestOf } from "./credentials.ts";
 import { eachTrust, type ListedTrust } from "./trusts.ts";
 
 /** Only asymmetric algorithms. With `none`, or HMAC and the public key as its secret, anyone could forge a JWT. */

@@ -10,6 +10,9 @@ import { Problem } from "../../http/responses/problems.ts";
 import { systemContext } from "../../replica-client/system.ts";
 import { searchUnlistedRegions } from "../decisions/acceptor-set/acceptors.ts";
 
+/** The revision of a namespace in which nothing was written. */
+export const emptyRevision = 1;
+
 interface LastCheck {
   startedAt: number;
   running: SharedWork<void> | null;

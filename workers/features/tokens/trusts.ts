@@ -8,7 +8,7 @@ import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { eachRecord } from "../../replica-client/system.ts";
-import { digestOf } from "./lookup.ts";
+import { digestOf } from "./credentials.ts";
 
 /** A trust with the id and the name of its API token. */
 export type ListedTrust = Pick<TokenRecord, "id" | "name"> & { readonly trust: Trust };

@@ -4,7 +4,7 @@ import type { Twin } from "../../twin.ts";
 const area = "shared-barriers";
 const revocations = "test/sim/gray/revocations.test.ts";
 const recentReads = "test/sim/gray/recent-reads.test.ts";
-const lookup = "workers/features/tokens/lookup.ts";
+const checking = "workers/features/tokens/checking.ts";
 const readers = "src/replica/reads/readers.ts";
 
 export const sharedBarriers: readonly Twin[] = [
@@ -24,7 +24,7 @@ export const sharedBarriers: readonly Twin[] = [
     area,
     rule: "Z36",
     wrong: "A replica of 0.10.0 whose clock stands still accepts a revoked token for ever.",
-    file: lookup,
+    file: checking,
     find: ", needsBothClocks: true",
     replace: "",
     check: revocations,

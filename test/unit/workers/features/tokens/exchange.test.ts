@@ -7,7 +7,7 @@ import type { RequestContext } from "../../../../../workers/context.ts";
 import { changeToken, revokeSelf, revokeToken, rotateToken } from "../../../../../workers/features/tokens/changes.ts";
 import { limitsOf } from "../../../../../workers/features/tokens/delegation.ts";
 import { exchangeJwt } from "../../../../../workers/features/tokens/exchange.ts";
-import { digestOf } from "../../../../../workers/features/tokens/lookup.ts";
+import { digestOf } from "../../../../../workers/features/tokens/credentials.ts";
 import { Issuer } from "../../../../support/issuer.ts";
 import { always, codeFrom, Deployment, problemFrom, readsKeys, settingsWith } from "./deployment.ts";
 
