@@ -14,7 +14,7 @@ import { keyPath, oneKeyRoutes } from "./features/keys/routes/kv.ts";
 import { routedRoutes, routes } from "./routes.ts";
 import { errorResponse } from "./error-response.ts";
 
-/** Authorizes a request and creates its context. @throws {Problem} if the request is not authorized. */
+/** Authenticates a request and creates its context (`authentication.ts`). @throws {Problem} if it is refused. */
 type Enter = (
   request: Request,
   env: Bindings,
@@ -26,14 +26,19 @@ type Handler = (request: Request, env: Bindings, execution: ExecutionContext) =>
 function createRouter(enter: Enter): App {
   const app = newApp();
 
+  // Runs before every route: it authenticates the request, and gives the route its context.
   app.use((c, next) => {
     c.set("arrived", Date.now());
     const proceed = async (context: RequestContext): Promise<void> => {
       c.set("context", context);
       await next();
+
+      // If the route has reserved memory for a large response, that is freed only when the response has been sent.
       const { largeResponses } = context.memory;
       if (largeResponses.has(context)) c.res = await largeResponses.send(context, c.res);
     };
+
+    // Most tokens are cached, so `enter` returns a promise only if it must wait.
     const entered = enter(c.req.raw, c.env, c.executionCtx);
     return entered instanceof Promise ? entered.then(proceed) : proceed(entered);
   });
@@ -49,13 +54,15 @@ function createRouter(enter: Enter): App {
 
 /** @param page serves the web console at `/`, before `enter`. It returns null to leave the request to the API. */
 export function createHandler(enter: Enter, page?: (request: Request) => Response | null): Handler {
-  const answerAtKey = serveDirectly(oneKeyRoutes);
+  const answerKeyRequest = serveDirectly(oneKeyRoutes);
   // The first request that needs the router creates it. An isolate that runs only Durable Objects never does.
   let router: App | undefined;
 
   return (request, env, execution) => {
     const { path } = partsOf(request.url);
-    if (path.startsWith(keyPath)) return answerAtKey(request, path, env, () => enter(request, env, execution));
+
+    // Requests for one key are the most frequent ones. They skip the router, to save its time.
+    if (path.startsWith(keyPath)) return answerKeyRequest(request, path, env, () => enter(request, env, execution));
 
     const pageResponse = path === "/" ? page?.(request) : null;
     return pageResponse ?? (router ??= createRouter(enter)).fetch(request, env, execution);

@@ -1,4 +1,14 @@
-/** The main module of the Worker: the gateway, which handles all requests, and the classes of the Durable Objects. */
+/**
+ * The main module of the Worker. It exports what the runtime calls: the gateway, which is the stateless handler of all
+ * HTTP requests, and the classes of the Durable Objects.
+ *
+ * `app.ts` authenticates and routes a request. This file adds the steps around it, from the outside in:
+ *
+ * 1. `scheduleFairly` delays a client that would crowd the others out of this isolate.
+ * 2. `drainUnreadBody` reads the rest of a refused request's body, so that the client sees the response.
+ * 3. `withBodyBudget` limits the memory that the bodies of all requests take together.
+ * 4. `withCors` handles requests from web pages.
+ */
 import { requestTimer } from "./adapters/timers.ts";
 import { createHandler } from "./app.ts";
 import { contextOf, scheduleFairly } from "./arrival.ts";
@@ -14,14 +24,16 @@ import { scheduled } from "./scheduled.ts";
 import { trafficOf } from "./traffic.ts";
 import type { Bindings } from "./bindings.ts";
 
-// Exported as `Door`, because the configuration of a cluster's processes uses that name (`src/launcher/cluster.ts`).
-export { RegionEntrypoint as Door } from "./adapters/region-entrypoint.ts";
 export { Acceptor } from "./objects/acceptor.ts";
 export { Checker } from "./objects/checker.ts";
 export { Clock } from "./objects/clock.ts";
 export { Replica } from "./objects/replica.ts";
 
-const answer = createHandler(
+// In a self-hosted cluster, each region is a process. The other processes call its objects through this entrypoint.
+// Their configuration knows it by the name `Door` (`src/launcher/cluster.ts`).
+export { RegionEntrypoint as Door } from "./adapters/region-entrypoint.ts";
+
+const handleRequest = createHandler(
   (request, env, execution) => authenticate(request, env, execution, contextOf),
   consoleResponse,
 );
@@ -29,27 +41,40 @@ const answer = createHandler(
 export default {
   scheduled,
   fetch(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> | Response {
-    // Skips the fair scheduler (`scheduleFairly`) if the runtime does not let one request resolve the promise of another.
-    if (env.SYNOD_GATHER === "false") return respond(request, env, execution);
+    // The scheduler makes one request wait until another lets it start, which not every runtime allows.
+    if (!canShareWork(env)) return respond(request, env, execution);
     return scheduleFairly(request, execution, secretOf, () => respond(request, env, execution));
   },
 };
 
+/**
+ * True if one request may wait for a promise that another request resolves. Some runtimes forbid that, such as the one
+ * of Vitest. `defaults.ts` detects them, and sets the variable `SYNOD_GATHER` to "false".
+ */
+const canShareWork = (env: Bindings): boolean => env.SYNOD_GATHER !== "false";
+
 function respond(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> {
+  // A request that the platform cancels never frees its share of the memory budget. So later requests do that for it.
   isolateMemory.budget.sweep(Date.now());
-  const bodyContext = (): BodyContext => ({
+
+  const handle = (): Promise<Response> | Response =>
+    request.headers.has("origin")
+      ? withCors(request, env, () => handleRequest(request, env, execution))
+      : handleRequest(request, env, execution);
+
+  const response = withBodyBudget(request, () => bodyContextOf(request, env, execution), handle);
+  return drainUnreadBody(request, response, isEtcdStream);
+}
+
+/** The body's budget applies before authentication has created the request's context. So it gets this smaller one. */
+function bodyContextOf(request: Request, env: Bindings, execution: ExecutionContext): BodyContext {
+  return {
     namespace: partsOf(request.url).namespace ?? "default",
     traffic: trafficOf(request),
     memory: isolateMemory,
-    coalesces: env.SYNOD_GATHER !== "false",
+    coalesces: canShareWork(env),
     clock: () => Date.now(),
     after: requestTimer,
     afterwards: (work) => execution.waitUntil(work),
-  });
-  const answered = withBodyBudget(request, bodyContext, () =>
-    request.headers.has("origin")
-      ? withCors(request, env, () => answer(request, env, execution))
-      : answer(request, env, execution),
-  );
-  return drainUnreadBody(request, answered, isEtcdStream);
+  };
 }

@@ -6,7 +6,7 @@
  * answer must neither undo a revocation that the gateway has seen, nor extend the 10 s in which a revoked token writes.
  *
  * The method: the record keeps the read with the highest revision. Only `afterAnswer` confirms a record, and counts from
- * the time at which the check was sent. So an answer that is delayed confirms the record for no longer than a prompt one.
+ * the time at which the check was sent. So delaying an answer cannot make a confirmation end later.
  *
  * Pure. Called by `workers/features/tokens/checking.ts`. Upholds Z11, Z12, Z38 and Z39.
  */

@@ -1,9 +1,16 @@
-/** Decides whether the rules of an API token cover a need: a permission that a request requires (SPEC Z1). Pure. */
+/**
+ * Decides whether the rules of an API token cover a "need", which is one permission that a request requires. Pure.
+ *
+ * A rule allows actions, such as `keys:read`, on one name or on a prefix, in some namespaces. Both a name and a prefix
+ * are treated as a "span": a range of names in sorted order. A request may need a span that no single rule covers, so
+ * the rules count together. They cover the span if their own spans leave no gap in it. Upholds Z1 and Z4.
+ */
 import { assertNever } from "../support/assert.ts";
 import { ownerOf } from "./lease-owners.ts";
 import { onSpan, spanOfName, spanOfPrefix, type Need, type Span } from "./needs.ts";
-import { actionsOf, coversNamespace, isPattern, kindOf, verbOf, type Action, type Rule } from "./rules.ts";
+import { actionsOf, coversNamespace, isPattern, type Action, type Rule } from "./rules.ts";
 
+/** Whoever holds the rules: an API token, or root. */
 export interface Holder {
   /** Root may do everything, and has no rules. */
   readonly root: boolean;
@@ -13,12 +20,14 @@ export interface Holder {
   readonly rules: readonly Rule[];
 }
 
+/** The span of names on which one rule allows an action. */
 interface Allowed extends Span {
   readonly rule: Rule;
 }
 
 type Index = ReadonlyMap<Action, readonly Allowed[]>;
 
+/** For each token's rules: the allowed spans of each action. Built at the first use. */
 const indexes = new WeakMap<readonly Rule[], Index>();
 
 const spanOfRule = ({ name, prefix = "" }: Rule): Span =>
@@ -37,22 +46,30 @@ function allowedFor(rules: readonly Rule[], action: Action): readonly Allowed[] 
 }
 
 /**
- * The rules that together cover a range of names, or null. An empty or reversed range counts as its first name, because
- * every token would otherwise be allowed to use it.
+ * The rules that together cover a span, or null. It walks through the allowed spans in sorted order, until it reaches
+ * the end of the needed span or finds a gap.
+ *
+ * A client may send an empty or reversed range. That has no gap, so every token could use it. To prevent this, at least
+ * its first name must be covered.
  */
 function rulesForSpan(allowed: readonly Allowed[], ns: string, { from, until }: Span): readonly Rule[] | null {
   const used: Rule[] = [];
-  let reached = from;
+  let firstUncovered = from;
   for (const one of allowed) {
-    if (one.from > reached) return null;
-    if ((one.until !== null && one.until <= reached) || !coversNamespace(one.rule.ns, ns)) continue;
+    // This span starts too late, and so do all that follow: there is a gap.
+    if (one.from > firstUncovered) return null;
+
+    const addsNothing = one.until !== null && one.until <= firstUncovered;
+    if (addsNothing || !coversNamespace(one.rule.ns, ns)) continue;
+
     used.push(one.rule);
     if (one.until === null || (until !== null && one.until >= until)) return used;
-    reached = one.until;
+    firstUncovered = one.until;
   }
   return null;
 }
 
+/** The allowed spans that have at least one name in common with the given span. */
 const overlapping = ({ rules }: Holder, ns: string, action: Action, { from, until }: Span): readonly Allowed[] =>
   allowedFor(rules, action).filter(
     (one) =>
@@ -61,16 +78,21 @@ const overlapping = ({ rules }: Holder, ns: string, action: Action, { from, unti
       (one.until === null || from < one.until),
   );
 
-const contains = ({ from, until }: Span, inner: Span): boolean =>
+/** True if `inner` lies wholly inside the first span. An `until` of null means that a span has no end. */
+export const contains = ({ from, until }: Span, inner: Span): boolean =>
   from <= inner.from && (until === null || (inner.from < until && inner.until !== null && inner.until <= until));
 
-/** The parts of a prefix on which a token other than root may perform the action, in order. None contains another. */
+/**
+ * The parts of a prefix on which a token other than root may perform the action, in order. A filtered list reads only
+ * these. For example, a token with rules for `a/x/` and `a/y` gets these two parts of the prefix `a/`.
+ */
 export function partsOfPrefix(holder: Holder, ns: string, action: Action, prefix: Span): readonly Span[] {
-  // Names and prefixes never overlap in part: one contains the other, or they are apart.
+  // Two names or prefixes are either apart, or one contains the other. So it suffices to keep the outermost ones.
   let parts: readonly Span[] = [];
   for (const one of overlapping(holder, ns, action, prefix)) {
     if (contains(one, prefix)) return [prefix];
-    if (!parts.some((part) => contains(part, one))) parts = [...parts.filter((part) => !contains(one, part)), one];
+    if (parts.some((part) => contains(part, one))) continue;
+    parts = [...parts.filter((part) => !contains(one, part)), one];
   }
   return parts;
 }
@@ -78,6 +100,8 @@ export function partsOfPrefix(holder: Holder, ns: string, action: Action, prefix
 /** @returns the rules that together cover the need, or null. Root and the owner of a lease need no rule. */
 export function rulesFor(holder: Holder, ns: string, need: Need): readonly Rule[] | null {
   if (holder.root) return [];
+
+  // `needs.ts` describes each type of need.
   switch (need.type) {
     case "span":
       return rulesForSpan(allowedFor(holder.rules, need.action), ns, need);
@@ -93,7 +117,8 @@ export function rulesFor(holder: Holder, ns: string, need: Need): readonly Rule[
       return need.needs.map((one) => rulesFor(holder, ns, one)).find((rules) => rules !== null) ?? null;
     case "own-lease":
       return holder.number !== 0 && ownerOf(need.lease) === holder.number ? [] : null;
-    // Both are checked elsewhere: access to the namespace with every need (Z4), and stored names once they are read.
+    // These two pass here, because they are checked elsewhere. `permit.ts` checks the access to the namespace along with
+    // every need (Z4). A handler checks names from stored data once it has read them.
     case "namespace":
     case "stored":
       return [];
@@ -106,28 +131,6 @@ export function rulesFor(holder: Holder, ns: string, need: Need): readonly Rule[
 
 export const covers = (holder: Holder, ns: string, need: Need): boolean => rulesFor(holder, ns, need) !== null;
 
-/**
- * True if the need `checked`, which the request has passed, also grants `need`. A request's handler may read the
- * resources that it was checked for: a worker may read its jobs. To read clients' keys that it writes, a handler must
- * declare `readingFirst`. It may read other names only in the key spaces that it declares with `lookingUp`. A write's
- * guard (its condition on a lock or job) is never implied, because a client can name any lock or queue in a guard.
- */
-export function implies(checked: Need, need: Need): boolean {
-  if (need.type !== "span" && need.type !== "somewhere") return false;
-  // This is cheap and comes first, because each need of a transaction is compared with all others.
-  if (need.type === "span" && checked.type !== "namespace" && !("from" in checked && contains(checked, need)))
-    return false;
-  const isRead = verbOf(need.action) === "read";
-  const kind = kindOf(need.action);
-  if (checked.type === "namespace") {
-    const space = (need.type === "span" ? need.space : undefined) ?? kind;
-    return isRead && checked.looksUp.includes(space);
-  }
-  if (!("action" in checked) || checked.type === "stored") return false;
-  const mayRead = isRead && kindOf(checked.action) === kind && (kind !== "keys" || "readsKeys" in checked);
-  return mayRead || checked.action === need.action;
-}
-
 /** True for root, and for a token with any rule for the namespace. */
 export const seesNamespace = ({ root, rules }: Holder, ns: string): boolean =>
   root || rules.some((rule) => coversNamespace(rule.ns, ns));
@@ -137,9 +140,10 @@ export const mayInitialize = ({ root, rules }: Holder, ns: string): boolean =>
   root || rules.some((rule) => rule.ns === ns);
 
 /**
- * A token may give another token only permissions that it has itself. That includes the initialization of a namespace,
- * so the holder's pattern, such as `shop*`, does not cover a rule for the exact name of a namespace that is not
- * initialized yet.
+ * A token that creates or changes another token may give it only permissions that it has itself (Z16).
+ *
+ * One case is easy to miss. A holder with the pattern `shop*` may not initialize `shop1`, but a rule for exactly `shop1`
+ * would let the other token do so. So the holder may give that rule only if the namespace exists already.
  * @param exists true for a namespace that is initialized.
  * @returns the first of `rules` that allows more than the holder may do, or null.
  */

@@ -1,4 +1,8 @@
-/** Reads and writes the JSON records of the system namespace, such as API tokens. Checks no permissions. */
+/**
+ * Reads and writes the system namespace `_system`, in which Synod stores its own data, such as API tokens. A record is
+ * an ordinary key with a JSON value. These functions act as Synod itself, whichever token the request has. So their
+ * callers must check the permissions.
+ */
 import type { Consistency } from "../../src/replica/messages.ts";
 import type { Entry } from "../../src/store/shared/entry.ts";
 import { allOf } from "../../src/store/engine/keys/ranges.ts";
@@ -15,6 +19,7 @@ import { read } from "./reads.ts";
 import { writeAs } from "./writes.ts";
 import { pagesOf } from "./pages.ts";
 
+/** The same context, with its calls directed to the objects of another namespace. */
 export const inNamespace = (context: RequestContext, namespace: string): RequestContext => ({
   ...context,
   namespace,
@@ -43,15 +48,21 @@ const storedIn = <T>({ key, value, modRevision }: Entry): Stored<T> => ({
 
 const linearizable: Consistency = { type: "linearizable" };
 
-/** Reads several keys at one revision. @throws {Problem} like `read`. */
+/**
+ * Reads several keys at one revision. `T` lists the type of each key's value.
+ * @returns the records in the order of `keys`, with null for a key that does not exist.
+ * @throws {Problem} like `read`.
+ */
 export async function readRecords<const T extends readonly unknown[]>(
   context: RequestContext,
   keys: { readonly [At in keyof T]: ByteString },
   consistency: Consistency = linearizable,
 ): Promise<{ readonly records: { readonly [At in keyof T]: Stored<T[At]> | null }; readonly revision: Revision }> {
+  // A transaction without comparisons always runs its branch `success`, which here has one read for each key.
   const success = keys.map((key): TxnOperation => ({ type: "range", query: allOf({ key, end: null }) }));
   const query = { type: "transaction", transaction: { compares: [], success, failure: [] } } as const;
   const { result, revision } = await read(systemContext(context), consistency, query, "transaction");
+
   const entries = result.responses.map((one) => (one.type === "range" ? one.entries[0] : undefined));
   const records = entries.map((entry) => (entry === undefined ? null : storedIn(entry)));
   return { records: records as { readonly [At in keyof T]: Stored<T[At]> | null }, revision };
@@ -96,7 +107,7 @@ export async function* eachRecord<T>(
   for await (const { records } of pages) yield* records;
 }
 
-/** Holds if the key was last changed by this revision. With 0 it holds if the key does not exist. */
+/** A condition for `changeRecords`: the key was last changed at this revision. 0 means that the key does not exist. */
 export const unchanged = (key: ByteString, modRevision: number): Compare => ({
   range: { key, end: null },
   result: "equal",
@@ -117,7 +128,11 @@ export const deleteRecord = (key: ByteString): TxnOperation => ({
   previous: false,
 });
 
-/** @returns the new revision, or null if a comparison did not hold. @throws {Problem} like `write`. */
+/**
+ * Applies the operations in `success` atomically, if all `compares` hold.
+ * @returns the new revision, or null if a comparison did not hold.
+ * @throws {Problem} like `write`.
+ */
 export async function changeRecords(
   context: RequestContext,
   compares: readonly Compare[],

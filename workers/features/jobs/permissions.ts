@@ -8,7 +8,7 @@ import type { ByteString } from "../../../src/support/brand.ts";
 import { maskedUrl } from "../../../src/support/text/hidden-values.ts";
 import type { QueueSettings } from "../../../src/store/jobs/storage/record.ts";
 import type { RequestContext } from "../../context.ts";
-import { demand, may } from "../../http/permissions/permit.ts";
+import { requirePermissions, may } from "../../http/permissions/permit.ts";
 import { read } from "../../replica-client/reads.ts";
 import { ownerOfLast, scheduleCodec, scheduleKey } from "../../../src/store/jobs/schedules/record.ts";
 import { workflowKey } from "../../../src/store/jobs/workflows/keys.ts";
@@ -42,7 +42,7 @@ export async function demandSteps(context: RequestContext, key: ByteString): Pro
   if (may(context, onAll("jobs:add"))) return;
   const { entry } = (await read(context, { type: "linearizable" }, { type: "get", key }, "entry")).result;
   const queues = entry === null ? [] : queuesOf(readSteps(entry.value));
-  demand(
+  requirePermissions(
     context,
     queues.map((queue) => onName("jobs:add", queue)),
   );
@@ -56,11 +56,11 @@ export async function demandTarget(context: RequestContext, schedule: string): P
   if (entry === null) return;
   const record = scheduleCodec.read(entry.value);
   const { kind, name } = record.target;
-  demand(context, [onName("jobs:add", name)]);
+  requirePermissions(context, [onName("jobs:add", name)]);
   if (kind === "run") await demandSteps(context, workflowKey(name));
   // Z30: a start can cancel or reveal the schedule's last job. That job may be in another queue, so check that too.
   const lastIn = record.overlap === "allow" ? null : ownerOfLast(record);
-  if (lastIn !== null) demand(context, [onName("jobs:add", lastIn)]);
+  if (lastIn !== null) requirePermissions(context, [onName("jobs:add", lastIn)]);
 }
 
 /** Hides the query string of the push URL from an API token without `jobs:push` on the queue. */

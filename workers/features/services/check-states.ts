@@ -21,7 +21,7 @@ import { wasApplied } from "../../replica-client/writes.ts";
 import { read } from "../../replica-client/reads.ts";
 import { anonymousAuthor, changeAll, plainly, type Author, type ServiceChange, type Done } from "./changes.ts";
 import { missing } from "./services.ts";
-import { demand, isUnconfirmed } from "../../http/permissions/permit.ts";
+import { requirePermissions, isUnconfirmed } from "../../http/permissions/permit.ts";
 import { onStored } from "./permissions.ts";
 import { asFailureOfWrite } from "./staleness.ts";
 import { renewUnchangedCheck } from "./unchanged.ts";
@@ -65,7 +65,7 @@ export async function setCheck(
   };
   for (let attempt = isOrdered ? lastAttempt : 0; ; attempt += 1) {
     const { instance, definition, index } = await findCheck(context, address, kinds, attempt === 0).catch(refuse);
-    demand(context, [toRenew(onStored(context, "services:write", instance?.service ?? null))]);
+    requirePermissions(context, [toRenew(onStored(context, "services:write", instance?.service ?? null))]);
     const { kind } = asRegistered(definition);
     if (!kinds.includes(kind)) {
       const detail = `the check ${definition.check} is of kind ${kind}; only ${kinds.join(" and ")} can be set`;

@@ -3,7 +3,7 @@ import { onAll, onName, onStoredNames, somewhere, type Need } from "../../../src
 import { sameNode } from "../../../src/services/keys.ts";
 import type { CheckDefinition, InstanceRef, NodeName, ServiceName } from "../../../src/services/model.ts";
 import type { RequestContext } from "../../context.ts";
-import { demand, may } from "../../http/permissions/permit.ts";
+import { requirePermissions, may } from "../../http/permissions/permit.ts";
 import { read } from "../../replica-client/reads.ts";
 
 type ServiceAction = "services:read" | "services:write" | "services:check";
@@ -65,7 +65,7 @@ export async function demandAliases(
     );
   };
   const services = await Promise.all(checks.filter((check) => check.kind === "alias").map(serviceOf));
-  demand(
+  requirePermissions(
     context,
     services.map((service) => onStored(context, "services:read", service)),
   );
@@ -85,7 +85,7 @@ export async function demandCheckIds(
     checks.map(async ({ check }) => read(context, now, { type: "check", node, check }, "check")),
   );
   const owners = reads.flatMap(({ result }) => result.check ?? []);
-  demand(
+  requirePermissions(
     context,
     owners.map(({ service }) => onStored(context, "services:write", service)),
   );

@@ -113,6 +113,10 @@ async function audited(
   return revision;
 }
 
+/** Each attempt has found that another request changed the records between its read and its write. */
+const changedConcurrently = (action: string): Problem =>
+  new Problem("overloaded", `cannot ${action} the token, because tokens were changed concurrently. Try again`);
+
 async function carryOut(
   context: RequestContext,
   action: "create" | "change" | "rotate" | "revoke",
@@ -126,7 +130,7 @@ async function carryOut(
     const revision = await audited(context, action, token, planned, [...manager.compares, ...compares], steps);
     if (revision !== null) return { token, secret: planned.secret ?? null, revision, warnings: planned.warnings ?? [] };
   }
-  throw new Problem("overloaded", `too many other changes came between the attempts to ${action} the token`);
+  throw changedConcurrently(action);
 }
 
 async function newSecret(
@@ -259,5 +263,5 @@ export async function revokeSelf(context: RequestContext): Promise<Revision> {
     const revision = await audited(context, secret.exchanged ? "logout" : "revoke", token, plan, compares, steps);
     if (revision !== null) return revision;
   }
-  throw new Problem("overloaded", "too many other changes came between the attempts to revoke the token");
+  throw changedConcurrently("revoke");
 }

@@ -1,7 +1,7 @@
 /**
  * Reads the stored credential of a secret from the system namespace, and writes when it was last used.
  *
- * A credential consists of two records. The secret's record is stored under the SHA-256 of the secret (its "digest"), and
+ * A credential consists of two records. The secret's record is stored under the secret's SHA-256 (its "digest"), and
  * has the id of its token. The token's record is stored under that id, and has the rules. Nothing here uses a cache.
  */
 import type { SecretRead } from "../../../src/tokens/checks.ts";

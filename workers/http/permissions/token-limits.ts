@@ -1,4 +1,7 @@
-/** Enforces an API token's allowed addresses, rate and size limit (SPEC Z14, Z15). The root token has no limits. */
+/**
+ * Enforces an API token's allowed addresses, size limit and rate. The root token has no limits. Each gateway counts the
+ * rate by itself, in buckets that refill with time (`rates.ts`). Upholds Z14 and Z15.
+ */
 import { limits } from "../../../src/support/limits.ts";
 import type { TokenRecord } from "../../../src/tokens/token-record.ts";
 import type { RequestContext, Traffic } from "../../context.ts";
@@ -23,10 +26,14 @@ export function checkAddress({ client }: RequestContext, { addresses }: TokenRec
  */
 export function charge(context: RequestContext, bytes: number): Problem | null {
   const tooLarge = refusalOfSize(context, bytes);
+  if (tooLarge !== null) return tooLarge;
+
   const { id = "", rate = null } = tokenOf(context) ?? {};
-  if (tooLarge !== null || rate === null) return tooLarge;
+  if (rate === null) return null;
+
   const waitMs = tokenMemoryOf(context).rates.waitMs(bucketOf(context, id), rateOf(rate), context.now());
   if (waitMs > 0) return auditRefusal(context, tooOften(`this API token may send ${rate} requests per second`, waitMs));
+
   chargeMore(context, 1);
   return null;
 }
@@ -44,17 +51,24 @@ export function refusalOfSize(context: RequestContext, bytes: number): Problem |
  */
 export function chargeMore(context: RequestContext, operations: number): void {
   const { id = "", rate = null } = tokenOf(context) ?? {};
-  if (rate !== null)
-    tokenMemoryOf(context).rates.charge(bucketOf(context, id), rateOf(rate), context.now(), operations);
+  if (rate === null) return;
+  tokenMemoryOf(context).rates.charge(bucketOf(context, id), rateOf(rate), context.now(), operations);
 }
 
+/**
+ * A bucket holds the requests of one second. A large batch is accepted whole, and may take the bucket below zero. That
+ * debt is limited, so that the token's next request, which needs one unit, is accepted after `rateDebtSeconds` (Z15).
+ */
 const rateOf = (rate: number): Rate => ({
   perSecond: rate,
   burst: rate,
   debt: rate * limits.tokens.rateDebtSeconds - 1,
 });
 
-/** Traffic that keeps something alive has buckets of its own, so that a burst of other requests lets nothing expire. */
+/**
+ * If a burst of ordinary requests used up the rate, the token's renewals would be refused, and its leases would expire.
+ * So each kind of renewal has a separate bucket with the full rate. This table gives the bucket's name (Z15).
+ */
 const renewalBuckets: Readonly<Partial<Record<Traffic, string>>> = {
   leases: "leases",
   attempts: "attempts",

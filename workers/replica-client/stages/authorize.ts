@@ -1,15 +1,17 @@
 /**
- * Stage 2 of `../stages.ts`: checks the permissions for each message, unless the request has the root token, before it
- * reaches any cache or shared call (SPEC Z2), and audits writes. The permissions that the route declares were checked
- * before.
+ * Stage 2 of `../stages.ts`: checks the permissions ("needs") of each message to a replica, and audits writes.
+ *
+ * The route's declared needs were checked when the request arrived. But a handler could send a message that its route
+ * has not declared, and the token may have been revoked since. So each message is checked too, before it reaches any
+ * cache or shared call. The root token (`context.access` is null) skips the check. Upholds Z2, Z11, Z12 and Z35.
  */
-import { implies } from "../../../src/tokens/coverage.ts";
+import { implies } from "../../../src/tokens/implied-needs.ts";
 import { somewhere, type Need } from "../../../src/tokens/needs.ts";
 import { coversNamespace } from "../../../src/tokens/rules.ts";
 import type { BatchRequest, ClientRequest } from "../../../src/replica/messages.ts";
 import type { Operation } from "../../../src/store/shared/command.ts";
 import type { RequestContext } from "../../context.ts";
-import { demand, isUnconfirmed, needsConfirmedToken, refusalOf } from "../../http/permissions/permit.ts";
+import { requirePermissions, isUnconfirmed, needsConfirmedToken, refusalOf } from "../../http/permissions/permit.ts";
 import { isOutdated, recheck } from "../../http/permissions/supervision.ts";
 import { isStored } from "../../http/permissions/token-memory.ts";
 import type { Problem } from "../../http/responses/problems.ts";
@@ -32,9 +34,11 @@ async function sendIfPermitted<Answer extends Settled>(
   given: ClientRequest,
   until: number,
 ): Promise<Answer> {
+  // The request may have run for so long that the cached record of its token is too old. Read the token again (Z11).
   if (isOutdated(context)) await recheck(context);
-  const { request, needs } = withNeeds(context, given);
-  demand(context, needs);
+
+  const { request, needs } = prepareMessage(context, given);
+  requirePermissions(context, needs);
 
   // The context of a limited API token has a transport that refuses every call, so that no check can be forgotten. The
   // token keeps the real transport. The check has passed, so the later stages get that one.
@@ -45,7 +49,8 @@ async function sendIfPermitted<Answer extends Settled>(
 
 /**
  * Checks each request of a batch by itself, so that a refusal concerns only that request.
- * @param refusals the route's own refusal of each request. @returns each request as it is sent, or its refusal.
+ * @param refusals the route's own refusal of each request.
+ * @returns each request as it is sent, or its refusal.
  */
 export async function authorizeEach<Request extends ClientRequest>(
   context: RequestContext,
@@ -56,7 +61,7 @@ export async function authorizeEach<Request extends ClientRequest>(
   return requests.map((given, at) => {
     const refusal = refusals[at] ?? null;
     if (refusal !== null) return refusal;
-    const { request, needs } = withNeeds(context, given);
+    const { request, needs } = prepareMessage(context, given);
     return refusalOf(context, needs) ?? request;
   });
 }
@@ -89,18 +94,19 @@ const needsOfAnyWrite = (context: RequestContext): readonly Need[] =>
   isSharedReader(context) ? [somewhere("keys:write")] : [];
 
 /** The message as it will be sent, and the permissions that it needs beyond those that the route has declared. */
-function withNeeds<Request extends ClientRequest>(
+function prepareMessage<Request extends ClientRequest>(
   context: RequestContext,
   request: Request,
 ): { readonly request: Request; readonly needs: readonly Need[] } {
   if (request.type === "batch") {
     const unchecked = authorized.has(request) ? [] : request.requests;
-    return { request, needs: unchecked.flatMap((one) => withNeeds(context, one).needs) };
+    return { request, needs: unchecked.flatMap((one) => prepareMessage(context, one).needs) };
   }
 
   const writerNeeds = request.type === "write" ? needsOfAnyWrite(context) : [];
   if (request.type === "write") {
-    // The library cancels a write by sending one whose condition never holds. That operation needs no permission.
+    // The library cancels a write by sending an empty one, whose condition never holds. That changes nothing, so its
+    // operation needs no permission. Its guard (a condition on a lock or a job) still does.
     const emptyOperation = asEmptyWrite(request.operation);
     if (emptyOperation !== null) {
       const needs = [...needsOfGuard(request.guard), ...writerNeeds];
@@ -108,7 +114,8 @@ function withNeeds<Request extends ClientRequest>(
     }
   }
 
-  // Each token has its own lease ids, so the ids in the message are replaced first.
+  // A token may reach only its own leases. So the lease ids that the client has sent are first replaced by ids that
+  // carry the token's number, and the needs are those of the message with these ids (Z5).
   const sent = withOwnLeases(context, request);
   return { request: sent, needs: [...beyondDeclared(context, needsOf(sent)), ...writerNeeds] };
 }
@@ -123,8 +130,8 @@ export function beyondDeclared(context: RequestContext, needs: readonly Need[]):
   const { access } = context;
   if (access === null || access.permitted.length === 0) return needs;
 
-  // A token that no majority confirms at present may only read and renew. It may have been confirmed when the route
-  // checked its needs, so each need for anything else is checked again, and that check refuses the message (Z12).
+  // The token may have been confirmed when the route checked its needs, and have lost its majority since. It may then
+  // only read and renew. So return any other need, even an implied one: its check will refuse the message (Z12).
   if (isUnconfirmed(context)) {
     const needsToRefuse = needs.filter(needsConfirmedToken);
     if (needsToRefuse.length > 0) return needsToRefuse;

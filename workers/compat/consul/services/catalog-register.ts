@@ -49,7 +49,7 @@ import {
   retryOnConflict,
   withChecks,
 } from "./registering.ts";
-import { demand } from "../../../http/permissions/permit.ts";
+import { requirePermissions } from "../../../http/permissions/permit.ts";
 import { needsOfChangeById, onService, onStored } from "../../../features/services/permissions.ts";
 import type { Need } from "../../../../src/tokens/needs.ts";
 
@@ -252,7 +252,7 @@ export async function removeCheckOf(
   if (check === null) return false;
   const { result } = await read(context, { type: "linearizable" }, { type: "check", node, check }, "check");
   if (result.check === null || result.check.instance === unlessOf) return false;
-  demand(context, [onStored(context, "services:write", result.check.service)]);
+  requirePermissions(context, [onStored(context, "services:write", result.check.service)]);
   if (result.check.instance === null) return existed((await deregisterNodeCheck(context, node, check)).outcome);
   // Maintenance is shown as a check, but is not one of the instance's registered checks, so it is not removed here.
   const of = isMaintenanceName(check) ? null : await instanceNow(context, node, result.check.instance);

@@ -29,7 +29,7 @@ import type { RequestContext } from "../../../context.ts";
 import type { Call } from "../call.ts";
 import { ConsulError } from "../errors.ts";
 import { callerOf, type NewCheck, type NewService } from "./register-body.ts";
-import { demand } from "../../../http/permissions/permit.ts";
+import { requirePermissions } from "../../../http/permissions/permit.ts";
 import {
   demandAliases,
   demandCheckIds,
@@ -58,7 +58,7 @@ export async function instanceToChange(
   instance: InstanceName,
 ): Promise<InstanceView | null> {
   const found = await instanceNow(context, node, instance);
-  if (found !== null) demand(context, [onStored(context, "services:write", found.service)]);
+  if (found !== null) requirePermissions(context, [onStored(context, "services:write", found.service)]);
   return found;
 }
 
@@ -106,7 +106,7 @@ export async function demandChecksById(
   sent: readonly NewCheck[],
 ): Promise<void> {
   const checks = sent.map(({ definition }) => definition);
-  demand(context, needsOfRegistering(of.service, checks));
+  requirePermissions(context, needsOfRegistering(of.service, checks));
   await demandChecks(context, of, sent);
 }
 
@@ -162,7 +162,7 @@ export async function registrationIn(
   if (existing === null) return registration;
   // The kept checks run against the instance's address, so a new address or service needs the permissions for them.
   if (existing.address !== after.address || existing.service !== ref.service)
-    demand(context, needsOfRegistering(ref.service, after.checks));
+    requirePermissions(context, needsOfRegistering(ref.service, after.checks));
   if (existing.service === ref.service) return registration;
   // The Checkers, which run the health checks, are notified first: if that fails, the instance must not have moved.
   const silent = await armCheckers(context, announced(after));

@@ -16,7 +16,7 @@ import type { Enumeration, Message } from "../message.ts";
 import { rangeIn } from "../ranges.ts";
 import { BufferLimit } from "./buffer-limit.ts";
 import { positionOf, EtcdWatch } from "./watch.ts";
-import { demand, refusalOf } from "../../../http/permissions/permit.ts";
+import { requirePermissions, refusalOf } from "../../../http/permissions/permit.ts";
 import { needsOfWatch } from "../../../replica-client/permissions/message-needs.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { etcdErrorOf } from "../errors.ts";
@@ -92,7 +92,7 @@ export async function watch(call: EtcdCall, body: ReadableStream<Uint8Array> | n
   }));
   // A forbidden first watch fails the request, because many clients look only at the HTTP status. A forbidden later
   // watch is cancelled with a message.
-  demand(call.context, first?.type === "create" ? first.request.needs : [anyRule]);
+  requirePermissions(call.context, first?.type === "create" ? first.request.needs : [anyRule]);
   const stream = new WatchStream(call);
   if (first?.isOnce === true) call.context.afterwards(stream.serveOnce(first, messages));
   else if (first !== null) call.context.afterwards(stream.serve(first, messages));
