@@ -26,7 +26,8 @@ const numberCharacters = 16;
 
 function textIn(name: string, bytes: Bytes, atMost: number): string {
   const text = textOf(bytes);
-  if (text !== null && text.length <= atMost) return text;
+  if (text === null) throw invalidQuery(`${name} must be text, but its bytes are not UTF-8`);
+  if (text.length <= atMost) return text;
   throw invalidQuery(`${name} must be text of at most ${atMost} characters`);
 }
 
