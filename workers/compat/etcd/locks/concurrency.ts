@@ -44,7 +44,8 @@ export async function sessionFor({ context }: Pick<EtcdCall, "context">, lease: 
 }
 
 export function waitListOf(name: Uint8Array): WaitList {
-  const prefix = new Uint8Array([...name, 0x2f]);
+  // A replica cannot decode a much longer bound than a key. No key begins with the cut prefix, as with the whole one.
+  const prefix = new Uint8Array([...name.subarray(0, limits.requests.keyBytes), 0x2f]);
   const stored = userKey(prefix);
   return { prefix, range: { key: stored, end: prefixEnd(stored) ?? userRange.end } };
 }
