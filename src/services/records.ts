@@ -35,8 +35,7 @@ export function instanceRecord(input: Unvalidated<InstanceRecord>): InstanceReco
     );
   }
   const pairs = metaPairs(input.meta);
-  if (pairs === null)
-    return rejected(`meta must be at most ${limits.services.metaEntries} texts under names, of limited length`);
+  if (pairs === null) return rejected(metaRule);
   if (!isWeights(weights)) {
     return rejected(`weights must be {"passing","warning"}: whole numbers from 0 to ${limits.services.instanceWeight}`);
   }
@@ -70,6 +69,10 @@ export function instanceRecord(input: Unvalidated<InstanceRecord>): InstanceReco
     ...(owner === undefined ? {} : { owner }),
   };
 }
+
+const metaRule =
+  `meta must be at most ${limits.services.metaEntries} texts under names. A name has 1 to ` +
+  `${limits.services.metaKeyCharacters} characters, and a text at most ${limits.services.metaValueCharacters}`;
 
 const metaPairs = (meta: unknown) =>
   textPairs(meta, limits.services.metaEntries, limits.services.metaKeyCharacters, limits.services.metaValueCharacters);
@@ -147,8 +150,7 @@ export function nodeRecord(input: Unvalidated<NodeRecord>): NodeRecord | Rejecte
     return rejected("a node's taggedAddresses must be a few addresses under short names");
   }
   const meta = metaPairs(input.meta);
-  if (meta === null)
-    return rejected(`meta must be at most ${limits.services.metaEntries} texts under names, of limited length`);
+  if (meta === null) return rejected(metaRule);
   return { name, id, address, taggedAddresses: Object.fromEntries(tagged), meta: Object.fromEntries(meta) };
 }
 

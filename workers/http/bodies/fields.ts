@@ -28,14 +28,13 @@ export const ttlSchema = about(
 
 export const invalid = (at: string, detail: string): Problem => new Problem("invalid-body", `${at}: ${detail}`);
 
+export const halfPairFault = "is not valid text: it contains half of a surrogate pair";
+
 /** @param at the field's path in the body. @throws {Problem} if the text cannot be decoded. */
 export function bytesFrom(text: string, encoding: Encoding, at: string): Uint8Array<ArrayBuffer> {
   const bytes = encoding === undefined ? wellFormed(text) : bytesOfBase64(text);
   if (bytes !== null) return bytes;
-  throw invalid(
-    at,
-    encoding === undefined ? "is not valid text: it contains half of a surrogate pair" : "is not canonical base64",
-  );
+  throw invalid(at, encoding === undefined ? halfPairFault : "is not canonical base64");
 }
 
 const wellFormed = (text: string) => (text.isWellFormed() ? utf8(text) : null);
