@@ -201,6 +201,14 @@ it.for<readonly [string | Uint8Array, string]>([
   await expect(read(content)).rejects.toThrow(`${path}, ${message}`);
 });
 
+it.each([
+  ["lists", '"a":[],'],
+  ["lists named kvs", '"kvs":[],'],
+])("refuses a large object with many %s in linear time", async (_, member) => {
+  const content = `{${member.repeat(1_000_000)}`;
+  await expect(read(content)).rejects.toThrow(`${path}, line 1: the object that begins here does not end`);
+});
+
 it("fills requests up to the limits of a batch", async () => {
   const sizes = async (count: number, keyBytes: number, valueBytes: number) => {
     const record = { key: Buffer.alloc(keyBytes, 0xff), value: Buffer.alloc(valueBytes, 0xff) };
