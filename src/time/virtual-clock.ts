@@ -1,18 +1,24 @@
 /**
- * The virtual clock: Unix time as a piecewise linear function of our monotonic clock, whose slope changes at every
- * correction. It never goes back and never stands still. Small errors are corrected gradually. It is stepped forward
- * only at the start or above a threshold. The machine's clock is never changed. Pure.
+ * The virtual clock: the estimate of Unix time that callers read. It is computed from our monotonic clock, and the
+ * machine's own clock is never changed.
+ *
+ * Each round of measurements finds the estimate a little wrong. If it were simply set, callers could see the time go
+ * back. So it is "slewed": it runs slightly faster or slower until the error is gone. Only an estimate that is behind
+ * may be "stepped", which means that it jumps forward. It never goes back and never stands still.
+ *
+ * Called by the estimator. Never reads a clock: `now` is our monotonic clock, in ms.
  */
 import { assert } from "../support/assert.ts";
 import { partsPerMillion } from "./estimator/rate.ts";
 import type { TimeSettings } from "./settings.ts";
 
-/** The offset that the clock should reach, and how fast that changes. */
+/** What a round has measured, and the virtual clock should follow. */
 export interface ClockTarget {
   /** Unix time minus the monotonic clock, now. */
   readonly offset: number;
+  /** How fast `offset` drifts, in ms per ms. */
   readonly slope: number;
-  /** How far the agreed interval reaches below and above `offset`. Outside of it the clock is certainly wrong. */
+  /** How far the true offset can be below and above `offset`. A clock outside this range is certainly wrong. */
   readonly below: number;
   readonly above: number;
 }
@@ -31,64 +37,81 @@ export type Correction =
   /** The error was above `panicMs`, so the estimate is unchanged. `onRound` reports such a round as `refused`. */
   | "panic";
 
+/** How the clock runs until the next correction. A rate is in ms of Unix time per ms of our monotonic clock. */
+interface Course {
+  /** When our monotonic clock shows `startAt`, the virtual clock shows `startUnixMs`. */
+  readonly startAt: number;
+  readonly startUnixMs: number;
+  /** It runs at `slewRate` until our monotonic clock shows `slewUntil`, and at `steadyRate` afterwards. */
+  readonly slewRate: number;
+  readonly slewUntil: number;
+  readonly steadyRate: number;
+}
+
 export class VirtualClock {
   readonly #settings: TimeSettings;
-  #started = false;
+  /** The number of calls of `follow`. */
   #updates = 0;
-  /** The clock runs at `#rate` from `#from` on, and at `#rest` once the correction is complete. */
-  #from = 0;
-  #time = 0;
-  #rate = 1;
-  #until = 0;
-  #rest = 1;
+  #course: Course = { startAt: 0, startUnixMs: 0, slewRate: 1, slewUntil: 0, steadyRate: 1 };
 
   constructor(settings: TimeSettings) {
     this.#settings = settings;
   }
 
   get started(): boolean {
-    return this.#started;
+    return this.#updates > 0;
   }
 
   /** Unix time in ms. Valid only after the first call of `follow`. */
   read(now: number): number {
-    const corrected = Math.min(Math.max(now, this.#from), this.#until);
-    const after = Math.max(0, now - this.#until);
-    return this.#time + (corrected - this.#from) * this.#rate + after * this.#rest;
+    const { startAt, startUnixMs, slewRate, slewUntil, steadyRate } = this.#course;
+    const slewedMs = Math.min(Math.max(now, startAt), slewUntil) - startAt;
+    const steadyMs = Math.max(0, now - slewUntil);
+    return startUnixMs + slewedMs * slewRate + steadyMs * steadyRate;
   }
 
-  /** Corrects the clock towards `target`. @param anyStep allows any step forward, as after a sleep of the machine. */
-  follow(now: number, target: ClockTarget, anyStep: boolean): Correction {
+  /**
+   * Corrects the clock towards `target`.
+   * @param isDisrupted the machine may have slept. An error of any size is then plausible, and no reason to panic.
+   */
+  follow(now: number, target: ClockTarget, isDisrupted: boolean): Correction {
     const { stepThresholdMs, stepUpdates, panicMs, slewPpm, hurryPpm, correctionMs } = this.#settings;
+    const targetUnixMs = now + target.offset;
+    const steadyRate = 1 + target.slope;
+    const step = { startAt: now, startUnixMs: targetUnixMs, slewRate: steadyRate, slewUntil: now, steadyRate };
+
     this.#updates += 1;
-    const wanted = now + target.offset;
-    if (!this.#started) {
-      this.#started = true;
-      this.#bend(now, wanted, 1 + target.slope, now, 1 + target.slope);
+    if (this.#updates === 1) {
+      this.#setCourse(step);
       return "started";
     }
-    const time = this.read(now);
-    const error = wanted - time;
-    if (Math.abs(error) > panicMs && !anyStep) return "panic";
-    const early = this.#updates <= stepUpdates;
-    if (error > 0 && (anyStep || early || error > stepThresholdMs)) {
-      this.#bend(now, wanted, 1 + target.slope, now, 1 + target.slope);
+
+    // The error is positive if the clock is behind, and negative if it is ahead.
+    const shownUnixMs = this.read(now);
+    const errorMs = targetUnixMs - shownUnixMs;
+    if (Math.abs(errorMs) > panicMs && !isDisrupted) return "panic";
+
+    // After a sleep, in the first rounds, or with a large error, a slew would leave the clock behind for too long.
+    const isNew = this.#updates <= stepUpdates;
+    if (errorMs > 0 && (isDisrupted || isNew || errorMs > stepThresholdMs)) {
+      this.#setCourse(step);
       return "stepped";
     }
-    const wrong = error > target.below || -error > target.above;
-    const limit = (wrong ? hurryPpm : slewPpm) * partsPerMillion;
-    const duration = Math.max(correctionMs, Math.abs(error) / limit);
-    this.#bend(now, time, 1 + target.slope + error / duration, now + duration, 1 + target.slope);
+
+    // Spread the error over enough time to keep within the speed limit. A clock that is certainly wrong has a higher
+    // one.
+    const isCertainlyWrong = errorMs > target.below || -errorMs > target.above;
+    const maxSlew = (isCertainlyWrong ? hurryPpm : slewPpm) * partsPerMillion;
+    const durationMs = Math.max(correctionMs, Math.abs(errorMs) / maxSlew);
+    const slewRate = steadyRate + errorMs / durationMs;
+    this.#setCourse({ startAt: now, startUnixMs: shownUnixMs, slewRate, slewUntil: now + durationMs, steadyRate });
     return "slewed";
   }
 
-  #bend(from: number, time: number, rate: number, until: number, rest: number): void {
-    assert(rate > 0 && rest > 0, "a virtual clock never stands still nor goes back");
-    assert(!this.#started || this.#updates <= 1 || time >= this.read(from), "a virtual clock is never set back");
-    this.#from = from;
-    this.#time = time;
-    this.#rate = rate;
-    this.#until = until;
-    this.#rest = rest;
+  #setCourse(course: Course): void {
+    const { startAt, startUnixMs, slewRate, steadyRate } = course;
+    assert(slewRate > 0 && steadyRate > 0, "a virtual clock never stands still nor goes back");
+    assert(this.#updates === 1 || startUnixMs >= this.read(startAt), "a virtual clock is never set back");
+    this.#course = course;
   }
 }

@@ -56,8 +56,8 @@ export const twins: readonly TimeTwin[] = [
     ["2 liars of 5", "falsetickers named"],
     [
       "estimator/select",
-      "best.some((region) => low <= region.low && high >= region.high)",
-      "low <= high && best.length > 0",
+      "peaks.some((peak) => low <= peak.low && high >= peak.high)",
+      "low <= high && peaks.length > 0",
     ],
   ),
   twin(
@@ -76,13 +76,13 @@ export const twins: readonly TimeTwin[] = [
     ["offset -100 s, slewed", "never backwards"],
     [
       "virtual-clock",
-      "if (error > 0 && (anyStep || early || error > stepThresholdMs)) {",
-      "if (anyStep || early || Math.abs(error) > stepThresholdMs) {",
+      "if (errorMs > 0 && (isDisrupted || isNew || errorMs > stepThresholdMs)) {",
+      "if (isDisrupted || isNew || Math.abs(errorMs) > stepThresholdMs) {",
     ],
     [
       {
         file: "src/time/virtual-clock.ts",
-        find: `assert(!this.#started || this.#updates <= 1 || time >= this.read(from), "a virtual clock is never set back");`,
+        find: `assert(this.#updates === 1 || startUnixMs >= this.read(startAt), "a virtual clock is never set back");`,
         replace: "",
       },
     ],
@@ -91,13 +91,13 @@ export const twins: readonly TimeTwin[] = [
     "half-is-enough",
     "two of five make a majority",
     ["3 liars of 5", "no steering without a majority"],
-    ["estimator/select", "Math.floor(associations / 2) + 1", "Math.floor(associations / 2)"],
+    ["estimator/select", "Math.floor(sourceCount / 2) + 1", "Math.floor(sourceCount / 2)"],
   ),
   twin(
     "silence-agrees",
     "a source that does not answer is not counted",
     ["3 of 5 silent", "no steering without a majority"],
-    ["estimator/estimator", "      this.sources.length,\n", "      answered.length,\n"],
+    ["estimator/estimator", "select(intervals, this.sources.length)", "select(intervals, intervals.length)"],
   ),
   twin(
     "no-growth",
@@ -113,7 +113,11 @@ export const twins: readonly TimeTwin[] = [
     "old-answers-again",
     "a round without answers steers by earlier samples",
     ["connected 1200 s", "says that it runs free"],
-    ["estimator/estimator", "if (!truechimers.some(({ answered }) => answered))", "if (truechimers.length === 0)"],
+    [
+      "estimator/estimator",
+      "if (!truechimers.some(({ hasAnswered }) => hasAnswered))",
+      "if (truechimers.length === 0)",
+    ],
   ),
   twin(
     "era-0-for-ever",
@@ -131,13 +135,17 @@ export const twins: readonly TimeTwin[] = [
     "no-panic",
     "an offset of any size is accepted after two rounds",
     ["world's time +1e8 s", "known again"],
-    ["estimator/estimator", "this.#clock.started && Math.abs(", "this.#clock.started && 0 * Math.abs("],
+    ["estimator/estimator", "clock.started && Math.abs(", "clock.started && 0 * Math.abs("],
   ),
   twin(
     "panics-for-ever",
     "rounds that agree with each other never replace an agreement that is far away",
     ["paused for 20 min, unnoticed", "known again"],
-    ["estimator/estimator", "isFar ? panicRounds : contradictionRounds", "isFar ? Infinity : contradictionRounds"],
+    [
+      "estimator/agreement",
+      "isFarOff ? panicRounds : contradictionRounds",
+      "isFarOff ? Infinity : contradictionRounds",
+    ],
   ),
   twin(
     "narrow-after-a-nap",
@@ -149,18 +157,18 @@ export const twins: readonly TimeTwin[] = [
     "checks-nothing-between-rounds",
     "a pause that no clock of the machine shows is noticed in the next round only",
     ["paused for 17 min, unnoticed", "known again"],
-    ["synchroniser", "if (this.#estimator.isContradictedBy(answer)) this.#askSoon(now);", ""],
+    ["synchroniser", "if (this.#estimator.isContradictedBy(answer)) this.#requestEarlyRound(now);", ""],
   ),
   twin(
     "patient-while-unknown",
     "while the time is unknown, the sources are asked as seldom as before",
     ["no network from 300 s to 30000 s", "known again"],
-    ["estimator/estimator", "this.#agreed.at + this.#lifeOf(this.#agreed) - now", "Infinity"],
+    ["estimator/estimator", "validity.since + validity.lifeMs - now", "Infinity"],
     [
       {
         file: "src/time/estimator/estimator.ts",
-        find: "voidingReasons.has(this.#reason))) return 0;",
-        replace: "voidingReasons.has(this.#reason))) return Infinity;",
+        find: "voidsBounds(this.#problem)) return 0;",
+        replace: "voidsBounds(this.#problem)) return Infinity;",
       },
     ],
   ),
@@ -168,12 +176,12 @@ export const twins: readonly TimeTwin[] = [
     "denied-for-ever",
     "a source that has once answered DENY is never asked again",
     ["all answer denied for 4 s", "known again"],
-    ["estimator/source", "this.#denied ? urgentIntervalMs : 0", "this.#denied ? Infinity : 0"],
+    ["estimator/pacing", "this.#isDenied ? retryPauseMs : 0", "this.#isDenied ? Infinity : 0"],
     [
       {
-        file: "src/time/estimator/source.ts",
-        find: "isUrgent ? Math.min(interval, urgentIntervalMs) : interval",
-        replace: "interval",
+        file: "src/time/estimator/pacing.ts",
+        find: "isUrgent ? Math.min(usualPauseMs, retryPauseMs) : usualPauseMs",
+        replace: "usualPauseMs",
       },
     ],
   ),
@@ -181,28 +189,24 @@ export const twins: readonly TimeTwin[] = [
     "proofs-of-yesterday",
     "measurements count for longer than the assumption about the rate covers",
     ["limited once", "promise"],
-    ["estimator/source", "if (now - proof.at > this.#proofMs) break;", ""],
-    [{ file: "src/time/estimator/source.ts", find: "128 * second", replace: "1024 * second" }],
+    ["estimator/source", "if (now - measurement.at > this.#maxAgeMs) break;", ""],
+    [{ file: "src/time/estimator/pacing.ts", find: "128_000", replace: "1_024_000" }],
   ),
   twin(
     "leap-unheard",
     "an announced leap second is not allowed for",
     ["leap second, announced", "promise"],
-    [
-      "estimator/estimator",
-      "now + known.high >= this.#leap.at ? acrossLeap(known, this.#leap) : known",
-      "now < -1 ? acrossLeap(known, this.#leap) : known",
-    ],
+    ["estimator/agreement", "now + known.high >= this.#leap.at", "now < -1"],
   ),
   twin(
     "rate-limit-ignored",
     "the client ignores RATE",
     ["rate limit of 30 s", "keeps to the limit"],
-    ["estimator/source", "now >= this.#notBefore && now >= this.#requestedAt + ", "0 * "],
+    ["estimator/pacing", "now >= this.#notBefore && now >= this.#lastAskedAt + ", "0 * "],
     [
       {
         file: "src/time/synchroniser.ts",
-        find: `if (failure.type !== "lost") this.#dropQuestions(planned.source);`,
+        find: `if (failure.type !== "lost") state.round.dropUnsentTo(question.source);`,
         replace: "",
       },
     ],

@@ -35,13 +35,13 @@ export class PollInterval {
 
   /**
    * @param samples the number of samples that the line is based on.
-   * @param miss the difference between the last measurement and its prediction. @param radius the measurement's
-   * uncertainty.
+   * @param predictionError the difference between the last measurement and its prediction.
+   * @param radius the measurement's uncertainty.
    */
-  learn(samples: number, miss: number, radius: number): void {
+  learn(samples: number, predictionError: number, radius: number): void {
     let change = (samples / targetSamples - 1) / targetSamples;
     if (change < 0) change *= 2;
-    if (miss > radius) change = Math.min(change, -Math.log2(miss / radius));
+    if (predictionError > radius) change = Math.min(change, -Math.log2(predictionError / radius));
     this.#set(this.#exponent + change);
   }
 

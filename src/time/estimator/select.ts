@@ -1,83 +1,109 @@
 /**
- * Selection of honest sources by interval majority, after Marzullo and RFC 5905, section 11.2.1. Pure. Each source
- * gives an interval for the true time. If more than half of all configured sources are honest, the true time lies in
- * more than half of the intervals, so the result is the smallest interval that contains all such points. The part on
- * which *most* sources agree would be narrower, but a dishonest minority can move that part. RFC 5905 also requires
- * that a source's midpoint lies inside; like chrony and ntpd-rs, this code does not, because wide but honest sources
- * would fail. A source without an answer counts as one that agrees with no other, so that the rest cannot become a
- * majority.
+ * Finds the time on which most sources agree, although some may have a wrong clock. This is a form of Marzullo's
+ * algorithm (RFC 5905, section 11.2.1). Pure.
+ *
+ * Each source gives an interval, and an honest source's interval contains the true time. If more than half of the
+ * sources are honest, the true time therefore lies in more than half of the intervals. The result spans all such
+ * points:
+ *
+ *     A       [----------]
+ *     B            [----------]
+ *     C                              [-----]
+ *     agreed       [-----]                     A and B are "truechimers", and C is a "falseticker".
+ *
+ * Three choices differ from what one might expect:
+ * - The part in which the most intervals overlap would be narrower. But a wrong source could move that part away from
+ *   the true time, so it only decides who is a truechimer.
+ * - The majority is one of all configured sources. Otherwise a wrong source would win whenever the others are silent.
+ * - RFC 5905 also requires a source's midpoint to lie in the result. That rejects honest sources with wide intervals,
+ *   so this code omits the test, as chrony and ntpd-rs do.
  */
-import type { Interval } from "./causality.ts";
+import { leapDeleted, leapInserted } from "../leap.ts";
 import type { SelectionRefusal } from "../reading.ts";
+import type { Interval } from "./causality.ts";
 
 export interface Selected {
   /** The true time lies here, if more than half of the sources are honest. */
   readonly agreed: Interval;
-  /** The positions of the sources in the largest group that agrees ("truechimers" in NTP). */
+  /** The positions in `intervals` of the sources in the largest group that agrees. If groups tie, all of them count. */
   readonly truechimers: readonly number[];
+  /** The positions of the other sources. */
   readonly falsetickers: readonly number[];
 }
 
-const majorityOf = (associations: number): number => Math.floor(associations / 2) + 1;
+const majorityOf = (sourceCount: number): number => Math.floor(sourceCount / 2) + 1;
 
 /**
- * @param associations the number of configured sources, with or without an answer.
- * @param needed how many must agree: at least a majority.
+ * @param intervals one for each source that has answered.
+ * @param sourceCount the number of configured sources, with or without an answer.
+ * @param needed how many must agree. A number below a majority counts as a majority.
  */
 export function select(
   intervals: readonly Interval[],
-  associations = intervals.length,
-  needed = majorityOf(associations),
+  sourceCount = intervals.length,
+  needed = majorityOf(sourceCount),
 ): Selected | { readonly refusal: SelectionRefusal } {
   if (intervals.length === 0) return { refusal: "no-answers" };
-  const least = Math.max(needed, majorityOf(associations));
-  if (intervals.length < least) return { refusal: "too-few-answers" };
-  const { agreed, best } = sweep(intervals, least);
+  const quorum = Math.max(needed, majorityOf(sourceCount));
+  if (intervals.length < quorum) return { refusal: "too-few-answers" };
+
+  const { agreed, peaks } = findOverlaps(intervals, quorum);
   if (agreed === null) return { refusal: "no-majority" };
+
   const truechimers: number[] = [];
   const falsetickers: number[] = [];
   for (const [position, { low, high }] of intervals.entries()) {
-    const holds = best.some((region) => low <= region.low && high >= region.high);
-    (holds ? truechimers : falsetickers).push(position);
+    const containsPeak = peaks.some((peak) => low <= peak.low && high >= peak.high);
+    (containsPeak ? truechimers : falsetickers).push(position);
   }
   return { agreed, truechimers, falsetickers };
 }
 
-/** Visits all ends in order. Intervals are closed, so at the same value beginnings come before ends. */
-function sweep(
-  intervals: readonly Interval[],
-  least: number,
-): { readonly agreed: Interval | null; readonly best: readonly Interval[] } {
-  const edges = intervals
-    .flatMap(({ low, high }) => [
-      { at: low, begins: true },
-      { at: high, begins: false },
-    ])
-    .sort((a, b) => a.at - b.at || Number(b.begins) - Number(a.begins));
-  let depth = 0;
-  let deepest = 0;
-  let from: number | null = null;
-  let to = -Infinity;
-  let best: Interval[] = [];
-  for (const [position, { at, begins }] of edges.entries()) {
-    if (begins) {
-      depth += 1;
-      if (depth >= least) from ??= at;
-      if (depth > deepest) best = [];
-      deepest = Math.max(deepest, depth);
-      // The region with this depth ends at the next edge.
-      if (depth === deepest) best.push({ low: at, high: edges[position + 1]?.at ?? at });
-    } else {
-      if (depth >= least) to = at;
-      depth -= 1;
-    }
-  }
-  return { agreed: from === null ? null : { low: from, high: to }, best };
+interface Overlaps {
+  /** From the first to the last point that lies in a quorum of the intervals. Null if there is no such point. */
+  readonly agreed: Interval | null;
+  /** The parts in which the greatest number of intervals overlap. */
+  readonly peaks: readonly Interval[];
 }
 
-/** The leap warning that more than half of the sources give; 0 (none) otherwise. */
-export function leapVote(leaps: readonly number[]): number {
-  const majority = majorityOf(leaps.length);
-  for (const leap of [1, 2]) if (leaps.filter((one) => one === leap).length >= majority) return leap;
+/** Walks over the edges of all intervals from left to right, and counts how many intervals are open. */
+function findOverlaps(intervals: readonly Interval[], quorum: number): Overlaps {
+  // Two intervals that only touch share that point. So at the same value, an opening edge comes before a closing one.
+  const edges = intervals
+    .flatMap(({ low, high }) => [
+      { at: low, opens: true },
+      { at: high, opens: false },
+    ])
+    .sort((a, b) => a.at - b.at || Number(b.opens) - Number(a.opens));
+
+  let open = 0;
+  let mostOpen = 0;
+  let agreedLow: number | null = null;
+  let agreedHigh = -Infinity;
+  let peaks: Interval[] = [];
+  for (const [position, { at, opens }] of edges.entries()) {
+    if (opens) {
+      open += 1;
+      if (open >= quorum) agreedLow ??= at;
+      if (open > mostOpen) {
+        mostOpen = open;
+        peaks = [];
+      }
+      // The count stays the same until the next edge, so the peak ends there.
+      if (open === mostOpen) peaks.push({ low: at, high: edges[position + 1]?.at ?? at });
+    } else {
+      if (open >= quorum) agreedHigh = at;
+      open -= 1;
+    }
+  }
+  return { agreed: agreedLow === null ? null : { low: agreedLow, high: agreedHigh }, peaks };
+}
+
+/** The kind of leap second that more than half of the sources announce, as NTP's leap indicator. 0 means none. */
+export function leapVote(indicators: readonly number[]): number {
+  const majority = majorityOf(indicators.length);
+  for (const kind of [leapInserted, leapDeleted]) {
+    if (indicators.filter((indicator) => indicator === kind).length >= majority) return kind;
+  }
   return 0;
 }

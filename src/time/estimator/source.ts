@@ -1,232 +1,219 @@
 /**
- * The state of one time source: the intervals that its answers proved, its clock filter, whether it is reachable, and
- * when it may be asked again. A round is one burst of requests to all sources. Never reads a clock.
+ * What one time source has told us about the offset, which is its clock minus our monotonic clock.
+ *
+ * Each answer gives an interval that contains the offset: from t3 - t4 to t2 - t1. The offset lies in all of these
+ * intervals, so their intersection is narrower than each. Our clock drifts, so an older interval is first widened by
+ * the possible drift since its answer. That is what `grown` does with a `rate`: the limits of the drift, in ms per ms.
+ *
+ * The answers also go into NTP's clock filter, which rates how noisy the source is. A round is one burst of questions
+ * to all sources. Never reads a clock: `now` is our monotonic clock, in ms.
  */
 import type { Answer, TimeFailure } from "../answer.ts";
+import { dispersionOf } from "../exchange.ts";
+import { defaultSettings } from "../settings.ts";
 import { causalityInterval, halfWidth, intersection, middle, noShift, shifted, widened } from "./causality.ts";
 import type { Interval } from "./causality.ts";
 import { ClockFilter } from "./clock-filter.ts";
-import { dispersionOf } from "../exchange.ts";
+import { Pacing } from "./pacing.ts";
 import { grown, type Aged } from "./rate.ts";
 import { rootDistance } from "./root-distance.ts";
-import { defaultSettings } from "../settings.ts";
 
-const second = 1000;
-/** The number of intervals kept. Older ones are too wide to add information. */
-const maxProofs = 32;
-/** The reach register has one bit for each of the last 8 rounds, set if the source answered (RFC 5905, 9.2). */
-const reachMask = 0xff;
-const recentReach = 0b111;
-/** Each time a source has missed this many more rounds, it is asked half as often. */
-const missesBeforeSkipping = 24;
-/** A silent source is still asked once in this many rounds. */
-const maxSkipped = 32;
+const secondMs = 1000;
+/** The number of measurements kept. Older ones have grown too wide to narrow the intersection. */
+const maxMeasurements = 32;
+/** NTP's stratum for a source that has not told the time yet. */
+const unsynchronisedStratum = 16;
+/** Masks for the bits of `#reach`. */
+const lastEightRounds = 0b1111_1111;
+const lastThreeRounds = 0b111;
 
-/** Each RATE answer (too many requests) doubles the polling interval, up to this. The rate limit may be brief. */
-const maxIntervalMs = 128 * second;
-/** While the time is unknown, a source that rate-limits (RATE) or refuses (DENY) is asked after this pause. */
-const urgentIntervalMs = 30 * second;
-
-interface Proof extends Aged {
+/** The interval of the offset from one answer, and the number of the round in which it arrived. */
+interface Measurement extends Aged {
   readonly round: number;
 }
 
 /** The offset that one round has measured. It is used for the estimate, not for the bounds. */
 export interface RoundOffset {
   readonly offset: number;
-  /** Half of the interval's width, without the error that the source reports for itself (its root distance). */
+  /** The uncertainty of `offset`, without the error that the source admits for its own clock. */
   readonly radius: number;
 }
 
 export class EstimatedSource {
   readonly name: string;
+  /** When the source may be asked. */
+  readonly pacing = new Pacing();
   readonly #filter: ClockFilter;
-  readonly #ownTick: number;
-  /** How long a measured interval is used. The assumption that our clock's rate is steady covers no longer time. */
-  readonly #proofMs: number;
-  /** The measured intervals of the offset, newest first. One that contradicts older intervals removes them. */
-  #proofs: readonly Proof[] = [];
+  /** The resolution of our clock. */
+  readonly #ownTickMs: number;
+  /** How long a measurement is used. Our clock's rate is assumed to be steady for no longer than this. */
+  readonly #maxAgeMs: number;
+  /** Newest first. */
+  #measurements: readonly Measurement[] = [];
   #round = 0;
-  #answered = false;
+  #hasAnswered = false;
+  /** NTP's reach register: one bit for each round with a question, set if the source answered. The newest is lowest. */
   #reach = 0;
-  #missed = 0;
-  #skipped = 0;
-  #root = { rootDelay: 0, rootDispersion: 0 };
-  #stratum = 16;
-  #leap = 0;
-  #requestedAt = -Infinity;
-  /** The source has asked not to be called before this time. */
-  #notBefore = -Infinity;
-  /** The shortest interval between rounds in ms, after the source has answered RATE. */
-  #interval = 0;
-  #raisedIn = 0;
-  /** True if the source has refused a request (DENY), and has not answered with a time since. */
-  #denied = false;
-
-  constructor(name: string, ownTick: number, proofMs = defaultSettings.steadyMs / 2) {
-    this.name = name;
-    this.#ownTick = ownTick;
-    this.#proofMs = proofMs;
-    this.#filter = new ClockFilter(ownTick, second);
-  }
-
-  get leap(): number {
-    return this.#leap;
-  }
-
-  get stratum(): number {
-    return this.#stratum;
-  }
-
   /**
-   * The number of questions in one round. After RATE, a source gets only one question in each later round. After DENY,
-   * it gets only one until it answers with a time again.
+   * What the newest answer said about the source's own clock. It is wrong by at most rootDelay / 2 + rootDispersion.
    */
-  burst(usual: number): number {
-    return this.#interval > 0 || this.#denied ? 1 : usual;
+  #reported = { rootDelay: 0, rootDispersion: 0, stratum: unsynchronisedStratum, leap: 0 };
+
+  constructor(name: string, ownTickMs: number, maxAgeMs = defaultSettings.steadyMs / 2) {
+    this.name = name;
+    this.#ownTickMs = ownTickMs;
+    this.#maxAgeMs = maxAgeMs;
+    this.#filter = new ClockFilter(ownTickMs, secondMs);
+  }
+
+  /** NTP's leap indicator, which announces a leap second. */
+  get leap(): number {
+    return this.#reported.leap;
+  }
+
+  /** NTP's stratum: how many steps the source is away from a reference clock. */
+  get stratum(): number {
+    return this.#reported.stratum;
   }
 
   /** Whether the source has answered in the current round. */
-  get answered(): boolean {
-    return this.#answered;
+  get hasAnswered(): boolean {
+    return this.#hasAnswered;
   }
 
-  /** Whether the source may be asked now. @param isUrgent true while the time is unknown. */
-  mayAsk(now: number, isUrgent: boolean): boolean {
-    const interval = Math.max(this.#interval, this.#denied ? urgentIntervalMs : 0);
-    return (
-      now >= this.#notBefore && now >= this.#requestedAt + (isUrgent ? Math.min(interval, urgentIntervalMs) : interval)
-    );
-  }
+  // --- the events of a round ---
 
-  /** Records a question that is sent between two rounds. */
-  check(now: number): void {
-    this.#requestedAt = now;
-  }
-
-  /** Begins a round. @param isUrgent the time is unknown. @returns whether the source may be asked in it. */
+  /** Begins a round. @param isUrgent true while the time is unknown. @returns whether the source is asked in it. */
   begin(now: number, isUrgent = false): boolean {
     this.#round += 1;
-    this.#answered = false;
-    if (!this.mayAsk(now, isUrgent)) return false;
-    const skips = Math.min(maxSkipped, 2 ** Math.floor(this.#missed / missesBeforeSkipping)) - 1;
-    if (!isUrgent && this.#skipped < skips) {
-      this.#skipped += 1;
-      return false;
-    }
-    this.#skipped = 0;
-    this.#requestedAt = now;
-    this.#reach = (this.#reach << 1) & reachMask;
+    this.#hasAnswered = false;
+    if (!this.pacing.beginRound(now, isUrgent)) return false;
+    this.#reach = (this.#reach << 1) & lastEightRounds;
     return true;
   }
 
   /**
-   * @param drift the assumed limits of our clock's rate. @param rate the limits that are known now.
-   * @param shift how far our clock's offset may have changed during the exchange.
+   * Records a valid answer.
+   * @param assumedRate the limits of our clock's drift that hold without any measurement.
+   * @param rate the narrower limits that earlier rounds have measured.
+   * @param shift how far our clock's offset may have jumped during the exchange, as in a short sleep.
    */
-  answer(answer: Answer, drift: Interval, rate: Interval, shift = noShift): void {
-    const { t1, t4, tickMs } = answer;
-    const proven = shifted(causalityInterval(answer, { own: this.#ownTick, theirs: tickMs }), shift);
-    // The interval was valid at some instant of the exchange. Widen it by the possible drift until the answer arrived.
-    const waited = t4 - t1 + this.#ownTick;
-    const low = proven.low + Math.min(0, drift.low) * waited;
-    const high = proven.high + Math.max(0, drift.high) * waited;
-    this.#root = { rootDelay: answer.rootDelayMs, rootDispersion: answer.rootDispersionMs };
-    this.#stratum = answer.stratum;
-    this.#leap = answer.leap;
-    this.#keep({ low, high, at: t4, round: this.#round }, rate);
-    const dispersion = dispersionOf(this.#ownTick, tickMs, waited);
-    this.#filter.add({ offset: middle(proven), delay: proven.high - proven.low, dispersion, at: t4 });
-    this.#answered = true;
-    this.#denied = false;
+  answer(answer: Answer, assumedRate: Interval, rate: Interval, shift = noShift): void {
+    const { t1, t4, tickMs, rootDelayMs, rootDispersionMs, stratum, leap } = answer;
+    this.#reported = { rootDelay: rootDelayMs, rootDispersion: rootDispersionMs, stratum, leap };
+
+    // The timestamps limit the offset at some instant of the exchange. Add the possible drift from then until t4.
+    const measured = shifted(causalityInterval(answer, { own: this.#ownTickMs, theirs: tickMs }), shift);
+    const roundTripMs = t4 - t1 + this.#ownTickMs;
+    const low = measured.low + Math.min(0, assumedRate.low) * roundTripMs;
+    const high = measured.high + Math.max(0, assumedRate.high) * roundTripMs;
+    this.#store({ low, high, at: t4, round: this.#round }, rate);
+
+    const dispersion = dispersionOf(this.#ownTickMs, tickMs, roundTripMs);
+    this.#filter.add({ offset: middle(measured), delay: measured.high - measured.low, dispersion, at: t4 });
+
+    this.#hasAnswered = true;
     this.#reach |= 1;
-    this.#missed = 0;
+    this.pacing.noteAnswer();
   }
 
-  /** Stores an interval, and drops older ones that contradict it, because one of the clocks has jumped since. */
-  #keep(proof: Proof, rate: Interval): void {
-    const proofs = [proof, ...this.#proofs].slice(0, maxProofs);
-    let common: Interval | null = proof;
-    let kept = 0;
-    for (const older of proofs) {
-      common = intersection(common, grown(older, rate, proof.at));
+  /**
+   * If an older measurement contradicts the newer ones, a clock has jumped since. It is dropped, with all before it.
+   */
+  #store(newest: Measurement, rate: Interval): void {
+    const all = [newest, ...this.#measurements].slice(0, maxMeasurements);
+    let common: Interval | null = newest;
+    let consistent = 0;
+    for (const measurement of all) {
+      common = intersection(common, grown(measurement, rate, newest.at));
       if (common === null) break;
-      kept += 1;
+      consistent += 1;
     }
-    this.#proofs = proofs.slice(0, kept);
-    if (kept < proofs.length) this.#filter.clear();
+
+    this.#measurements = all.slice(0, consistent);
+    if (consistent < all.length) this.#filter.clear();
   }
 
+  /** Records a question that gave no time. @param pollMs the current pause between rounds. */
   failure(failure: TimeFailure, now: number, pollMs: number): void {
     switch (failure.type) {
       case "denied":
-        this.#denied = true;
+        this.pacing.noteDenied();
         return;
       case "rate":
-        // The interval doubles with each RATE answer (RFC 5905, section 7.4), but at most once in a round.
-        if (this.#raisedIn !== this.#round)
-          this.#interval = Math.min(maxIntervalMs, Math.max(this.#interval, pollMs) * 2);
-        this.#raisedIn = this.#round;
-        this.#notBefore = now + failure.retryAfterMs;
+        this.pacing.noteRateLimit(now, failure.retryAfterMs, pollMs);
         return;
       case "refused":
+        // The source admits that it does not know the time, so its earlier answers are doubtful too.
         if (failure.reason === "unsynchronised") this.reset();
         return;
       case "lost":
     }
   }
 
-  /** Ends a round. @param wasAsked whether the source was asked in it. */
+  /**
+   * Ends a round. After three silent rounds the source's quality begins to fall. After eight, its answers are dropped.
+   */
   end(wasAsked: boolean): void {
-    if (!wasAsked || this.#answered) return;
-    this.#missed += 1;
-    if ((this.#reach & recentReach) === 0) this.#filter.miss();
+    if (!wasAsked || this.#hasAnswered) return;
+    this.pacing.noteMissedRound();
+    if ((this.#reach & lastThreeRounds) === 0) this.#filter.miss();
     if (this.#reach === 0) this.reset();
   }
 
-  /** Drops all intervals, because they are no longer valid. */
+  /** Drops all measurements. */
   reset(): void {
-    this.#proofs = [];
+    this.#measurements = [];
     this.#filter.clear();
   }
 
-  /** Widens all intervals, because the offset of our monotonic clock may have changed by `by`. */
+  /** Our clock's offset may have jumped by an amount within `by`. Widens all measurements by that much. */
   shift(by: Interval): void {
-    this.#proofs = this.#proofs.map((proof) => shifted(proof, by));
+    this.#measurements = this.#measurements.map((measurement) => shifted(measurement, by));
     this.#filter.clear();
   }
 
-  /** The source's clock minus ours, including the source's own root distance. Null without valid intervals. */
+  // --- the results ---
+
+  /**
+   * For the bounds: where the true time minus our clock lies, if this source is honest. Null without recent answers.
+   */
   interval(now: number, rate: Interval): Interval | null {
-    const own = this.#intersected(now, rate, this.#proofs);
-    return own === null ? null : widened(own, this.#root.rootDelay / 2 + this.#root.rootDispersion);
+    const common = this.#intersect(this.#measurements, now, rate);
+    const { rootDelay, rootDispersion } = this.#reported;
+    return common === null ? null : widened(common, rootDelay / 2 + rootDispersion);
   }
 
-  /** The offset that all answers of this round prove together. Null without answers. */
-  roundOffset(now: number, slope: number, skew: number): RoundOffset | null {
-    const rate = { low: slope - skew, high: slope + skew };
-    const fresh = this.#proofs.filter(({ round }) => round === this.#round);
-    const common = this.#intersected(now, rate, fresh);
+  /**
+   * For the estimate: the offset according to this round's answers alone. Null if there are none.
+   * @param slope the most likely drift, give or take `slopeError`.
+   */
+  roundOffset(now: number, slope: number, slopeError: number): RoundOffset | null {
+    const rate = { low: slope - slopeError, high: slope + slopeError };
+    const ofThisRound = this.#measurements.filter(({ round }) => round === this.#round);
+    const common = this.#intersect(ofThisRound, now, rate);
     return common === null ? null : { offset: middle(common), radius: halfWidth(common) };
   }
 
-  /** Intersects the intervals from the newest on, up to the first contradiction. */
-  #intersected(now: number, rate: Interval, proofs: readonly Proof[]): Interval | null {
-    let common: Interval | null = null;
-    for (const proof of proofs) {
-      if (now - proof.at > this.#proofMs) break;
-      const today = grown(proof, rate, now);
-      const next: Interval | null = common === null ? today : intersection(common, today);
-      if (next === null) break;
-      common = next;
-    }
-    return common;
-  }
-
-  /** The jitter and the root distance, for weighing the sources. */
+  /**
+   * For weighing the sources: how much the offsets scatter (jitter), and their largest possible error (root distance).
+   */
   quality(now: number, slope: number): { readonly jitter: number; readonly distance: number } | null {
     const filtered = this.#filter.read(now, slope);
     if (filtered === null) return null;
-    return { jitter: filtered.jitter, distance: rootDistance(this.#root, filtered, now, second) };
+    return { jitter: filtered.jitter, distance: rootDistance(this.#reported, filtered, now, secondMs) };
+  }
+
+  /** Intersects the measurements from the newest on, until one is too old or contradicts the newer ones. */
+  #intersect(measurements: readonly Measurement[], now: number, rate: Interval): Interval | null {
+    let common: Interval | null = null;
+    for (const measurement of measurements) {
+      if (now - measurement.at > this.#maxAgeMs) break;
+      const current = grown(measurement, rate, now);
+      const narrowed: Interval | null = common === null ? current : intersection(common, current);
+      if (narrowed === null) break;
+      common = narrowed;
+    }
+    return common;
   }
 }

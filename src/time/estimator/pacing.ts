@@ -1,0 +1,84 @@
+/**
+ * Decides how often one time source may be asked. A source is asked less often in three cases:
+ * - It has reported too many requests (HTTP 429, or RATE in NTP).
+ * - It has denied access (HTTP 401 or 403, or DENY in NTP).
+ * - It has been silent for many rounds. A round is one burst of questions to all sources.
+ *
+ * While the time is unknown, a question is "urgent", and these pauses are shorter. Never reads a clock.
+ */
+
+/** Each time a source has missed this many more rounds, it is asked half as often. */
+const missesBeforeSkipping = 24;
+/** A silent source is still asked once in this many rounds, so that its return is noticed. */
+const maxRoundsPerAttempt = 32;
+/** Each RATE doubles the pause between two rounds, but only up to this, because the rate limit may be brief. */
+const maxBackoffMs = 128_000;
+/** The pause after DENY, and the longest pause before an urgent question, so that the time is soon known again. */
+const retryPauseMs = 30_000;
+
+export class Pacing {
+  #lastAskedAt = -Infinity;
+  /** The source has asked not to be called before this time. */
+  #notBefore = -Infinity;
+  /** The shortest pause between two rounds. It is 0 until the source answers RATE. */
+  #backoffMs = 0;
+  #hasBackedOffInRound = false;
+  /** True from a DENY until the source answers with a time again. */
+  #isDenied = false;
+  /** The rounds in a row in which the source was asked, and gave no time. */
+  #missedRounds = 0;
+  /** The rounds in a row in which it was not asked because of that silence. */
+  #skippedRounds = 0;
+
+  mayAsk(now: number, isUrgent: boolean): boolean {
+    const usualPauseMs = Math.max(this.#backoffMs, this.#isDenied ? retryPauseMs : 0);
+    const pauseMs = isUrgent ? Math.min(usualPauseMs, retryPauseMs) : usualPauseMs;
+    return now >= this.#notBefore && now >= this.#lastAskedAt + pauseMs;
+  }
+
+  /** The number of questions in one round: only one if the source has ever answered RATE, or denies access now. */
+  burstSize(usual: number): number {
+    return this.#backoffMs > 0 || this.#isDenied ? 1 : usual;
+  }
+
+  /** @returns whether the source is asked in the round that begins now. */
+  beginRound(now: number, isUrgent: boolean): boolean {
+    this.#hasBackedOffInRound = false;
+    if (!this.mayAsk(now, isUrgent)) return false;
+
+    const roundsPerAttempt = Math.min(maxRoundsPerAttempt, 2 ** Math.floor(this.#missedRounds / missesBeforeSkipping));
+    if (!isUrgent && this.#skippedRounds < roundsPerAttempt - 1) {
+      this.#skippedRounds += 1;
+      return false;
+    }
+
+    this.#skippedRounds = 0;
+    this.noteAsked(now);
+    return true;
+  }
+
+  noteAsked(now: number): void {
+    this.#lastAskedAt = now;
+  }
+
+  noteAnswer(): void {
+    this.#isDenied = false;
+    this.#missedRounds = 0;
+  }
+
+  noteMissedRound(): void {
+    this.#missedRounds += 1;
+  }
+
+  noteDenied(): void {
+    this.#isDenied = true;
+  }
+
+  /** @param pollMs the current pause between rounds. */
+  noteRateLimit(now: number, retryAfterMs: number, pollMs: number): void {
+    // Several questions of one burst may get RATE. Double the pause only once for them (RFC 5905, section 7.4).
+    if (!this.#hasBackedOffInRound) this.#backoffMs = Math.min(maxBackoffMs, Math.max(this.#backoffMs, pollMs) * 2);
+    this.#hasBackedOffInRound = true;
+    this.#notBefore = now + retryAfterMs;
+  }
+}
