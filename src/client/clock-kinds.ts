@@ -1,4 +1,8 @@
-/** What differs between the sources of `synod.clock()`: the route, the pace of the requests, and the messages. */
+/**
+ * The two kinds of clock that `synod.clock({ source })` offers. `regions` compares the clocks of all regions. `gateway`
+ * trusts the one server that receives the request. A clock measures in rounds of a few requests. The kinds differ in
+ * the route, the pace of the rounds, and the error messages.
+ */
 import { SynodError } from "./error.ts";
 import type { ClocksJson, TimeJson } from "./json-types.ts";
 import { regionsRoute } from "./region-times.ts";
@@ -7,15 +11,18 @@ import type { ReceivedResponse } from "./transport/transport.ts";
 
 export interface ClockKind {
   readonly route: TimeRoute<ClockTime>;
-  /** The number of requests in a round. The first may open a connection, wait for a preflight or wake a region. */
+  /**
+   * The number of requests in a round. One is not enough, because the first is often slow: it may open a connection,
+   * wait for a browser's preflight, or wake a region.
+   */
   readonly requests: number;
   /** The pause between two rounds is 2 to the power of this value, in seconds. */
   readonly poll: number;
-  /** Throws if the transport must repeat the clock's very first request. */
+  /** Checks the response to the clock's very first request. If it throws, the transport repeats the request. */
   readonly acceptFirst: (response: ReceivedResponse) => void;
-  /** The message for a first round whose responses give no time. */
+  /** The message of the error if the first round finds no time. */
   readonly unsynchronised: (reason: string) => string;
-  /** The message for a later one. */
+  /** The message of the warning if a later round finds none. */
   readonly unconfirmed: (reason: string) => string;
 }
 
@@ -30,8 +37,8 @@ const regions: ClockKind = {
 };
 
 /**
- * For crowds, so rounds are rare. An error then lasts long, so a round has as many requests as let 30 clocks start at
- * once behind one address.
+ * Meant for pages with many visitors, so a round runs only every 512 s. A poor measurement then stays in use for long,
+ * so a round has four requests. With that number, 30 clocks can still start at once behind one address.
  */
 const gateway: ClockKind = {
   route: {
@@ -48,6 +55,9 @@ const gateway: ClockKind = {
 
 export const clockKinds = { regions, gateway } as const;
 
+/**
+ * A region's clock may still be starting. The request is repeated until more than half of the regions have answered.
+ */
 function requireMajority({ json }: ReceivedResponse): void {
   const { regions: all } = json as ClocksJson;
   const silent = all.filter(({ reachable }) => !reachable).map(({ region }) => region);

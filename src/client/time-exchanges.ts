@@ -1,4 +1,13 @@
-/** Exchanges timestamps with a route of `/time`, and makes sure that no cache has answered. */
+/**
+ * One exchange of NTP's four timestamps over HTTP. The client notes when its request leaves (t1) and when the response
+ * arrives (t4). The response has the server's t2 and t3.
+ *
+ * A response from a cache would give an old time, so two checks reject it:
+ * - The request carries a random value, the nonce, which the server echoes. It travels in the parameter `t1`, which the
+ *   server does not interpret. The real t1 stays here.
+ * - Successive requests reuse the nonce, because a browser sends a preflight for each new URL. So the server's
+ *   timestamp must also be later than that of the previous response (`time-nonce.ts`).
+ */
 import type { Answer } from "../time/answer.ts";
 import { SynodError } from "./error.ts";
 import { pause } from "./lifetime/limited.ts";
@@ -18,12 +27,13 @@ export interface TimeRoute<Time extends ClockTime> {
   readonly path: string;
   /** The gateway's clock when it created the response. */
   readonly stampIn: (json: unknown) => number;
-  /** @param sent and `received` are by `performance.now()`. */
+  /** The four timestamps for each clock in the response. `sent` and `received` are by `performance.now()`. */
   readonly timesIn: (json: unknown, sent: number, received: number) => readonly Time[];
 }
 
 type Limits = Pick<Request, "signal" | "timeoutMs" | "waitedMs" | "final" | "accept">;
 
+/** One try of the transport to send the request. `sent` is by `performance.now()`. */
 interface Attempt {
   readonly nonce: TimeNonce;
   readonly sent: number;
@@ -33,6 +43,7 @@ interface Attempt {
 export class TimeExchanges<Time extends ClockTime = ClockTime> {
   readonly #transport: Transport;
   readonly #route: TimeRoute<Time>;
+  /** The nonce with which the next exchange begins. */
   #nonce = new TimeNonce(newIdentity);
 
   constructor(transport: Transport, route: TimeRoute<Time>) {
@@ -41,8 +52,8 @@ export class TimeExchanges<Time extends ClockTime = ClockTime> {
   }
 
   /**
-   * Makes an exchange on the connection of the request that has just ended. Node frees that connection only in the next
-   * turn of its event loop, and a new one would delay the request by a handshake.
+   * Like `exchange`, for use right after another request. Node frees that request's connection only in the next turn of
+   * its event loop. So wait one turn: a new connection would lengthen the round trip by its handshake.
    *
    * A browser needs no such pause. In a hidden tab, the pause would last up to a minute.
    */
@@ -54,8 +65,9 @@ export class TimeExchanges<Time extends ClockTime = ClockTime> {
   /** @throws {SynodError} if the request fails. */
   async exchange(limits: Limits = {}): Promise<readonly Time[]> {
     const { path, stampIn, timesIn } = this.#route;
-    // Each attempt has its own nonce, so a response tells which attempt it answers, even if it comes from a cache.
-    // The pause before a retry is then no part of the round trip.
+
+    // The transport may retry the request, and calls `prepare` before each attempt. The round trip must count from the
+    // attempt that was answered. So each further attempt gets a new nonce, under which its time of sending is noted.
     const attempts = new Map<unknown, Attempt>();
     const prepare = (): Pick<Request, "path"> => {
       const nonce = attempts.size === 0 ? this.#nonce : new TimeNonce(newIdentity);
@@ -64,7 +76,8 @@ export class TimeExchanges<Time extends ClockTime = ClockTime> {
     };
 
     try {
-      // G40: a wait for room would count as the way to Synod, and so shift the estimate.
+      // A busy client queues its requests. Time in that queue would look like a slow way to the server, and shift the
+      // estimate. So the request is urgent, and skips the queue (G40).
       const request = { method: "GET", path, prepare, repeatable: "reads", isUrgent: true, ...limits } as const;
       const { json } = await this.#transport.send(request);
       const received = performance.now();
@@ -73,10 +86,13 @@ export class TimeExchanges<Time extends ClockTime = ClockTime> {
       if (answered === undefined) {
         throw new SynodError("not-synod", "the time is the response to another request: check for caches");
       }
+
+      // If the timestamp is not new, a cache may have answered. `isReplayed` then renews the nonce, so ask again.
       this.#nonce = answered.nonce;
       if (this.#nonce.isReplayed(stampIn(json))) return await this.exchange(limits);
       return timesIn(json, answered.sent, received);
     } catch (error) {
+      // A cache may have kept the response that did not reach us, so the next request needs another URL.
       this.#nonce.renew();
       throw error;
     }
