@@ -11,24 +11,27 @@ import type { Bindings } from "../bindings.ts";
 import { showToHangs } from "./shared/observed.ts";
 
 export class Clock extends DurableObject<Bindings> {
+  /** The data centre in which this object runs. "local" if there is no URL at which to look it up. */
   #location: string;
-  #requestedAt = -Infinity;
+  /** When the last lookup began. A failed one is repeated only after `locationAgainMs`. */
+  #lookedUpAt = -Infinity;
 
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
+    // Lets a test make this object hang. It does nothing in production.
     showToHangs({ object: this, ctx, objects: env.CLOCK });
     this.#location = (env.SYNOD_TRACE_URL ?? "") === "" ? "local" : "unknown";
   }
 
   read({ region }: ObjectAddress): string {
     const t2 = Date.now();
-    if (this.#location === "unknown" && t2 - this.#requestedAt > limits.time.locationAgainMs) this.#learnLocation(t2);
+    if (this.#location === "unknown" && t2 - this.#lookedUpAt > limits.time.locationAgainMs) this.#learnLocation(t2);
     return JSON.stringify({ region, dataCentre: this.#location, t2, t3: Date.now() });
   }
 
   /** Looks up the data centre in the background. Until the lookup ends, responses name the data centre "unknown". */
   #learnLocation(now: number): void {
-    this.#requestedAt = now;
+    this.#lookedUpAt = now;
     const learning = dataCentre(this.env.SYNOD_TRACE_URL).then((location) => {
       this.#location = location;
     });

@@ -1,5 +1,5 @@
 /**
- * Reads the status of Synod's Durable Objects: clocks, acceptors (Paxos voters), replicas, and Checkers (which run
+ * Reads the status of Synod's Durable Objects: acceptors (Paxos voters), replicas, and Checkers (which run
  * health checks). Their answers are validated like any other input.
  */
 import * as v from "valibot";
@@ -20,7 +20,7 @@ const location = v.object({
   databaseBytes: v.optional(v.number()),
   alarm: v.nullish(v.object({ kind: v.picklist(["failed", "lost"]), agoMs: v.number() }), null),
 });
-const clock = v.object({ region: v.string(), dataCentre: v.string(), t2: v.number(), t3: v.number() });
+
 const acceptor = v.object({
   dataCentre: v.string(),
   identity: v.looseObject({
@@ -53,7 +53,13 @@ const checker = v.object({
 
 export type AcceptorStatus = v.InferOutput<typeof acceptor>;
 
-async function ask<T>(
+/**
+ * Calls one object of a region, without a message.
+ * @param port the kind of object, and its method.
+ * @param plan for an acceptor: the change of regions that has created it, or null for a namespace's first acceptors.
+ * @returns null if the object does not answer in time, or its answer does not match `schema`.
+ */
+export async function askObject<T>(
   context: RequestContext,
   port: Port,
   region: string,
@@ -69,13 +75,13 @@ export const acceptorStatus = async (
   context: RequestContext,
   region: string,
   plan: string | null,
-): Promise<AcceptorStatus | null> => ask(context, "acceptor-status", region, acceptor, plan);
+): Promise<AcceptorStatus | null> => askObject(context, "acceptor-status", region, acceptor, plan);
 
 /** The replica's data centre, database size and last alarm problem, and the full disks that its process has seen. */
 export const replicaLocation = async (
   context: RequestContext,
   region: string,
-): Promise<v.InferOutput<typeof location> | null> => ask(context, "replica-place", region, location);
+): Promise<v.InferOutput<typeof location> | null> => askObject(context, "replica-place", region, location);
 
 export async function replicaStatus(
   context: RequestContext,
@@ -107,20 +113,4 @@ export async function replicaStatuses(context: RequestContext): Promise<readonly
 export const checkerStatus = async (
   context: RequestContext,
   region: string,
-): Promise<v.InferOutput<typeof checker> | null> => ask(context, "checker-status", region, checker);
-
-/** One exchange with a region's clock: the clock's timestamps `t2` and `t3`, between the gateway's `t1` and `t4`. */
-export interface ClockReading {
-  readonly dataCentre: string;
-  readonly t1: number;
-  readonly t2: number;
-  readonly t3: number;
-  readonly t4: number;
-}
-
-export async function readClock(context: RequestContext, region: string): Promise<ClockReading | null> {
-  const t1 = context.clock();
-  const read = await ask(context, "clock", region, clock);
-  const t4 = context.clock();
-  return read === null ? null : { dataCentre: read.dataCentre, t1, t2: read.t2, t3: read.t3, t4 };
-}
+): Promise<v.InferOutput<typeof checker> | null> => askObject(context, "checker-status", region, checker);

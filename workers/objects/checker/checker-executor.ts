@@ -16,7 +16,7 @@ import { listChecks, reportRun, takeBack, type Charge, type Listed } from "../..
 import { fetchesPerEvent } from "../../config.ts";
 import { allowedIn, handOver, standbyAddress, standbysOf } from "../../features/services/checkers.ts";
 import { regionsOf } from "../../replica-client/current-regions.ts";
-import { readClock } from "../../replica-client/objects.ts";
+import { readClock } from "../../replica-client/read-clock.ts";
 import type { RequestContext } from "../../context.ts";
 import type { CheckerPlatform } from "./checker-platform.ts";
 import { WaitingStandby } from "./waiting-standby.ts";

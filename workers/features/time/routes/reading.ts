@@ -1,11 +1,14 @@
 /**
- * Reads this gateway's clock, or a region's clock with the gateway's timestamps before and after the call. Refuses a
- * clock that is proven wrong, because every response promises an error bound.
+ * Reads the clock that a time request asks for: this gateway's own, or that of a region.
+ *
+ * Every response promises a greatest error, so a clock that is known to be wrong gives an error instead of a time. That
+ * is a clock that was never set, or this gateway's clock for a while after `GET /time/regions` has found it wrong.
  */
 import { testObserver } from "../../../../src/support/test-hooks.ts";
 import { limits } from "../../../../src/support/limits.ts";
+import { leapUnsynchronised } from "../../../../src/time/leap.ts";
 import type { LocationHint } from "../../../config.ts";
-import { readClock } from "../../../replica-client/objects.ts";
+import { readClock } from "../../../replica-client/read-clock.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import type { RequestContext } from "../../../context.ts";
 
@@ -25,27 +28,41 @@ export interface TimeReading {
   };
 }
 
-/** How much earlier a request's timestamp can be than that of a request that was handled before it. */
-const overtakenMs = 1000;
+/**
+ * Requests can be handled out of order. A timestamp that is up to this much earlier does not mean that the clock was
+ * set back.
+ */
+const reorderingMs = 1000;
 /** 2026-01-01. An earlier time proves that the clock was never set. */
 const earliestValidMs = 1_767_225_600_000;
 
-/** The error for a wrong clock. NTP's leap indicator 3 means "not synchronised" (RFC 5905). */
+/** The error for a wrong clock. The client may ask again after a minute, which is how long a doubt lasts. */
 const unsynchronised = (detail: string): Problem =>
-  new Problem("clock-unsynchronised", detail, { extra: { leap: 3 }, headers: { "retry-after": "60" } });
+  new Problem("clock-unsynchronised", detail, {
+    extra: { leap: leapUnsynchronised },
+    headers: { "retry-after": "60" },
+  });
 
-/** A test may start at any time. */
+/** Tests are exempt, because their simulated clocks may start at any date. */
 const isUnset = (ms: number): boolean => ms < earliestValidMs && testObserver() === undefined;
 
-/** @throws {Problem} if this gateway's clock is known to be wrong. */
+/**
+ * @param t2 when the request arrived.
+ * @throws {Problem} if this gateway's clock is known to be wrong.
+ */
 export function ownReading(context: RequestContext, t2: number): TimeReading {
   const { config, memory } = context;
   if (isUnset(t2)) throw unsynchronised("this gateway's clock has not been set");
-  // If the clock was set back to before it was found wrong, it may have been corrected, so it is trusted again.
-  if (t2 >= memory.time.doubtedSince && t2 < memory.time.doubtedUntil) {
-    memory.time.doubtedSince = Math.max(memory.time.doubtedSince, t2 - overtakenMs);
+
+  // The period of doubt is measured by the doubted clock itself. If that clock was an hour ahead and is then corrected,
+  // the period would seem to last another hour. So a time before `doubtedSince` counts as a correction, and is served.
+  const isDoubted = t2 >= memory.time.doubtedSince && t2 < memory.time.doubtedUntil;
+  if (isDoubted) {
+    // Keep the start of the period just behind the clock, so that a correction by a few seconds is noticed too.
+    memory.time.doubtedSince = Math.max(memory.time.doubtedSince, t2 - reorderingMs);
     throw unsynchronised("a majority of the regional clocks contradicts this gateway's clock");
   }
+
   return { t2, t3: context.clock(), region: config.home, dataCentre: context.dataCentre() };
 }
 
@@ -64,12 +81,13 @@ export async function regionReading(context: RequestContext, region: LocationHin
 }
 
 /** Makes this gateway refuse time requests for a while, after the regions' clocks have shown its clock to be wrong. */
-export function doubt(context: RequestContext): void {
+export function doubtOwnClock(context: RequestContext): void {
   const now = context.clock();
   context.memory.time.doubtedSince = now;
   context.memory.time.doubtedUntil = now + limits.time.timeDoubtMs;
 }
 
-export const trust = ({ memory }: RequestContext): void => {
+/** Ends the period of doubt, after the regions' clocks have confirmed this gateway's clock. */
+export const trustOwnClock = ({ memory }: RequestContext): void => {
   memory.time.doubtedUntil = 0;
 };

@@ -1,136 +1,83 @@
 /**
- * Compares the clocks of all regions from this gateway. Of several exchanges with a region, the most precise one is
- * kept. A majority decides which clocks are right, including this gateway's own.
+ * `GET /time/regions`: this gateway reads the clocks of all regions. `comparison.ts` turns the readings into the
+ * response.
+ *
+ * There are two ways to measure. `measureRegions` is thorough, for a person who looks for a wrong clock.
+ * `measureRegionsOnce` is quick, for a client that sets its clock by the response.
  */
 import { limits } from "../../../../src/support/limits.ts";
-import {
-  causalityInterval,
-  halfWidth,
-  intersection,
-  middle,
-  widened,
-  type Interval,
-} from "../../../../src/time/estimator/causality.ts";
-import { exchange } from "../../../../src/time/exchange.ts";
-import { select } from "../../../../src/time/estimator/select.ts";
+import { causalityInterval, halfWidth } from "../../../../src/time/estimator/causality.ts";
 import type { LocationHint } from "../../../config.ts";
-import { rootDispersionMs, tickMs } from "./clock-error.ts";
-import { readClock, type ClockReading } from "../../../replica-client/objects.ts";
 import type { RequestContext } from "../../../context.ts";
-import { quality } from "./response.ts";
-import { doubt, trust } from "./reading.ts";
+import { readClock } from "../../../replica-client/read-clock.ts";
+import { tickMs } from "./clock-error.ts";
+import { compareClocks, majorityOf, type BestReading, type RegionResult } from "./comparison.ts";
 
-interface Best {
-  readonly reading: ClockReading;
-  /** The region's clock minus this gateway's clock. */
-  readonly lead: Interval;
-  readonly rounds: number;
-}
+/** How long a region's clock has to answer one call. */
+const callTimeoutMs = limits.log.statusMs;
 
-interface Measured {
-  readonly region: LocationHint;
-  /** Null if the region has not answered. */
-  readonly best: Best | null;
-}
-
-const ticks = { own: tickMs, theirs: tickMs };
-
-/** The most precise of several readings. They are sequential, because parallel ones would delay each other. */
-async function bestOf(context: RequestContext, region: LocationHint, rounds: number): Promise<Best | null> {
-  let best: Best | null = null;
-  for (let round = 0; round < rounds; round += 1) {
+/**
+ * Reads one region's clock up to `count` times, and keeps the reading with the shortest round trip, which is the most
+ * precise. The calls are sequential, because parallel ones would delay each other.
+ * @returns null if the first call gets no answer.
+ */
+async function bestReading(context: RequestContext, region: LocationHint, count: number): Promise<BestReading | null> {
+  let best: Omit<BestReading, "readings"> | null = null;
+  let readings = 0;
+  while (readings < count) {
     const reading = await readClock(context, region);
     if (reading === null) break;
-    const lead = causalityInterval(reading, ticks);
-    const found: Best = { reading, lead, rounds: round + 1 };
-    const kept: Best = best !== null && halfWidth(best.lead) <= halfWidth(lead) ? best : found;
-    best = { ...kept, rounds: found.rounds };
+    readings += 1;
+
+    const offset = causalityInterval(reading, { own: tickMs, theirs: tickMs });
+    if (best === null || halfWidth(offset) < halfWidth(best.offset)) best = { reading, offset };
   }
-  return best;
+  return best === null ? null : { ...best, readings };
 }
 
-/** F11: measures again if most calls have timed out, because their clocks may still be starting. */
+/** Reads each region's clock several times, and waits for all regions. */
 export async function measureRegions(context: RequestContext) {
-  const measure = async (region: LocationHint): Promise<Measured> => ({
+  const measure = async (region: LocationHint): Promise<RegionResult> => ({
     region,
-    best: await bestOf(context, region, limits.time.timeRounds),
+    best: await bestReading(context, region, limits.time.timeRounds),
   });
-  const lastTryAt = context.now() + limits.gateway.gatewayMs - limits.log.statusMs;
+
+  // Clocks that are just starting may miss the timeout. So if most regions are silent, try again, as long as another
+  // call fits into the request's time. A try that fails quickly is no timeout, and is not repeated (F11).
+  const lastTryAt = context.now() + limits.gateway.gatewayMs - callTimeoutMs;
   for (;;) {
     const startedAt = context.now();
-    const measured = await Promise.all(context.config.regions.map(measure));
-    const hasMajority = 2 * measured.filter(({ best }) => best !== null).length > measured.length;
-    const hasTimedOut = context.now() - startedAt >= limits.log.statusMs / 2;
-    if (hasMajority || !hasTimedOut || context.now() > lastTryAt) return comparisonOf(context, measured);
+    const results = await Promise.all(context.config.regions.map(measure));
+
+    const haveMostAnswered = 2 * results.filter(({ best }) => best !== null).length > results.length;
+    const wasQuick = context.now() - startedAt < callTimeoutMs / 2;
+    if (haveMostAnswered || wasQuick || context.now() > lastTryAt) return compareClocks(context, results);
   }
 }
 
 /**
- * For a caller that measures the round trip, which further readings would only lengthen. Once a majority agrees, the
- * other regions get little time, so that a hanging region hardly delays the caller.
+ * Reads each region's clock once, because the client times this request, and further readings would lengthen it. A
+ * region that hangs must not hold up the response either. So once a majority agrees, the others get only a short grace
+ * period.
  */
 export async function measureRegionsOnce(context: RequestContext) {
   const { regions } = context.config;
-  const measured = regions.map((region): Measured => ({ region, best: null }));
-  const rest = Promise.withResolvers<void>();
-  let cancel = undefined as (() => void) | undefined;
-  const all = Promise.all(
-    regions.map(async (region, at) => {
-      measured[at] = { region, best: await bestOf(context, region, 1) };
-      if ("agreed" in selectionOf(measured)) cancel ??= context.after(limits.time.timeRestMs, rest.resolve);
+  // Each region counts as silent until its answer arrives.
+  const results = regions.map((region): RegionResult => ({ region, best: null }));
+  const graceOver = Promise.withResolvers<void>();
+  let cancelGraceTimer = undefined as (() => void) | undefined;
+
+  const allDone = Promise.all(
+    regions.map(async (region, position) => {
+      results[position] = { region, best: await bestReading(context, region, 1) };
+      const hasMajority = "agreed" in majorityOf(results);
+      if (hasMajority) cancelGraceTimer ??= context.after(limits.time.timeRestMs, graceOver.resolve);
     }),
   );
-  context.afterwards(all);
-  await Promise.race([all, rest.promise]);
-  cancel?.();
-  return comparisonOf(context, measured);
-}
+  // Calls that outlast the response may finish in the background.
+  context.afterwards(allDone);
 
-/** Each region that has answered votes with the interval in which UTC can lie: its lead, widened by the assumed error. */
-function selectionOf(measured: readonly Measured[]): ReturnType<typeof select> {
-  const votes = measured.flatMap(({ best }) => (best === null ? [] : [widened(best.lead, rootDispersionMs)]));
-  return select(votes, measured.length);
-}
-
-function comparisonOf(context: RequestContext, measured: readonly Measured[]) {
-  const answered = measured.filter(({ best }) => best !== null);
-  const selected = selectionOf(measured);
-  const agreed = "agreed" in selected ? selected.agreed : null;
-  const truechimers = new Set("truechimers" in selected ? selected.truechimers.map((at) => answered[at]?.region) : []);
-  const ownTrue = agreed === null ? null : judgeOwn(context, agreed);
-  return {
-    dataCentre: context.dataCentre(),
-    region: context.config.home,
-    now: context.clock(),
-    ...quality,
-    leap: agreed === null || ownTrue === false ? 3 : 0,
-    // UTC minus this gateway's clock, if more than half of the regional clocks are within their stated error.
-    agreed: agreed === null ? null : json(agreed),
-    ...("refusal" in selected ? { refusal: selected.refusal } : {}),
-    truechimer: ownTrue,
-    regions: measured.map(({ region, best }) => {
-      if (best === null) return { region, reachable: false };
-      const { dataCentre, ...stamps } = best.reading;
-      const { offset, delay, errorBound } = exchange(stamps, tickMs);
-      const numbers = { offset_ms: offset, delay_ms: delay, error_bound_ms: errorBound, rounds: best.rounds };
-      const truechimer = agreed === null ? null : truechimers.has(region);
-      return { region, reachable: true, dataCentre, ...stamps, ...numbers, truechimer };
-    }),
-  };
-}
-
-const json = (interval: Interval) => ({
-  low_ms: interval.low,
-  high_ms: interval.high,
-  offset_ms: middle(interval),
-  radius_ms: halfWidth(interval),
-});
-
-/** Checks whether this gateway's clock is within its stated error, according to the majority. Stores the result. */
-function judgeOwn(context: RequestContext, agreed: Interval): boolean {
-  const own = widened({ low: 0, high: 0 }, rootDispersionMs + tickMs);
-  const isTrue = intersection(own, agreed) !== null;
-  if (isTrue) trust(context);
-  else doubt(context);
-  return isTrue;
+  await Promise.race([allDone, graceOver.promise]);
+  cancelGraceTimer?.();
+  return compareClocks(context, results);
 }

@@ -1,7 +1,13 @@
 /**
- * Time: `/time`. NTP-like exchanges with the clock of this gateway or of a region, as JSON, as an NTP packet or over a
- * WebSocket. Also the comparison of the regional clocks and the keys of signed receipts. Never writes to the log and
- * sets no timer.
+ * The routes of `/time`. A client exchanges NTP's timestamps with the clock of this gateway or of a region.
+ *
+ * - `GET /time`: the time as JSON, or a WebSocket for many requests.
+ * - `POST /time`: the same, with the request in a JSON body or in an NTP packet.
+ * - `GET /time/regions`: the times of all regions, and which of them are wrong.
+ * - `GET /time/keys`: the public key that verifies a signed time.
+ *
+ * The declarations come first, with the texts and examples of the API reference. The handlers follow `timeRoutes`. No
+ * route writes to the log.
  */
 import { limits } from "../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../context.ts";
@@ -12,7 +18,7 @@ import { problemOf } from "../../../http/responses/problems.ts";
 import type { Query } from "../../../http/routing/query.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { wantsSocket } from "../../../http/streams/sockets.ts";
-import { answer, reading } from "./response.ts";
+import { readRequestedClock, timeResponse } from "./response.ts";
 import { counterKey, spend } from "../../../http/permissions/time-rate-limit.ts";
 import { countedAddress } from "./counted-address.ts";
 import { keySetOf, timeKeyOf } from "./keys.ts";
@@ -33,7 +39,7 @@ import { openTimeSocket } from "./socket.ts";
 const clockCodes = ["clock-unreachable", "clock-unsynchronised", "rate-limited"] as const;
 const requestCodes = [...clockCodes, "unknown-region", "time-key-not-set", "overloaded"] as const;
 
-const askRoute = route({
+const getRoute = route({
   id: "getTime",
   method: "GET",
   path: "/time",
@@ -82,7 +88,7 @@ const jsonOrPacket = {
 
 /** Only a request with an NTP packet may have the query parameter `region`, because a packet has no such field. */
 function packetRegion(headers: Headers, query: Query, { config }: RequestContext): Pick<TimeRequest, "region"> {
-  if (mediaTypeOf(headers) !== packetType) refuseNamed(query, [regionParameter], "the body");
+  if (mediaTypeOf(headers) !== packetType) refuseInQuery(query, [regionParameter], "the body");
   return requestOf({ region: query.get(regionParameter) ?? undefined }, config);
 }
 
@@ -218,74 +224,87 @@ const keysRoute = route({
 });
 
 export const timeRoutes: readonly Served[] = [
-  served(askRoute, ask),
-  served(postRoute, post),
-  served(regionsRoute, regions),
-  served(keysRoute, keys),
+  served(getRoute, getTime),
+  served(postRoute, postTime),
+  served(regionsRoute, getRegions),
+  served(keysRoute, getKeys),
 ];
 
 const uncached = { "cache-control": "no-store" };
 
-/** @throws {Problem} if the client has sent too many requests. */
-async function spendOne({ request, env, context, arrived }: Call, region: string | null = null): Promise<void> {
+/**
+ * Counts the request against the rate limit of the client's address. Each region's clock has its own count.
+ * @throws {Problem} if the client has sent too many requests.
+ */
+async function countRequest({ request, env, context, arrived }: Call, region: string | null = null): Promise<void> {
   const key = counterKey(countedAddress(context, request.headers), region);
   await spend(key, env.TIME_RATE, context.memory.timeBudgets, arrived);
 }
 
-function refuseNamed(query: Query, parameters: readonly Parameter<unknown>[], where: string): void {
+/** @throws {Problem} if the query has one of these parameters. `where` tells the client the right place. */
+function refuseInQuery(query: Query, parameters: readonly Parameter<unknown>[], where: string): void {
   const named = parameters.find((one) => query.has(one));
   if (named !== undefined) throw invalidQuery(`${named.name} belongs in ${where}`);
 }
 
-async function ask(call: Call<typeof askRoute>): Responds<typeof askRoute> {
+async function getTime(call: Call<typeof getRoute>): Responds<typeof getRoute> {
   const { request, query, context, env, arrived } = call;
   if (wantsSocket(request.headers)) {
-    refuseNamed(query, requestParameters, "the messages of the WebSocket");
-    await spendOne(call);
+    refuseInQuery(query, requestParameters, "the messages of the WebSocket");
+    await countRequest(call);
     return openTimeSocket(context, env, request.headers);
   }
+
   const wanted = requestInQuery(query, context.config);
-  await spendOne(call, wanted.region);
-  return jsonResponse(await answer(context, env, wanted, arrived), 200, uncached);
+  await countRequest(call, wanted.region);
+  return jsonResponse(await timeResponse(context, env, wanted, arrived), 200, uncached);
 }
 
-async function post(call: Call<typeof postRoute>): Responds<typeof postRoute> {
+async function postTime(call: Call<typeof postRoute>): Responds<typeof postRoute> {
   const { body, context, env, arrived } = call;
-  if (body instanceof Uint8Array) return packet(call, body);
+  if (body instanceof Uint8Array) return answerPacket(call, body);
+
   const request = requestOf(body.value, context.config);
-  await spendOne(call, request.region);
-  return jsonResponse(await answer(context, env, request, arrived), 200, uncached);
+  await countRequest(call, request.region);
+  return jsonResponse(await timeResponse(context, env, request, arrived), 200, uncached);
 }
 
-/** Answers NTP packets. Problems become NTP packets, too, if NTP has an equivalent. */
-async function packet(call: Call<typeof postRoute>, bytes: Uint8Array): Promise<Response> {
+/** Answers an NTP packet with an NTP packet. */
+async function answerPacket(call: Call<typeof postRoute>, bytes: Uint8Array): Promise<Response> {
+  // `checked` is the result of the route's `precheck`, which is `packetRegion`.
   const { checked: request, context, arrived } = call;
-  const wanted = requestIn(bytes);
+  const packet = requestIn(bytes);
   const headers = { ...uncached, "content-type": packetType };
+
   try {
-    await spendOne(call, request.region);
-    return new Response(packetAnswer(wanted, await reading(context, request, arrived)), { headers });
+    await countRequest(call, request.region);
+    return new Response(packetAnswer(packet, await readRequestedClock(context, request, arrived)), { headers });
   } catch (error) {
+    // NTP has packets that report a rate limit or a wrong clock. Any other problem gets the usual JSON response.
     const problem = problemOf(error);
-    const kiss = packetRefusal(wanted, problem);
-    if (kiss === null) throw problem;
+    const refusal = packetRefusal(packet, problem);
+    if (refusal === null) throw problem;
     const retry = { "retry-after": problem.options.headers?.["retry-after"] ?? "1" };
-    return new Response(kiss, {
+    return new Response(refusal, {
       status: problem.code === "rate-limited" ? 429 : 503,
       headers: { ...headers, ...retry },
     });
   }
 }
 
-async function regions(call: Call<typeof regionsRoute>): Responds<typeof regionsRoute> {
+async function getRegions(call: Call<typeof regionsRoute>): Responds<typeof regionsRoute> {
   const { context, query, arrived } = call;
   const t1 = query.get(stampParameter);
-  await spendOne(call);
+  await countRequest(call);
+
+  // Without `t1`, the caller only compares the regions, so the measurement may take its time.
   if (t1 === null) return jsonResponse(await measureRegions(context), 200, uncached);
+
+  // With `t1`, the caller sets its clock by this exchange. It needs a quick response, and this gateway's t2 and t3.
   const measured = await measureRegionsOnce(context);
   return jsonResponse({ t1, t2: arrived, t3: measured.now, ...measured }, 200, uncached);
 }
 
-async function keys({ env }: Call<typeof keysRoute>): Responds<typeof keysRoute> {
+async function getKeys({ env }: Call<typeof keysRoute>): Responds<typeof keysRoute> {
   return jsonResponse(keySetOf(await timeKeyOf(env), env), 200, uncached);
 }

@@ -10,7 +10,7 @@ import { answerSocket } from "../../../http/streams/server-socket.ts";
 import type { Conversation, SocketSink } from "../../../http/streams/socket-sink.ts";
 import { strictJson } from "../../../http/bodies/strict-json.ts";
 import { isSpent, type RequestContext } from "../../../context.ts";
-import { answer } from "./response.ts";
+import { timeResponse } from "./response.ts";
 import { Budget, counterKey, rateLimited, spend } from "../../../http/permissions/time-rate-limit.ts";
 import { countedAddress } from "./counted-address.ts";
 import { packetAnswer, packetRefusal, requestIn } from "./packet.ts";
@@ -100,7 +100,7 @@ class TimeSocket implements Conversation {
     try {
       const wanted = requestOf(request, this.#context.config);
       await this.#spend(arrived, wanted.region);
-      const stamps = await answer(this.#context, this.#env, wanted, arrived);
+      const stamps = await timeResponse(this.#context, this.#env, wanted, arrived);
       // If a region's clock was read, `hop.t1` is the timestamp of this gateway's clock.
       const t2 = "hop" in stamps ? stamps.hop.t1 : stamps.t2;
       const before = this.#last === null ? {} : { interleaved: this.#last };
