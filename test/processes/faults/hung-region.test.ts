@@ -27,7 +27,7 @@ const processOf = (region: string): number => {
 const residentMiB = (region: string): number =>
   Number(/^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${processOf(region)}/status`, "utf8"))?.[1]) / 1024;
 
-it("does not fill the leader's memory with what it does not take, and catches up", async () => {
+it("the leader's memory stays bounded while a follower is stopped, and the follower catches up", async () => {
   const [gateway] = cluster.regions;
   expect((await put(`${gateway?.url}/kv/founded`, "yes")).status).toBe(201);
   const leader = await leaderAt(gateway?.url ?? "");
