@@ -1,17 +1,23 @@
-/** Sends the operation of a `get`, `put`, `add` or `delete`. Concurrent operations share a `POST /batch`. */
+/**
+ * Sends the operation of one `get`, `put`, `add` or `delete`, as an element of `POST /batch`.
+ *
+ * Usually the operation shares that request with concurrent calls (`../transport/sharing.ts`). It gets a request of its
+ * own if sharing would harm it or the other calls: see `#mayShare`.
+ */
 import { utf8Length } from "../../support/bytes.ts";
 import { requestLimits } from "../../support/limits/requests.ts";
 import { sharingLimits } from "../../support/limits/sharing.ts";
 import { SynodError } from "../error.ts";
 import type { BatchResultJson } from "../json-types.ts";
 import { queryOf } from "../transport/reads.ts";
-import { sendAlone } from "../transport/shared-request.ts";
+import { sendAlone, type Route } from "../transport/shared-request.ts";
 import { Sharing } from "../transport/sharing.ts";
 import type { Fence, Transport } from "../transport/transport.ts";
 import { revisionIn, sendBatch, type BatchOptions } from "./batch.ts";
 import type { Operation } from "./operation.ts";
 import { Entry } from "./value.ts";
 
+/** The fields of an operation that decide whether it may share a request. */
 interface Fields {
   readonly key: string;
   readonly value?: string;
@@ -21,6 +27,7 @@ interface Fields {
 
 export class SingleOperations {
   readonly #transport: Transport;
+  /** The lock or leadership that the writes depend on, if any. */
   readonly #fence: Fence | undefined;
   readonly #sharing: Sharing;
   /** Keys whose value was large at its last read. They are read alone, so that their transfer delays no other call. */
@@ -34,48 +41,100 @@ export class SingleOperations {
 
   /** Not `async`, which would cost each call a further promise. @throws {SynodError} for conflicting options. */
   send<Result>(operation: Operation<Result>, options: BatchOptions): Promise<Result> {
-    const { isWrite, body } = operation;
-    const [fields] = Object.values(body) as [Fields];
+    // The body has one property, which is named after the operation: `{ put: { key, value } }`.
+    const [fields] = Object.values(operation.body) as [Fields];
     const { key } = fields;
-    const alone = async (waitedMs: number): Promise<Result> => {
-      const [result] = await sendBatch(this.#transport, this.#fence, [operation], { ...options, waitedMs });
-      if (SynodError.is(result)) throw result;
-      if (!isWrite) this.#noteSize(key, result);
-      return result as Result;
-    };
-    if (options.timeoutMs !== undefined || !mayShare(fields) || (!isWrite && this.#largeKeys.has(key))) return alone(0);
-    const resultOf = (json: BatchResultJson, _: boolean, headers?: Headers): Result | SynodError | typeof sendAlone => {
-      options.onHeaders?.(headers);
-      this.#transport.recognise(revisionIn(json));
-      const result = operation.resultOf(json);
-      if (isWrite) return result;
-      this.#noteSize(key, result);
-      // The values of the other reads have filled the response.
-      return SynodError.is(result, "too-large") ? sendAlone : result;
-    };
-    const hasQuery = (options.consistency ?? options.atLeast ?? options.maxAge) !== undefined;
-    const path = hasQuery ? `/batch${queryOf(this.#transport, options)}` : "/batch";
-    const repeatable = isWrite ? (options.once === false ? "never" : "once") : "reads";
-    const call = { body: JSON.stringify(body), signal: options.signal, resultOf, alone };
-    return this.#sharing.send({ path, list: "operations", repeatable }, call);
+    if (!this.#mayShare(operation, fields, options)) return this.#sendAlone(operation, key, options, 0);
+
+    return this.#sharing.send(this.#routeOf(operation, options), {
+      body: JSON.stringify(operation.body),
+      signal: options.signal,
+      resultOf: (json: BatchResultJson, _isRetry, headers) => {
+        options.onHeaders?.(headers);
+        return this.#readSharedResult(operation, key, json);
+      },
+      // Used if no other call joins the request, or if the shared request cannot serve this call.
+      alone: (waitedMs) => this.#sendAlone(operation, key, options, waitedMs),
+    });
   }
 
-  #noteSize(key: string, result: unknown): void {
-    if (!(result instanceof Entry) || result.bytes.length <= sharingLimits.callCharacters) {
+  #mayShare({ isWrite }: Operation<unknown>, fields: Fields, options: BatchOptions): boolean {
+    // All calls of a request have the same timeout.
+    if (options.timeoutMs !== undefined) return false;
+
+    // The transfer of a large value would delay the other calls.
+    const isLargeWrite = (fields.value ?? "").length > sharingLimits.requestCharacters;
+    const isLargeRead = !isWrite && this.#largeKeys.has(fields.key);
+    if (isLargeWrite || isLargeRead) return false;
+
+    // One invalid field would make the server refuse the whole request.
+    return areValid(fields);
+  }
+
+  /** Only calls with the same route share a request: they have the same consistency, and the same rule for retries. */
+  #routeOf({ isWrite }: Operation<unknown>, options: BatchOptions): Route {
+    const hasQuery = (options.consistency ?? options.atLeast ?? options.maxAge) !== undefined;
+    const path = hasQuery ? `/batch${queryOf(this.#transport, options)}` : "/batch";
+    if (!isWrite) return { path, list: "operations", repeatable: "reads" };
+
+    // "once": retries have the same idempotency key, so that the write is applied at most once.
+    return { path, list: "operations", repeatable: options.once === false ? "never" : "once" };
+  }
+
+  /** Converts the operation's element of a shared response to the call's result or error. */
+  #readSharedResult<Result>(
+    operation: Operation<Result>,
+    key: string,
+    json: BatchResultJson,
+  ): Result | SynodError | typeof sendAlone {
+    // The client remembers the highest revision that it has seen, so that its `session` reads never go back.
+    this.#transport.recognise(revisionIn(json));
+    const result = operation.resultOf(json);
+    if (operation.isWrite) return result;
+
+    this.#rememberIfLarge(key, result);
+    // If the values of other reads have filled the response, this read is repeated in a request of its own.
+    return SynodError.is(result, "too-large") ? sendAlone : result;
+  }
+
+  /** Sends a batch with only this operation. @param waitedMs the part of the call's timeout that has passed. */
+  async #sendAlone<Result>(
+    operation: Operation<Result>,
+    key: string,
+    options: BatchOptions,
+    waitedMs: number,
+  ): Promise<Result> {
+    const [result] = await sendBatch(this.#transport, this.#fence, [operation], { ...options, waitedMs });
+    if (SynodError.is(result)) throw result;
+
+    if (!operation.isWrite) this.#rememberIfLarge(key, result);
+    return result as Result;
+  }
+
+  /** Updates `#largeKeys` after a read. */
+  #rememberIfLarge(key: string, result: unknown): void {
+    const isLarge = result instanceof Entry && result.bytes.length > sharingLimits.callCharacters;
+    if (!isLarge) {
       this.#largeKeys.delete(key);
       return;
     }
+
+    // A full set starts over. A forgotten key only shares one more request before it is remembered again.
     if (this.#largeKeys.size >= sharingLimits.largeKeys) this.#largeKeys.clear();
     this.#largeKeys.add(key);
   }
 }
 
+/** Repeats the server's checks of the fields that a caller can easily get wrong. */
+function areValid({ key, lease, if: condition }: Fields): boolean {
+  if (key === "" || utf8Length(key) > requestLimits.keyBytes) return false;
+  if (lease !== undefined && !isLeaseId(lease)) return false;
+  return typeof condition !== "object" || condition.modRevision > 0;
+}
+
+/** 2^63 - 1. */
 const highestLease = "9223372036854775807";
 
-/** False for a value that fills a request, and for fields that would make the server refuse the whole request. */
-const mayShare = ({ key, value = "", lease, if: condition }: Fields): boolean =>
-  key !== "" &&
-  utf8Length(key) <= requestLimits.keyBytes &&
-  value.length <= sharingLimits.requestCharacters &&
-  (lease === undefined || (/^[1-9]\d{0,18}$/.test(lease) && lease.padStart(19, "0") <= highestLease)) &&
-  (typeof condition !== "object" || condition.modRevision > 0);
+/** A lease's id is a positive 64-bit integer in decimal. Padded to the same length, such texts compare like numbers. */
+const isLeaseId = (text: string): boolean =>
+  /^[1-9]\d{0,18}$/.test(text) && text.padStart(highestLease.length, "0") <= highestLease;

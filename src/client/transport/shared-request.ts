@@ -1,9 +1,15 @@
 /**
- * One request that carries several calls. Each call ends as it would alone (SPEC G12). A write moves to another
- * request only if this one has not applied it, and a call that has ended is not applied by a retry (G6).
+ * One HTTP request that carries several calls of the library. `sharing.ts` adds the calls, and then calls `send`. Each
+ * call must end as it would have alone (SPEC G12). A call is "open" until it ends, or moves to another request.
  *
- * If Synod refuses the whole request, each call is sent alone. It then gets Synod's own error, so the library need not
- * know every rule of the server.
+ * Usually the response has a result for each call, and `#accept` hands them out. Four things can go wrong:
+ * - Some calls get a temporary error. The transport retries the whole request, and the other calls end at once.
+ * - Synod refuses the whole request, perhaps because of one call. Each call is then sent alone, and gets its own error.
+ * - A caller aborts its call. A retry must not apply that call, so it has a placeholder in its position (G6).
+ * - The queue has no room for a whole list of jobs. The jobs are then sent alone, because some of them may fit.
+ *
+ * A write moves to another request only if this one certainly has not applied it. For a list of jobs, a "probe" makes
+ * sure of that: a copy of the request that returns the earlier result, or else keeps any copy from being applied.
  */
 import { isUnknownTtl, SynodError } from "../error.ts";
 import { emptyOperation, probeHeaders } from "./abandoned-writes.ts";
@@ -63,13 +69,14 @@ export class SharedRequest {
   /** The last error of each call that may be retried. */
   readonly #errors = new Map<OpenCall, SynodError>();
   /** The further requests of calls that have moved out of this one. */
-  readonly #followers: Promise<void>[] = [];
+  readonly #furtherRequests: Promise<void>[] = [];
   #attempts = 0;
   /** Whether a signal has ended a call since the first attempt was prepared. */
-  #wasLeft = false;
+  #hasAbortedCall = false;
   /** Whether the queue has had no room for the whole list of jobs. */
-  #wasFull = false;
-  #onLeft = (): void => undefined;
+  #wasQueueFull = false;
+  /** Does nothing until the request is sent. */
+  #onCallAborted = (): void => undefined;
 
   constructor(transport: Transport, fence: Fence | undefined, route: Route) {
     this.#transport = transport;
@@ -85,6 +92,7 @@ export class SharedRequest {
     const { body, signal } = open.call;
     this.#open.add(open);
     this.characters += body.length;
+
     if (!signal || this.#signals.has(signal)) return;
     this.#signals.add(signal);
     signal.addEventListener("abort", this.#endAborted);
@@ -92,44 +100,87 @@ export class SharedRequest {
 
   /** Resolves when all calls have ended. Never rejects. */
   async send(): Promise<void> {
-    // A signal of a lock may abort only when it is read.
+    // The signal of a lock may notice the lock's expiry only when it is read. So all signals are read before sending.
     if (this.#signals.size > 0) this.#endAborted();
-    // Programs for 0.3.0 expect that the first write after an abandoned one has a request of its own.
+
+    // After a write whose outcome is still open, programs for 0.3.0 expect the next write in a request of its own.
     const [first] = this.#open;
-    if (first !== undefined && this.#route.repeatable !== "reads" && !this.#transport.abandoned.isEmpty)
-      this.#sendAlone(first);
-    const leastCalls = this.#route.listsSingleCall ? 1 : 2;
-    if (this.size >= leastCalls) await this.#sendTogether([...this.#open]);
+    const followsAbandonedWrite = this.#route.repeatable !== "reads" && !this.#transport.abandoned.isEmpty;
+    if (first !== undefined && followsAbandonedWrite) this.#sendAlone(first);
+
+    const minCalls = this.#route.listsSingleCall ? 1 : 2;
+    if (this.size >= minCalls) await this.#sendTogether([...this.#open]);
+
+    // What is still open is a lone call, or calls that the shared request has not applied.
     for (const open of this.#open) this.#sendAlone(open);
     for (const signal of this.#signals) signal.removeEventListener("abort", this.#endAborted);
-    await Promise.all(this.#followers);
+    await Promise.all(this.#furtherRequests);
   }
 
+  /** Rejects the open calls whose signal has aborted. */
   readonly #endAborted = (): void => {
     for (const open of this.#open) {
       const { signal } = open.call;
       if (signal?.aborted !== true || !this.#open.delete(open)) continue;
       open.reject(signal.reason);
-      this.#onLeft();
+      this.#onCallAborted();
     }
   };
 
-  /** The calls that are still open afterwards have had no effect. */
+  /** Sends the calls as one request, with retries. The calls that are still open afterwards have had no effect. */
   async #sendTogether(calls: readonly OpenCall[]): Promise<void> {
-    const { path, list, repeatable, final = [] } = this.#route;
+    const { repeatable } = this.#route;
     const idempotencyKey = repeatable === "once" ? newIdentity() : "";
+    const controller = this.#signals.size > 0 ? new AbortController() : undefined;
+    const request = this.#requestOf(calls, idempotencyKey, controller?.signal);
+
+    this.#onCallAborted = () => {
+      this.#hasAbortedCall = true;
+      // The aborted write may still be on its way, and could overwrite its caller's next write. So it is recorded as
+      // abandoned before that caller continues, which makes the next write wait for its outcome (G6).
+      if (repeatable === "once" && this.#attempts > 0) this.#transport.abandoned.add(idempotencyKey, request);
+      if (this.size === 0) controller?.abort();
+    };
+
+    // The timeout of the request counts from the start of its last call.
+    const waited = (): number => performance.now() - (calls.at(-1)?.began ?? 0);
+    try {
+      await this.#transport.send({ ...request, waitedMs: waited(), finalIfNotApplied: ["queue-full"] });
+    } catch (error) {
+      // A full queue may have room for some of the jobs. But a delayed copy of this request could still add them all.
+      // So the request is sent again, now as a probe, before the jobs are sent alone.
+      this.#wasQueueFull = SynodError.is(error, "queue-full") && error.outcome === "not-applied";
+      if (!this.#wasQueueFull) this.#fail(error);
+      else await this.#transport.send({ ...request, waitedMs: waited() }).catch((last: unknown) => this.#fail(last));
+    }
+
+    // If the request has failed only because a call was aborted, the other calls can share a new one.
+    if (!this.#hasAbortedCall || this.size < 2) return;
+    const next = new SharedRequest(this.#transport, this.#fence, this.#route);
+    for (const open of this.#open) next.add(open);
+    this.#open.clear();
+    this.#furtherRequests.push(next.send());
+  }
+
+  /** The request for the transport, which calls `prepare` before each attempt and `accept` with each response. */
+  #requestOf(calls: readonly OpenCall[], idempotencyKey: string, signal: AbortSignal | undefined): Request {
+    const { path, list, repeatable, final = [] } = this.#route;
+    // The fence's `onError` is left out, because `#end` calls it for each call.
     const fence = this.#fence && { headers: this.#fence.headers };
     const probe = list === "jobs" ? { path, body: this.#bodyOf(calls), fence } : undefined;
-    const controller = this.#signals.size > 0 ? new AbortController() : undefined;
-    const request: Request = {
+
+    return {
       method: "POST",
       path,
       headers: { "content-type": "application/json" },
       prepare: () => {
         this.#countAttempt();
         if (probe === undefined) return { body: this.#bodyOf(calls) };
-        // A list of jobs cannot change under its key. If it must not be added any more, only its probe is sent.
-        return { body: probe.body, headers: this.#wasLeft || this.#wasFull ? probeHeaders(idempotencyKey) : {} };
+
+        // All jobs of a list have one id, so a retry cannot leave one out. If the list must not be added any more,
+        // further attempts are probes.
+        const isProbe = this.#hasAbortedCall || this.#wasQueueFull;
+        return { body: probe.body, headers: isProbe ? probeHeaders(idempotencyKey) : {} };
       },
       size: this.characters,
       calls: calls.length,
@@ -137,100 +188,103 @@ export class SharedRequest {
       final,
       idempotencyKey,
       ...(probe === undefined ? { operations: calls.length } : { probe }),
-      // Without `onError`, which `#end` calls.
       fence,
-      signal: controller?.signal,
+      signal,
       accept: (response) => this.#accept(calls, response),
     };
-    const waited = (): number => performance.now() - (calls.at(-1)?.began ?? 0);
-    this.#onLeft = () => {
-      this.#wasLeft = true;
-      // Recorded before the aborted call's caller continues, because its next write must wait for this one (G6).
-      if (repeatable === "once" && this.#attempts > 0) this.#transport.abandoned.add(idempotencyKey, request);
-      if (this.size === 0) controller?.abort();
-    };
-    try {
-      await this.#transport.send({ ...request, waitedMs: waited(), finalIfNotApplied: ["queue-full"] });
-    } catch (error) {
-      // The queue may have room for some of the jobs. They can be sent alone once a probe has made the refusal final.
-      this.#wasFull = SynodError.is(error, "queue-full") && error.outcome === "not-applied";
-      if (!this.#wasFull) this.#fail(error);
-      else await this.#transport.send({ ...request, waitedMs: waited() }).catch((last: unknown) => this.#fail(last));
-    }
-    if (!this.#wasLeft || this.size < 2) return;
-    const next = new SharedRequest(this.#transport, this.#fence, this.#route);
-    for (const open of this.#open) next.add(open);
-    this.#open.clear();
-    this.#followers.push(next.send());
   }
 
   /** @throws {SynodError} if the open calls need a request without those that have ended. */
   #countAttempt(): void {
-    if (this.#wasLeft && (this.#attempts === 0 || this.#route.repeatable === "never"))
+    if (this.#hasAbortedCall && (this.#attempts === 0 || this.#route.repeatable === "never"))
       throw new SynodError("closed", "a call of the request was aborted", { outcome: "not-applied" });
     this.#attempts += 1;
   }
 
   #bodyOf(calls: readonly OpenCall[]): string {
     const { list, repeatable } = this.#route;
-    if (list === "proposals")
-      return `{"${list}":[${calls.map((open) => (this.#open.has(open) ? open.call.body : emptyProposal)).join(",")}]}`;
-    // An idempotency key covers each operation by its position, so an empty write takes the place of an ended call.
-    const isReplaced = (open: OpenCall): boolean => repeatable === "once" && !this.#open.has(open);
-    return `{"${list}":[${calls.map((open) => (isReplaced(open) ? emptyOperation : open.call.body)).join(",")}]}`;
+    // Results are matched to calls by position, and so are the ids that follow from an idempotency key. So in a retry,
+    // a placeholder without effect takes the position of a write or a proposal that has ended.
+    const hasPlaceholders = list === "proposals" || repeatable === "once";
+    const placeholder = list === "proposals" ? emptyProposal : emptyOperation;
+    const bodies = calls.map((open) => (hasPlaceholders && !this.#open.has(open) ? placeholder : open.call.body));
+    return `{"${list}":[${bodies.join(",")}]}`;
   }
 
   /** Ends each call that has a final result. @throws {SynodError} if a call needs another attempt. */
   #accept(calls: readonly OpenCall[], { json, status, headers }: ReceivedResponse): void {
     const { results } = json as { readonly results?: readonly never[] };
     if (results?.length !== calls.length) throw this.#transport.foreign({ status });
-    const isRepeated = this.#route.repeatable !== "never";
+
+    const mayRetry = this.#route.repeatable !== "never";
     const ended: (readonly [OpenCall, unknown])[] = [];
-    const errors: SynodError[] = [];
+    const errorsToRetry: SynodError[] = [];
     calls.forEach((open, at) => {
       if (!this.#open.has(open)) return;
       const result = open.call.resultOf(results[at] as never, this.#attempts > 1, headers);
       this.#errors.delete(open);
       if (result === sendAlone) return this.#sendAlone(open);
       if (!SynodError.is(result)) return void ended.push([open, result]);
-      if (this.#wasDisplaced(result)) return;
-      if (!isRepeated && result.retryable && result.outcome === "not-applied") return this.#sendAlone(open);
-      if (!isRepeated || (!result.retryable && result.outcome !== "unknown")) return void ended.push([open, result]);
+
+      // The call stays open, and moves to another request when this one has ended.
+      if (this.#isKeyUsedUp(result)) return;
+      // A retry would apply the other writes twice. This one was not applied, so it can be retried alone.
+      if (!mayRetry && result.retryable && result.outcome === "not-applied") return this.#sendAlone(open);
+
+      const isFinal = !result.retryable && result.outcome !== "unknown";
+      if (isFinal || !mayRetry) return void ended.push([open, result]);
       this.#errors.set(open, result);
-      errors.push(result);
+      errorsToRetry.push(result);
     });
     this.#end(ended);
-    const error = errors.find(({ retryable }) => retryable) ?? errors[0];
+
+    // The transport decides on a retry by one error. Its outcome is unknown if that of any call is.
+    const error = errorsToRetry.find(({ retryable }) => retryable) ?? errorsToRetry[0];
     if (error === undefined) return;
-    throw errors.some(({ outcome }) => outcome === "unknown") ? error.withOutcome("unknown") : error;
+    throw errorsToRetry.some(({ outcome }) => outcome === "unknown") ? error.withOutcome("unknown") : error;
   }
 
-  /** Ends the open calls with the request's error, unless another request may serve them. */
+  /** The transport has given up. Ends the open calls with an error, unless another request may serve them. */
   #fail(error: unknown): void {
     if (!SynodError.is(error)) {
       for (const open of this.#open) open.reject(error);
       return this.#open.clear();
     }
-    const { status, code, outcome } = error;
-    // Every attempt has had the same invalid field. A proxy's 413 states no outcome, but it has forwarded nothing.
-    const isInvalid = code === "invalid-body" || code === "invalid-key";
-    const isRefused = outcome !== "unknown" || (status === 413 && this.#attempts === 1);
-    // Only an older gateway refuses a ttl. During a deployment, a newer one may have applied an earlier attempt.
-    const mayConcernOne = (isInvalid && (isRefused || !isUnknownTtl(error))) || (isRefused && status === 413);
-    const isUnsent = this.#wasLeft && code === "closed" && isRefused;
-    if (mayConcernOne || isUnsent || this.#wasDisplaced(error)) return;
+    if (this.#mayMoveCalls(error)) return;
+
+    // A call's own last error says more than that of the request. But only the request knows the outcome of all
+    // attempts.
     const errorOf = (open: OpenCall): SynodError => {
       const own = this.#errors.get(open);
       if (own === undefined) return error;
-      return this.#route.repeatable === "reads" ? own : (code === "closed" ? error : own).withOutcome(outcome);
+      if (this.#route.repeatable === "reads") return own;
+      return (error.code === "closed" ? error : own).withOutcome(error.outcome);
     };
     this.#end([...this.#open].map((open) => [open, errorOf(open)]));
   }
 
+  /** True if the failed request has applied none of the open calls, and they may succeed in other requests. */
+  #mayMoveCalls(error: SynodError): boolean {
+    const { status, code, outcome } = error;
+    const isTooLarge = status === 413;
+    // A proxy's 413 states no outcome, but the proxy has forwarded nothing.
+    const isRefused = outcome !== "unknown" || (isTooLarge && this.#attempts === 1);
+    if (isTooLarge && isRefused) return true;
+
+    // One call may have an invalid field. Every attempt has had that field, so none was applied. The exception is a
+    // ttl, which only an older gateway refuses: during a deployment, a newer one may have applied an earlier attempt.
+    const isInvalid = code === "invalid-body" || code === "invalid-key";
+    if (isInvalid && (isRefused || !isUnknownTtl(error))) return true;
+
+    // `#countAttempt` has stopped the request, because one of its calls was aborted.
+    const wasStopped = this.#hasAbortedCall && code === "closed" && isRefused;
+    return wasStopped || this.#isKeyUsedUp(error);
+  }
+
   /** Whether a probe or an empty write has used up the idempotency key, so that no copy can be applied. */
-  #wasDisplaced({ code }: SynodError): boolean {
+  #isKeyUsedUp({ code }: SynodError): boolean {
     if (code === "out-of-order") return this.#route.list === "jobs";
-    return this.#wasLeft && code === "idempotency-key-reused";
+    return this.#hasAbortedCall && code === "idempotency-key-reused";
   }
 
   #end(results: readonly (readonly [OpenCall, unknown])[]): void {
@@ -239,6 +293,7 @@ export class SharedRequest {
       if (SynodError.is(result)) open.reject(result);
       else open.resolve(result as never);
     }
+
     // Called last, because `onError` may abort the lock's signal, which may also be the signal of these calls.
     if (this.#fence?.onError === undefined || this.#route.repeatable === "reads") return;
     for (const [, result] of results) if (SynodError.is(result)) this.#fence.onError(result);
@@ -247,6 +302,6 @@ export class SharedRequest {
   #sendAlone(open: OpenCall): void {
     this.#open.delete(open);
     const sent = open.call.alone(performance.now() - open.began) as Promise<never>;
-    this.#followers.push(sent.then(open.resolve, open.reject));
+    this.#furtherRequests.push(sent.then(open.resolve, open.reject));
   }
 }
