@@ -1,8 +1,16 @@
 /**
- * The store: the state machine of a namespace's log. Its replica applies the chosen batches in order and reads, and
- * peers load snapshots. It uses no Paxos, clock or random numbers. The same slots give the same logical rows and
- * outcomes on every replica, also after restarts (SPEC L1-L4, L7, T1, X1-X3, E1, H1). All data in memory comes from its
- * tables. An empty database reads as an empty store and is not written.
+ * The store: the state machine of a namespace's log, kept in SQLite. Its replica passes the chosen batches to `apply`,
+ * in order. The reads are inherited from `store-reader.ts`. It uses no Paxos, clock or random numbers, so the same
+ * slots give the same logical rows and outcomes on every replica, also after restarts (SPEC L1-L4, L7, T1, X1-X3, E1,
+ * H1).
+ *
+ * A store is in one of four states:
+ * - Empty: it has no tables, and reads do not create them. The first batch does.
+ * - Serving: it applies batches and answers reads.
+ * - Loading (`loading`): the replica is too far behind, and copies a peer's snapshot page by page. The old tables are
+ *   set aside, and are put back if the load is abandoned.
+ * - Reloading (`loading` and `reload`): the same, but because the old rows are known to be wrong. So an abandoned load
+ *   starts over.
  */
 import { assert } from "../support/assert.ts";
 import { logTime, nextSlot, slot, type Slot } from "../support/brand.ts";
@@ -10,8 +18,8 @@ import { limits } from "../support/limits.ts";
 import { unshared, type MemoryShare } from "../support/memory/memory-budget.ts";
 import type { Sql } from "../support/storage/sql.ts";
 import type { Batch, Outcome } from "./shared/command.ts";
-import { logSemantics, oldestSemantics, SEMANTICS } from "./shared/semantics.ts";
-import { ChangeLog, mostTouched, type TouchedKeys } from "./engine/history/change-log.ts";
+import { oldestSemantics, SEMANTICS } from "./shared/semantics.ts";
+import { mostTouched, type TouchedKeys } from "./engine/history/change-log.ts";
 import { startOf, type EventBounds, type EventQuery } from "./engine/history/events.ts";
 import { RecentKeys } from "./engine/history/recent-keys.ts";
 import type { Malformed } from "../support/json/json-shape.ts";
@@ -20,7 +28,7 @@ import type { BatchContext } from "./engine/key-changes.ts";
 import type { QueueFollower } from "./jobs/operations.ts";
 import { CommandRunner } from "./command-runner.ts";
 import { openTables, type StoreTables } from "./tables/tables.ts";
-import { appendBatch } from "./tables/cleaning.ts";
+import { flushCollectedChanges, newBatchContext, prepareForBatch, writeBatchRow } from "./tables/batch-rows.ts";
 import { hasValuesToMove, moveSomeValues } from "./engine/migrations/0002-moving-large-values.ts";
 import { RegistryFormat } from "./engine/meta/registry-format.ts";
 import {
@@ -45,14 +53,16 @@ import { StoreReader } from "./store-reader.ts";
 
 export interface StoreOptions {
   readonly limits?: Partial<StoreLimits>;
-  /** The store's share of the isolate's memory. It affects when buffered key rows are written, but never an outcome. */
+  /** The store's share of the isolate's memory. It affects when pending rows are written, but never an outcome. */
   readonly memory?: MemoryShare;
   /** Measures the database without its free pages. Affects only the clean-up, and which writes the replica accepts. */
   readonly usedBytes?: () => number;
 }
 
 export class Store extends StoreReader {
+  /** The newest semantics (version of the commands) that this store can apply. */
   readonly knows = SEMANTICS;
+  /** Tracks whether the service registry still has records of an older format. */
   readonly registryFormat: RegistryFormat;
   readonly backups: OpenBackups;
   readonly loadAttempts: LoadAttempts;
@@ -66,8 +76,10 @@ export class Store extends StoreReader {
   #space: StoreSpace;
   readonly #usedBytes: StoreOptions["usedBytes"];
   protected hasTables: boolean;
+  /** The snapshot that is being loaded, if any. */
   #load: SnapshotLoad | null = null;
   #reload: Reload | null = null;
+  /** The keys that have changed since `takeTouched`. Null: too many to list, so any key may have changed. */
   #touched: TouchedKeys = [];
   readonly #recentKeys = new RecentKeys();
 
@@ -78,12 +90,15 @@ export class Store extends StoreReader {
     this.#memory = options.memory ?? unshared;
     this.backups = new OpenBackups(this.#memory);
     this.loadAttempts = new LoadAttempts(sql);
+
     this.hasTables = prepareTables(sql);
     this.registryFormat = new RegistryFormat(sql);
     this.tables = openTables(this.#sql, this.#limits, this.hasTables);
     this.#commands = new CommandRunner(this.tables);
     this.#usedBytes = options.usedBytes;
     this.#space = new StoreSpace(this.tables, this.#usedBytes);
+
+    // Continues what a restart or an upgrade has left open: old records of services, a reload, and a migration.
     if (this.hasTables && this.provenSemantics === oldestSemantics) this.registryFormat.openedAt(this.revision);
     const reason = reloadReasonIn(this.notes);
     if (reason !== null) this.beginReload(reason);
@@ -118,6 +133,8 @@ export class Store extends StoreReader {
     return this.tables.notes;
   }
 
+  // --- applying batches ---
+
   /** Creates the tables if they do not exist. Called before the first write, and never for a read. */
   create(): void {
     if (this.hasTables) return;
@@ -138,51 +155,38 @@ export class Store extends StoreReader {
     assert(at === nextSlot(this.appliedSlot), `L1 slots are applied in order: ${at} after ${this.appliedSlot}`);
     assert(batch.semantics <= SEMANTICS, "L4 a batch with unknown semantics is not applied");
     this.create();
-    const before = this.revision;
-    const { now, revision: first } = this.#beginBatch(at, batch);
-    const { keys, leases, sessions, outcomes, history, semantics } = this.tables;
-    semantics.note(batch.semantics);
-    const isSmall =
-      batch.commands.length <= limits.store.pendingCommands && encoded.length <= this.#limits.pendingCommandCharacters;
-    this.tables.pending.beginBatch(now, isSmall && semantics.newest >= logSemantics.rulesOf050);
-    const changes = new ChangeLog((part, rows) => history.insertPart({ slot: at, part, rows }));
-    const context: BatchContext = {
-      slot: at,
-      now,
-      revision: first,
-      changes,
-      resultBytes: 0,
-      isBrief: false,
-      author: undefined,
-    };
-    const results = batch.commands.map((command) => this.#commands.apply(command, context));
-    this.tables.jobRows.flush();
-    this.tables.jobOrder.flush();
-    leases.flush();
-    sessions.flush(now);
-    this.tables.rateLimits.flush(now);
-    const position = { slot: at, stamp: now, before, revision: context.revision };
-    const mostDelayed = this.#memory.isExceeded("delayedRows") ? 0 : this.#limits.unwrittenRows;
-    keys.endBatch({ slot: slot(at - 1), revision: before }, position, encoded.length, mostDelayed);
-    const pending = this.tables.pending.endBatch(at);
-    appendBatch(this.tables, position, {
-      outcomes: outcomes.takeAdded(),
-      changes: changes.end(),
-      value: encoded,
-      pending,
-    });
-    this.#touch(changes.touched);
-    this.#recentKeys.add({ before: first, revision: context.revision, stamp: now }, changes.touched);
-    outcomes.forget(now);
-    if (at % limits.digests.migrationSlots === 0) moveSomeValues(this.tables);
+
+    const revisionBefore = this.revision;
+    const { now, revision: firstRevision } = this.#beginBatch(at, batch);
+    const { tables } = this;
+    prepareForBatch(tables, batch, encoded, now);
+
+    const context = newBatchContext(tables, at, now, firstRevision);
+    const outcomes = batch.commands.map((command) => this.#commands.apply(command, context));
+
+    flushCollectedChanges(tables, now);
+    // If the isolate is short of memory, the store begins to write its pending rows at once.
+    const maxPendingKeyRows = this.#memory.isExceeded("delayedRows") ? 0 : this.#limits.unwrittenRows;
+    writeBatchRow(tables, context, encoded, revisionBefore, maxPendingKeyRows);
+
+    // Watches need to know which keys have changed.
+    const { touched } = context.changes;
+    this.#touch(touched);
+    this.#recentKeys.add({ before: firstRevision, revision: context.revision, stamp: now }, touched);
+
+    // Each batch also does a little housekeeping: expired outcomes, a step of a migration, and space near the quota.
+    tables.outcomes.forget(now);
+    if (at % limits.digests.migrationSlots === 0) moveSomeValues(tables);
     this.#space.applied();
-    return results;
+    return outcomes;
   }
 
   /** @returns the log time and the revision with which the commands of the batch begin. A restore may raise both. */
   #beginBatch(at: Slot, batch: Batch): Pick<BatchContext, "now" | "revision"> {
     const now = logTime(Math.max(this.logTime, batch.stamp));
     const usual = { revision: this.revision, now };
+
+    // If the batch finishes the restore of a backup, the restored tables replace the present ones before its commands.
     const restored = switchIfFinished(this.tables, batch, at, usual);
     if (restored === null) return usual;
     this.registryFormat.forget();
@@ -190,8 +194,10 @@ export class Store extends StoreReader {
     return restored;
   }
 
+  // --- writing pending rows (`tables/batch-rows.ts` explains them) ---
+
   /**
-   * Writes some of the key rows that were delayed in memory. Must be called after each step of the replica and outside
+   * Writes the pending rows of keys that are due. Must be called after each step of the replica and outside
    * its transaction, because SQLite copies every page that a nested transaction changes.
    */
   writeBehind(): void {
@@ -199,14 +205,17 @@ export class Store extends StoreReader {
     this.#memory.hold("delayedRows", this.tables.keys.delayedBytes);
   }
 
-  /** True if there is work for an idle replica: many delayed rows, a migration, or space to free. */
+  /** True if `rest` has work to do: many pending rows, a migration, or space to free. */
   get mayRest(): boolean {
     const { history, keys } = this.tables;
     if (hasValuesToMove(this.tables) || (!this.loading && this.#space.mayReclaim(this.peersSlot))) return true;
     return this.hasTables && history.newest !== null && keys.mayRest(history.newest, this.#limits.unwrittenRows);
   }
 
-  /** Writes some of the delayed rows, so that the next start need not restore them, and continues a migration. */
+  /**
+   * Called while the replica is idle. Frees some space, continues a migration, and writes some pending rows, so that
+   * the next start need not rebuild them.
+   */
   rest(): void {
     if (!this.loading) this.#space.rest(this.peersSlot);
     moveSomeValues(this.tables);
@@ -215,7 +224,12 @@ export class Store extends StoreReader {
     this.#memory.hold("delayedRows", keys.delayedBytes);
   }
 
-  /** Like `events`, for a watch that is already open. A compaction does not end it if it has missed nothing (N6). */
+  // --- what has changed, for watches and workers ---
+
+  /**
+   * Like `events`, for a watch that is already open. A compaction may have deleted the history at the watch's position.
+   * If none of its keys changed in the deleted part, the watch has missed nothing, and continues after it (N6).
+   */
   furtherEvents(query: EventQuery, bounds: EventBounds): ReturnType<StoreReader["events"]> {
     const result = this.events(query, bounds);
     if (result.type === "events" || !this.#recentKeys.isUnchanged(query, result.compactedRevision)) return result;
@@ -232,14 +246,16 @@ export class Store extends StoreReader {
   #touch(keys: TouchedKeys): void {
     this.registryFormat.touched(keys);
     const known = this.#touched;
-    const isKept = known !== null && keys !== null && known.length + keys.length <= mostTouched;
-    this.#touched = isKept ? [...known, ...keys] : null;
+    const fitsList = known !== null && keys !== null && known.length + keys.length <= mostTouched;
+    this.#touched = fitsList ? [...known, ...keys] : null;
   }
 
   /** The queues that may have changed since the last call, for workers that wait for jobs. Null: all of them. */
   takeChangedQueues(follower: QueueFollower = "claims"): ReadonlySet<string> | null {
     return this.#commands.takeChangedQueues(follower);
   }
+
+  // --- giving snapshots to peers and backups ---
 
   /** One page of a backup. @param cursor null for the first page. @returns null if the reader must start over. */
   backupPage(id: string, cursor: string | null): BackupPage | null {
@@ -256,17 +272,23 @@ export class Store extends StoreReader {
   }
 
   /**
-   * L34: keeps the history that peers and open backups need, until the next call. At the quota, writes need the space.
-   * Batches that changed nothing stay even then, because they would otherwise last only five minutes.
+   * A peer or a backup that reads a snapshot needs the batches that follow it. This keeps them from being deleted,
+   * until the next call. If the namespace is over its quota, writes need the space, so they may be deleted after all.
+   * Only batches that changed nothing are kept for peers even then, because they would otherwise last just five minutes
+   * (L34).
    * @param forPeers the first slot that a peer needs, or Infinity.
    */
   holdHistory(forPeers: number): void {
     const forAll = Math.min(forPeers, this.backups.firstNeededSlot);
     const isFull = forAll < Infinity && stateOf(this.usage) === "exceeded";
+
     const { history } = this.tables;
+    // For each of the three reasons to delete a batch, the first slot that must stay. Infinity keeps none.
     if (isFull) history.hold({ unchanged: forPeers, expired: Infinity, compacted: Infinity });
     else history.hold({ unchanged: forAll, expired: forAll, compacted: forPeers });
   }
+
+  // --- loading a peer's snapshot: `beginLoad`, `loadPage` for each page, then `endLoad` or `abandonLoad` ---
 
   /**
    * Begins to load a peer's snapshot. The old tables are kept until the snapshot is complete, because other replicas
@@ -275,11 +297,13 @@ export class Store extends StoreReader {
   beginLoad(): void {
     this.tables.pending.flush();
     if (!this.loading) setTablesAside(this.#sql);
+
     this.hasTables = false;
     createTables(this.#sql);
     markIncomplete(this.#sql);
     this.registryFormat.forget();
     this.#reopen();
+
     this.#load = new SnapshotLoad(this.tables, (row) => loadRestoreRow(this.tables, row));
   }
 
@@ -297,13 +321,17 @@ export class Store extends StoreReader {
   /** Drops the snapshot and puts back the tables from before `beginLoad`. During a `reload` it only starts over. */
   abandonLoad(): void {
     assert(this.#load !== null, "beginLoad comes before abandonLoad");
-    if (this.#reload !== null) return this.#load.hasBegun ? this.beginLoad() : undefined;
+    if (this.#reload !== null) {
+      if (this.#load.hasBegun) this.beginLoad();
+      return;
+    }
+
     this.#load = null;
     this.hasTables = putTablesBack(this.#sql);
     this.#reopen();
   }
 
-  /** L14: sets the rows aside until a snapshot has replaced them, also after restarts. */
+  /** The rows are wrong. Sets them aside until a snapshot replaces them, also after restarts (L14). */
   beginReload(reason: ReloadReason): void {
     assert(this.hasTables, "only a store with rows is reloaded");
     this.notes.set("reload", reason);
@@ -334,15 +362,18 @@ export class Store extends StoreReader {
     assert(this.#load !== null, "beginLoad comes before endLoad");
     const refused = this.#load.finish();
     if (refused !== null) return refused;
+
     this.#load = null;
     markComplete(this.#sql);
     this.hasTables = true;
     this.#reopen();
+
     if (this.#reload !== null) noteReloaded(this.notes, { ...this.#reload, at: this.logTime, keptRows: false });
     this.#reload = null;
     return null;
   }
 
+  /** The tables were created or exchanged. Rebuilds all that is kept in memory about them. */
   #reopen(): void {
     this.#touch(null);
     this.#recentKeys.clear();

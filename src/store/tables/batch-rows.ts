@@ -1,0 +1,62 @@
+/**
+ * What the tables do before and after the commands of one batch. `Store.apply` calls these functions in their order.
+ *
+ * Writing each changed row at once would be slow. So many stay in memory as pending rows, and are written later,
+ * together. That is safe because every batch writes one row of its own, from which a restart rebuilds them. There are
+ * two kinds: the rows of keys (`tables.keys`, L9), and those of leases, jobs and rate limits (`tables.pending`, L28).
+ */
+import { slot, type LogTime, type Revision, type Slot } from "../../support/brand.ts";
+import { limits } from "../../support/limits.ts";
+import { ChangeLog } from "../engine/history/change-log.ts";
+import type { BatchContext } from "../engine/key-changes.ts";
+import type { Batch } from "../shared/command.ts";
+import { logSemantics } from "../shared/semantics.ts";
+import { appendBatch } from "./cleaning.ts";
+import type { StoreTables } from "./tables.ts";
+
+/** Records the version of the batch's commands, and decides whether rows of `tables.pending` may be written later. */
+export function prepareForBatch(tables: StoreTables, batch: Batch, encoded: string, now: LogTime): void {
+  const { semantics, pending } = tables;
+  semantics.note(batch.semantics);
+
+  // A large batch writes these rows directly, because its commands already share them (L31). So does every batch until
+  // the log shows that all replicas have version 0.5.0 or later.
+  const isSmall =
+    batch.commands.length <= limits.store.pendingCommands && encoded.length <= tables.limits.pendingCommandCharacters;
+  pending.beginBatch(now, isSmall && semantics.newest >= logSemantics.rulesOf050);
+}
+
+/** The state that the commands of a batch share. They advance its revision, and record their changes in it. */
+export function newBatchContext({ history }: StoreTables, at: Slot, now: LogTime, revision: Revision): BatchContext {
+  const changes = new ChangeLog((part, rows) => history.insertPart({ slot: at, part, rows }));
+  return { slot: at, now, revision, changes, resultBytes: 0, isBrief: false, author: undefined };
+}
+
+/** Several commands may change the same row. So these tables collect the changes, and pass them on once, here. */
+export function flushCollectedChanges(tables: StoreTables, now: LogTime): void {
+  tables.jobRows.flush();
+  tables.jobOrder.flush();
+  tables.leases.flush();
+  tables.sessions.flush(now);
+  tables.rateLimits.flush(now);
+}
+
+/**
+ * Writes the batch's own row, with all that a restart needs to rebuild the pending rows.
+ * @param before the store's revision before the batch.
+ * @param maxPendingKeyRows with this many pending rows of keys, the store begins to write them.
+ */
+export function writeBatchRow(
+  tables: StoreTables,
+  { slot: at, now, revision, changes }: BatchContext,
+  encoded: string,
+  before: Revision,
+  maxPendingKeyRows: number,
+): void {
+  const position = { slot: at, stamp: now, before, revision };
+  tables.keys.endBatch({ slot: slot(at - 1), revision: before }, position, encoded.length, maxPendingKeyRows);
+  const pending = tables.pending.endBatch(at);
+
+  const outcomes = tables.outcomes.takeAdded();
+  appendBatch(tables, position, { outcomes, changes: changes.end(), value: encoded, pending });
+}
