@@ -22,7 +22,9 @@ export type Part =
   | { readonly type: "answer"; readonly reply: Single; readonly region: string; readonly inDoubt: boolean }
   | { readonly type: "problem"; readonly problem: Problem };
 
+/** A request of the batch that has no final result yet. */
 interface Open {
+  /** Its position in the batch. */
   readonly at: number;
   readonly request: WriteRequest | ReadRequest;
   /** Counts the unanswered copies of the request, over all replicas that it was sent to. */
@@ -42,25 +44,32 @@ export async function askBatch(
 ): Promise<readonly Part[]> {
   const checked = context.access === null ? requests : await authorizeEach(context, requests, refusals);
   const until = context.now() + limits.gateway.gatewayMs;
+
   const parts: Part[] = [];
   let open: Open[] = [];
   checked.forEach((request, at) => {
     if (request instanceof Problem) parts[at] = { type: "problem", problem: request };
     else open.push({ at, request, copies: new Copies(), failed: null });
   });
+
   // Reads go first. At a replica of 0.4.0, a read behind a write would wait for it, and return its value.
   open.sort((a, b) => Number(a.request.type === "write") - Number(b.request.type === "write"));
+
+  // Each round sends the open requests to a replica that has not answered yet.
   const asked: string[] = [];
   while (open.length > 0 && context.now() < until) {
     // Computed in each round, because a reply may report that the namespace has moved to other regions.
     const replicas = replicasOf(context).filter((region) => !asked.includes(region));
     if (replicas.length === 0) break;
+
+    // After a failure, renewals of leases are urgent, so later rounds do not let the leader delay them.
     const sender = asked.length === 0 ? context : { ...withoutWaiting(context), replicas };
     const region = await sendRound(sender, open, until, parts);
     if (region === null) break;
     asked.push(region);
     open = open.filter(({ at }) => parts[at] === undefined);
   }
+
   for (const one of open) parts[one.at] = refused(one);
   return parts;
 }
@@ -79,15 +88,19 @@ async function sendRound(context: RequestContext, open: Open[], until: number, p
     return null;
   });
   if (answer === null) return null;
+
   const { reply, region } = answer;
   assert(reply.type === "batch" && reply.replies.length === open.length, "a batch is answered one by one");
   for (const [index, one] of open.entries()) {
     const own = reply.replies[index];
     assert(own !== undefined && own.type !== "batch" && own.type !== "status", "each answer is of one request");
     const { at, copies } = one;
+
     // Another replica got the same requests in this round and has not answered.
     if (answer.inDoubt) copies.sent();
+    // This replica's copy is settled, unless its reply says that the write may still be applied.
     if (!isOpen(own)) copies.settled();
+
     if (own.type === "failed") {
       one.failed = own;
       if (isFinal(own.failure)) parts[at] = refused(one);

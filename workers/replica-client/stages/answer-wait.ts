@@ -1,15 +1,20 @@
 /**
- * Decides when a replica's answer to one copy of a request is late, so that the next replica gets a copy (SPEC L25,
- * L32). A Durable Object usually fails by hanging, so only time reveals a failure. The late call stays open, because a
- * second copy does no harm (X1). No safety rule depends on this file.
+ * Computes `dueAt`: the time at which a replica's answer is late. The gateway then sends a copy of the request to the
+ * next replica (a hedged request). A Durable Object usually fails by hanging, so only time reveals a failure. The late
+ * call stays open, and a write that arrives twice is applied once. So a wrong `dueAt` costs only time or calls.
  *
- * There are two ways to tell that an answer is late:
- * - A small request gets the measured wait, which is a little more than the replica's recent answer times.
- * - Any other request may take long for a good reason, such as a watch, a large write or the first call to a sleeping
- *   object. The replica then sends signs of life within the open call, and the answer is late when they stop.
+ * There are two ways to tell that an answer is late (SPEC L25, L32):
  *
- * Signs of life are the cheapest way to watch a long call. Waiting at two replicas would keep both awake and billed,
- * and short polls would be billed requests. A watch over a WebSocket gets no signs of life.
+ * 1. By measurement. A small request usually takes as long as the previous ones. Its answer is late after the measured
+ *    wait, which is a little more than the replica's recent answer times.
+ *
+ * 2. By signs of life. A watch, a large write or the first call to a sleeping object may take long for a good reason.
+ *    The replica then sends keep-alive messages within the open call. The answer is late at the earlier of two times:
+ *    - The replica has fallen silent (`#silentAt`), so it probably hangs.
+ *    - The longest wait has ended (`#longestWaitEndsAt`), so the replica is alive but does not get the work done.
+ *
+ * Signs of life are free. Waiting at two replicas instead would keep both awake and billed, and short polls would be
+ * billed requests. A watch over a WebSocket gets no signs of life.
  */
 import { isWrite } from "../../../src/replica/batches.ts";
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
@@ -22,18 +27,19 @@ import { replicaStatesOf, type ReplicaStates } from "../memory/replica-states.ts
 import { isMarkedWrite } from "../renewing.ts";
 import { kindOf, type Kind } from "./choose-lane.ts";
 
-/** The longest wait for an answer or a first sign of life, in ms. */
-const firstSignMs = limits.gateway.signGapMs + limits.log.slowMs;
+/** How long a healthy replica may stay silent, in ms: the gap between two signs of life, plus a slow delivery. */
+const allowedSilenceMs = limits.gateway.signGapMs + limits.log.slowMs;
 
-/** What a gateway waits for. The answer's time is recorded for later requests of the same `kind`. */
+/** Which way applies to a request. If it has a `kind`, its answer time is recorded for later requests of that kind. */
 type Expectation =
-  /** A small request: its answer is due after the measured wait. */
+  /** Way 1: a small request, whose answer is due after the measured wait. */
   | { readonly type: "measured"; readonly kind: Kind }
-  /** A small request without a usable measurement: signs of life extend the wait. */
+  /** Way 2, for a small request without a usable measurement. Its answer provides one. */
   | { readonly type: "measuring"; readonly kind: Kind }
-  /** A request whose answer time says nothing about the replica: only signs of life count. */
+  /** Way 2, for a request whose answer time says nothing about the replica. */
   | { readonly type: "signs-only" };
 
+/** The wait for one copy of a request, at one replica. */
 export class AnswerWait {
   /**
    * The region whose replica was late for an earlier copy of this request, or for a request just before it. A write
@@ -45,15 +51,15 @@ export class AnswerWait {
   readonly #states: ReplicaStates;
   readonly #sentAt: number;
   readonly #isWrite: boolean;
-  /** How long even a replica that gives signs of life may take. Version 0.6.0 gives them even without a majority. */
-  readonly #longestMs: number;
+  /** The longest wait. It is needed because a replica of version 0.6.0 gives signs of life even without a majority. */
+  readonly #longestWaitMs: number;
   #expectation: Expectation;
   /** When the next sign of life is overdue. In the past until the first sign has come. */
   #nextSignBy = -Infinity;
   /** How long the gateway had waited when the answer became late. Infinity while it is not late. */
   #missedMs = Infinity;
 
-  /** @param late the wait for an earlier copy, if that is late. */
+  /** @param late the wait for an earlier copy of the request, if this copy is sent because that one is late. */
   constructor(context: RequestContext, request: ClientRequest, region: string, late?: AnswerWait) {
     this.#region = region;
     this.#context = context;
@@ -63,13 +69,14 @@ export class AnswerWait {
 
     if (late === undefined) {
       this.lateRegion = this.#states.justLate(replicasOf(context), region, this.#sentAt);
-      this.#longestMs = heldMsOf(request) + hedgeMsOf(context, request);
+      this.#longestWaitMs = heldMsOf(request) + hedgeMsOf(context, request);
       this.#expectation = this.#expectationOf(request);
     } else {
-      // All copies share the longest wait of the first, so that their waits do not add up. Each gets a minimum.
-      const restOfEarlierWaitMs = late.#sentAt + late.#longestMs - this.#sentAt;
+      // If each copy had a full longest wait, the request could time out before all replicas are asked. So a further
+      // copy gets what is left of the earlier wait, but at least `hedgeAgainMs`.
+      const restOfEarlierWaitMs = late.#sentAt + late.#longestWaitMs - this.#sentAt;
       this.lateRegion = late.#region;
-      this.#longestMs = Math.max(restOfEarlierWaitMs, limits.gateway.hedgeAgainMs);
+      this.#longestWaitMs = Math.max(restOfEarlierWaitMs, limits.gateway.hedgeAgainMs);
       // This answer may include a change of the leader, so its time says nothing about the replica.
       this.#expectation = { type: "signs-only" };
     }
@@ -78,18 +85,22 @@ export class AnswerWait {
   #expectationOf(request: ClientRequest): Expectation {
     const kind = kindOf(request);
     const isSmall = kind !== null;
-    // The leader may delay a marked write, which is a lease renewal, on purpose.
+    // A marked write is a lease renewal that the leader may delay on purpose, to commit it together with others.
     if (!isSmall || isMarkedWrite(this.#context, request)) return { type: "signs-only" };
 
-    // The measured wait has an upper bound. A replica that needs that long would get a copy of every request.
+    // The measured wait is capped at `silenceMaxMs`. If a replica is slower than that, the capped wait would make every
+    // answer late. So signs of life are used instead.
     const waitMs = this.#states.measuredWaitMs(this.#region, kind, this.#sentAt);
     const isUsable = waitMs !== null && waitMs < limits.log.silenceMaxMs;
     return { type: isUsable ? "measured" : "measuring", kind };
   }
 
+  /** Whether the call must ask the replica for signs of life. */
   get needsSigns(): boolean {
     return this.#expectation.type !== "measured";
   }
+
+  // --- what happens during the wait ---
 
   /** The encoded request has turned out to be large. */
   markLarge(): void {
@@ -101,15 +112,17 @@ export class AnswerWait {
     this.#nextSignBy = nextAt + limits.log.slowMs;
   }
 
+  /** `dueAt` has passed without an answer. */
   markLate(): void {
     const now = this.#context.now();
     this.#states.late(this.#region, now);
     this.#missedMs = now - this.#sentAt;
   }
 
-  /** @param reply null if the call has failed. */
+  /** Records the answer, from which later requests compute their waits. @param reply null if the call has failed. */
   answered(reply: ClientReply | null): void {
     if (reply === null || reply.type === "failed") return;
+
     const now = this.#context.now();
     if (this.#isWrite) this.#states.wrote(this.#region, now);
 
@@ -117,6 +130,8 @@ export class AnswerWait {
     const tookMs = now - this.#sentAt;
     this.#states.measured(this.#region, this.#expectation.kind, now, tookMs, this.#missedMs);
   }
+
+  // --- when the answer is late ---
 
   /** When the answer is late. The time moves with each sign of life, and when other requests turn out to be slow. */
   get dueAt(): number {
@@ -127,57 +142,67 @@ export class AnswerWait {
       case "measuring":
         return this.#dueWithSigns(this.#measuredWaitEndsAt(expectation.kind));
       case "signs-only":
-        return this.#dueWithSigns(this.#sentAt + firstSignMs);
+        return this.#dueWithSigns(this.#sentAt + allowedSilenceMs);
       default:
         return assertNever(expectation, "expectation");
     }
   }
 
+  /** Without a recent measurement, the replica gets the time for one sign of life. */
   #measuredWaitEndsAt(kind: Kind): number {
-    const waitMs = this.#states.measuredWaitMs(this.#region, kind, this.#sentAt) ?? firstSignMs;
+    const waitMs = this.#states.measuredWaitMs(this.#region, kind, this.#sentAt) ?? allowedSilenceMs;
     return this.#sentAt + waitMs;
   }
 
-  /** The time that the replica needs for this gateway's unanswered large requests. */
+  /** Extra time for a replica that still works on large requests of this gateway, behind which this one may queue. */
   get #backlogMs(): number {
     const bytes = this.#states.unansweredBytes(this.#region, this.#context.now());
     return workMs(bytes, replicasOf(this.#context).length);
   }
 
-  /** The answer is late when the replica has fallen silent, or when the longest wait ends, whichever comes first. */
+  /** Way 2. @param firstSignBy when the answer or the first sign of life is overdue. */
   #dueWithSigns(firstSignBy: number): number {
     const latestAt = this.#longestWaitEndsAt;
+    // A replica of a version before 0.6.0 gives no signs of life, so its silence means nothing.
     if (!this.#states.givesSignsOfLife(this.#region)) return latestAt;
 
-    // The replica is silent once all three are overdue: its first sign, its next sign, and news from any other call.
-    const silentAt = Math.max(firstSignBy, this.#nextSignBy, this.#otherNewsBy);
-    return Math.min(latestAt, silentAt + this.#backlogMs);
+    return Math.min(latestAt, this.#silentAt(firstSignBy) + this.#backlogMs);
   }
 
-  get #longestWaitEndsAt(): number {
-    if (!this.#isWrite) return this.#sentAt + this.#longestMs;
-
-    // Each completed write restarts the wait. The replica is only busy then, and a copy would add to its work.
-    const restartedAt = Math.max(this.#sentAt, this.#states.wroteAt(this.#region));
-    return restartedAt + this.#longestMs;
+  /** When the replica counts as silent: its signs in this call are overdue, and it is quiet in the other calls too. */
+  #silentAt(firstSignBy: number): number {
+    return Math.max(firstSignBy, this.#nextSignBy, this.#otherCallsQuietAt);
   }
 
   /**
-   * Under load, a call can wait long for its turn. News from other calls then shows that the replica is alive. Such news
-   * counts only during the original longest wait, because this call may have been lost.
+   * Under load, this call may queue for long before the replica sees it and gives a sign. Answers and signs in the
+   * gateway's other calls then show that the replica is alive. But this call may also have been lost, so they count for
+   * at most one longest wait after it was sent.
    */
-  get #otherNewsBy(): number {
-    const overdueAt = this.#states.heardAt(this.#region) + firstSignMs;
-    return Math.min(overdueAt, this.#sentAt + this.#longestMs);
+  get #otherCallsQuietAt(): number {
+    const quietAt = this.#states.heardAt(this.#region) + allowedSilenceMs;
+    return Math.min(quietAt, this.#sentAt + this.#longestWaitMs);
+  }
+
+  /** When the answer is late even if signs of life still arrive. */
+  get #longestWaitEndsAt(): number {
+    if (!this.#isWrite) return this.#sentAt + this.#longestWaitMs;
+
+    // A replica that completes other writes is only busy, and a copy would add to the load. So each of them restarts
+    // the wait of this write.
+    const restartedAt = Math.max(this.#sentAt, this.#states.wroteAt(this.#region));
+    return restartedAt + this.#longestWaitMs;
   }
 }
 
-/** How long the replica may hold a request on purpose. */
+/** How long the replica may hold a request on purpose: a watch waits for a change, and a claim for a job. */
 export const heldMsOf = (request: ClientRequest): number =>
   request.type === "watch" || request.type === "claim" ? request.waitMs : 0;
 
 /** The longest wait for the first copy of a request, beyond the time for which the replica may hold it. */
 function hedgeMsOf(context: RequestContext, request: ClientRequest): number {
+  // A local read needs no other region, so it should be quick.
   if (request.type === "read" && request.consistency.type === "local") return limits.gateway.localHedgeMs;
+  // A renewal must have time to reach another replica before its lease ends.
   return isMarkedWrite(context, request) ? limits.gateway.renewalHedgeMs : limits.gateway.hedgeMs;
 }

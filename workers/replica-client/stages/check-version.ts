@@ -15,9 +15,14 @@ export const checkVersion =
   async (context, request, until, region, wait) => {
     const needed = semanticsOfRequest(request);
     const known = (): number => context.memory.semantics.get(context, region) ?? oldestPeerSemantics;
-    // Every reply states the version. The replica may have been upgraded since its last one.
-    if (needed > known() && (await next(context, anyRead, until, region, wait)) === null) return null;
+
+    // The replica may have been upgraded since its last reply. So a cheap read fetches its present version.
+    if (needed > known()) {
+      const reply = await next(context, anyRead, until, region, wait);
+      if (reply === null) return null;
+    }
     if (needed <= known()) return next(context, request, until, region, wait);
+
     const detail = `this request needs semantics ${needed}: the replica in ${region} reports ${known()}, which is an older version`;
     const refusal = failed("unknown-semantics", "not-applied", detail);
     return request.type === "batch" ? { type: "batch", replies: request.requests.map(() => refusal) } : refusal;

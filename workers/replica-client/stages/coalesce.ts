@@ -3,6 +3,8 @@
  * call has a fixed cost for the platform, the replica and the customer. A request that arrives during a call waits a
  * moment for others, and one of them then sends all. No request depends on another: if its answer is late, it asks the
  * next replica under the same id (SPEC X1). Lookups of services share calls too (R16, R17).
+ *
+ * The requests gather in a `Lane`, which is a batching queue. There is one for each replica and kind of request.
  */
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import { failed } from "../../../src/replica/replies.ts";
@@ -31,11 +33,13 @@ export const coalesce: SendToOne = (context, request, until, region, wait) => {
   const body = encodeClientBody(request);
   // Refused here, because a replica could not decode so large a message, and would then count as unreachable.
   if (body.length > limits.log.messageBytes - envelopeCharacters) return Promise.resolve(tooLarge(request));
+
   const encoded = { request, body, waits: wait === undefined ? [] : [wait] };
   const isLarge = body.length > limits.gateway.coalescedBytes;
   if (isLarge) wait?.markLarge();
   const lane = isLarge ? null : laneOf(context, region, request);
   if (lane === null) return sendAlone(context, region, encoded, until);
+
   const work = sendInLane(context, region, lane, encoded, until);
   // Keeps the call running if this client disconnects. Other requests may depend on the call, and the runtime logs a
   // warning for each answer to a cancelled request.
@@ -43,6 +47,7 @@ export const coalesce: SendToOne = (context, request, until, region, wait) => {
   return work;
 };
 
+/** Room for the fields that a message has besides the request. */
 const envelopeCharacters = 1024;
 
 function tooLarge(request: ClientRequest): ClientReply {
@@ -72,7 +77,8 @@ async function sendInLane(
   await lane.wait(context, [entry]);
   if (entry.result instanceof Error) throw entry.result;
   const { reply = null, isShared = false } = entry.result ?? {};
-  // Alone, a request has the whole size limit of a reply, so it may succeed.
+
+  // The results of the other requests may have filled the shared reply. Alone, this one has the whole reply to itself.
   const lackedRoom = isShared && reply?.type === "failed" && reply.failure === "too-large";
   return lackedRoom ? sendAlone(context, region, encoded, until) : reply;
 }
@@ -83,11 +89,13 @@ function laneOf(context: RequestContext, region: string, request: ClientRequest)
   const kind = lookupLane ?? laneKindOf(context, request);
   if (kind === null) return null;
   const lanes = lookupLane === null ? lanesOf(context) : lookupLanesOf(context);
+
   // Requests with another nearest replica are sent separately, because their answers are cached for that replica.
   const [nearest = region] = replicasOf(context);
   const name = `${kind} ${nearest} ${region}`;
   const known = lanes.get(context, name);
   if (known !== null) return known;
+
   const lane =
     lookupLane === null
       ? new Lane(limits.gateway.coalescedRequests, inOneCall(region))
@@ -96,6 +104,7 @@ function laneOf(context: RequestContext, region: string, request: ClientRequest)
   return lane;
 }
 
+/** How a lane sends its requests: all in one call, which the request `sender` makes. `settle` gives each its result. */
 const inOneCall =
   (region: string): SendGroup<EncodedRequest, Result> =>
   (sender, requests, until, settle) => {

@@ -1,10 +1,15 @@
-/** `POST /batch`: up to a thousand independent operations in one request. This is not a transaction. */
+/**
+ * `POST /batch`: up to a thousand independent operations in one request. This is not a transaction: each operation has
+ * its own result. The library also sends single calls here, such as a `put`.
+ *
+ * The dispatcher validates a request by the declaration `batchRoute`, and then calls `executeBatch`.
+ */
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import type { Consistency, ReadRequest, WriteRequest } from "../../../../src/replica/messages.ts";
 import { askBatch } from "../../../replica-client/batches.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
-import { pause } from "../../../context.ts";
+import { pause, type RequestContext } from "../../../context.ts";
 import { clientOf } from "../../../http/permissions/fair-scheduler.ts";
 import { jsonBody, type ParsedJson } from "../../../http/bodies/bodies.ts";
 import { fields, named } from "../../../http/bodies/schemas.ts";
@@ -27,21 +32,25 @@ import { consistencyIn, consistencyParameters } from "../../../replica-client/co
 import { readCodes, writeCodes } from "../../../replica-client/route-parts.ts";
 import { writeRequest } from "../../../replica-client/writes.ts";
 
-const most = `a batch has 1 to ${limits.requests.batchOperations} operations`;
+const sizeRule = `a batch has 1 to ${limits.requests.batchOperations} operations`;
 const bodySchema = named(
   "BatchRequest",
   v.strictObject({
     operations: v.pipe(
       v.array(operationSchema),
-      v.minLength(1, most),
-      v.maxLength(limits.requests.batchOperations, most),
+      v.minLength(1, sizeRule),
+      v.maxLength(limits.requests.batchOperations, sizeRule),
     ),
   }),
 );
 
+/** The parsed operations of a request. The check of permissions and the handler both need them. */
 const operationsIn = oncePerBody(({ value }: ParsedJson<v.InferOutput<typeof bodySchema>>) =>
   value.operations.map((one, index) => parseOperation(one, `operations.${index}`)),
 );
+
+/** The request as a whole needs no permission besides the declared one. */
+const noFurtherNeeds = undefined;
 
 const batchRoute = route(
   {
@@ -52,6 +61,7 @@ const batchRoute = route(
     permission: withOwnLease(needs("body", "keys:read", "keys:write")),
     parameters: consistencyParameters,
     headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],
+    // The guard is the lock, election or job attempt that the writes depend on. The handler gets both as `checked`.
     precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers) }),
     body: jsonBody(bodySchema, limits.requests.keysBodyBytes),
     counts: ({ body }) => body.value.operations.length,
@@ -75,7 +85,8 @@ const batchRoute = route(
       },
     },
   },
-  undefined,
+  noFurtherNeeds,
+  // The permissions of each operation. One that lacks them is refused alone, and the handler finds it in `refusals`.
   (call) => operationsIn(call).map((one) => needsOfParsed(call.context, one)),
 );
 
@@ -83,26 +94,25 @@ export const batchRoutes: readonly Served[] = [served(batchRoute, executeBatch)]
 
 async function executeBatch(call: Call<typeof batchRoute>): Responds<typeof batchRoute> {
   const { request, query, checked, context, refusals } = call;
-  const { headers } = request;
-  const { guard, key } = checked;
+  const { guard, key: clientKey } = checked;
   const operations = operationsIn(call);
   const consistency = consistencyFor(query, operations);
-  const gapMs = operations.length / limits.gateway.sharedOperationsPerMs;
-  const delayMs = context.memory.clients.delayOf(
-    clientOf(headers, context.principal),
-    "operations",
-    context.now(),
-    gapMs,
-  );
+
+  const delayMs = fairnessDelayMs(context, request.headers, operations.length);
   if (delayMs > 0) await pause(context, delayMs);
+
+  // Each operation becomes one request to a replica.
   const requests = await Promise.all(
     operations.map(async (one, index): Promise<WriteRequest | ReadRequest> => {
       if (one.type === "get") return { type: "read", consistency, query: { type: "get", key: one.key.stored } };
-      const identity = await partIdentity(key, context, index, fingerprinted(one.operation, guard));
+
+      // With an idempotency key, a write's id follows from that key and its position, so a retry has the same id.
+      const identity = await partIdentity(clientKey, context, index, fingerprinted(one.operation, guard));
       return writeRequest(context, { identity, guard, operation: one.operation });
     }),
   );
   const parts = await askBatch(context, requests, refusals);
+
   const results = parts.map((part, index) => toJson(part, operations[index], consistency));
   return jsonResponse({ results }, 200, {
     "cache-control": "no-store",
@@ -110,6 +120,18 @@ async function executeBatch(call: Call<typeof batchRoute>): Responds<typeof batc
   });
 }
 
+/**
+ * How long a batch waits before it is sent. One client's stream of large batches could keep the replica so busy that
+ * other clients' requests would queue behind it. So while others are active, each batch reserves a time in proportion
+ * to its size, and the client's next large batch waits for that time. Small batches and lone clients never wait.
+ */
+function fairnessDelayMs(context: RequestContext, headers: Headers, operationCount: number): number {
+  const reservedMs = operationCount / limits.gateway.sharedOperationsPerMs;
+  const client = clientOf(headers, context.principal);
+  return context.memory.clients.delayOf(client, "operations", context.now(), reservedMs);
+}
+
+/** The consistency of the batch's reads. @throws {Problem} if the query sets one, but the batch has only writes. */
 function consistencyFor(query: Query, operations: readonly ParsedOperation[]): Consistency {
   const given = consistencyParameters.find((one) => query.has(one));
   if (given !== undefined && operations.every(({ type }) => type !== "get")) {
