@@ -46,10 +46,14 @@ export class Applier {
   #applyNext(step: Step, onOutcome: OnOutcome): boolean {
     const next = this.#log.nextChosen(this.#store.appliedSlot);
     if (next === null) return false;
+
+    // Costly batches, such as large deletions, would block the replica. So the rest waits for the next event (L11).
     if (step.examined >= limits.store.examinedKeysPerEvent) {
       step.wakeBy(step.now + 1);
       return false;
     }
+
+    // Skipping a batch that cannot be decoded would make this replica differ from its peers. So it stops for good (L4).
     const batch = decodeBatch(next.value);
     if ("type" in batch) {
       const why =
@@ -64,6 +68,7 @@ export class Applier {
     step.examined += this.#store.examined - examined;
     this.#onApplied(step);
 
+    // If this leader's own proposal was chosen, the store was current when that proposal was sent (R4).
     const sentAt = this.#log.applied(next.slot);
     if (sentAt !== null) this.confirm(sentAt);
 

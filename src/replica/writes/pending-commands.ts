@@ -1,6 +1,11 @@
 /**
  * Commands that wait at a replica, in order of arrival, with the clients and replicas that wait for their outcomes.
  * Decides the outcome of a timeout (U1). Knows neither Paxos nor the network.
+ *
+ * The life of a command:
+ * 1. It enters by `addClient`, or by `addGroup` if a peer has forwarded it. Copies of one command share an entry.
+ * 2. It is "waiting" until `take` hands it out, to be proposed or forwarded. If the leader is lost, it waits again.
+ * 3. It leaves by `resolve` with its outcome, or by `#fail`. A failed command that was ever sent may still be applied.
  */
 import type { Brand, Instant, LogTime, RequestId, Revision, Slot } from "../../support/brand.ts";
 import { textMemory } from "../../support/bytes.ts";
@@ -118,10 +123,12 @@ export type QueueAdmission = "taken" | "full";
 
 export class PendingCommands {
   readonly #pending = new Map<CommandKey, Pending>();
+  /** The waiting commands, oldest first. It may still name commands that have left, which `take` skips. */
   #order: CommandKey[] = [];
   #bytes = 0;
-  /** Differs from `#bytes`, which counts UTF-8. */
+  /** The memory that the commands take as strings. `#bytes` counts their UTF-8. */
   #memoryBytes = 0;
+  /** The sum of the commands' `cost`. */
   #cost = 0;
   #waiting = 0;
   /** E8: until when the next batch may be delayed, if only lease renewals wait. 0 if another command waits. */
@@ -233,16 +240,22 @@ export class PendingCommands {
     waitsUntil = 0,
   ): QueueAdmission {
     let pending = this.#pending.get(key);
+    // A second copy shows that a client has lost patience, so it ends the delay of renewals.
     this.#waitsUntil = pending === undefined ? waitsUntil : 0;
+
     if (pending === undefined) {
       const bytes = commandBytes(command.encoded);
       if (!this.#hasRoom(1, bytes)) return "full";
-      if (cost > limits.store.fewExaminedKeys && this.#cost > 0 && this.#cost + cost > limits.store.waitingExaminedKeys)
-        return "full";
+
+      // Commands that examine many keys keep every replica busy. So only a limited sum may wait, or a single one (L11).
+      const isCostly = cost > limits.store.fewExaminedKeys;
+      if (isCostly && this.#cost > 0 && this.#cost + cost > limits.store.waitingExaminedKeys) return "full";
+
       pending = this.#add(key, command, bytes, until);
       pending.cost = cost;
       this.#cost += cost;
     }
+
     if (handle !== null) pending.clients.push(handle);
     return "taken";
   }
@@ -259,6 +272,7 @@ export class PendingCommands {
   ): QueueAdmission {
     this.#waitsUntil = 0;
     if (!this.hasRoomFor(commands.map((c) => c.encoded))) return "full";
+
     const group: Group = { handle, from, keys: commands.map((c) => c.key), outcomes: new Map(), answered: false };
     for (const command of commands) {
       const { key, encoded, known } = command;
@@ -273,13 +287,15 @@ export class PendingCommands {
     return "taken";
   }
 
+  /** Answers the peer, once all commands of its group have an outcome. */
   #finish(step: Step, group: Group, position: StorePosition): void {
     if (group.answered) return;
     const outcomes = group.keys.map((key) => group.outcomes.get(key));
     if (outcomes.includes(undefined)) return;
+
     group.answered = true;
     const { slot, revision, successor } = position;
-    // The reply names the region that should take over as the leader, but only to that region, which then does so.
+    // If the leader wants to hand over to the sender, the reply names the sender as the leader. It then takes over.
     const leader = successor === group.from ? group.from : position.leader;
     step.reply(group.handle, {
       type: "results",
@@ -299,8 +315,11 @@ export class PendingCommands {
       const key = this.#order[at];
       const pending = key === undefined ? undefined : this.#pending.get(key);
       if (pending === undefined || !pending.waiting) continue;
+
+      // A command above `batchBytes` gets a batch of its own, but only while few bytes are in flight. The 1 is a comma.
       if (taken.length > 0 && bytes + pending.bytes + 1 > limits.log.batchBytes) break;
       if (pending.bytes > limits.log.batchBytes && this.#sentBytes() + pending.bytes > bytesInFlight) break;
+
       bytes += pending.bytes + 1;
       pending.waiting = false;
       pending.sends += 1;
@@ -343,9 +362,10 @@ export class PendingCommands {
   ): void {
     const pending = this.#pending.get(key);
     if (pending === undefined) return;
-    // X4: the refusal concerns another copy of the command with another deadline, so the queued copy keeps waiting.
-    if (isOfThisCopy(outcome) && deadlineOf !== undefined && deadlineOf() !== deadlineIn(pending.encoded)) return;
-    if (isOfThisCopy(outcome) && pending.sends > 1) {
+
+    // A copy with another deadline was refused for that deadline. The queued copy may still succeed, so it stays (X4).
+    if (isDeadlineRefusal(outcome) && deadlineOf !== undefined && deadlineOf() !== deadlineIn(pending.encoded)) return;
+    if (isDeadlineRefusal(outcome) && pending.sends > 1) {
       // U1: the outcome is unknown, because an earlier copy may have been applied in time, or may still be.
       return this.#fail(step, pending, "deadline-passed", misdated);
     }
@@ -353,6 +373,7 @@ export class PendingCommands {
       // U1: this refusal is not stored, so another copy may be applied after the restore.
       return this.#fail(step, pending, "catching-up", "the namespace is being restored");
     }
+
     this.#remove(pending);
     for (const handle of pending.clients) step.reply(handle, outcomeReply(outcome, position.revision));
     for (const group of pending.groups) {
@@ -443,8 +464,8 @@ const bytesInFlight = limits.log.slotsInFlight * limits.log.batchBytes;
 
 const misdated = "the request's deadline has passed or is too far ahead of the log's time";
 
-/** Refusals that do not apply to other copies of the command. */
-const isOfThisCopy = ({ type }: Outcome): boolean => type === "past-deadline" || type === "deadline-too-far";
+/** Such a refusal concerns one copy of a command. Another copy may have another deadline, or arrive in time. */
+const isDeadlineRefusal = ({ type }: Outcome): boolean => type === "past-deadline" || type === "deadline-too-far";
 
 function deadlineIn(encoded: string): LogTime | null {
   const command = decodeCommand(encoded);
