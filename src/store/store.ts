@@ -53,7 +53,7 @@ import { StoreReader } from "./store-reader.ts";
 
 export interface StoreOptions {
   readonly limits?: Partial<StoreLimits>;
-  /** The store's share of the isolate's memory. It affects when pending rows are written, but never an outcome. */
+  /** The store's share of the isolate's memory. It affects when delayed rows are written, but never an outcome. */
   readonly memory?: MemoryShare;
   /** Measures the database without its free pages. Affects only the clean-up, and which writes the replica accepts. */
   readonly usedBytes?: () => number;
@@ -165,9 +165,9 @@ export class Store extends StoreReader {
     const outcomes = batch.commands.map((command) => this.#commands.apply(command, context));
 
     flushCollectedChanges(tables, now);
-    // If the isolate is short of memory, the store begins to write its pending rows at once.
-    const maxPendingKeyRows = this.#memory.isExceeded("delayedRows") ? 0 : this.#limits.unwrittenRows;
-    writeBatchRow(tables, context, encoded, revisionBefore, maxPendingKeyRows);
+    // If the isolate is short of memory, the store begins to write its delayed rows at once.
+    const maxDelayedRows = this.#memory.isExceeded("delayedRows") ? 0 : this.#limits.unwrittenRows;
+    writeBatchRow(tables, context, encoded, revisionBefore, maxDelayedRows);
 
     // Watches need to know which keys have changed.
     const { touched } = context.changes;
@@ -194,10 +194,10 @@ export class Store extends StoreReader {
     return restored;
   }
 
-  // --- writing pending rows (`tables/batch-rows.ts` explains them) ---
+  // --- writing delayed rows (`tables/batch-rows.ts` explains them) ---
 
   /**
-   * Writes the pending rows of keys that are due. Must be called after each step of the replica and outside
+   * Writes the delayed rows that are due. Must be called after each step of the replica and outside
    * its transaction, because SQLite copies every page that a nested transaction changes.
    */
   writeBehind(): void {
@@ -205,7 +205,7 @@ export class Store extends StoreReader {
     this.#memory.hold("delayedRows", this.tables.keys.delayedBytes);
   }
 
-  /** True if `rest` has work to do: many pending rows, a migration, or space to free. */
+  /** True if `rest` has work to do: many delayed rows, a migration, or space to free. */
   get mayRest(): boolean {
     const { history, keys } = this.tables;
     if (hasValuesToMove(this.tables) || (!this.loading && this.#space.mayReclaim(this.peersSlot))) return true;
@@ -213,7 +213,7 @@ export class Store extends StoreReader {
   }
 
   /**
-   * Called while the replica is idle. Frees some space, continues a migration, and writes some pending rows, so that
+   * Called while the replica is idle. Frees some space, continues a migration, and writes some delayed rows, so that
    * the next start need not rebuild them.
    */
   rest(): void {

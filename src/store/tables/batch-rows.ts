@@ -1,9 +1,10 @@
 /**
  * What the tables do before and after the commands of one batch. `Store.apply` calls these functions in their order.
  *
- * Writing each changed row at once would be slow. So many stay in memory as pending rows, and are written later,
- * together. That is safe because every batch writes one row of its own, from which a restart rebuilds them. There are
- * two kinds: the rows of keys (`tables.keys`, L9), and those of leases, jobs and rate limits (`tables.pending`, L28).
+ * Writing each changed row at once would be slow. So many stay in memory, and are written later, together. That is safe
+ * because every batch writes one row of its own, from which a restart rebuilds them. There are two kinds:
+ * - Delayed rows are those of keys (`tables.keys`). They are rebuilt from the batch's commands (L9).
+ * - Pending rows are those of leases, jobs and rate limits (`tables.pending`). The batch's row has a copy (L28).
  */
 import { slot, type LogTime, type Revision, type Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
@@ -14,7 +15,7 @@ import { logSemantics } from "../shared/semantics.ts";
 import { appendBatch } from "./cleaning.ts";
 import type { StoreTables } from "./tables.ts";
 
-/** Records the version of the batch's commands, and decides whether rows of `tables.pending` may be written later. */
+/** Records the version of the batch's commands, and decides whether its changes may become pending rows. */
 export function prepareForBatch(tables: StoreTables, batch: Batch, encoded: string, now: LogTime): void {
   const { semantics, pending } = tables;
   semantics.note(batch.semantics);
@@ -42,19 +43,19 @@ export function flushCollectedChanges(tables: StoreTables, now: LogTime): void {
 }
 
 /**
- * Writes the batch's own row, with all that a restart needs to rebuild the pending rows.
+ * Writes the batch's own row, with all that a restart needs to rebuild the delayed and the pending rows.
  * @param before the store's revision before the batch.
- * @param maxPendingKeyRows with this many pending rows of keys, the store begins to write them.
+ * @param maxDelayedRows with this many delayed rows, the store begins to write them.
  */
 export function writeBatchRow(
   tables: StoreTables,
   { slot: at, now, revision, changes }: BatchContext,
   encoded: string,
   before: Revision,
-  maxPendingKeyRows: number,
+  maxDelayedRows: number,
 ): void {
   const position = { slot: at, stamp: now, before, revision };
-  tables.keys.endBatch({ slot: slot(at - 1), revision: before }, position, encoded.length, maxPendingKeyRows);
+  tables.keys.endBatch({ slot: slot(at - 1), revision: before }, position, encoded.length, maxDelayedRows);
   const pending = tables.pending.endBatch(at);
 
   const outcomes = tables.outcomes.takeAdded();

@@ -92,7 +92,7 @@ export interface Running {
   readonly store: Store;
   /** The buffer through which the store writes. */
   readonly rows: BufferedSql;
-  /** The store writes its pending rows after this many ms without new commands from the log. */
+  /** The store writes its delayed rows after this many ms without new commands from the log. */
   readonly restMs: number;
   readonly memory: MemoryShare;
   row: ReplicaRow;
