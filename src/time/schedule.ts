@@ -5,8 +5,8 @@
  * (`estimator/poll.ts`). The pause is shorter if a round needs confirmation, if the time is unknown or soon will be,
  * and if a leap second is near. The user's plan can instead ask for one round a day, or for a single one.
  *
- * Long pauses widen the bounds: 50 ppm of 1,024 s are 51 ms. For a half-width near half the round trip, set `pollMax:
- * 6`.
+ * Long pauses widen the bounds. Our clock may drift by 50 parts in a million, which makes 51 ms in 1,024 s. For bounds
+ * that are hardly wider than the round trip, the setting `pollMax: 6` limits the interval to 2^6 = 64 s.
  *
  * Used by the synchroniser. Never reads a clock: `now` is our monotonic clock, in ms.
  */
@@ -89,18 +89,29 @@ export class Schedule {
     else if (needsConfirmation(concluded.reason)) this.#poll.hurry();
     let nextRoundAt = now + (repeatSoon ? this.#drawShortPause() : this.#pauseAfter(concluded, now, usualPauseMs));
 
-    // After a sleep, the network may need seconds to return. Its lost or slow answers must not leave the time unknown
-    // for a whole pause, so retry early. Even a successful round may need that: wide bounds soon become unknown.
+    // The time is unknown now. Do not leave it so for a whole pause, if another round may do better.
     const isUnknown = this.#estimator.knownFor(now) <= 0;
-    const retryMayHelp = concluded.type === "refused" ? lacksAnswers(concluded.reason) : this.isPeriodic;
+    const retryMayHelp = this.#mayRetryEarly(concluded);
     if (retryMayHelp && isUnknown) nextRoundAt = Math.min(nextRoundAt, now + this.#retryMs);
     this.#retryMs = isUnknown ? 2 * this.#retryMs : soonMs;
 
     return {
       nextRoundAt,
       nextCheckAt: this.isPeriodic ? now + this.#settings.checkMs : Infinity,
+      // The time may also become unknown during the pause. A reader who notices that can then start the same retry.
       readerRetryAt: retryMayHelp ? now + leastPauseMs : Infinity,
     };
+  }
+
+  /** Whether an unknown time after this round is a reason to ask again before the usual pause has ended. */
+  #mayRetryEarly(concluded: Conclusion): boolean {
+    // Answers were lost, as after a sleep, when the network needs seconds to return. The next ones may arrive. But sources
+    // that disagree would only disagree again.
+    if (concluded.type === "refused") return lacksAnswers(concluded.reason);
+
+    // A round can succeed with such slow answers that its bounds are too wide to use. Faster answers mend that. But a
+    // user who has planned one round, or one a day, wants no further ones.
+    return this.isPeriodic;
   }
 
   #pauseAfter(concluded: Conclusion, now: number, usualPauseMs: number): number {

@@ -19,14 +19,19 @@ export function implies(checked: Need, need: Need): boolean {
   if (need.type !== "span" && need.type !== "somewhere") return false;
 
   // The route has declared with `lookingUp` that its handler reads whole key spaces, and filters the response.
+  // A key space usually has the name of the action's kind, such as `keys`. But the kind `jobs` has several, for queues,
+  // runs and so on. A need on one of those names it in `space`.
   if (checked.type === "namespace") {
     const space = (need.type === "span" ? need.space : undefined) ?? kindOf(need.action);
     return verbOf(need.action) === "read" && checked.looksUp.includes(space);
   }
 
-  // Otherwise the route must have checked an action on known names, and these must include the message's names.
-  if (!("action" in checked) || checked.type === "stored") return false;
-  if (need.type === "span" && !("from" in checked && contains(checked, need))) return false;
+  // Otherwise the route must have checked an action. With `stored`, its names are not known yet, so it implies nothing.
+  if (checked.type !== "span" && checked.type !== "part" && checked.type !== "somewhere") return false;
+
+  // A need on certain names requires that the route has checked all of them. A need `somewhere` has no names.
+  const hasCheckedNames = need.type === "somewhere" || (checked.type !== "somewhere" && contains(checked, need));
+  if (!hasCheckedNames) return false;
   if (checked.action === need.action) return true;
 
   // The handler may also read the resources that it acts on. Clients' keys are the exception, because a token may be

@@ -66,6 +66,8 @@ export function sharedSources(
   };
 
   return first.times.map((_, position) => {
+    // The clock asks a source either `requestsPerRound` questions in a round, or none: it makes no spot checks here, and
+    // these sources never ask it to slow down. So the remainder of this count is a question's index in its round.
     let questionsAsked = 0;
     // Every response is passed on, because one request may have the fastest way there, and another the fastest way
     // back.
@@ -87,8 +89,9 @@ async function sendRequests(
   signal: AbortSignal,
   warnings: ClockWarnings,
 ): Promise<readonly Times[]> {
-  // Given a short timeout, the transport would send copies of a slow request, and each would count against the rate
-  // limit. So it gets none, and `limited` aborts the request instead. It must not retry the errors in `final` either.
+  // The transport must send each request only once, because every copy counts against the rate limit. With a short
+  // timeout, it would send copies of a slow request. So the transport gets no timeout, and `limited` aborts the request
+  // instead. `final` lists the errors after which the transport would otherwise retry.
   const request = { timeoutMs: Infinity, final: ["rate-limited", "network"] } as const;
   const late = () => transport.late(requestTimeoutMs);
   const limits = { lifetime: transport.lifetime, signal, ms: requestTimeoutMs, late };

@@ -85,7 +85,10 @@ export class Estimator {
   #overdueAfterMs = Infinity;
 
   constructor(names: readonly string[], settings: TimeSettings) {
-    this.sources = names.map((name) => new EstimatedSource(name, settings.ownTickMs, settings.steadyMs / 2));
+    // Our clock's rate is assumed to be steady for `steadyMs`. That time must cover a measurement's age, and also the
+    // prediction from it until the bounds expire. Each gets half.
+    const maxMeasurementAgeMs = settings.steadyMs / 2;
+    this.sources = names.map((name) => new EstimatedSource(name, settings.ownTickMs, maxMeasurementAgeMs));
     this.#settings = settings;
     this.#virtualClock = new VirtualClock(settings);
     this.#trend = new Trend(settings);
@@ -222,7 +225,9 @@ export class Estimator {
     const combined = combinedOffset(truechimers, now, this.#trend.slope, this.#trend.slopeError);
     if (combined !== null) return combined;
 
-    // No truechimer has a usable answer from this round. Use the middle of the interval from earlier rounds.
+    // A truechimer has answered, but rarely that gives no offset. For example, a paused round can end when its
+    // answers are too old. Then use the middle of the known interval. Without one, the infinite radius gives the sample
+    // no weight, and `Trend` moves its offset into this round's interval.
     const known = this.#agreement.intervalAt(now);
     return known === null ? { offset: 0, radius: Infinity } : { offset: middle(known), radius: halfWidth(known) };
   }
@@ -231,7 +236,7 @@ export class Estimator {
     // If a round without answers follows a sleep, the bounds must stay unknown. So only a reason that voids the bounds
     // replaces an earlier problem.
     const isFirstProblem = this.#problem === null || this.#problem === "not-started";
-    if (isFirstProblem || reason === "contradiction" || reason === "panic") this.#problem = reason;
+    if (isFirstProblem || voidsBounds(reason)) this.#problem = reason;
     return { type: "refused", reason };
   }
 

@@ -22,7 +22,7 @@ export interface Sample extends Aged {
 const slopeDeviations = 3;
 /** A few samples can lie exactly on a line by chance, so the slope never counts as more exact than this. */
 const leastSlopeError = 1 * partsPerMillion;
-/** The assumed ratio of the radii's range, from the least to the median, to their standard deviation, as in chrony. */
+/** As in chrony, the standard deviation of the samples' radii is estimated as (median - least) / 0.7. */
 const rangePerDeviation = 0.7;
 /** Prevents a division by zero when most samples have the same radius. */
 const leastDeviationMs = 1e-3;
@@ -82,8 +82,11 @@ export class Trend {
     this.#rateLimits = rateInterval(this.#samples, this.#settings) ?? assumedRate(this.#settings);
     this.#line = regress(weightedPoints(this.#samples), sample.at);
 
-    // The line is only a guess, so its slope and offset are kept within the guaranteed limits.
+    // There may be too few samples for a line. Two already limit the rate, so take the middle of those limits. A single
+    // one says nothing about the rate, so keep the previous slope: the quartz is the same, even after a `reset`.
     const slopeWithoutLine = this.#samples.length > 1 ? middle(this.#rateLimits) : previous.slope;
+
+    // The line is only a guess, so its slope and offset are kept within the guaranteed limits.
     const slope = clamp(this.#line?.slope ?? slopeWithoutLine, this.#rateLimits);
     const offset = clamp(this.#line?.intercept ?? sample.offset, sample);
     this.#guess = { at: sample.at, offset, slope };
@@ -105,7 +108,8 @@ export class Trend {
 
 /**
  * A round with slow round trips has a large radius, and should move the line less. As in chrony, the best sample gets
- * the `spread` 1, and every other sample 1 more for each standard deviation by which its radius is larger.
+ * the `spread` 1, and every other sample 1 more for each standard deviation by which its radius is larger. The fit
+ * weighs a sample with 1 / spread^2.
  */
 function weightedPoints(samples: readonly Sample[]): readonly Point[] {
   const radii = samples.map(({ radius }) => radius).sort((a, b) => a - b);

@@ -98,6 +98,8 @@ function prepareMessage<Request extends ClientRequest>(
   context: RequestContext,
   request: Request,
 ): { readonly request: Request; readonly needs: readonly Need[] } {
+  // Every batch comes from `batchOfAuthorized`, so its requests are prepared and checked already. Should other code ever
+  // build one, the needs of its requests are still checked.
   if (request.type === "batch") {
     const unchecked = authorized.has(request) ? [] : request.requests;
     return { request, needs: unchecked.flatMap((one) => prepareMessage(context, one).needs) };
@@ -114,8 +116,8 @@ function prepareMessage<Request extends ClientRequest>(
     }
   }
 
-  // A token may reach only its own leases. So the lease ids that the client has sent are first replaced by ids that
-  // carry the token's number, and the needs are those of the message with these ids (Z5).
+  // A token may reach only its own leases, whose ids carry its number. Such an id stays as it is. Any other id is mapped
+  // to one with that number, so another token's lease seems not to exist. The needs are those of the mapped message (Z5).
   const sent = withOwnLeases(context, request);
   return { request: sent, needs: [...beyondDeclared(context, needsOf(sent)), ...writerNeeds] };
 }
