@@ -100,7 +100,7 @@ export class Synchroniser {
   // --- events ---
 
   /**
-   * A caller wants to read the time. If the time is unknown, this brings the next round forward.
+   * A caller wants to read the time. If the time is unknown and a retry may help, this brings the next round forward.
    * @returns true if a call of `wake` is due.
    */
   demand(now: number): boolean {
@@ -238,6 +238,10 @@ export class Synchroniser {
 
   /** From `polling` to `waiting`: lets the estimator conclude, and plans the next round. */
   #endRound({ beganAt, askedSources, repeatSoon }: Polling, now: number): Conclusion {
+    // Leave the round first. If an assertion fails below, the next `wake` then begins a new round.
+    const waiting = { type: "waiting", lastRoundBeganAt: beganAt, spotCheck: null } as const;
+    this.#state = { ...waiting, nextRoundAt: beganAt, nextCheckAt: Infinity, readerRetryAt: Infinity };
+
     const { sources } = this.#estimator;
     for (const source of sources) source.end(askedSources.has(source));
 
@@ -248,7 +252,7 @@ export class Synchroniser {
     }
 
     const timetable = this.#schedule.planAfter(concluded, now, usualPauseMs, repeatSoon);
-    this.#state = { type: "waiting", lastRoundBeganAt: beganAt, spotCheck: null, ...timetable };
+    this.#state = { ...waiting, ...timetable };
     return concluded;
   }
 

@@ -10,7 +10,7 @@ export interface StoreLimits {
   readonly historyRevisions: number;
   readonly unchangedBatchMs: number;
   readonly keptSlots: number;
-  /** The most delayed rows. */
+  /** The number of delayed rows at which their writing begins. */
   readonly unwrittenRows: number;
   readonly pendingCommandCharacters: number;
   readonly clearedBatchesPerApply: number;

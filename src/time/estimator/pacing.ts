@@ -13,7 +13,10 @@ const missesBeforeSkipping = 24;
 const maxRoundsPerAttempt = 32;
 /** Each RATE doubles the pause between two rounds, but only up to this, because the rate limit may be brief. */
 const maxBackoffMs = 128_000;
-/** The pause after DENY, and the longest pause before an urgent question, so that the time is soon known again. */
+/**
+ * The pause after DENY. It also limits the back-off before an urgent question, so that the time is soon known again. Only
+ * the source's own Retry-After can make that wait longer.
+ */
 const retryPauseMs = 30_000;
 
 export class Pacing {

@@ -213,6 +213,25 @@ describe("[L7] a snapshot is the state after one slot", () => {
     },
   );
 
+  test("[L14] a reload that gives a snapshot up keeps none of its rows", () => {
+    const [target, given, whole] = [rich(), rich(), rich()];
+    given.one(put("a", "only in the snapshot that is given up"));
+    const loadPages = (source: Driver): void => {
+      const snapshot = source.store.openSnapshot();
+      for (let page = snapshot.page(null); page.type === "page"; page = snapshot.page(page.next)) {
+        target.store.loadPage(page.rows);
+        if (page.next === null) return;
+      }
+    };
+
+    target.store.beginReload("differs");
+    loadPages(given);
+    target.store.abandonLoad();
+    loadPages(whole);
+    expect(target.store.endLoad()).toBeNull();
+    expect(target.store.digest()).toBe(whole.store.digest());
+  });
+
   test("[L7] what was there before a snapshot is gone once that is whole", () => {
     const target = rich();
     target.one(put("mine", "1"));

@@ -37,6 +37,13 @@ it.each([
   expect(json).toMatchObject(refusal);
 });
 
+it("[Z12] a proposal is refused, although its route declares a permission that the token has", async () => {
+  const token = new Gateway().token(rule("decisions", "read write"));
+  token.state = "unconfirmed";
+  const { json } = await token.send("PUT /decisions/a", {});
+  expect(json).toMatchObject({ ...refusal, detail: expect.stringContaining("no majority confirms") as string });
+});
+
 it("[Z12] a repeated registration still obeys its guard", async () => {
   const [, token] = await unconfirmedAfter(["PUT /services/web/a", instance]);
   expect((await token.send("PUT /services/web/a", instance, { "if-lock": "l;7" })).status).toBe(412);
