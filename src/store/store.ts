@@ -64,6 +64,7 @@ export class Store extends StoreReader {
   readonly knows = SEMANTICS;
   /** Tracks whether the service registry still has records of an older format. */
   readonly registryFormat: RegistryFormat;
+  /** The snapshots that backups are reading, page by page. */
   readonly backups: OpenBackups;
   readonly loadAttempts: LoadAttempts;
   /** The last slot that all other replicas are known to have. They may still fetch the later batches (O5). */
@@ -98,8 +99,12 @@ export class Store extends StoreReader {
     this.#usedBytes = options.usedBytes;
     this.#space = new StoreSpace(this.tables, this.#usedBytes);
 
-    // Continues what a restart or an upgrade has left open: old records of services, a reload, and a migration.
+    // If no applied batch had newer semantics than the oldest, all rows follow the rules of version 0.1.0. In that
+    // version, a health check of `agentNode`, the node that many machines share, counted for all its instances. Newer
+    // checks count for none. `openedAt` notes the present revision, and checks created up to it keep their old effect.
     if (this.hasTables && this.provenSemantics === oldestSemantics) this.registryFormat.openedAt(this.revision);
+
+    // A restart may have interrupted a reload, or the migration that moves large values. Both continue here.
     const reason = reloadReasonIn(this.notes);
     if (reason !== null) this.beginReload(reason);
     moveSomeValues(this.tables);
@@ -125,10 +130,12 @@ export class Store extends StoreReader {
     return this.#reload?.slot ?? this.appliedSlot;
   }
 
+  /** How much of its quota the namespace uses. */
   get usage(): Usage {
     return this.#space.usage;
   }
 
+  /** Stored facts about this replica alone, such as the reason for a reload. */
   get notes(): LocalNotes {
     return this.tables.notes;
   }
@@ -273,9 +280,14 @@ export class Store extends StoreReader {
 
   /**
    * A peer or a backup that reads a snapshot needs the batches that follow it. This keeps them from being deleted,
-   * until the next call. If the namespace is over its quota, writes need the space, so they may be deleted after all.
-   * Only batches that changed nothing are kept for peers even then, because they would otherwise last just five minutes
-   * (L34).
+   * until the next call (L34). The history deletes a batch for one of three reasons:
+   * - `unchanged`: the batch changed no key, so it is usually kept for just five minutes. Peers and backups hold it.
+   * - `expired`: the batch is older than the limits of the history. Peers and backups hold it.
+   * - `compacted`: a client has asked to delete old history, or the store frees space early. Only peers hold it, because
+   *   they need it to catch up. An open backup must not block a compaction.
+   *
+   * If the namespace is over its quota, writes need the space. Then only peers hold batches, and only `unchanged` ones,
+   * because five minutes may be too short to load a snapshot.
    * @param forPeers the first slot that a peer needs, or Infinity.
    */
   holdHistory(forPeers: number): void {
@@ -283,7 +295,7 @@ export class Store extends StoreReader {
     const isFull = forAll < Infinity && stateOf(this.usage) === "exceeded";
 
     const { history } = this.tables;
-    // For each of the three reasons to delete a batch, the first slot that must stay. Infinity keeps none.
+    // Each number is the first slot that must stay. Infinity keeps none.
     if (isFull) history.hold({ unchanged: forPeers, expired: Infinity, compacted: Infinity });
     else history.hold({ unchanged: forAll, expired: forAll, compacted: forPeers });
   }
@@ -307,7 +319,11 @@ export class Store extends StoreReader {
     this.#load = new SnapshotLoad(this.tables, (row) => loadRestoreRow(this.tables, row));
   }
 
-  /** True if a snapshot may not fit beside the old rows. Never during a `reload`, which must keep those rows (L14). */
+  /**
+   * True if a snapshot may not fit beside the old rows. During a load the database has both copies, and an object stores
+   * at most 10 GB. `reloadableBytes` is the largest size of which two copies certainly fit, so twice that size means that
+   * the object is nearly full. Never true during a `reload`, which must keep the old rows (L14).
+   */
   get needsRoom(): boolean {
     return this.loading && this.#reload === null && (this.#usedBytes?.() ?? 0) >= 2 * limits.store.reloadableBytes;
   }

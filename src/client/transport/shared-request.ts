@@ -5,11 +5,22 @@
  * Usually the response has a result for each call, and `#accept` hands them out. Four things can go wrong:
  * - Some calls get a temporary error. The transport retries the whole request, and the other calls end at once.
  * - Synod refuses the whole request, perhaps because of one call. Each call is then sent alone, and gets its own error.
- * - A caller aborts its call. A retry must not apply that call, so it has a placeholder in its position (G6).
+ * - A caller aborts its call. The other calls go on, but no retry may apply the aborted one (G6). See the cases below.
  * - The queue has no room for a whole list of jobs. The jobs are then sent alone, because some of them may fit.
  *
  * A write moves to another request only if this one certainly has not applied it. For a list of jobs, a "probe" makes
  * sure of that: a copy of the request that returns the earlier result, or else keeps any copy from being applied.
+ *
+ * `#endAborted` rejects an aborted call at once. What happens to the other calls depends on the time, and on the route:
+ * 1. Before `send`: the call is simply left out.
+ * 2. Before the first attempt, while the transport still waits: `#countAttempt` stops the request, and the others move.
+ * 3. Later, with `repeatable: "never"` (writes without an idempotency key): the attempt in progress goes on. If it needs
+ *    a retry, `#countAttempt` stops the request, and the others move.
+ * 4. Later, with `repeatable: "once"` (writes with an idempotency key): a retry has a placeholder in the call's position.
+ *    The request also counts as "abandoned": before its next write, the client uses up the key with an empty write
+ *    (`abandoned-writes.ts`). If that write arrives first, Synod refuses this request, and the others move.
+ * 5. Later, with a list of jobs: as in 4, but each retry is a probe. If Synod refuses the probe, the others move.
+ * An aborted proposal also gets a placeholder. An aborted read stays in the request, and its result is ignored.
  */
 import { isUnknownTtl, SynodError } from "../error.ts";
 import { emptyOperation, probeHeaders } from "./abandoned-writes.ts";
@@ -23,12 +34,13 @@ export interface Route {
   readonly path: string;
   /** The field of the body that lists the calls. Each operation has its own id in the log, but all jobs have one. */
   readonly list: "operations" | "jobs" | "calls" | "proposals";
+  /** Whether the request may be retried, and what makes a retry harmless. */
   readonly repeatable: Repeatable;
   /** The most calls of one request, if the server takes fewer than `sharingLimits.requestCalls`. */
   readonly mostCalls?: number;
   /** True if a single call is sent in the list too, and not with `alone`. */
   readonly listsSingleCall?: boolean;
-  /** See `Request.final`. */
+  /** The errors that the transport must not retry. See `Request.final`. */
   readonly final?: Request["final"];
 }
 
@@ -60,6 +72,7 @@ export class SharedRequest {
   /** The total length of the calls' bodies. */
   characters = 0;
   readonly #transport: Transport;
+  /** The lock, leadership or attempt at a job that must still be valid when Synod applies these writes. */
   readonly #fence: Fence | undefined;
   readonly #route: Route;
   /** The calls that this request has yet to end, in the order in which they began. */
@@ -103,7 +116,9 @@ export class SharedRequest {
     // The signal of a lock may notice the lock's expiry only when it is read. So all signals are read before sending.
     if (this.#signals.size > 0) this.#endAborted();
 
-    // After a write whose outcome is still open, programs for 0.3.0 expect the next write in a request of its own.
+    // An earlier write has ended with an unknown outcome. The transport settles it before any further write, shared or
+    // not. So this exception serves only compatibility: version 0.3.0 shared no requests, and a program for it with its
+    // own `fetch` may expect the very next write in its single form. Only that write goes alone, and the others share.
     const [first] = this.#open;
     const followsAbandonedWrite = this.#route.repeatable !== "reads" && !this.#transport.abandoned.isEmpty;
     if (first !== undefined && followsAbandonedWrite) this.#sendAlone(first);
@@ -154,7 +169,7 @@ export class SharedRequest {
       else await this.#transport.send({ ...request, waitedMs: waited() }).catch((last: unknown) => this.#fail(last));
     }
 
-    // If the request has failed only because a call was aborted, the other calls can share a new one.
+    // After an abort (cases 2 to 5), the calls that are still open were not applied. They can share a new request.
     if (!this.#hasAbortedCall || this.size < 2) return;
     const next = new SharedRequest(this.#transport, this.#fence, this.#route);
     for (const open of this.#open) next.add(open);
@@ -194,7 +209,11 @@ export class SharedRequest {
     };
   }
 
-  /** @throws {SynodError} if the open calls need a request without those that have ended. */
+  /**
+   * Counts the next attempt, or stops the request after an abort (cases 2 and 3). The transport does not retry the error
+   * `closed`, so that code serves as the signal, although the client is not closed. `#mayMoveCalls` recognises it.
+   * @throws {SynodError} if the open calls need a request without the aborted one.
+   */
   #countAttempt(): void {
     if (this.#hasAbortedCall && (this.#attempts === 0 || this.#route.repeatable === "never"))
       throw new SynodError("closed", "a call of the request was aborted", { outcome: "not-applied" });
@@ -283,7 +302,10 @@ export class SharedRequest {
 
   /** Whether a probe or an empty write has used up the idempotency key, so that no copy can be applied. */
   #isKeyUsedUp({ code }: SynodError): boolean {
+    // A probe has a wrong sequence number on purpose. If no copy was applied before it, Synod stores the refusal
+    // `out-of-order` under the key, and gives it to every later copy too. Only lists of jobs are sent as probes.
     if (code === "out-of-order") return this.#route.list === "jobs";
+    // After an abort, the client's empty write has reached Synod before this request (case 4).
     return this.#hasAbortedCall && code === "idempotency-key-reused";
   }
 

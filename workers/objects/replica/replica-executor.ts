@@ -8,6 +8,10 @@
  * - Buffered rows are the SQL writes of recent steps. They wait a moment, so that several steps share one commit.
  * - Delayed rows are the current values of keys, which a restart can rebuild from the stored batches. They may stay in
  *   memory for long. The store writes some after each step if there are too many, and more while it is idle (SPEC L9).
+ *
+ * Each call or alarm that reaches the object begins an "invocation". The platform limits the outgoing calls of one
+ * invocation, and the "hops" of a chain in which one object calls the next. So messages state their hops, and
+ * `invocation.ts` counts both. Near a limit, it holds calls to peers back until the next invocation (W2).
  */
 import { instant } from "../../../src/support/brand.ts";
 import { NewerFormat } from "../../../src/support/storage/formats.ts";
@@ -101,7 +105,9 @@ export interface Running {
 const unlimited = { calls: Infinity, fetches: Infinity };
 
 export class ReplicaExecutor {
+  /** Is told of each incoming and outgoing call, and decides when a call to a peer may leave. */
   readonly invocation: Invocation;
+  /** The platform's alarm. Unlike a timer, it also wakes an object that has been evicted or restarted. */
   readonly durableAlarm: ReplicaAlarm;
   readonly #platform: ReplicaPlatform;
   readonly #storage: ReplicaStorage;
@@ -177,6 +183,8 @@ export class ReplicaExecutor {
       isAnswered = true;
       endSigns?.();
       const core = this.#running?.core;
+      // Besides its body, the reply tells the gateway about the leader, the log time, the regions that serve the
+      // namespace, and that this version gives signs of life.
       const givesSigns = true;
       const encoded = (): string =>
         encodeClientReply(body as ClientReply, core?.leaderFor(from), core?.logNow, core?.servingSet, givesSigns);
@@ -199,6 +207,7 @@ export class ReplicaExecutor {
     const decoded = decodePeerRequest(message);
     if (!decoded.ok) throw this.#refused(decoded.why);
     const { from, request } = decoded.body;
+    // An older version states no hops. Its call is at least one hop beyond a client's direct request.
     this.invocation.beginByPeer(decoded.hops ?? 1);
     this.#withFreshClock(decoded.clock, () =>
       this.request(
@@ -263,7 +272,8 @@ export class ReplicaExecutor {
 
   /** Gives the core one event, and carries out the effects in their order. */
   #step(running: Running, event: Event): void {
-    // An answer or a timer of an earlier core is ignored, because the rows of that core were deleted (M23).
+    // A step may delete all rows of the replica, as for a restore (`dropsRows`). A new core then replaces the old one.
+    // Answers and timers of the old core may still arrive, and are ignored (M23).
     if (running !== this.#running) return;
 
     const effects = this.#stepCore(running, event);
@@ -314,7 +324,7 @@ export class ReplicaExecutor {
         this.#step(running, { type: "acceptor-answer", call, ...answerIn(this.#decoded(text, decodeAcceptorReply)) });
       });
     } else if (!isAcceptorRequest) {
-      // From this time, the leader can tell whether its own clock is behind (T5).
+      // Forwarded commands carry this replica's time. The leader compares its own clock with it (`#withFreshClock`).
       const clock = message.type === "forward" ? this.#platform.now() : null;
       const encoded = withSet(encodePeerRequest(running.row.region, message, clock), this.#acceptorSet);
       this.invocation.callPeer(message.type, (hops) => {
@@ -439,7 +449,7 @@ export class ReplicaExecutor {
     }
   }
 
-  /** The stored address. Rows that name another object are a copy, and are deleted (L8). */
+  /** The stored address. If it names another object, the rows were copied from there, and are deleted (L8). */
   #addressByRow(): ReplicaRow | null {
     const row = this.#storage.load();
     if (row === null || this.#platform.isHere(row)) return row;
@@ -448,14 +458,18 @@ export class ReplicaExecutor {
   }
 
   /**
-   * Runs `handleRequest` when this object's clock is up to date (T5). After a pause, the platform holds the clock back
-   * until the overdue timers have run. So a request whose `sentAt` shows that the clock is behind waits for a timer of
-   * that difference. This timer is overdue too, so it runs right after the others.
+   * Runs `handleRequest` when this object's clock is up to date. The platform never lets the clock pass the time of a
+   * timer that has not run. So after a pause of the process, a request could get a timestamp from before the pause (T5):
+   * 1. A timer is set for second 10. The process is paused from second 9 to second 15.
+   * 2. At 15, a request with a `sentAt` of 15 is handled before that timer. The clock still reads 10.
+   * 3. The request waits for a new timer of 5 s, the difference. By the object's clock, that timer is due at 15.
+   * 4. It really is 15 already, so both timers run at once, in order. The request then sees a clock of 15.
    */
   #withFreshClock(sentAt: number | undefined, handleRequest: () => void): void {
     const platform = this.#platform;
     const isTimerDue = platform.isTimerDue();
-    // No timer holds this clock back. So the waiting requests only came from clocks that are ahead, and may run now.
+    // A sender's clock may simply be 5 s ahead. Its request would then really wait for 5 s in step 4. If no timer is
+    // due now, this object's clock is up to date. So the requests that still wait are released early.
     if (!isTimerDue) for (const release of this.#waitingForClock) release();
 
     const behindMs = this.#staleClock.behindMs(sentAt, platform.now(), isTimerDue);
