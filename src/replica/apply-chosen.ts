@@ -21,18 +21,24 @@ export function applyChosen(parts: ReplicaParts, step: Step): void {
   });
   if (!hasApplied) return;
 
-  // New slots suggest that a cut has ended. But they also reach a replica that cannot send, so it checks (L42).
+  // If changes come frequently, `nextChange` notes when the next one is due. `advance.ts` notices if it does not come.
   parts.nextChange.observe(step, store.revision);
+  // A replica is cut off while no majority of the acceptors answers it. New slots suggest that the network works again.
+  // But they also reach a replica that can receive and cannot send, so it calls the acceptors to find out (L42).
   if (acceptors.isCutOff(step.clock)) acceptors.checkContact(step);
 
   // Some leader makes progress, so the pauses after failures start anew.
   leadership.asFollower.progressed();
   parts.background.expiry.progressed();
 
-  // A follower does not announce mere renewals. A peer gets them with the barrier that it runs before it ends a lease (E14).
+  // `activity` makes this replica tell its peers of the new slots. A follower omits that if the slots have only renewed
+  // leases. A peer cannot miss a renewal, because it runs a barrier before it ends a lease (E14).
   const hasOnlyRenewed = commands > 0 && renewals === commands;
   if (leadership.leading || !hasOnlyRenewed) parts.peers.activity(step);
 
+  // When the leader applies its own batch, the applier records that the store was current at the time of the proposal.
+  // So the store's age is the time that the batch has taken, or less if a later barrier has ended meanwhile. The leader
+  // paces its batches by that time, and notices when it is slow.
   if (leadership.leading) leadership.asLeader.batchEnded(step, applier.ageAt(step.now));
   raiseFloor(parts, step);
 }
@@ -55,11 +61,12 @@ function answerWrite(parts: ReplicaParts, step: Step, command: Command, outcome:
 export function raiseFloor(parts: ReplicaParts, step: Step): void {
   const { store, log, peers, trimming } = parts;
   if (!parts.leadership.leading) return;
-  // The replicas of a planned acceptor set may still need the votes (M12).
+  // While an operator prepares a change of regions, the replicas of the new regions may still need the votes (M12).
   if (parts.succession.planned(step) !== null) return;
 
-  // Acceptors keep the votes of the last `keptSlots` slots. A batch above 1 MiB is stored in pieces, and each extra
-  // piece counts as one slot, so that large votes leave room for an acceptor's stored decisions (L17).
+  // An acceptor's limited storage holds both the log's votes and the decisions (single values outside the log). It keeps
+  // the votes of `keptSlots` applied slots, so that a replica that lags a little needs no snapshot. That many large votes
+  // would leave no room for decisions. So each extra piece of a batch above 1 MiB shortens this reserve by a slot (L17).
   const reserve = Math.max(0, trimming.keptSlots - store.recentPieces);
   const floor = peers.appliedByMajority(store.appliedSlot) - reserve;
   if (!log.raiseFloor(floor, trimming.step)) return;

@@ -1,4 +1,10 @@
-/** Passes the answer of an acceptor or a peer to the part of the replica that has sent the call. */
+/**
+ * Passes the answer of an acceptor or a peer to the part of the replica that has sent the call.
+ *
+ * An acceptor reports a counter that grows with its writes. `acceptors.note` records that the acceptor is reachable, and
+ * keeps its highest counter. Later calls carry that number, so an acceptor whose own counter is lower finds out that it
+ * has lost writes (F5).
+ */
 import type { Instant } from "../support/brand.ts";
 import { mayBeStarting, type InitializationResult } from "../paxos/initialization.ts";
 import type { ProtocolReply } from "../paxos/messages.ts";
@@ -27,9 +33,11 @@ export function acceptorAnswered(parts: ReplicaParts, step: Step, answer: Accept
     const result = acceptors.answered(step, purpose, reply, tookMs, () => queue.timeLeftMs(step));
     if (result !== null) searchEnded(parts, step, result, tookMs);
   } else if (purpose.type === "handover") {
-    // The old set's last slots may start timers, and no request may come to fetch them. So a barrier does (M21).
+    // After a change of regions, the handover copies the old acceptor set's votes to the new set. The last of those slots
+    // may start timers, and no request may come to fetch them. So a barrier does, once the handover is complete (M21).
     if (succession.handoverAnswered(step, purpose, reply)) parts.barriers.join({ type: "refresh" });
   } else if (purpose.type === "contact" && reply?.type === "protocol") {
+    // The call has only checked whether this replica can still reach the acceptor.
     acceptors.note(purpose.region, reply.counter);
   }
 }
@@ -43,7 +51,8 @@ function paxosCallAnswered(
 ): void {
   const { acceptors, succession, leadership } = parts;
   const { region } = purpose;
-  // The answer belongs to the previous acceptor set if it has named a later one.
+  // An acceptor may answer that a later acceptor set has replaced its own. The replica then moves to that set, and
+  // ignores the rest of the answer.
   if (succession.refused(step, reply)) return;
 
   // Each answer also shows whether the acceptor is reachable, how fast it is, and what its clock shows.
@@ -52,7 +61,8 @@ function paxosCallAnswered(
   if (reply?.type === "protocol") {
     acceptors.note(region, reply.counter);
     leadership.onAcceptorAnswer(step, region, sentAt);
-    // Older versions report their clock only in some answers. `log.ts` reads the clock in those answers.
+    // A promise, and the refusal of a timestamp, have the acceptor's clock in their body, where `log.ts` reads it. For all
+    // other answers, the clock comes beside the reply and is recorded here. It is missing if the acceptor's version is old.
     if (!("clock" in reply.body))
       acceptors.clock.observe(region, clock ?? null, { sentAt, now: step.now, clock: step.clock });
   }
@@ -62,7 +72,8 @@ function paxosCallAnswered(
   const event = parts.log.answered(step, { purpose, sentAt }, body, parts.store.appliedSlot);
   leadership.handle(step, event);
   if (event.type === "behind") parts.catchUp.want(step, null);
-  // No other proposer has won, so the majority is missing. The acceptor set may have been replaced.
+  // The ballot has failed although no other proposer has won, so the majority is missing. The acceptor set may have been
+  // replaced, so the replica searches for a later one.
   if (event.type === "lost" && event.to === null) succession.searchLater(step);
 }
 
@@ -95,10 +106,14 @@ function searchEnded(parts: ReplicaParts, step: Step, result: InitializationResu
   if (acceptors.set !== null) return;
   if (result.type === "uninitialized") return readers.serveUninitialized(step);
 
-  // If no acceptor has answered, the namespace may be old and asleep. Its commands wait for another search (F11).
-  const searchesAgain = mayBeStarting(result, tookMs) && result.regions.length === acceptors.regions.length;
+  // The search has failed. If all its calls have timed out, the namespace may exist, with acceptors that are still
+  // starting. The commands then stay in the queue, which makes `advance.ts` search again (F11).
+  const nobodyAnswered = result.type === "unreachable" && result.regions.length === acceptors.regions.length;
+  const searchesAgain = nobodyAnswered && mayBeStarting(result, tookMs);
   const [failure, detail] = refusal(result);
   if (queue.size > 0 && !searchesAgain) queue.failAll(step, failure, detail);
+  // The reads that were waiting when the lookup was sent fail in either case (`findAcceptorSet` has set them aside).
+  // Reads that arrived later wait for the next search.
   readers.failAside(step, result.type === "wrong-regions" ? failure : "no-quorum", detail);
 }
 

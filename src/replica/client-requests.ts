@@ -9,7 +9,7 @@ import { statusOf } from "./views.ts";
 /**
  * @param handle the number under which the reply is sent.
  * @param from the gateway's region.
- * @param mayWait true for a renewal that may wait to share a batch with other renewals (E10).
+ * @param mayWait true if the leader may delay a lease renewal, so that several renewals share one batch (E10).
  */
 export function takeClientRequest(
   parts: ReplicaParts,
@@ -20,24 +20,38 @@ export function takeClientRequest(
   mayWait: boolean,
 ): void {
   const { succession, acceptors, readers, barriers } = parts;
-  // Each request of a batch is checked by itself below.
+  // A `batch` is one message with several requests. Each of them comes through this function again, and is checked then.
   const needsData = request.type !== "status" && request.type !== "batch";
   if (needsData && succession.hasLeft) {
+    // This region has left the acceptor set, yet a gateway still calls it. The region may have joined again in a change
+    // that this replica has missed. So the replica asks the acceptors for a later acceptor set.
     succession.searchLater(step);
     return step.reply(handle, failed("catching-up", "not-applied", regionHasLeft));
   }
+  // A replica that is far behind, and pauses before it loads another snapshot, sends its callers elsewhere (L35).
   if (needsData && parts.catchUp.isPaused(step.now))
     return step.reply(handle, failed("catching-up", "not-applied", awaitsSnapshot));
 
+  // How long ago the store was last known to be current. Null if it never was.
   const ageMs = parts.applier.ageAt(step.now);
   switch (request.type) {
     case "write":
       return parts.admission.write(step, handle, request, from, mayWait);
-    case "read":
-      readers.ask(step, handle, request, succession.mayBeElsewhere(ageMs));
+    case "read": {
+      // The namespace may have moved to other regions, so that this store gets no updates. If the replica cannot rule
+      // that out, even a read that accepts an old state waits until the acceptors have answered (M22).
+      const mayHaveMoved = succession.mayBeElsewhere(ageMs);
+      readers.ask(step, handle, request, mayHaveMoved);
+
+      // A replica that has lost its storage has an empty store and knows no acceptor set, like that of a new namespace.
+      // A `local` read would never reveal the loss. So if the store is empty, the replica asks the acceptors in the
+      // background. The read does not wait for that.
       if (acceptors.set === null && acceptors.searching === null) readers.confirmIfEmpty(step);
       return;
+    }
     case "watch": {
+      // A watch or a claim may wait for a change that this store has missed. A `refresh` is a barrier without a client,
+      // which brings the store up to date.
       const waitsOnOldState = parts.watches.ask(step, handle, request, ageMs);
       if (waitsOnOldState) barriers.join({ type: "refresh" });
       return;
@@ -58,7 +72,10 @@ export function takeClientRequest(
   }
 }
 
-/** An operator's request for the status can also announce a change of regions, or order a reload of the rows. */
+/**
+ * An operator's request for the status can carry two orders. `loadUpTo` announces a change of regions, before which this
+ * replica must fetch the log up to that slot. `reload` makes the replica replace its rows with a peer's snapshot.
+ */
 function answerStatus(
   { region, store, leadership, succession, queue, applier }: ReplicaParts,
   step: Step,

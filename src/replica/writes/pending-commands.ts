@@ -1,11 +1,16 @@
 /**
  * Commands that wait at a replica, in order of arrival, with the clients and replicas that wait for their outcomes.
- * Decides the outcome of a timeout (U1). Knows neither Paxos nor the network.
+ * Decides whether a command that times out is `not-applied` or `unknown` (U1). Knows neither Paxos nor the network.
  *
  * The life of a command:
  * 1. It enters by `addClient`, or by `addGroup` if a peer has forwarded it. Copies of one command share an entry.
  * 2. It is "waiting" until `take` hands it out, to be proposed or forwarded. If the leader is lost, it waits again.
  * 3. It leaves by `resolve` with its outcome, or by `#fail`. A failed command that was ever sent may still be applied.
+ *
+ * The delay of renewals: a batch for each lease renewal would be costly, so the leader may let renewals wait for each
+ * other. The whole queue has one time for that, `#waitsUntil`, before which `holdsRenewalsBack` stops the next batch.
+ * A new renewal may lower that time, but never raises it while commands wait (`latestWait`). Any other command ends the
+ * delay, and takes the renewals along in its batch. So an ordinary write never waits for a renewal (E8).
  */
 import type { Brand, Instant, LogTime, RequestId, Revision, Slot } from "../../support/brand.ts";
 import { textMemory } from "../../support/bytes.ts";
@@ -36,9 +41,12 @@ interface Group {
 }
 
 /**
- * Identifies a command in this queue by its id and its request. Another request under the same id is another command,
- * which the store refuses (X1). A later attempt under a client's idempotency key is another command, too. It has a
- * later deadline, and the outcome of an earlier attempt may not apply to it (X6).
+ * Identifies a command in this queue. Copies with the same key share an entry. There are two cases:
+ * - The client has sent no idempotency key, so the command has no `fingerprint` (a hash of the request). The key is the
+ *   id alone. Copies then share an entry even if their deadlines differ, which `resolve` must allow for.
+ * - The id comes from a client's idempotency key. The key then includes the fingerprint, because the store refuses
+ *   another request under the same id (X1). It also includes the deadline, because a client's retry has a later one,
+ *   and may succeed where the earlier attempt has found a busy lock (X6).
  */
 export type CommandKey = Brand<string, "CommandKey">;
 export const commandKey = ({
@@ -131,8 +139,9 @@ export class PendingCommands {
   /** The sum of the commands' `cost`. */
   #cost = 0;
   #waiting = 0;
-  /** E8: until when the next batch may be delayed, if only lease renewals wait. 0 if another command waits. */
+  /** Until when the next batch may be delayed, if only lease renewals wait. Not in the future if another command waits. */
   #waitsUntil = 0;
+  /** When this replica last proposed a batch. The delay of renewals counts from then. */
   #proposedAt = -Infinity;
   readonly #memory: MemoryShare;
 
@@ -163,7 +172,13 @@ export class PendingCommands {
     return false;
   }
 
-  /** F16: the time until the oldest command fails, here or at its gateway, which may have waited for this replica's start. */
+  /**
+   * The time until the oldest command fails. A namespace's first write waits for the initialization, which shortens
+   * one of its timeouts so that the write can still succeed in this time (F16).
+   *
+   * The command fails at `until` here, or when its gateway gives up after `gatewayMs`, whichever comes first. The gateway
+   * may be first, because it began to count earlier: it may have waited for this replica to start.
+   */
   timeLeftMs(step: Step): number {
     const [oldest] = this.#pending.values();
     if (oldest === undefined) return Infinity;
@@ -215,7 +230,10 @@ export class PendingCommands {
     this.#waitsUntil = 0;
   }
 
-  /** E8: the latest time until which a further renewal may wait. */
+  /**
+   * The latest time until which a new renewal may wait. If no command waits, that is `renewalGapMs` after the last batch.
+   * Otherwise it is the time of the commands that wait already, so a renewal cannot prolong their wait (E8).
+   */
   get latestWait(): number {
     return this.#waiting === 0 ? this.#proposedAt + limits.renewals.renewalGapMs : this.#waitsUntil;
   }
@@ -229,7 +247,8 @@ export class PendingCommands {
 
   /**
    * Queues a command of this replica or its client.
-   * @param waitsUntil until when a renewal may be delayed, at most `latestWait`.
+   * @param handle null if no client waits for the outcome.
+   * @param waitsUntil until when a renewal may be delayed, at most `latestWait`. Not in the future for other commands.
    */
   addClient(
     key: CommandKey,
@@ -240,7 +259,9 @@ export class PendingCommands {
     waitsUntil = 0,
   ): QueueAdmission {
     let pending = this.#pending.get(key);
-    // A second copy shows that a client has lost patience, so it ends the delay of renewals.
+    // If an ordinary write waits already, `latestWait` is not in the future, and so neither is a renewal's `waitsUntil`.
+    // This assignment therefore never delays that write. A second copy of a command shows that its sender has lost
+    // patience, so it ends the delay.
     this.#waitsUntil = pending === undefined ? waitsUntil : 0;
 
     if (pending === undefined) {
@@ -350,8 +371,9 @@ export class PendingCommands {
 
   /**
    * Answers all clients and peers that wait for this command.
-   * @param deadlineOf the deadline of the copy with this outcome. A copy with a later deadline may wait here under the
-   * same id.
+   * @param deadlineOf gives the deadline of the copy that had this outcome. Without an idempotency key, that copy may
+   * have another deadline than the queued one (see `CommandKey`): a gateway resends a write under the same id with a
+   * corrected deadline, if a wrong clock has made the first one invalid.
    */
   resolve(
     step: Step,
@@ -366,11 +388,13 @@ export class PendingCommands {
     // A copy with another deadline was refused for that deadline. The queued copy may still succeed, so it stays (X4).
     if (isDeadlineRefusal(outcome) && deadlineOf !== undefined && deadlineOf() !== deadlineIn(pending.encoded)) return;
     if (isDeadlineRefusal(outcome) && pending.sends > 1) {
-      // U1: the outcome is unknown, because an earlier copy may have been applied in time, or may still be.
+      // The command was sent more than once, and only one copy was refused. Another copy may have been applied in time,
+      // or may still be. So the outcome is unknown (U1).
       return this.#fail(step, pending, "deadline-passed", misdated);
     }
     if (outcome.type === "refused" && outcome.why === "awaits-restore" && pending.sends > 1) {
-      // U1: this refusal is not stored, so another copy may be applied after the restore.
+      // The store refuses writes while a backup is restored, but does not remember these refusals. Another copy may be
+      // applied after the restore, so the outcome is unknown (U1).
       return this.#fail(step, pending, "catching-up", "the namespace is being restored");
     }
 
@@ -390,7 +414,10 @@ export class PendingCommands {
     });
   }
 
-  /** X4: refuses all commands whose deadline is after `latest`. */
+  /**
+   * Refuses all commands whose deadline is after `latest`. A replica that does not know the log time admits any deadline.
+   * It calls this once it leads and knows the time, because the log would store such a refusal under the id (X4).
+   */
   refuseAfter(step: Step, latest: number, position: StorePosition): void {
     for (const pending of [...this.#pending.values()]) {
       if ((deadlineIn(pending.encoded) ?? 0) <= latest) continue;
@@ -415,6 +442,7 @@ export class PendingCommands {
   /**
    * Tells the peers that forwarded commands that this replica does not lead. Their commands are removed unless clients
    * here wait for them, too.
+   * @param keepRelayed true to keep the commands of peers that cannot reach the leader, and use this replica as a relay.
    */
   refuseForwards(step: Step, leader: string | null, { keepRelayed }: { readonly keepRelayed: boolean }): void {
     for (const pending of [...this.#pending.values()]) {
@@ -431,7 +459,7 @@ export class PendingCommands {
     step.reply(group.handle, { type: "not-leader", leader });
   }
 
-  /** U1: ends commands that have waited too long. A command that was never sent is `not-applied`. */
+  /** Ends commands that have waited too long. A command that was never sent is `not-applied` (U1). */
   expire(step: Step, failure: Failure, detail: string): void {
     // All commands may wait equally long, so they expire in order of arrival.
     for (const pending of this.#pending.values()) {
