@@ -37,6 +37,7 @@ runMenu("suite", {
     summary: "the manual's website in Chromium, and its search",
     command: `npm install --prefix site --no-save --ignore-scripts && ${node("site/browser.test.ts")}`,
   },
+  requests: { summary: "generated requests to the whole HTTP API", command: node("test/requests/main.ts") },
   etcd: { summary: "random operations against Synod and etcd", command: node("test/interop/etcd/main.ts") },
   "etcd-load": {
     summary: "the gRPC bridge with 1,000 clients and an outage of a minute",

@@ -118,6 +118,7 @@ const gate = [
     "faults/decisions",
     "faults/hung-region",
     "faults/service-callers",
+    "generated-requests",
     "in-worker/clock",
     "in-worker/library",
     "in-worker/visitors/{calls,opposites,template,token,webhooks}",

@@ -1,0 +1,79 @@
+/** Sends one request to the server under test, and prints a request as a command. */
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { request as open } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+export interface Request {
+  readonly method: string;
+  /** The path with the query. */
+  readonly target: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+  /** The request may wait for a long time by design, so the driver leaves early. */
+  readonly waits?: boolean;
+}
+
+export interface Reply {
+  /** `left`: the driver left a waiting request. `broken`: the connection failed, or no reply came. */
+  readonly ending: "complete" | "left" | "broken";
+  /** 0 without a response. */
+  readonly status: number;
+  readonly type: string;
+  readonly text: string;
+}
+
+const waitingMs = 150;
+/** Synod's own deadlines are much shorter, so even a busy machine responds in this time. */
+const patienceMs = 120_000;
+
+export const send = async (url: string, { method, target, headers, body, waits = false }: Request): Promise<Reply> =>
+  new Promise((resolve) => {
+    let head = { status: 0, type: "" };
+    const chunks: Buffer[] = [];
+    const end = (ending: Reply["ending"], text = Buffer.concat(chunks).toString()): void => {
+      clearTimeout(timer);
+      resolve({ ...head, ending, text });
+      if (ending !== "complete") outgoing.destroy();
+    };
+    const timer = setTimeout(() => (waits ? end("left") : end("broken", "no reply")), waits ? waitingMs : patienceMs);
+
+    // Node sends each character of a header as one byte.
+    const inBytes = Object.entries(headers).map(
+      ([name, text]) => [name, Buffer.from(text).toString("latin1")] as const,
+    );
+    const outgoing = open(
+      url,
+      { method, path: target, headers: Object.fromEntries(inBytes), maxHeaderSize: 2 ** 20 },
+      (response) => {
+        head = { status: response.statusCode ?? 0, type: response.headers["content-type"] ?? "" };
+        response.on("data", (chunk: Buffer) => chunks.push(chunk));
+        response.on("end", () => end("complete"));
+        response.on("error", (error) => end("broken", error.message));
+        if (head.type === "text/event-stream") end("complete");
+        if (head.type === "text/event-stream") response.destroy();
+      },
+    );
+    outgoing.on("error", (error) => end("broken", error.message));
+    outgoing.end(body === undefined ? undefined : Buffer.from(body));
+  });
+
+const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
+
+/** A body that is long or not printable goes to a temporary file. */
+export function curlOf({ method, target, headers, body }: Request): string {
+  const words = ["curl -g -X", method, `"$SYNOD_URL"${quoted(target)}`];
+  for (const [name, text] of Object.entries(headers))
+    words.push(
+      "-H",
+      name === "authorization"
+        ? '"authorization: Bearer $SYNOD_TOKEN"'
+        : quoted(text === "" ? `${name};` : `${name}: ${text}`),
+    );
+  if (body === undefined) return words.join(" ");
+  if (/^\P{Cc}{0,4000}$/u.test(body)) return [...words, "--data-raw", quoted(body)].join(" ");
+
+  const file = join(mkdtempSync(join(tmpdir(), "synod-request-")), "body");
+  writeFileSync(file, body);
+  return [...words, "--data-binary", quoted(`@${file}`)].join(" ");
+}
