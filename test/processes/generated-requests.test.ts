@@ -45,7 +45,9 @@ const server = createServer({ maxHeaderSize: 2 ** 20 }, (request, response) => {
     response.writeHead(status, { "content-type": "application/json" }).end(body),
   );
 });
-beforeAll(async () => void (await once(server.listen(0, "127.0.0.1"), "listening")));
+beforeAll(async () => {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+});
 afterAll(() => server.close().closeAllConnections());
 
 async function search(path: string): Promise<{ readonly tally: Tally; readonly printed: string }> {

@@ -41,7 +41,7 @@ const oddTexts = [
   ],
 ];
 const oddNumbers = [0, 1, 2, -1, 0.5, 1e-9, 2 ** 31 - 1, 2 ** 31, 2 ** 32, 2 ** 53 - 1, 2 ** 53, 2 ** 63, 1e308];
-const oddValues = [undefined, null, true, 1, "a", [], {}, [null], [[]], { a: 1 }, { toString: "a" }, { "\ud800": "a" }];
+const oddValues: readonly unknown[] = [undefined, null, true, 1, "a", [], {}, [null], [[]], { a: 1 }, { toString: "a" }, { "\ud800": "a" }];
 
 const repeated = fc
   .tuple(
@@ -74,7 +74,7 @@ function valuesOf(field: Field, realValues: readonly unknown[]): fc.Arbitrary<un
       fc.nat(100),
     );
   };
-  return fc.oneof({ arbitrary: fitting(), weight: 7 }, fc.constant(plain), fc.constantFrom<unknown>(...oddValues));
+  return fc.oneof({ arbitrary: fitting(), weight: 7 }, fc.constant(plain), fc.constantFrom(...oddValues));
 }
 
 /** Changes one to three fields of a plausible request. @param realValues such as the id of a lease that exists. */
@@ -163,6 +163,12 @@ export function growthsOf({ at, schema, drafts }: Field): readonly Growth[] {
     : texts;
 }
 
+/** Most limits are round numbers. */
+const roundSizes = [
+  ...Array.from({ length: 21 }, (_, power) => 2 ** power),
+  ...[10, 100, 200, 1000, 3600, 10_000, 86_400, 1_000_000],
+].toSorted((a, b) => a - b);
+
 /**
  * Finds the largest size that is accepted, by bisection. A right guess shortens the search to two probes.
  * @param accepts must be true for `least`.
@@ -173,20 +179,23 @@ export async function largestAccepted(
   accepts: (size: number) => Promise<boolean>,
 ): Promise<number> {
   let [accepted, refused] = [least, most + 1];
-  const probe = async (size: number): Promise<void> => {
-    if (size <= accepted || size >= refused) return;
+  const isOpen = (size: number | undefined): size is number => size !== undefined && size > accepted && size < refused;
+  const probe = async (size: number | undefined): Promise<void> => {
+    if (!isOpen(size)) return;
     if (await accepts(size)) accepted = size;
     else refused = size;
   };
 
-  for (const size of [guess, declared, most])
-    if (size !== undefined) for (const one of [size, size + 1]) await probe(one);
-  // Most limits are small, so a wide range is halved on a logarithmic scale.
-  while (refused - accepted > 1)
-    await probe(
-      refused > 4 * accepted
-        ? Math.floor(Math.sqrt(accepted * refused))
-        : accepted + Math.floor((refused - accepted) / 2),
-    );
+  for (const size of [guess, declared]) {
+    await probe(size);
+    if (accepted === size) await probe(size + 1);
+  }
+
+  for (let open = roundSizes.filter(isOpen); open.length > 0; open = open.filter(isOpen))
+    await probe(open[Math.floor(open.length / 2)]);
+  await probe(accepted + 1);
+  await probe(refused - 1);
+
+  while (refused - accepted > 1) await probe(accepted + Math.floor((refused - accepted) / 2));
   return accepted;
 }
