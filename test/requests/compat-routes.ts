@@ -40,14 +40,17 @@ const consulBodies: Readonly<Record<string, unknown>> = {
   "catalog/deregister": { Node: "n", ServiceID: "web-1", CheckID: "ready" },
 };
 
-/** The query parameters of the endpoints that begin with the key. */
-const consulQueries: Readonly<Record<string, Draft["query"]>> = {
-  kv: { recurse: "", keys: "", separator: "/", flags: 1, cas: 1, acquire: "a", release: "a", index: 1, dc: "local" },
-  health: { tag: "a", filter: 'Service.ID == "a"', near: "a", passing: true, "node-meta": "a:b", index: 1 },
-  catalog: { tag: "a", filter: 'ServiceID == "a"' },
-  agent: { note: "a", reason: "a", filter: 'ID == "a"' },
-  event: { name: "a" },
-};
+/** The query parameters of the routes that match. */
+const consulQueries: readonly (readonly [RegExp, Draft["query"]])[] = [
+  [/^GET kv/, { recurse: "", keys: "", separator: "/", index: 1, wait: "1s", dc: "local" }],
+  [/^PUT kv/, { flags: 1, cas: 1, acquire: "a", release: "a" }],
+  [/^DELETE kv/, { recurse: "", cas: 1 }],
+  [/^GET \w+\/service\/$/, { tag: "a", filter: "a", near: "a", passing: true, "node-meta": "a:b", index: 1 }],
+  [/^GET (health|catalog\/(node|serv)|agent\/(services|checks))/, { filter: "a" }],
+  [/^PUT agent\/check\/(pass|warn|fail)/, { note: "a" }],
+  [/maintenance/, { enable: true, reason: "a" }],
+  [/event/, { name: "a" }],
+];
 
 const range = { key: "a", range_end: "b", limit: 1, revision: 0, sort_order: "ASCEND", min_mod_revision: 0 };
 const put = { key: "a", value: "a", lease: 0, prev_kv: true };
@@ -90,7 +93,7 @@ function misfit({ type, text }: Reply): string | null {
 function routeOf(name: string, path: Draft["path"], query: Draft["query"], body: unknown): Route {
   const example = {
     path,
-    query: name.endsWith("maintenance") || name.includes("maintenance/{") ? { enable: false } : {},
+    query: "enable" in query ? { enable: false } : {},
     header: {},
     body,
   };
@@ -109,7 +112,7 @@ export async function compatRoutes(): Promise<readonly Route[]> {
     Object.keys(methods).map((method) => {
       const isOpen = endpoint.endsWith("/");
       const rest = endpoint.includes("check/") ? "ready" : /^agent\/(?!.*name)/.test(endpoint) ? "web-1" : "web";
-      const query = consulQueries[endpoint.split("/")[0] ?? ""] ?? {};
+      const [, query = {}] = consulQueries.find(([pattern]) => pattern.test(`${method} ${endpoint}`)) ?? [];
       const body = method === "GET" || method === "DELETE" ? undefined : consulBodies[endpoint];
       return routeOf(`${method} /v1/${endpoint}${isOpen ? "{rest}" : ""}`, isOpen ? { rest } : {}, query, body);
     }),

@@ -66,7 +66,9 @@ export function requestOf(route: Route, generated: Draft, { namespace, secret, p
   };
 
   const waits =
-    alwaysWaits.test(template) || /[?&](wait|index)=/.test(target) || JSON.stringify(body ?? "").includes('"wait":');
+    alwaysWaits.test(template) ||
+    /[?&](wait|index|since)=/.test(target) ||
+    JSON.stringify(body ?? "").includes('"wait":');
   const request = { method, target, headers, waits, ...(body !== undefined && { body: bodyOf(route, body) }) };
   assertConfined(request, port);
   return request;

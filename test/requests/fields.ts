@@ -70,13 +70,11 @@ export function fieldsOf(
     return Object.fromEntries(keys.map((key) => [key, plainValue(properties?.[key] ?? {}, depth + 1)]));
   };
 
-  const fits = (value: unknown, { type, properties = {} }: Schema): boolean => {
+  const fits = (value: unknown, { type, properties = {}, required = [] }: Schema): boolean => {
     if (type === "array") return Array.isArray(value);
     if (type !== "object") return value !== undefined;
-    return (
-      isRecord(value) &&
-      Object.entries(properties).every(([key, one]) => (one.const ?? value[key]) === value[key] || key !== "kind")
-    );
+    // The variants of a union differ in a constant, such as the `kind` of a check.
+    return isRecord(value) && required.every((key) => (properties[key]?.const ?? value[key]) === value[key]);
   };
 
   function* walk(given: Schema, at: Field["at"], parents: Field["drafts"]): Generator<Field> {

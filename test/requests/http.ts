@@ -1,8 +1,6 @@
 /** Sends one request to the server under test, and prints a request as a command. */
-import { mkdtempSync, writeFileSync } from "node:fs";
 import { request as open } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 
 export interface Request {
   readonly method: string;
@@ -50,8 +48,10 @@ export const send = async (url: string, { method, target, headers, body, waits =
         response.on("data", (chunk: Buffer) => chunks.push(chunk));
         response.on("end", () => end("complete"));
         response.on("error", (error) => end("broken", error.message));
-        if (head.type === "text/event-stream") end("complete");
-        if (head.type === "text/event-stream") response.destroy();
+        if (head.type !== "text/event-stream") return;
+        // A stream of events has no end, so only its head is judged.
+        end("complete");
+        response.destroy();
       },
     );
     outgoing.on("error", (error) => end("broken", error.message));
@@ -60,7 +60,7 @@ export const send = async (url: string, { method, target, headers, body, waits =
 
 const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
-/** A body that is long or not printable goes to a temporary file. */
+/** A body that is long or not printable is compressed, so that the command fits into a log. */
 export function curlOf({ method, target, headers, body }: Request): string {
   const words = ["curl -g -X", method, `"$SYNOD_URL"${quoted(target)}`];
   for (const [name, text] of Object.entries(headers))
@@ -73,7 +73,5 @@ export function curlOf({ method, target, headers, body }: Request): string {
   if (body === undefined) return words.join(" ");
   if (/^\P{Cc}{0,4000}$/u.test(body)) return [...words, "--data-raw", quoted(body)].join(" ");
 
-  const file = join(mkdtempSync(join(tmpdir(), "synod-request-")), "body");
-  writeFileSync(file, body);
-  return [...words, "--data-binary", quoted(`@${file}`)].join(" ");
+  return `echo ${gzipSync(body).toString("base64")} | base64 -d | gunzip | ${words.join(" ")} --data-binary @-`;
 }

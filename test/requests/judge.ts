@@ -108,6 +108,7 @@ export async function judge(
 
   const certain = failures.find(([, one]) => !mayBeOverload(one));
   if (certain !== undefined) return { reply, faults: [...faults, harmTo(...certain)] };
-  const isSuspect = failures.length > 0 || mayBeOverload(reply);
+  // Consul's agent reports a critical service with 503.
+  const isSuspect = failures.length > 0 || (mayBeOverload(reply) && !reply.text.includes('"AggregatedStatus"'));
   return { reply, faults: isSuspect ? [...faults, ...(await harmInCrowds(url, neighbours, request))] : faults };
 }

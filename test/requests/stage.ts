@@ -108,7 +108,7 @@ export async function stageOf(url: string, root: Sender): Promise<Stage> {
         ID: "web-1",
         Name: "web",
         Address: "127.0.0.1",
-        Check: { CheckID: "ready", TTL: "60s" },
+        Check: { CheckID: "ready", TTL: "1h", Status: "passing" },
       });
     else if (isAbout(/services|dns/)) await call("PUT", "/services/web/web-1", instance);
     return {};

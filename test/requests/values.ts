@@ -41,7 +41,20 @@ const oddTexts = [
   ],
 ];
 const oddNumbers = [0, 1, 2, -1, 0.5, 1e-9, 2 ** 31 - 1, 2 ** 31, 2 ** 32, 2 ** 53 - 1, 2 ** 53, 2 ** 63, 1e308];
-const oddValues: readonly unknown[] = [undefined, null, true, 1, "a", [], {}, [null], [[]], { a: 1 }, { toString: "a" }, { "\ud800": "a" }];
+const oddValues: readonly unknown[] = [
+  undefined,
+  null,
+  true,
+  1,
+  "a",
+  [],
+  {},
+  [null],
+  [[]],
+  { a: 1 },
+  { toString: "a" },
+  { "\ud800": "a" },
+];
 
 const repeated = fc
   .tuple(
