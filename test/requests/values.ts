@@ -124,7 +124,9 @@ export interface Growth {
   readonly valueOf: (size: number) => unknown;
 }
 
-const namesOf = (length: number): readonly string[] => Array.from({ length }, (_, at) => `n${at}`);
+/** Distinct names of letters only, which nearly every field accepts. */
+const namesOf = (length: number): readonly string[] =>
+  Array.from({ length }, (_, at) => `n${String(at).replaceAll(/\d/g, (digit) => "abcdefghij".charAt(Number(digit)))}`);
 
 /** Gives an item of a list a name of its own, because many lists refuse duplicates. */
 function renamed(item: unknown, name: string): unknown {
