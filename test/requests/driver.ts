@@ -1,9 +1,9 @@
 /** Decides which requests a run sends on one stage, and counts what they reach. */
 import { createHash } from "node:crypto";
 import { requestOf } from "./encoding.ts";
-import { isRecord, valueAt, withValue, type Draft, type Field } from "./fields.ts";
+import { isRecord, withValue, type Draft, type Field } from "./fields.ts";
 import { curlOf, type Reply } from "./http.ts";
-import { judge } from "./judge.ts";
+import { judge, relatedTo } from "./judge.ts";
 import type { Route } from "./routes.ts";
 import type { Stage } from "./stage.ts";
 import type { Tally } from "./tally.ts";
@@ -103,11 +103,8 @@ export class Driver {
     const sender = revokesCaller.test(route.name) ? { ...root, secret: String(spareSecret) } : usual;
     const request = requestOf(route, draft, sender);
 
-    // A gateway combines requests of one subject, so those are the likeliest victims.
     this.#sent += 1;
-    const subject = request.target.split(/[/?]/)[3];
-    const related = neighbours.filter(({ target }) => target.split(/[/?]/)[3] === subject);
-    const choices = related.length > 0 && this.#sent % 4 > 0 ? related : neighbours;
+    const choices = this.#sent % 4 > 0 ? relatedTo(request, neighbours) : neighbours;
     const turn = Math.abs(numberOf(this.#seed, this.#sent)) % choices.length;
     const { reply, faults } = await judge(
       this.#url,
@@ -118,11 +115,9 @@ export class Driver {
     );
 
     this.#tally.count(route.name, reply, sender === limited);
-    // A known fault: the stream of a watch without a request breaks off.
-    const isKnown =
-      route.name === "POST /v3/watch" &&
-      reply.ending === "broken" &&
-      !isRecord(valueAt(draft.body, ["create_request"]));
+    // A known fault: the stream of `POST /v3/watch` breaks off if it has no watch, as after the body `{}`.
+    const hasWatch = reply.text.includes('"created":true') && !reply.text.includes('"canceled":true');
+    const isKnown = route.name === "POST /v3/watch" && reply.ending === "broken" && !hasWatch;
     for (const { kind, detail } of faults) {
       if (isKnown && kind === "server error") continue;
       this.#tally.fail(

@@ -47,7 +47,7 @@ export const send = async (url: string, { method, target, headers, body, waits =
         head = { status: response.statusCode ?? 0, type: response.headers["content-type"] ?? "" };
         response.on("data", (chunk: Buffer) => chunks.push(chunk));
         response.on("end", () => end("complete"));
-        response.on("error", (error) => end("broken", error.message));
+        response.on("error", () => end("broken"));
         if (head.type !== "text/event-stream") return;
         // A stream of events has no end, so only its head is judged.
         end("complete");

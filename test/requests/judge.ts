@@ -21,8 +21,16 @@ const consulRefusal =
 const etcdRefusal = /"(grpc_)?code":2[,}]/;
 
 /** A gateway combines only the requests that arrive together, so a crowd needs several copies of each request. */
-const crowdSize = 4;
-const crowdRounds = 6;
+const crowdSize = 12;
+/** The search ends after this many crowds if none has failed, and otherwise after four times as many. */
+const crowdRounds = 4;
+
+/** A gateway combines requests of one subject, so those are the likeliest victims. */
+export function relatedTo(request: Request, neighbours: readonly Request[]): readonly Request[] {
+  const subjectOf = ({ target }: Request): string | undefined => target.split(/[/?]/)[3];
+  const related = neighbours.filter((one) => subjectOf(one) === subjectOf(request));
+  return related.length > 0 ? related : neighbours;
+}
 
 const isSuccess = ({ ending, status }: Reply): boolean => ending === "complete" && status >= 200 && status < 300;
 
@@ -71,14 +79,15 @@ async function failuresInCrowd(
 
 /** A request is guilty if three crowds with it fail, while the same crowds without it succeed. */
 async function harmInCrowds(url: string, neighbours: readonly Request[], odd: Request): Promise<readonly Fault[]> {
+  const related = relatedTo(odd, neighbours);
   let harmed = 0;
-  for (let round = 0; round < crowdRounds && (round < 3 || harmed > 0); round += 1) {
-    const failures = await failuresInCrowd(url, neighbours, odd);
+  for (let round = 0; round < (harmed > 0 ? 4 : 1) * crowdRounds; round += 1) {
+    const failures = await failuresInCrowd(url, related, odd);
     const certain = failures.find(([, reply]) => !mayBeOverload(reply));
     if (certain !== undefined) return [harmTo(...certain)];
 
     const [first] = failures;
-    if (first === undefined || (await failuresInCrowd(url, neighbours, null)).length > 0) continue;
+    if (first === undefined || (await failuresInCrowd(url, related, null)).length > 0) continue;
     harmed += 1;
     if (harmed === 3) return [harmTo(...first)];
   }
