@@ -170,6 +170,8 @@ export function growthsOf({ at, schema, drafts }: Field): readonly Growth[] {
   const units = isInBody ? ["a", "é", "\u0001"] : ["a", "é"];
   const texts = units.map((unit) => ({
     ...length,
+    // Megabytes of other characters stall all stages for seconds, so only plain letters grow beyond 64 KiB.
+    most: unit === "a" ? length.most : Math.min(length.most, 70_000),
     name: `times ${JSON.stringify(unit)}`,
     valueOf: (size: number) => unit.repeat(size),
   }));
