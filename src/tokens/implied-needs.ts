@@ -4,6 +4,14 @@
  * The problem: a handler often has to read more than the token's rules allow. For example, a worker's token may only
  * work on a queue, but the handler must read that queue's jobs. So a route's declared needs, once checked, imply some
  * further needs. `replica-client/stages/authorize.ts` compares only the remaining ones with the token's rules (Z2).
+ *
+ * A "need" is one permission that a request requires. Most name an action, such as `keys:read`, which consists of a kind
+ * (`keys`) and a verb (`read`). These types of need matter here, and `needs.ts` has the others:
+ *
+ *     span        the action on every name in a range, such as all keys with the prefix `a/`
+ *     part        the action on at least one name in a range
+ *     somewhere   the action on at least one name, whichever it is
+ *     namespace   any rule for the namespace. Its list `looksUp` names the key spaces that the handler may read
  */
 import { contains } from "./coverage.ts";
 import type { Need } from "./needs.ts";
@@ -14,22 +22,26 @@ import { kindOf, verbOf } from "./rules.ts";
  * @param need a need of the message.
  */
 export function implies(checked: Need, need: Need): boolean {
-  // Only a single action on names can be implied. Other needs are always checked, such as those of a write's guard (its
-  // condition on a lock or a job), because a client can name any lock or queue there.
+  // Only these two types can be implied. Others are always checked, such as the needs of a write's guard (its condition
+  // on a lock or a job), because a client can name any lock or queue there.
   if (need.type !== "span" && need.type !== "somewhere") return false;
 
-  // The route has declared with `lookingUp` that its handler reads whole key spaces, and filters the response.
-  // A key space usually has the name of the action's kind, such as `keys`. But the kind `jobs` has several, for queues,
-  // runs and so on. A need on one of those names it in `space`.
+  // A handler may read a whole key space, and then filter its response. Its route declares that with `lookingUp`, which
+  // creates a `namespace` need. For example, `lookingUp("workflow")` implies `jobs:read` on a span of workflows.
   if (checked.type === "namespace") {
+    // The kind `jobs` has several key spaces, so its needs name theirs in `space`. Other kinds have one, named like them.
     const space = (need.type === "span" ? need.space : undefined) ?? kindOf(need.action);
     return verbOf(need.action) === "read" && checked.looksUp.includes(space);
   }
 
-  // Otherwise the route must have checked an action. With `stored`, its names are not known yet, so it implies nothing.
+  // Otherwise only these three types imply anything.
+  //
+  // A `part` counts for its whole range, although the token may have a rule for only `a/x` within `a/`. So this check
+  // does not protect the other names, and the handler must leave them out. Only Consul's list of keys declares a `part`.
+  // Its handler narrows the prefix to the token's rules, with `readableRanges`.
   if (checked.type !== "span" && checked.type !== "part" && checked.type !== "somewhere") return false;
 
-  // A need on certain names requires that the route has checked all of them. A need `somewhere` has no names.
+  // A `span` must lie inside the range that the route has checked. A need `somewhere` has no range to compare.
   const hasCheckedNames = need.type === "somewhere" || (checked.type !== "somewhere" && contains(checked, need));
   if (!hasCheckedNames) return false;
   if (checked.action === need.action) return true;

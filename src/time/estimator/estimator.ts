@@ -2,7 +2,8 @@
  * The estimator: computes the current time, and how wrong it can be, from the answers of several time sources.
  *
  * The problem. Our monotonic clock counts milliseconds, but does not know the time. We need its offset: the true time
- * minus our clock. NTP's four timestamps measure the offset, with three difficulties:
+ * minus our clock. An exchange with a source measures it with four timestamps: we send at t1, the source receives at t2
+ * and replies at t3, and we receive at t4. There are three difficulties:
  * - Nobody knows how the round trip divides into the way there and the way back.
  * - A source may have a wrong clock.
  * - Our clock runs slightly fast or slow, so the offset drifts. It jumps if the machine sleeps.
@@ -85,8 +86,8 @@ export class Estimator {
   #overdueAfterMs = Infinity;
 
   constructor(names: readonly string[], settings: TimeSettings) {
-    // Our clock's rate is assumed to be steady for `steadyMs`. That time must cover a measurement's age, and also the
-    // prediction from it until the bounds expire. Each gets half.
+    // The bounds assume that our clock's rate is steady for `steadyMs`, by default 2 hours. A round uses measurements
+    // that are up to 1 hour old. Its bounds then hold for up to `settings.lifeMs`, by default the other hour.
     const maxMeasurementAgeMs = settings.steadyMs / 2;
     this.sources = names.map((name) => new EstimatedSource(name, settings.ownTickMs, maxMeasurementAgeMs));
     this.#settings = settings;
@@ -157,6 +158,10 @@ export class Estimator {
     // Step 5: steer the virtual clock.
     const target = { offset, slope: this.#trend.slope, below: offset - low, above: high - offset };
     const correction = this.#virtualClock.follow(this.#middleOfTick(now), target, this.#isDisrupted);
+
+    // Rarely, the error is so close to `panicMs` that step 3 lets it pass and the virtual clock refuses it. Step 3 has
+    // judged the middle of the interval, whereas `offset` may lie at its edge. The trend keeps this round's sample, whose
+    // interval has passed step 3 like any other. The bounds are unknown until a round succeeds.
     if (correction === "panic") return this.#refuse("panic");
 
     this.#agreement.adopt({ low, high, at: now });
@@ -200,6 +205,7 @@ export class Estimator {
       return measured;
     }
 
+    // An error above `panicMs`, by default 1,000 s, is called a panic. It is believed only after four rounds in a row.
     const clock = this.#virtualClock;
     const isFarOff = clock.started && Math.abs(now + middle(measured) - clock.read(now)) > this.#settings.panicMs;
     const comparison = this.#agreement.compare(measured, now, isFarOff);
@@ -225,11 +231,14 @@ export class Estimator {
     const combined = combinedOffset(truechimers, now, this.#trend.slope, this.#trend.slopeError);
     if (combined !== null) return combined;
 
-    // A truechimer has answered, but rarely that gives no offset. For example, a paused round can end when its
-    // answers are too old. Then use the middle of the known interval. Without one, the infinite radius gives the sample
-    // no weight, and `Trend` moves its offset into this round's interval.
+    // A small jump of our clock (`shift`) after the round's last answer clears the sources' clock filters. The sources
+    // then still have intervals, but no quality by which to average their offsets. Use the middle of the known interval.
     const known = this.#agreement.intervalAt(now);
-    return known === null ? { offset: 0, radius: Infinity } : { offset: middle(known), radius: halfWidth(known) };
+    if (known !== null) return { offset: middle(known), radius: halfWidth(known) };
+
+    // No interval is known either. The 0 is a placeholder, and the infinite radius says that it measures nothing.
+    // `Trend.add` moves the offset that it returns into this round's interval.
+    return { offset: 0, radius: Infinity };
   }
 
   #refuse(reason: Refusal): Conclusion {

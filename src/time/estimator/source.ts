@@ -1,12 +1,16 @@
 /**
  * What one time source has told us about the offset, which is its clock minus our monotonic clock.
  *
- * Each answer gives an interval that contains the offset: from t3 - t4 to t2 - t1. The offset lies in all of these
- * intervals, so their intersection is narrower than each. Our clock drifts, so an older interval is first widened by
- * the possible drift since its answer. That is what `grown` does with a `rate`: the limits of the drift, in ms per ms.
+ * A round is one burst of questions to all sources. We send a question at t1, the source receives it at t2 and replies at
+ * t3, and we receive the answer at t4. Each answer is stored in two places:
  *
- * The answers also go into NTP's clock filter, which rates how noisy the source is. A round is one burst of questions
- * to all sources. Never reads a clock: `now` is our monotonic clock, in ms.
+ * - The measurements give the bounds of the time. Each is an interval that contains the offset: from t3 - t4 to t2 - t1.
+ *   The offset lies in all of them, so their intersection is narrower than each. Our clock drifts, so `grown` first
+ *   widens an older interval by its age times a `rate`: the limits of the drift, in ms per ms.
+ * - NTP's clock filter (`clock-filter.ts`) keeps the last eight answers, and rates the source's `quality`. That ranks and
+ *   weighs the sources for the estimate. The filter has no part in `interval`, from which the bounds come.
+ *
+ * Never reads a clock: `now` is our monotonic clock, in ms.
  */
 import type { Answer, TimeFailure } from "../answer.ts";
 import { dispersionOf } from "../exchange.ts";
@@ -18,6 +22,7 @@ import { Pacing } from "./pacing.ts";
 import { grown, type Aged } from "./rate.ts";
 import { rootDistance } from "./root-distance.ts";
 
+/** NTP's constants are in seconds. The clock filter and `rootDistance` convert them to our ms with this factor. */
 const secondMs = 1000;
 /** The number of measurements kept. Older ones have grown too wide to narrow the intersection. */
 const maxMeasurements = 32;
@@ -94,7 +99,7 @@ export class EstimatedSource {
 
   /**
    * Records a valid answer.
-   * @param assumedRate the limits of our clock's drift that hold without any measurement.
+   * @param assumedRate the limits of our clock's drift that hold without any measurement: by default 200 ppm.
    * @param rate the narrower limits that earlier rounds have measured.
    * @param shift how far our clock's offset may have jumped during the exchange, as in a short sleep.
    */
@@ -102,13 +107,18 @@ export class EstimatedSource {
     const { t1, t4, tickMs, rootDelayMs, rootDispersionMs, stratum, leap } = answer;
     this.#reported = { rootDelay: rootDelayMs, rootDispersion: rootDispersionMs, stratum, leap };
 
-    // The timestamps limit the offset at some instant of the exchange. Add the possible drift from then until t4.
+    // The timestamps limit the offset at some instant of the exchange. Add the possible drift from then until t4. The
+    // result is stored, and may outlive the measured `rate`. The wider `assumedRate` always holds, and costs little here:
+    // 0.02 ms on each side for a round trip of 100 ms.
     const measured = shifted(causalityInterval(answer, { own: this.#ownTickMs, theirs: tickMs }), shift);
     const roundTripMs = t4 - t1 + this.#ownTickMs;
     const low = measured.low + Math.min(0, assumedRate.low) * roundTripMs;
     const high = measured.high + Math.max(0, assumedRate.high) * roundTripMs;
+
+    // Older measurements are compared across minutes. There, the narrower `rate` reveals smaller contradictions.
     this.#store({ low, high, at: t4, round: this.#round }, rate);
 
+    // NTP's dispersion is the error of this answer from both clocks' resolutions, and from drift during the exchange.
     const dispersion = dispersionOf(this.#ownTickMs, tickMs, roundTripMs);
     this.#filter.add({ offset: middle(measured), delay: measured.high - measured.low, dispersion, at: t4 });
 
@@ -118,7 +128,8 @@ export class EstimatedSource {
   }
 
   /**
-   * If an older measurement contradicts the newer ones, a clock has jumped since. It is dropped, with all before it.
+   * Adds a measurement. If an older one contradicts the newer ones, a clock has jumped since. That one is dropped, with
+   * all before it.
    */
   #store(newest: Measurement, rate: Interval): void {
     const all = [newest, ...this.#measurements].slice(0, maxMeasurements);
@@ -151,12 +162,13 @@ export class EstimatedSource {
     }
   }
 
-  /**
-   * Ends a round. After three silent rounds the source's quality begins to fall. After eight, its answers are dropped.
-   */
+  /** Ends a round. @param wasAsked what `begin` has returned. */
   end(wasAsked: boolean): void {
     if (!wasAsked || this.#hasAnswered) return;
     this.pacing.noteMissedRound();
+
+    // From the third silent round in a row, `miss` pushes a blank into the filter, and its oldest answer drops out.
+    // That lowers the source's quality. After eight silent rounds, all its measurements are dropped.
     if ((this.#reach & lastThreeRounds) === 0) this.#filter.miss();
     if (this.#reach === 0) this.reset();
   }

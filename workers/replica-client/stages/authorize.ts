@@ -40,8 +40,9 @@ async function sendIfPermitted<Answer extends Settled>(
   const { request, needs } = prepareMessage(context, given);
   requirePermissions(context, needs);
 
-  // The context of a limited API token has a transport that refuses every call, so that no check can be forgotten. The
-  // token keeps the real transport. The check has passed, so the later stages get that one.
+  // An API token's context starts out locked: its transport refuses every call. `permit` unlocks it when it checks the
+  // route's needs. If there were none to check, the context arrives here still locked. This message has now passed its
+  // own check, so the later stages get the real transport, which is kept in `access.token`.
   const transport = context.access?.token.transport ?? context.transport;
   const permitted = transport === context.transport ? context : { ...context, transport };
   return audited(permitted, request, next(permitted, request, until));
@@ -106,9 +107,15 @@ function prepareMessage<Request extends ClientRequest>(
   }
 
   const writerNeeds = request.type === "write" ? needsOfAnyWrite(context) : [];
+
   if (request.type === "write") {
-    // The library cancels a write by sending an empty one, whose condition never holds. That changes nothing, so its
-    // operation needs no permission. Its guard (a condition on a lock or a job) still does.
+    // The client library has had no answer to a write, and wants to cancel it. It sends an "empty write" with the same
+    // idempotency key, and with a condition that never holds. Only one write per idempotency key is applied, so the
+    // original can no longer take effect afterwards (G6).
+    //
+    // Every token must be able to cancel, so the operation needs no permission. But its condition names the key `-`, and
+    // the response could reveal something about that key. So `asEmptyWrite` substitutes a key that no client can write.
+    // The write's guard (a condition on a lock or a job) is checked as usual.
     const emptyOperation = asEmptyWrite(request.operation);
     if (emptyOperation !== null) {
       const needs = [...needsOfGuard(request.guard), ...writerNeeds];
@@ -116,8 +123,9 @@ function prepareMessage<Request extends ClientRequest>(
     }
   }
 
-  // A token may reach only its own leases, whose ids carry its number. Such an id stays as it is. Any other id is mapped
-  // to one with that number, so another token's lease seems not to exist. The needs are those of the mapped message (Z5).
+  // etcd's API lets a client choose any lease id, so two tokens may both ask for the lease 42. Neither may be refused,
+  // and neither may reach the other's lease. So each id is mapped into the token's own range: 42 becomes
+  // 5764608622545862698 for token number 1, and 5764609722057490474 for number 2. An id in its range is kept (Z5).
   const sent = withOwnLeases(context, request);
   return { request: sent, needs: [...beyondDeclared(context, needsOf(sent)), ...writerNeeds] };
 }
