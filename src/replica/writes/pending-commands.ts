@@ -7,10 +7,11 @@
  * 2. It is "waiting" until `take` hands it out, to be proposed or forwarded. If the leader is lost, it waits again.
  * 3. It leaves by `resolve` with its outcome, or by `#fail`. A failed command that was ever sent may still be applied.
  *
- * The delay of renewals: a batch for each lease renewal would be costly, so the leader may let renewals wait for each
- * other. The whole queue has one time for that, `#waitsUntil`, before which `holdsRenewalsBack` stops the next batch.
- * A new renewal may lower that time, but never raises it while commands wait (`latestWait`). Any other command ends the
- * delay, and takes the renewals along in its batch. So an ordinary write never waits for a renewal (E8).
+ * A command can be duplicated in two ways:
+ * - A "copy" arrives at this replica with an id that it has seen before, for example because a gateway has resent it.
+ * - A "send" leaves this replica: `take` hands out the queued command, with the same bytes each time.
+ *
+ * While only lease renewals wait, the leader may delay its next batch. `batch-delay.ts` has that delay.
  */
 import type { Brand, Instant, LogTime, RequestId, Revision, Slot } from "../../support/brand.ts";
 import { textMemory } from "../../support/bytes.ts";
@@ -29,12 +30,13 @@ import { estimateAgeMs } from "../commands.ts";
 import type { Failure } from "../messages.ts";
 import { outcomeReply } from "../replies.ts";
 import type { Step } from "../step.ts";
+import { BatchDelay } from "./batch-delay.ts";
 
 /** Commands that a peer forwarded in one message. They are answered together. */
 interface Group {
   readonly handle: number;
-  /** The peer's region. */
-  readonly from: string;
+  /** The peer's region, if the reply may tell the peer to take over the leadership. Otherwise null. */
+  readonly possibleSuccessor: string | null;
   readonly keys: readonly CommandKey[];
   readonly outcomes: Map<CommandKey, Outcome>;
   answered: boolean;
@@ -139,10 +141,7 @@ export class PendingCommands {
   /** The sum of the commands' `cost`. */
   #cost = 0;
   #waiting = 0;
-  /** Until when the next batch may be delayed, if only lease renewals wait. Not in the future if another command waits. */
-  #waitsUntil = 0;
-  /** When this replica last proposed a batch. The delay of renewals counts from then. */
-  #proposedAt = -Infinity;
+  readonly #batchDelay = new BatchDelay();
   readonly #memory: MemoryShare;
 
   constructor(memory: MemoryShare = unshared) {
@@ -224,31 +223,26 @@ export class PendingCommands {
     return pending;
   }
 
-  /** Records that the leader has proposed a batch, which ends the delay of renewals. */
+  /** Records that the leader has proposed a batch. */
   proposed(now: Instant): void {
-    this.#proposedAt = now;
-    this.#waitsUntil = 0;
+    this.#batchDelay.batchProposed(now);
   }
 
-  /**
-   * The latest time until which a new renewal may wait. If no command waits, that is `renewalGapMs` after the last batch.
-   * Otherwise it is the time of the commands that wait already, so a renewal cannot prolong their wait (E8).
-   */
+  /** The latest time until which a new renewal may wait. It is not in the future while an ordinary write waits. */
   get latestWait(): number {
-    return this.#waiting === 0 ? this.#proposedAt + limits.renewals.renewalGapMs : this.#waitsUntil;
+    return this.#batchDelay.latestEnd(this.#waiting > 0);
   }
 
-  /** Asked by the leader before it takes a batch. @returns true if only renewals wait, and their time has not come. */
+  /** Asked by the leader before it takes a batch. @returns true if only renewals wait, and they may wait longer. */
   holdsRenewalsBack(step: Step): boolean {
-    const holds = this.#waitsUntil > step.now && this.#waiting < limits.log.ampleBatch;
-    if (holds) step.wakeBy(this.#waitsUntil);
-    return holds;
+    return !this.isAmple && this.#batchDelay.holdsBack(step);
   }
 
   /**
    * Queues a command of this replica or its client.
+   * @param until when the command's clients receive a timeout.
    * @param handle null if no client waits for the outcome.
-   * @param waitsUntil until when a renewal may be delayed, at most `latestWait`. Not in the future for other commands.
+   * @param delayUntil until when a renewal may delay the next batch, at most `latestWait`. Null for no delay.
    */
   addClient(
     key: CommandKey,
@@ -256,13 +250,13 @@ export class PendingCommands {
     until: Instant,
     handle: number | null,
     cost = 0,
-    waitsUntil = 0,
+    delayUntil: number | null = null,
   ): QueueAdmission {
     let pending = this.#pending.get(key);
-    // If an ordinary write waits already, `latestWait` is not in the future, and so neither is a renewal's `waitsUntil`.
-    // This assignment therefore never delays that write. A second copy of a command shows that its sender has lost
-    // patience, so it ends the delay.
-    this.#waitsUntil = pending === undefined ? waitsUntil : 0;
+    // A second copy of a renewal shows that its sender has lost patience, so it ends the delay, too (E8).
+    const isSecondCopy = pending !== undefined;
+    if (delayUntil === null || isSecondCopy) this.#batchDelay.endNow();
+    else this.#batchDelay.endAt(delayUntil);
 
     if (pending === undefined) {
       const bytes = commandBytes(command.encoded);
@@ -289,12 +283,13 @@ export class PendingCommands {
     until: Instant,
     relayed: boolean,
     position: StorePosition,
-    from = "",
+    possibleSuccessor: string | null = null,
   ): QueueAdmission {
-    this.#waitsUntil = 0;
+    this.#batchDelay.endNow();
     if (!this.hasRoomFor(commands.map((c) => c.encoded))) return "full";
 
-    const group: Group = { handle, from, keys: commands.map((c) => c.key), outcomes: new Map(), answered: false };
+    const keys = commands.map((c) => c.key);
+    const group: Group = { handle, possibleSuccessor, keys, outcomes: new Map(), answered: false };
     for (const command of commands) {
       const { key, encoded, known } = command;
       if (known !== null) group.outcomes.set(key, known);
@@ -304,12 +299,12 @@ export class PendingCommands {
         pending.relayed ||= relayed;
       }
     }
-    this.#finish(step, group, position);
+    this.#answerIfComplete(step, group, position);
     return "taken";
   }
 
   /** Answers the peer, once all commands of its group have an outcome. */
-  #finish(step: Step, group: Group, position: StorePosition): void {
+  #answerIfComplete(step: Step, group: Group, position: StorePosition): void {
     if (group.answered) return;
     const outcomes = group.keys.map((key) => group.outcomes.get(key));
     if (outcomes.includes(undefined)) return;
@@ -317,7 +312,8 @@ export class PendingCommands {
     group.answered = true;
     const { slot, revision, successor } = position;
     // If the leader wants to hand over to the sender, the reply names the sender as the leader. It then takes over.
-    const leader = successor === group.from ? group.from : position.leader;
+    const handsOver = group.possibleSuccessor !== null && group.possibleSuccessor === successor;
+    const leader = handsOver ? group.possibleSuccessor : position.leader;
     step.reply(group.handle, {
       type: "results",
       outcomes: outcomes.filter((o) => o !== undefined),
@@ -337,11 +333,13 @@ export class PendingCommands {
       const pending = key === undefined ? undefined : this.#pending.get(key);
       if (pending === undefined || !pending.waiting) continue;
 
-      // A command above `batchBytes` gets a batch of its own, but only while few bytes are in flight. The 1 is a comma.
-      if (taken.length > 0 && bytes + pending.bytes + 1 > limits.log.batchBytes) break;
+      // The first command is taken even if it is above `batchBytes`. Such a large command gets a batch of its own, and
+      // waits until few enough bytes are in flight.
+      const bytesWithComma = pending.bytes + 1;
+      if (taken.length > 0 && bytes + bytesWithComma > limits.log.batchBytes) break;
       if (pending.bytes > limits.log.batchBytes && this.#sentBytes() + pending.bytes > bytesInFlight) break;
 
-      bytes += pending.bytes + 1;
+      bytes += bytesWithComma;
       pending.waiting = false;
       pending.sends += 1;
       this.#waiting -= 1;
@@ -359,7 +357,7 @@ export class PendingCommands {
 
   /** Marks unanswered commands as waiting again, in order of arrival, because their leader was lost. */
   requeue(keys: Iterable<CommandKey> = this.#pending.keys()): void {
-    this.#waitsUntil = 0;
+    this.#batchDelay.endNow();
     for (const key of keys) {
       const pending = this.#pending.get(key);
       if (pending === undefined || pending.waiting) continue;
@@ -371,9 +369,7 @@ export class PendingCommands {
 
   /**
    * Answers all clients and peers that wait for this command.
-   * @param deadlineOf gives the deadline of the copy that had this outcome. Without an idempotency key, that copy may
-   * have another deadline than the queued one (see `CommandKey`): a gateway resends a write under the same id with a
-   * corrected deadline, if a wrong clock has made the first one invalid.
+   * @param deadlineOf gives the deadline of the copy that had this outcome. The queued copy may have another one.
    */
   resolve(
     step: Step,
@@ -385,15 +381,20 @@ export class PendingCommands {
     const pending = this.#pending.get(key);
     if (pending === undefined) return;
 
-    // A copy with another deadline was refused for that deadline. The queued copy may still succeed, so it stays (X4).
-    if (isDeadlineRefusal(outcome) && deadlineOf !== undefined && deadlineOf() !== deadlineIn(pending.encoded)) return;
-    if (isDeadlineRefusal(outcome) && pending.sends > 1) {
-      // The command was sent more than once, and only one copy was refused. Another copy may have been applied in time,
-      // or may still be. So the outcome is unknown (U1).
-      return this.#fail(step, pending, "deadline-passed", misdated);
+    if (isDeadlineRefusal(outcome)) {
+      // 1. A gateway with a wrong clock gives a write an invalid deadline.
+      // 2. It resends the write under the same id with a corrected deadline. That copy is queued here.
+      // 3. A refusal of the first copy arrives. The queued copy may still succeed, so it stays (X4).
+      const isForOtherCopy = deadlineOf !== undefined && deadlineOf() !== deadlineIn(pending.encoded);
+      if (isForOtherCopy) return;
+
+      // 1. This replica sends the command to a leader, and gets no answer.
+      // 2. It sends the command again, and gets this refusal.
+      // 3. The other send may have been applied in time, or may still be. So the outcome is unknown (U1).
+      if (pending.sends > 1) return this.#fail(step, pending, "deadline-passed", misdated);
     }
     if (outcome.type === "refused" && outcome.why === "awaits-restore" && pending.sends > 1) {
-      // The store refuses writes while a backup is restored, but does not remember these refusals. Another copy may be
+      // The store refuses writes while a backup is restored, but does not remember these refusals. Another send may be
       // applied after the restore, so the outcome is unknown (U1).
       return this.#fail(step, pending, "catching-up", "the namespace is being restored");
     }
@@ -402,7 +403,7 @@ export class PendingCommands {
     for (const handle of pending.clients) step.reply(handle, outcomeReply(outcome, position.revision));
     for (const group of pending.groups) {
       group.outcomes.set(key, outcome);
-      this.#finish(step, group, position);
+      this.#answerIfComplete(step, group, position);
     }
   }
 
@@ -492,7 +493,7 @@ const bytesInFlight = limits.log.slotsInFlight * limits.log.batchBytes;
 
 const misdated = "the request's deadline has passed or is too far ahead of the log's time";
 
-/** Such a refusal concerns one copy of a command. Another copy may have another deadline, or arrive in time. */
+/** True if the command was refused only for its deadline. Another copy or send of it may still succeed. */
 const isDeadlineRefusal = ({ type }: Outcome): boolean => type === "past-deadline" || type === "deadline-too-far";
 
 function deadlineIn(encoded: string): LogTime | null {
