@@ -76,6 +76,7 @@ export class Store extends StoreReader {
   #commands: CommandRunner;
   #space: StoreSpace;
   readonly #usedBytes: StoreOptions["usedBytes"];
+  /** Whether there are complete tables to read. False in an empty store, and while a load still fills its tables. */
   protected hasTables: boolean;
   /** The snapshot that is being loaded, if any. */
   #load: SnapshotLoad | null = null;
@@ -99,15 +100,20 @@ export class Store extends StoreReader {
     this.#usedBytes = options.usedBytes;
     this.#space = new StoreSpace(this.tables, this.#usedBytes);
 
-    // If no applied batch had newer semantics than the oldest, all rows follow the rules of version 0.1.0. In that
-    // version, a health check of `agentNode`, the node that many machines share, counted for all its instances. Newer
-    // checks count for none. `openedAt` notes the present revision, and checks created up to it keep their old effect.
-    if (this.hasTables && this.provenSemantics === oldestSemantics) this.registryFormat.openedAt(this.revision);
+    this.#noteIfWrittenByFirstRelease();
 
     // A restart may have interrupted a reload, or the migration that moves large values. Both continue here.
     const reason = reloadReasonIn(this.notes);
     if (reason !== null) this.beginReload(reason);
     moveSomeValues(this.tables);
+  }
+
+  /**
+   * Some health checks that version 0.1.0 has stored keep their old meaning after an upgrade. The service registry tells
+   * them from newer ones by their revision. So if only 0.1.0 has written this store, the present revision is noted.
+   */
+  #noteIfWrittenByFirstRelease(): void {
+    if (this.hasTables && this.provenSemantics === oldestSemantics) this.registryFormat.openedAt(this.revision);
   }
 
   /** The id of the store's Durable Object, if it has one. */
@@ -279,24 +285,26 @@ export class Store extends StoreReader {
   }
 
   /**
-   * A peer or a backup that reads a snapshot needs the batches that follow it. This keeps them from being deleted,
-   * until the next call (L34). The history deletes a batch for one of three reasons:
-   * - `unchanged`: the batch changed no key, so it is usually kept for just five minutes. Peers and backups hold it.
-   * - `expired`: the batch is older than the limits of the history. Peers and backups hold it.
-   * - `compacted`: a client has asked to delete old history, or the store frees space early. Only peers hold it, because
-   *   they need it to catch up. An open backup must not block a compaction.
+   * A peer that loads a snapshot of slot 100 then needs the batches from slot 101 on. An open backup needs later batches
+   * too. This keeps such batches from being deleted, until the next call (L34).
    *
-   * If the namespace is over its quota, writes need the space. Then only peers hold batches, and only `unchanged` ones,
-   * because five minutes may be too short to load a snapshot.
+   * | Why the history would delete a batch                           | Kept for       | Over the quota, kept for |
+   * | -------------------------------------------------------------- | -------------- | ------------------------ |
+   * | `unchanged`: it changed no key, and is five minutes old        | peers, backups | peers                    |
+   * | `expired`: it is older than the limits of the history          | peers, backups | nobody                   |
+   * | `compacted`: a client asked for that, or the store frees space | peers          | nobody                   |
+   *
+   * An open backup must not block a compaction. Over the quota, writes need the space. Peers still keep `unchanged`
+   * batches then, because five minutes may be too short to load a snapshot.
    * @param forPeers the first slot that a peer needs, or Infinity.
    */
   holdHistory(forPeers: number): void {
     const forAll = Math.min(forPeers, this.backups.firstNeededSlot);
-    const isFull = forAll < Infinity && stateOf(this.usage) === "exceeded";
+    const isOverQuota = forAll < Infinity && stateOf(this.usage) === "exceeded";
 
     const { history } = this.tables;
     // Each number is the first slot that must stay. Infinity keeps none.
-    if (isFull) history.hold({ unchanged: forPeers, expired: Infinity, compacted: Infinity });
+    if (isOverQuota) history.hold({ unchanged: forPeers, expired: Infinity, compacted: Infinity });
     else history.hold({ unchanged: forAll, expired: forAll, compacted: forPeers });
   }
 
@@ -310,7 +318,10 @@ export class Store extends StoreReader {
     this.tables.pending.flush();
     if (!this.loading) setTablesAside(this.#sql);
 
+    // Until `endLoad`, the store must read as empty, so that nobody sees half a snapshot (L7).
     this.hasTables = false;
+
+    // The pages go into new tables, which do not count for `hasTables` while they are incomplete.
     createTables(this.#sql);
     markIncomplete(this.#sql);
     this.registryFormat.forget();

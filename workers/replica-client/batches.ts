@@ -1,14 +1,17 @@
 /**
  * Sends several independent requests in one message to a replica. Requests that this replica could not serve go to the
  * next one, as if sent alone. Each request gets its own outcome (SPEC U1).
+ *
+ * Each such message is a "round". If the first replica serves 8 of 10 requests and reports `no-quorum` for 2, the second
+ * round sends those 2 to another replica.
  */
 import { assert } from "../../src/support/assert.ts";
 import { limits } from "../../src/support/limits.ts";
 import type { ClientReply, ReadRequest, WriteRequest } from "../../src/replica/messages.ts";
-import { Copies } from "../http/responses/outcome.ts";
+import { outcomeOf } from "../http/responses/outcome.ts";
 import { Problem, problemOf } from "../http/responses/problems.ts";
 import { replicasOf } from "./current-regions.ts";
-import { failureOf, isFinal, isOpen } from "./refusals.ts";
+import { failureOf, isFinal, isOpen as mayStillBeApplied } from "./refusals.ts";
 import { withoutWaiting } from "./renewing.ts";
 import type { RequestContext } from "../context.ts";
 import { askReplicas } from "./stages.ts";
@@ -23,14 +26,14 @@ export type Part =
   | { readonly type: "problem"; readonly problem: Problem };
 
 /** A request of the batch that has no final result yet. */
-interface Open {
+interface Unfinished {
   /** Its position in the batch. */
   readonly at: number;
   readonly request: WriteRequest | ReadRequest;
-  /** Counts the unanswered copies of the request, over all replicas that it was sent to. */
-  readonly copies: Copies;
-  /** The last failure that a replica has reported for the request, or null. */
-  failed: FailedReply | null;
+  /** True once a replica has got a copy of the request that it may have applied, or may still apply. */
+  inDoubt: boolean;
+  /** Null until a replica has reported a failure for the request. */
+  lastFailure: FailedReply | null;
 }
 
 /**
@@ -42,71 +45,80 @@ export async function askBatch(
   requests: readonly (WriteRequest | ReadRequest)[],
   refusals: readonly (Problem | null)[] = [],
 ): Promise<readonly Part[]> {
+  // The root token and Synod's own work have no `access`, and need no check.
   const checked = context.access === null ? requests : await authorizeEach(context, requests, refusals);
   const until = context.now() + limits.gateway.gatewayMs;
 
   const parts: Part[] = [];
-  let open: Open[] = [];
+  let unfinished: Unfinished[] = [];
   checked.forEach((request, at) => {
     if (request instanceof Problem) parts[at] = { type: "problem", problem: request };
-    else open.push({ at, request, copies: new Copies(), failed: null });
+    else unfinished.push({ at, request, inDoubt: false, lastFailure: null });
   });
 
   // Reads go first. At a replica of 0.4.0, a read behind a write would wait for it, and return its value.
-  open.sort((a, b) => Number(a.request.type === "write") - Number(b.request.type === "write"));
+  unfinished.sort((a, b) => Number(a.request.type === "write") - Number(b.request.type === "write"));
 
-  // Each round sends the open requests to a replica that has not answered yet.
+  // Each round sends the unfinished requests to a replica that has not answered yet.
   const asked: string[] = [];
-  while (open.length > 0 && context.now() < until) {
+  while (unfinished.length > 0 && context.now() < until) {
     // Computed in each round, because a reply may report that the namespace has moved to other regions.
     const replicas = replicasOf(context).filter((region) => !asked.includes(region));
     if (replicas.length === 0) break;
 
-    // After a failure, renewals of leases are urgent, so later rounds do not let the leader delay them.
-    const sender = asked.length === 0 ? context : { ...withoutWaiting(context), replicas };
-    const region = await sendRound(sender, open, until, parts);
+    // A batch may renew leases, and the leader may delay renewals to commit them with other writes (E10). A retry has
+    // lost time already, so `withoutWaiting` forbids the leader that delay.
+    const isFirstRound = asked.length === 0;
+    const roundContext = isFirstRound ? context : { ...withoutWaiting(context), replicas };
+    const region = await sendRound(roundContext, unfinished, until, parts, isFirstRound);
     if (region === null) break;
     asked.push(region);
-    open = open.filter(({ at }) => parts[at] === undefined);
+    unfinished = unfinished.filter(({ at }) => parts[at] === undefined);
   }
 
-  for (const one of open) parts[one.at] = refused(one);
+  for (const one of unfinished) parts[one.at] = failedPart(one);
   return parts;
 }
 
 /**
- * Sends the requests that have no final result yet as one message, and stores their final results in `parts`.
- * @returns the region that answered. Null if no replica answered in this round, but one did in an earlier round.
+ * Sends the unfinished requests as one message, and stores their final results in `parts`.
+ * @returns the region that answered, or null if none did.
+ * @throws {Problem} instead of returning null, in the first round.
  */
-async function sendRound(context: RequestContext, open: Open[], until: number, parts: Part[]): Promise<string | null> {
-  const request = batchOfAuthorized(open.map((one) => one.request));
-  for (const { copies } of open) copies.sent();
+async function sendRound(
+  context: RequestContext,
+  unfinished: readonly Unfinished[],
+  until: number,
+  parts: Part[],
+  isFirstRound: boolean,
+): Promise<string | null> {
+  const request = batchOfAuthorized(unfinished.map((one) => one.request));
   const answer = await askReplicas(context, request, until).catch((error: unknown) => {
-    if (open.some(({ failed }) => failed === null)) throw error;
-    // An earlier round has answered other requests of the batch. So the error is not thrown: only `open` fails.
-    if (problemOf(error).options.outcome === "not-applied") for (const { copies } of open) copies.settled();
+    if (isFirstRound) throw error;
+    // An earlier round may have served other requests, and throwing would lose their results.
+    if (problemOf(error).options.outcome !== "not-applied") for (const one of unfinished) one.inDoubt = true;
     return null;
   });
   if (answer === null) return null;
 
   const { reply, region } = answer;
-  assert(reply.type === "batch" && reply.replies.length === open.length, "a batch is answered one by one");
-  for (const [index, one] of open.entries()) {
+  assert(reply.type === "batch" && reply.replies.length === unfinished.length, "a batch is answered one by one");
+  for (const [index, one] of unfinished.entries()) {
     const own = reply.replies[index];
     assert(own !== undefined && own.type !== "batch" && own.type !== "status", "each answer is of one request");
-    const { at, copies } = one;
 
-    // Another replica got the same requests in this round and has not answered.
-    if (answer.inDoubt) copies.sent();
-    // This replica's copy is settled, unless its reply says that the write may still be applied.
-    if (!isOpen(own)) copies.settled();
+    // `askReplicas` may have sent the message to a second replica too, which has not answered (`answer.inDoubt`). Or
+    // this replica reports a failure, but may have forwarded the write before.
+    if (answer.inDoubt || mayStillBeApplied(own)) one.inDoubt = true;
 
     if (own.type === "failed") {
-      one.failed = own;
-      if (isFinal(own.failure)) parts[at] = refused(one);
-    } else parts[at] = { type: "answer", reply: own, region, inDoubt: copies.inDoubt };
+      one.lastFailure = own;
+      if (isFinal(own.failure)) parts[one.at] = failedPart(one);
+    } else parts[one.at] = { type: "answer", reply: own, region, inDoubt: one.inDoubt };
   }
   return region;
 }
 
-const refused = ({ failed, copies }: Open): Part => ({ type: "problem", problem: failureOf(failed, copies.outcome) });
+function failedPart({ lastFailure, inDoubt }: Unfinished): Part {
+  return { type: "problem", problem: failureOf(lastFailure, outcomeOf(inDoubt)) };
+}

@@ -1,26 +1,14 @@
 /**
  * One HTTP request that carries several calls of the library. `sharing.ts` adds the calls, and then calls `send`. Each
- * call must end as it would have alone (SPEC G12). A call is "open" until it ends, or moves to another request.
+ * call must end as it would have alone (SPEC G12).
  *
- * Usually the response has a result for each call, and `#accept` hands them out. Four things can go wrong:
- * - Some calls get a temporary error. The transport retries the whole request, and the other calls end at once.
- * - Synod refuses the whole request, perhaps because of one call. Each call is then sent alone, and gets its own error.
- * - A caller aborts its call. The other calls go on, but no retry may apply the aborted one (G6). See the cases below.
- * - The queue has no room for a whole list of jobs. The jobs are then sent alone, because some of them may fit.
+ * A call is "open" until it ends, or "moves" to another request. A write moves only if this request certainly has not
+ * applied it, because it could otherwise be applied twice.
  *
- * A write moves to another request only if this one certainly has not applied it. For a list of jobs, a "probe" makes
- * sure of that: a copy of the request that returns the earlier result, or else keeps any copy from being applied.
- *
- * `#endAborted` rejects an aborted call at once. What happens to the other calls depends on the time, and on the route:
- * 1. Before `send`: the call is simply left out.
- * 2. Before the first attempt, while the transport still waits: `#countAttempt` stops the request, and the others move.
- * 3. Later, with `repeatable: "never"` (writes without an idempotency key): the attempt in progress goes on. If it needs
- *    a retry, `#countAttempt` stops the request, and the others move.
- * 4. Later, with `repeatable: "once"` (writes with an idempotency key): a retry has a placeholder in the call's position.
- *    The request also counts as "abandoned": before its next write, the client uses up the key with an empty write
- *    (`abandoned-writes.ts`). If that write arrives first, Synod refuses this request, and the others move.
- * 5. Later, with a list of jobs: as in 4, but each retry is a probe. If Synod refuses the probe, the others move.
- * An aborted proposal also gets a placeholder. An aborted read stays in the request, and its result is ignored.
+ * Take a request with the three puts A, B and C. Usually the response has three results, and `#accept` hands them out.
+ * - B gets a temporary error. A and C end at once. The transport retries, with placeholders for A and C (`#bodyOf`).
+ * - Synod refuses the whole request, because B is invalid. Each put is then sent alone, so only B fails (`#fail`).
+ * - The caller of B aborts it. B is rejected at once, and no retry may apply it. A and C go on (`#afterAbort`, G6).
  */
 import { isUnknownTtl, SynodError } from "../error.ts";
 import { emptyOperation, probeHeaders } from "./abandoned-writes.ts";
@@ -68,6 +56,28 @@ export interface OpenCall {
 /** Takes the place of an ended proposal in a retry. Synod refuses the empty id, and that fails no other proposal. */
 const emptyProposal = '{"id":"","value":""}';
 
+/**
+ * What happens when the transport begins its next attempt.
+ * - `usual`: the calls are sent.
+ * - `probe`: only for a list of jobs that must not be added any more. All its jobs have one id, so a retry cannot leave
+ *   one out. A probe is a copy of the request that adds nothing (`abandoned-writes.ts`). If an earlier attempt has added
+ *   the jobs, the probe gets their results. Otherwise Synod refuses it and all later copies, and the open calls move.
+ * - `stop`: nothing is sent. The attempt fails with `stopError`, and the open calls move.
+ */
+type NextAttempt = "usual" | "probe" | "stop";
+
+/** Makes the transport give up one request. The client stays open: the code is `closed` because that is never retried. */
+const stopError = (): SynodError =>
+  new SynodError("closed", "a call of the request was aborted", { outcome: "not-applied" });
+
+/** The request that the transport has got. */
+interface Started {
+  readonly request: Request;
+  readonly idempotencyKey: string;
+  /** Cancels the request. Undefined if no call has a signal. */
+  readonly controller: AbortController | undefined;
+}
+
 export class SharedRequest {
   /** The total length of the calls' bodies. */
   characters = 0;
@@ -83,13 +93,12 @@ export class SharedRequest {
   readonly #errors = new Map<OpenCall, SynodError>();
   /** The further requests of calls that have moved out of this one. */
   readonly #furtherRequests: Promise<void>[] = [];
+  /** Null until the transport gets the request. */
+  #started: Started | null = null;
   #attempts = 0;
-  /** Whether a signal has ended a call since the first attempt was prepared. */
+  #nextAttempt: NextAttempt = "usual";
+  /** Whether a call was aborted after the transport got the request. */
   #hasAbortedCall = false;
-  /** Whether the queue has had no room for the whole list of jobs. */
-  #wasQueueFull = false;
-  /** Does nothing until the request is sent. */
-  #onCallAborted = (): void => undefined;
 
   constructor(transport: Transport, fence: Fence | undefined, route: Route) {
     this.#transport = transport;
@@ -116,9 +125,9 @@ export class SharedRequest {
     // The signal of a lock may notice the lock's expiry only when it is read. So all signals are read before sending.
     if (this.#signals.size > 0) this.#endAborted();
 
-    // An earlier write has ended with an unknown outcome. The transport settles it before any further write, shared or
-    // not. So this exception serves only compatibility: version 0.3.0 shared no requests, and a program for it with its
-    // own `fetch` may expect the very next write in its single form. Only that write goes alone, and the others share.
+    // A write is "abandoned" if its call has ended with an unknown outcome. Version 0.3.0 shared no requests, so a
+    // program for it with its own `fetch` may expect the next write in its single form. That one write therefore goes
+    // alone. This is only for compatibility: the transport settles abandoned writes before shared writes too.
     const [first] = this.#open;
     const followsAbandonedWrite = this.#route.repeatable !== "reads" && !this.#transport.abandoned.isEmpty;
     if (first !== undefined && followsAbandonedWrite) this.#sendAlone(first);
@@ -132,44 +141,28 @@ export class SharedRequest {
     await Promise.all(this.#furtherRequests);
   }
 
-  /** Rejects the open calls whose signal has aborted. */
-  readonly #endAborted = (): void => {
-    for (const open of this.#open) {
-      const { signal } = open.call;
-      if (signal?.aborted !== true || !this.#open.delete(open)) continue;
-      open.reject(signal.reason);
-      this.#onCallAborted();
-    }
-  };
-
   /** Sends the calls as one request, with retries. The calls that are still open afterwards have had no effect. */
   async #sendTogether(calls: readonly OpenCall[]): Promise<void> {
     const { repeatable } = this.#route;
     const idempotencyKey = repeatable === "once" ? newIdentity() : "";
     const controller = this.#signals.size > 0 ? new AbortController() : undefined;
     const request = this.#requestOf(calls, idempotencyKey, controller?.signal);
-
-    this.#onCallAborted = () => {
-      this.#hasAbortedCall = true;
-      // The aborted write may still be on its way, and could overwrite its caller's next write. So it is recorded as
-      // abandoned before that caller continues, which makes the next write wait for its outcome (G6).
-      if (repeatable === "once" && this.#attempts > 0) this.#transport.abandoned.add(idempotencyKey, request);
-      if (this.size === 0) controller?.abort();
-    };
+    this.#started = { request, idempotencyKey, controller };
 
     // The timeout of the request counts from the start of its last call.
     const waited = (): number => performance.now() - (calls.at(-1)?.began ?? 0);
     try {
       await this.#transport.send({ ...request, waitedMs: waited(), finalIfNotApplied: ["queue-full"] });
     } catch (error) {
-      // A full queue may have room for some of the jobs. But a delayed copy of this request could still add them all.
-      // So the request is sent again, now as a probe, before the jobs are sent alone.
-      this.#wasQueueFull = SynodError.is(error, "queue-full") && error.outcome === "not-applied";
-      if (!this.#wasQueueFull) this.#fail(error);
-      else await this.#transport.send({ ...request, waitedMs: waited() }).catch((last: unknown) => this.#fail(last));
+      if (SynodError.is(error, "queue-full") && error.outcome === "not-applied") {
+        // A queue with room for 3 jobs refuses a list of 5, so the jobs must be sent alone. But a delayed copy of this
+        // request could still add all 5 later. A probe rules that out first.
+        this.#probeFromNowOn();
+        await this.#transport.send({ ...request, waitedMs: waited() }).catch((last: unknown) => this.#fail(last));
+      } else this.#fail(error);
     }
 
-    // After an abort (cases 2 to 5), the calls that are still open were not applied. They can share a new request.
+    // If an abort has ended the request, nothing is wrong with the open calls. So they can share a new request.
     if (!this.#hasAbortedCall || this.size < 2) return;
     const next = new SharedRequest(this.#transport, this.#fence, this.#route);
     for (const open of this.#open) next.add(open);
@@ -189,13 +182,10 @@ export class SharedRequest {
       path,
       headers: { "content-type": "application/json" },
       prepare: () => {
-        this.#countAttempt();
+        if (this.#nextAttempt === "stop") throw stopError();
+        this.#attempts += 1;
         if (probe === undefined) return { body: this.#bodyOf(calls) };
-
-        // All jobs of a list have one id, so a retry cannot leave one out. If the list must not be added any more,
-        // further attempts are probes.
-        const isProbe = this.#hasAbortedCall || this.#wasQueueFull;
-        return { body: probe.body, headers: isProbe ? probeHeaders(idempotencyKey) : {} };
+        return { body: probe.body, headers: this.#nextAttempt === "probe" ? probeHeaders(idempotencyKey) : {} };
       },
       size: this.characters,
       calls: calls.length,
@@ -209,15 +199,9 @@ export class SharedRequest {
     };
   }
 
-  /**
-   * Counts the next attempt, or stops the request after an abort (cases 2 and 3). The transport does not retry the error
-   * `closed`, so that code serves as the signal, although the client is not closed. `#mayMoveCalls` recognises it.
-   * @throws {SynodError} if the open calls need a request without the aborted one.
-   */
-  #countAttempt(): void {
-    if (this.#hasAbortedCall && (this.#attempts === 0 || this.#route.repeatable === "never"))
-      throw new SynodError("closed", "a call of the request was aborted", { outcome: "not-applied" });
-    this.#attempts += 1;
+  /** Does nothing unless the calls are a list of jobs. */
+  #probeFromNowOn(): void {
+    if (this.#route.list === "jobs" && this.#nextAttempt === "usual") this.#nextAttempt = "probe";
   }
 
   #bodyOf(calls: readonly OpenCall[]): string {
@@ -229,6 +213,43 @@ export class SharedRequest {
     const bodies = calls.map((open) => (hasPlaceholders && !this.#open.has(open) ? placeholder : open.call.body));
     return `{"${list}":[${bodies.join(",")}]}`;
   }
+
+  // --- aborted calls ---
+
+  /** Rejects the open calls whose signal has aborted. */
+  readonly #endAborted = (): void => {
+    for (const open of this.#open) {
+      const { signal } = open.call;
+      if (signal?.aborted !== true || !this.#open.delete(open)) continue;
+      open.reject(signal.reason);
+      this.#afterAbort();
+    }
+  };
+
+  /** A call was aborted. Decides how the other calls go on, so that no further attempt applies the aborted one (G6). */
+  #afterAbort(): void {
+    // The request does not exist yet, so the call is simply left out.
+    if (this.#started === null) return;
+    const { request, idempotencyKey, controller } = this.#started;
+    const { repeatable } = this.#route;
+    this.#hasAbortedCall = true;
+
+    if (this.#attempts === 0 || repeatable === "never") {
+      // Nothing was sent yet, or the writes have no idempotency key. An attempt in progress goes on, but none begins.
+      this.#nextAttempt = "stop";
+    } else {
+      // Retries go on. An aborted write or proposal gets a placeholder in `#bodyOf`, and an aborted read's result is
+      // ignored. A job can have no placeholder, so the retries of its list are probes.
+      this.#probeFromNowOn();
+      // The aborted write may still be on its way, and could overwrite its caller's next write. So it is recorded as
+      // abandoned. Before its next write, the client then uses up the idempotency key with an empty write.
+      if (repeatable === "once") this.#transport.abandoned.add(idempotencyKey, request);
+    }
+
+    if (this.size === 0) controller?.abort();
+  }
+
+  // --- results and errors ---
 
   /** Ends each call that has a final result. @throws {SynodError} if a call needs another attempt. */
   #accept(calls: readonly OpenCall[], { json, status, headers }: ReceivedResponse): void {
@@ -271,13 +292,15 @@ export class SharedRequest {
     }
     if (this.#mayMoveCalls(error)) return;
 
-    // A call's own last error says more than that of the request. But only the request knows the outcome of all
-    // attempts.
+    // Say Synod has answered a call with `no-quorum`, and the request has then timed out. The call's own error says
+    // more, so the caller gets that. A write takes the request's outcome, because only that covers all attempts.
     const errorOf = (open: OpenCall): SynodError => {
       const own = this.#errors.get(open);
       if (own === undefined) return error;
       if (this.#route.repeatable === "reads") return own;
-      return (error.code === "closed" ? error : own).withOutcome(error.outcome);
+      // The program has closed the client during the retries. That is why the write ends, so it reports `closed`.
+      const isClientClosed = error.code === "closed";
+      return isClientClosed ? error : own.withOutcome(error.outcome);
     };
     this.#end([...this.#open].map((open) => [open, errorOf(open)]));
   }
@@ -295,17 +318,17 @@ export class SharedRequest {
     const isInvalid = code === "invalid-body" || code === "invalid-key";
     if (isInvalid && (isRefused || !isUnknownTtl(error))) return true;
 
-    // `#countAttempt` has stopped the request, because one of its calls was aborted.
+    // The error is a `stopError`. A closed client has the same code, but then the moved calls fail with it too.
     const wasStopped = this.#hasAbortedCall && code === "closed" && isRefused;
     return wasStopped || this.#isKeyUsedUp(error);
   }
 
-  /** Whether a probe or an empty write has used up the idempotency key, so that no copy can be applied. */
+  /** Whether a probe or an empty write has used up the idempotency key, so that this request can never be applied. */
   #isKeyUsedUp({ code }: SynodError): boolean {
     // A probe has a wrong sequence number on purpose. If no copy was applied before it, Synod stores the refusal
     // `out-of-order` under the key, and gives it to every later copy too. Only lists of jobs are sent as probes.
     if (code === "out-of-order") return this.#route.list === "jobs";
-    // After an abort, the client's empty write has reached Synod before this request (case 4).
+    // After an abort, the client's empty write has reached Synod before this request (see `#afterAbort`).
     return this.#hasAbortedCall && code === "idempotency-key-reused";
   }
 
