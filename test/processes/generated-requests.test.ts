@@ -16,7 +16,9 @@ const operation = {
   parameters: [{ name: "text", in: "query", schema: { type: "string" } }],
   responses: { 200: json, 400: json, 500: json, 503: json },
 };
-const paths = Object.fromEntries(["/sound", "/throws", "/misfits", "/harms"].map((path) => [path, { get: operation }]));
+const paths = Object.fromEntries(
+  ["/sound", "/throws", "/stalls", "/misfits", "/harms"].map((path) => [path, { get: operation }]),
+);
 const routes = routesOf({ paths, components: { schemas: {} } } as unknown as ApiDocument);
 
 const maxLength = 77;
@@ -29,6 +31,7 @@ async function responseTo({ url = "" }: IncomingMessage): Promise<readonly [stat
   const fault = length === maxLength ? pathname.split("/").at(-1) : null;
   const body = '{"found":true}';
   if (fault === "throws") return [500, body];
+  if (fault === "stalls") return [503, '{"found":false,"code":"no-quorum"}'];
   if (fault === "misfits") return [200, "{}"];
   if (fault === "harms") {
     harmfulRequests += 1;
@@ -63,18 +66,14 @@ async function search(path: string): Promise<{ readonly tally: Tally; readonly p
   const tally = new Tally((failure) => printed.push(failure));
 
   const driver = new Driver(`http://127.0.0.1:${port}`, stage, 1, tally);
-  for (const route of routes.filter(({ name }) => name === `GET ${path}`))
-    await driver.searchLimits(
-      route,
-      () => true,
-      () => true,
-    );
+  for (const route of routes.filter(({ name }) => name === `GET ${path}`)) await driver.searchLimits(route, () => true);
   return { tally, printed: printed.join("\n") };
 }
 
 describe("the driver of generated requests", () => {
   it.each([
     ["/throws", "server error"],
+    ["/stalls", "server error"],
     ["/misfits", "schema"],
     ["/harms", "neighbour"],
   ])("finds the limit at which GET %s fails, and prints the request", async (path, kind) => {

@@ -1,5 +1,6 @@
 /** Sends one request to the server under test, and prints a request as a command. */
 import { request as open } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 
 export interface Request {
@@ -25,16 +26,28 @@ const waitingMs = 150;
 /** Synod's own deadlines are much shorter, so even a busy machine responds in this time. */
 const patienceMs = 120_000;
 
-export const send = async (url: string, { method, target, headers, body, waits = false }: Request): Promise<Reply> =>
+/**
+ * @param others requests that were sent at the same time. The driver leaves a waiting request only after their replies, so
+ * that a busy machine does not hide its error.
+ */
+export const send = async (
+  url: string,
+  { method, target, headers, body, waits = false }: Request,
+  others: Promise<unknown> = Promise.resolve(),
+): Promise<Reply> =>
   new Promise((resolve) => {
     let head = { status: 0, type: "" };
+    let hasEnded = false;
     const chunks: Buffer[] = [];
     const end = (ending: Reply["ending"], text = Buffer.concat(chunks).toString()): void => {
+      if (hasEnded) return;
+      hasEnded = true;
       clearTimeout(timer);
       resolve({ ...head, ending, text });
       if (ending !== "complete") outgoing.destroy();
     };
-    const timer = setTimeout(() => (waits ? end("left") : end("broken", "no reply")), waits ? waitingMs : patienceMs);
+    const timer = setTimeout(() => end("broken", "no reply"), patienceMs);
+    if (waits) void others.then(async () => sleep(waitingMs)).then(() => end("left"));
 
     // Node sends each character of a header as one byte.
     const inBytes = Object.entries(headers).map(

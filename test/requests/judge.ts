@@ -100,6 +100,14 @@ async function harmInCrowds(url: string, neighbours: readonly Request[], odd: Re
   return [];
 }
 
+/** A call that no replica can decode looks like an outage, but it lasts although the valid requests succeed. */
+async function lastingOutage(url: string, request: Request, first: Reply): Promise<readonly Fault[]> {
+  const isOutage = ({ status, text }: Reply): boolean => status === 503 && /no-quorum|request timed out/.test(text);
+  let reply = first;
+  for (let repeats = 0; repeats < 3 && isOutage(reply); repeats += 1) reply = await send(url, request);
+  return isOutage(reply) ? [{ kind: "server error", detail: describe(reply) }] : [];
+}
+
 /** @param beside the valid requests that go with it. @param neighbours all valid requests, for a closer look. */
 export async function judge(
   url: string,
@@ -108,9 +116,9 @@ export async function judge(
   beside: readonly Request[],
   neighbours: readonly Request[],
 ): Promise<Verdict> {
-  const sending = beside.map(async (one) => [one, await send(url, one)] as const);
-  const first = await send(url, request);
-  const failures = (await Promise.all(sending)).filter(([, one]) => !isSuccess(one));
+  const sending = Promise.all(beside.map(async (one) => [one, await send(url, one)] as const));
+  const first = await send(url, request, sending);
+  const failures = (await sending).filter(([, one]) => !isSuccess(one));
   // The server may close an idle connection just as the driver uses it again.
   const reply = first.ending === "broken" ? await send(url, request) : first;
   const faults = faultsOf(route, reply);
@@ -119,5 +127,8 @@ export async function judge(
   if (certain !== undefined) return { reply, faults: [...faults, harmTo(...certain)] };
   // Consul's agent reports a critical service with 503.
   const isSuspect = failures.length > 0 || (mayBeOverload(reply) && !reply.text.includes('"AggregatedStatus"'));
-  return { reply, faults: isSuspect ? [...faults, ...(await harmInCrowds(url, neighbours, request))] : faults };
+  if (!isSuspect) return { reply, faults };
+
+  const harms = await harmInCrowds(url, neighbours, request);
+  return { reply, faults: [...faults, ...(harms.length > 0 ? harms : await lastingOutage(url, request, reply))] };
 }

@@ -2,7 +2,7 @@
  * `npm run suite -- requests`: sends generated requests to the whole HTTP API of a local Synod.
  *
  *   --seed N           default: SYNOD_SEED, or 1
- *   --seconds S        how long requests are generated (150). Each route is called once, however long that takes
+ *   --seconds S        how long requests are generated (150). The search for limits ends, however long that takes
  *   --release VERSION  run a release, such as 0.13.0, instead of this checkout
  *   --checkout DIR     run another checkout
  *   --only PATTERN     only the routes that match, such as "GET /services". Such a run need not reach everything
@@ -47,8 +47,6 @@ const checkout =
 
 /** Each stage sends one generated request at a time, so that a neighbour's failure has one suspect. */
 const stageCount = 3;
-/** The search for limits may take this share of the time. Random requests get the rest. */
-const limitsShare = 0.75;
 
 const tally = new Tally((failure) => console.log(`\nFAILED with --seed ${seed}: ${failure}`));
 
@@ -56,24 +54,19 @@ const report = (line: string): void => console.log(`${Math.round(performance.now
 
 async function drive(url: string, stage: Stage, routes: readonly Route[]): Promise<void> {
   const driver = new Driver(url, stage, seed, tally);
-  const start = performance.now();
-  const isWithin = (share: number): boolean => performance.now() - start < share * seconds * 1000;
+  const endsAt = performance.now() + seconds * 1000;
+  const hasTime = (): boolean => performance.now() < endsAt;
 
   for (const route of routes) await driver.sendRandom(route, 0, 4);
 
-  // The fields of URLs come first, because their probes are cheap. Many routes share a header, so the seed picks some.
-  const hasTime = (): boolean => isWithin(limitsShare) || tally.limits === 0;
-  for (const route of routes)
-    await driver.searchLimits(route, ({ at }) => at[0] === "path" || at[0] === "query", hasTime);
   for (const route of routes) {
-    const isChosen = ({ at }: Field): boolean =>
-      at[0] === "body" || (at[0] === "header" && numberOf(seed, route.name, at[1]) % 8 === 0);
-    await driver.searchLimits(route, isChosen, hasTime);
+    // Most routes share their headers, so the seed picks the routes at which each header is searched.
+    const isChosen = ({ at }: Field): boolean => at[0] !== "header" || numberOf(seed, route.name, at[1]) % 8 === 0;
+    await driver.searchLimits(route, isChosen);
   }
 
-  for (let round = 1; isWithin(1) && routes.length > 0; round += 1)
-    for (const route of routes)
-      if (isWithin(1)) await driver.sendRandom(route, round, Math.min(40, route.fields.length));
+  for (let round = 1; hasTime() && routes.length > 0; round += 1)
+    for (const route of routes) if (hasTime()) await driver.sendRandom(route, round, Math.min(40, route.fields.length));
 }
 
 // Health checks, pushes and issuers can name only this listener.

@@ -3,7 +3,8 @@ import type { Reply } from "./http.ts";
 
 export class Tally {
   requests = 0;
-  fields = 0;
+  /** The requests that were still waiting when the driver left, so that it could not judge their responses. */
+  unjudged = 0;
   searchedFields = 0;
   limits = 0;
   /** How often each failure occurred, by its title. */
@@ -19,6 +20,7 @@ export class Tally {
 
   count(route: string, { status }: Reply, isLimited: boolean): void {
     this.requests += 1;
+    if (status === 0) this.unjudged += 1;
     this.#called.add(route);
     if (status >= 200 && status < 300) this.#succeeded.add(route);
     if (isLimited) this.#limitedStatuses.add(status);
@@ -46,6 +48,7 @@ export class Tally {
 
   summary(): string {
     const routes = `${this.#called.size} routes, of which ${this.#succeeded.size} succeeded`;
-    return `${this.requests} generated requests to ${routes}. ${this.limits} limits in ${this.searchedFields} of ${this.fields} fields`;
+    const limits = `${this.limits} limits in ${this.searchedFields} fields`;
+    return `${this.requests} generated requests to ${routes}. ${this.unjudged} requests kept waiting. ${limits}`;
   }
 }

@@ -133,5 +133,10 @@ describe("a value at the edge of its type", () => {
     await root.must("PUT /services/web/a", instance);
     const listed = async (since: number) => root.must(`GET /nodes/synod/checks?since=${since}`);
     expect(await listed(Number.MAX_SAFE_INTEGER)).toEqual(await listed(1000));
+
+    // The first revision that is ahead gets the list at once too, instead of a wait.
+    const list = await listed(1000);
+    const ahead = `GET /nodes/synod/checks?since=${Number(list["revision"]) + 1}&wait=60`;
+    expect(await root.must(ahead)).toEqual(list);
   });
 });
