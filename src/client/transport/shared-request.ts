@@ -125,9 +125,9 @@ export class SharedRequest {
     // The signal of a lock may notice the lock's expiry only when it is read. So all signals are read before sending.
     if (this.#signals.size > 0) this.#endAborted();
 
-    // A write is "abandoned" if its call has ended with an unknown outcome. Version 0.3.0 shared no requests, so a
-    // program for it with its own `fetch` may expect the next write in its single form. That one write therefore goes
-    // alone. This is only for compatibility: the transport settles abandoned writes before shared writes too.
+    // The first write after an "abandoned" one (a write whose call has ended with an unknown outcome) is sent alone, as
+    // in version 0.3.0. This is only for compatibility with programs whose own `fetch` expects that form of request.
+    // Sharing would be safe: the transport settles abandoned writes before shared writes too.
     const [first] = this.#open;
     const followsAbandonedWrite = this.#route.repeatable !== "reads" && !this.#transport.abandoned.isEmpty;
     if (first !== undefined && followsAbandonedWrite) this.#sendAlone(first);
@@ -242,7 +242,8 @@ export class SharedRequest {
       // ignored. A job can have no placeholder, so the retries of its list are probes.
       this.#probeFromNowOn();
       // The aborted write may still be on its way, and could overwrite its caller's next write. So it is recorded as
-      // abandoned. Before its next write, the client then uses up the idempotency key with an empty write.
+      // abandoned. Before its next write, the client then uses up the idempotency key with an empty write. If that reaches
+      // Synod first, Synod refuses this request, and the remaining calls move (`#isKeyUsedUp`).
       if (repeatable === "once") this.#transport.abandoned.add(idempotencyKey, request);
     }
 
@@ -310,16 +311,17 @@ export class SharedRequest {
     const { status, code, outcome } = error;
     const isTooLarge = status === 413;
     // A proxy's 413 states no outcome, but the proxy has forwarded nothing.
-    const isRefused = outcome !== "unknown" || (isTooLarge && this.#attempts === 1);
-    if (isTooLarge && isRefused) return true;
+    const isCertainlyNotApplied = outcome !== "unknown" || (isTooLarge && this.#attempts === 1);
+    if (isTooLarge && isCertainlyNotApplied) return true;
 
-    // One call may have an invalid field. Every attempt has had that field, so none was applied. The exception is a
-    // ttl, which only an older gateway refuses: during a deployment, a newer one may have applied an earlier attempt.
-    const isInvalid = code === "invalid-body" || code === "invalid-key";
-    if (isInvalid && (isRefused || !isUnknownTtl(error))) return true;
+    // Only an older gateway refuses a ttl. During a deployment, a newer one may have applied an earlier attempt.
+    if (isUnknownTtl(error)) return isCertainlyNotApplied;
+
+    // Any other invalid field has made every attempt fail, so none was applied.
+    if (code === "invalid-body" || code === "invalid-key") return true;
 
     // The error is a `stopError`. A closed client has the same code, but then the moved calls fail with it too.
-    const wasStopped = this.#hasAbortedCall && code === "closed" && isRefused;
+    const wasStopped = this.#hasAbortedCall && code === "closed" && isCertainlyNotApplied;
     return wasStopped || this.#isKeyUsedUp(error);
   }
 

@@ -159,9 +159,9 @@ export class Estimator {
     const target = { offset, slope: this.#trend.slope, below: offset - low, above: high - offset };
     const correction = this.#virtualClock.follow(this.#middleOfTick(now), target, this.#isDisrupted);
 
-    // Rarely, the error is so close to `panicMs` that step 3 lets it pass and the virtual clock refuses it. Step 3 has
-    // judged the middle of the interval, whereas `offset` may lie at its edge. The trend keeps this round's sample, whose
-    // interval has passed step 3 like any other. The bounds are unknown until a round succeeds.
+    // The virtual clock has its own limit of `panicMs`, and tests `offset`. Step 3 tested the middle of the round's
+    // interval, so an error very near the limit can pass there and fail here. This refusal does not count towards the
+    // four rounds of `#reconcile`. The trend keeps the sample, and the bounds are unknown until a round succeeds.
     if (correction === "panic") return this.#refuse("panic");
 
     this.#agreement.adopt({ low, high, at: now });
@@ -205,7 +205,8 @@ export class Estimator {
       return measured;
     }
 
-    // An error above `panicMs`, by default 1,000 s, is called a panic. It is believed only after four rounds in a row.
+    // An error above `panicMs`, by default 1,000 s, is called a panic. The virtual clock would refuse it for ever, so
+    // it is detected here, where four rounds in a row can confirm it.
     const clock = this.#virtualClock;
     const isFarOff = clock.started && Math.abs(now + middle(measured) - clock.read(now)) > this.#settings.panicMs;
     const comparison = this.#agreement.compare(measured, now, isFarOff);
@@ -236,8 +237,8 @@ export class Estimator {
     const known = this.#agreement.intervalAt(now);
     if (known !== null) return { offset: middle(known), radius: halfWidth(known) };
 
-    // No interval is known either. The 0 is a placeholder, and the infinite radius says that it measures nothing.
-    // `Trend.add` moves the offset that it returns into this round's interval.
+    // No interval is known either, so return a placeholder. `shift` has dropped the other samples, so there is no line,
+    // and `Trend.add` just clamps the 0 into this round's interval. In later fits, the infinite radius gives it no weight.
     return { offset: 0, radius: Infinity };
   }
 

@@ -8,6 +8,11 @@
  * 2. `avoid`: the copy is answered first. The gateway asks the replica last for a while.
  * 3. `heard`: the replica sends something again. It is no longer named as late, and gets its usual wait.
  * 4. `callAnswered`: it answers a call promptly, and is back in its usual place in the order.
+ *
+ * A replica is also avoided on a guess, if its region was late in another namespace. `../suspects.ts` does this:
+ * 1. `suspect`: it marks the replica as a suspect, which is asked last, but not yet named as late.
+ * 2. Before a write, it sends the suspect a test read, the "probe". An answer ends the suspicion (`heard`).
+ * 3. `probeEnded`: a suspect that has not answered in time becomes late.
  */
 import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
@@ -147,7 +152,7 @@ export class ReplicaStates {
     this.#stateOf(region).liveness = "suspect";
   }
 
-  /** The time for a test read at a suspect is over. An answer would have ended the suspicion, so a suspect is late. */
+  /** The wait for the probe is over. A replica that is still a suspect has not answered, so it is now late. */
   probeEnded(region: string, now: number): void {
     const state = this.#stateOf(region);
     if (state.liveness !== "suspect") return;
@@ -222,7 +227,7 @@ export class ReplicaStates {
     return regions.find((region) => region !== receiver && this.lateSince(region) > recently);
   }
 
-  /** The first of the regions whose replica must be probed before a write may name it as late. */
+  /** The suspect to probe before the next write: the first in `regions` that is still avoided. */
   nearestSuspect(regions: readonly string[], now: number): string | undefined {
     if (this.#isAllWell) return undefined;
     return regions.find((region) => this.isAvoided(region, now) && this.#stateOf(region).liveness === "suspect");
@@ -245,18 +250,21 @@ export class ReplicaStates {
   }
 }
 
-const { rememberedObjects } = limits.gateway;
-const namespacesOf = memoryPart(() => new ByNamespace<ReplicaStates>(new Lru(rememberedObjects, rememberedObjects)));
+// The cache's weight counts replicas: each namespace weighs as much as it has replicas.
+const maxNamespaces = limits.gateway.rememberedObjects;
+const maxReplicas = limits.gateway.rememberedObjects;
+const namespacesOf = memoryPart(() => new ByNamespace<ReplicaStates>(new Lru(maxNamespaces, maxReplicas)));
+/** `ByNamespace` can hold several named entries for a namespace. Here there is only one, so it needs no name. */
+const unnamed = "";
 const troubleOf = memoryPart((): Trouble => ({ avoidedReplicas: 0 }));
 
 /** The states of the replicas in the request's namespace. They last from one request to the next. */
 export function replicaStatesOf(context: RequestContext): ReplicaStates {
   const namespaces = namespacesOf(context);
-  const known = namespaces.get(context);
+  const known = namespaces.get(context, unnamed);
   if (known !== null) return known;
 
-  // The gateway remembers a limited number of replicas, so a namespace weighs as much as it has replicas.
   const states = new ReplicaStates(troubleOf(context));
-  namespaces.set(context, "", states, regionsOf(context).length);
+  namespaces.set(context, unnamed, states, regionsOf(context).length);
   return states;
 }
