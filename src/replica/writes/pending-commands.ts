@@ -15,6 +15,7 @@
  */
 import type { Brand, Instant, LogTime, RequestId, Revision, Slot } from "../../support/brand.ts";
 import { textMemory } from "../../support/bytes.ts";
+import type { Malformed } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { unshared, type MemoryShare } from "../../support/memory/memory-budget.ts";
 import {
@@ -73,7 +74,7 @@ export function decodeCommands(encoded: readonly string[]): readonly Forwarded[]
   for (const one of encoded) {
     const command = decodeCommand(one);
     const forLength = semanticsOfLength(one);
-    if ("type" in command || forLength === null) return null;
+    if (isMalformed(command) || forLength === null) return null;
     const { id, fingerprint = null, deadline, operation } = command;
     decoded.push({
       key: commandKey(command),
@@ -182,7 +183,7 @@ export class PendingCommands {
     const [oldest] = this.#pending.values();
     if (oldest === undefined) return Infinity;
     const command = decodeCommand(oldest.encoded);
-    const ageMs = "type" in command ? 0 : estimateAgeMs(command, step.clock);
+    const ageMs = isMalformed(command) ? 0 : estimateAgeMs(command, step.clock);
     return Math.min(oldest.until - step.now, limits.gateway.gatewayMs - ageMs);
   }
 
@@ -416,8 +417,11 @@ export class PendingCommands {
   }
 
   /**
-   * Refuses all commands whose deadline is after `latest`. A replica that does not know the log time admits any deadline.
-   * It calls this once it leads and knows the time, because the log would store such a refusal under the id (X4).
+   * Refuses all commands whose deadline is after `latest`. A replica that does not know the log time admits any deadline,
+   * and calls this once it leads and knows the time.
+   *
+   * These commands must stay out of the log. The store would keep "deadline-too-far" as the outcome of the id, and a copy
+   * with a corrected deadline would get that refusal, too. A replica's own refusal is not stored (X4).
    */
   refuseAfter(step: Step, latest: number, position: StorePosition): void {
     for (const pending of [...this.#pending.values()]) {
@@ -493,10 +497,15 @@ const bytesInFlight = limits.log.slotsInFlight * limits.log.batchBytes;
 
 const misdated = "the request's deadline has passed or is too far ahead of the log's time";
 
-/** True if the command was refused only for its deadline. Another copy or send of it may still succeed. */
+/**
+ * True if the command was refused only for its deadline. Another copy or send of it may still succeed, because such a
+ * refusal is stored in only one case: "deadline-too-far" for a command that went through the log.
+ */
 const isDeadlineRefusal = ({ type }: Outcome): boolean => type === "past-deadline" || type === "deadline-too-far";
+
+const isMalformed = (decoded: Command | Malformed): decoded is Malformed => "type" in decoded;
 
 function deadlineIn(encoded: string): LogTime | null {
   const command = decodeCommand(encoded);
-  return "type" in command ? null : command.deadline;
+  return isMalformed(command) ? null : command.deadline;
 }

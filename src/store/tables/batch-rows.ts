@@ -20,8 +20,9 @@ export function prepareForBatch(tables: StoreTables, batch: Batch, encoded: stri
   const { semantics, pending } = tables;
   semantics.note(batch.semantics);
 
-  // A large batch writes these rows directly, because its commands already share them (L31). So does every batch until
-  // the log shows that all replicas have version 0.5.0 or later.
+  // Pending rows save writes when several batches change the same row, but each read must merge them with the table. A
+  // large batch already writes a row once for all its commands, and the merging would slow each command. So it writes
+  // directly (L31). So does every batch until the log shows that all replicas have version 0.5.0 or later.
   const isSmall =
     batch.commands.length <= limits.store.pendingCommands && encoded.length <= tables.limits.pendingCommandCharacters;
   pending.beginBatch(now, isSmall && semantics.newest >= logSemantics.rulesOf050);
@@ -55,7 +56,10 @@ export function writeBatchRow(
   maxDelayedRows: number,
 ): void {
   const position = { slot: at, stamp: now, before, revision };
-  tables.keys.endBatch({ slot: slot(at - 1), revision: before }, position, encoded.length, maxDelayedRows);
+  // If this batch is the first to delay a row, the keys record that their table is complete up to the previous batch.
+  // A restart rebuilds the delayed rows from there.
+  const previousPosition = { slot: slot(at - 1), revision: before };
+  tables.keys.endBatch(previousPosition, position, encoded.length, maxDelayedRows);
   const pending = tables.pending.endBatch(at);
 
   const outcomes = tables.outcomes.takeAdded();
