@@ -156,7 +156,7 @@ it("[T8] writes work again after the announced wait, and an idle namespace works
   await site.must("PUT /kv/a", "1");
   await setBack.cause(site);
 
-  await site.must("GET /ns/idle/monitor");
+  expect(await site.must("GET /ns/idle/status")).not.toContain("set back");
   await site.must("PUT /ns/idle/kv/a", "2");
   await site.must("GET /kv/a");
   await site.must("PUT /decisions/a", "1");
