@@ -36,13 +36,13 @@ it("shows a new incident and the regions on the first screen, and later that inc
   expect(await page.locator(".regions").evaluate((cards) => cards.getBoundingClientRect().bottom)).toBeLessThan(900);
   expect(await violationsOf(page)).toEqual([]);
 
-  // A stalled queue is only a warning, so the server lists it after all dead jobs.
+  // A stalled queue is only a warning, so the server lists it after all dead jobs. It keeps the headline amber.
   await goToHour(7 * 24 + 1);
   await ask("POST", "/queues/mail/pause");
   await ask("POST", "/queues/mail/jobs", {});
   await goToHour(7 * 24 + 3);
   await button("Refresh").click();
-  await page.locator(".summary.idle", { hasText: "12 older items" }).waitFor();
+  await page.locator(".summary.warn", { hasText: "12 older items" }).waitFor();
   await fold.press("Enter");
   const headings = (await page.locator(".older li > div:first-of-type").allInnerTexts()).map((text) =>
     /^(?:\w+:\s+)?(.*)\s(\d+\s\w+)\sago\n/.exec(text)?.slice(1).join(", "),

@@ -34,7 +34,7 @@ it("shows the first of 50,000 keys at once, turns pages, and lets the server fil
     await expect.poll(firstKey).toBe(keyAt(at));
   }
   // A cursor keeps the revision of the first page.
-  await sees(/Loaded.*Only that one is live/s);
+  await sees(/Loaded.*Only the first page is live/s);
   await page.getByLabel("Prefix").fill("key-4999");
   await page.keyboard.press("Enter");
   await expect.poll(firstKey).toBe("key-49990");
