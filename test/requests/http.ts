@@ -47,7 +47,9 @@ export const send = async (
       if (ending !== "complete") outgoing.destroy();
     };
     const timer = setTimeout(() => end("broken", "no reply"), patienceMs);
-    if (waits) void others.then(async () => sleep(waitingMs)).then(() => end("left"));
+    // An error does not wait. Its body may be long, and says whether it is an expected one.
+    const leave = (): void => (head.status < 400 ? end("left") : undefined);
+    if (waits) void others.then(async () => sleep(waitingMs)).then(leave);
 
     // Node sends each character of a header as one byte.
     const inBytes = Object.entries(headers).map(

@@ -130,7 +130,7 @@ for (const [title, count] of tally.failures) console.log(`${count} times ${title
 console.log(
   tally.failures.size === 0
     ? `Seed ${seed} found nothing`
-    : `To repeat: npm run suite -- requests ${[...process.argv.slice(2), "--seed", seed].join(" ")}`,
+    : `To repeat: npm run suite -- requests ${[...process.argv.slice(2), ...(flags.seed ? [] : ["--seed", seed])].join(" ")}`,
 );
 // After an early end, other stages may still be sending.
 process.exit(tally.failures.size === 0 ? 0 : 1);

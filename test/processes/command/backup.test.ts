@@ -253,3 +253,14 @@ it("the cron trigger of synod/worker writes to R2, and the command lists, verifi
   await succeeds("restore --stored --replace", options);
   expect(await succeeds("kv get k", options)).toContain("old");
 });
+
+it("saves and restores a namespace whose pages end at keys of control characters", async () => {
+  await using synod = new Synod(url(), { namespace: "control-keys", timeout: 120 });
+  const keys = Array.from({ length: 300 }, (_, at) => String(at).padStart(1024, "\u0001"));
+  await Promise.all(keys.map(async (key) => synod.put(key, "x".repeat(4_000))));
+
+  await succeeds("backup control-keys --namespace control-keys");
+  await succeeds("restore control-keys --namespace control-copy");
+  await using copy = new Synod(url(), { namespace: "control-copy", timeout: 120 });
+  expect((await copy.list("")).entries).toHaveLength(keys.length);
+});

@@ -15,6 +15,8 @@ export interface Parameter<T> {
   readonly schema: Readonly<Record<string, unknown>>;
   /** The parameter may appear several times in a query. */
   readonly repeatable?: true;
+  /** Raises the limit on the length of the whole query, for the routes that have this parameter. */
+  readonly queryCharacters?: number;
   /** @throws {Problem} if the value is invalid. */
   readonly read: (bytes: Bytes) => T;
 }

@@ -17,8 +17,9 @@ export class Query {
 
   private constructor(text: string, known: Known) {
     this.#known = known;
-    if (text.length > limits.gateway.queryCharacters) {
-      throw invalidQuery(`a query may have at most ${limits.gateway.queryCharacters} characters`);
+    const { queryCharacters } = limits.gateway;
+    if (text.length > queryCharacters && !known.some((one) => text.length <= (one.queryCharacters ?? 0))) {
+      throw invalidQuery(`a query may have at most ${queryCharacters} characters`);
     }
     for (const pair of text.split("&").filter((one) => one !== "")) {
       const end = pair.includes("=") ? pair.indexOf("=") : pair.length;
