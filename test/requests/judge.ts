@@ -15,7 +15,7 @@ export interface Verdict {
 
 /** Consul refuses these requests with 500, and its clients expect that status and these words. */
 const consulRefusal =
-  /^(Missing (node|service|check)|ServiceID ".*" does not exist|Check '|CheckID |Invalid (Behavior|Session TTL)|Session TTL |failed session lookup|invalid session|No path to datacenter)/s;
+  /^(Missing (node|service|check)|ServiceID ".*" does not exist|Check '|CheckID |Invalid (Behavior|Session TTL)|Session TTL |failed session lookup|(invalid|missing) session|No path to datacenter)/s;
 
 /** etcd's locks, elections and streams refuse with the code 2, which is a 500 too. An internal error has the code 13. */
 const etcdRefusal = /"(grpc_)?code":2[,}]/;
