@@ -89,7 +89,7 @@ export class SharedRequest {
   readonly #open = new Set<OpenCall>();
   /** One listener serves all calls with the same signal. */
   readonly #signals = new Set<AbortSignal>();
-  /** The last error of each call that may be retried. */
+  /** The last error of each call that is still open. */
   readonly #errors = new Map<OpenCall, SynodError>();
   /** The further requests of calls that have moved out of this one. */
   readonly #furtherRequests: Promise<void>[] = [];
@@ -175,7 +175,12 @@ export class SharedRequest {
     const { path, list, repeatable, final = [] } = this.#route;
     // The fence's `onError` is left out, because `#end` calls it for each call.
     const fence = this.#fence && { headers: this.#fence.headers };
-    const probe = list === "jobs" ? { path, body: this.#bodyOf(calls), fence } : undefined;
+    // A list of jobs has no placeholders, so all its attempts and probes have the same body.
+    const jobsBody = list === "jobs" ? this.#bodyOf(calls) : undefined;
+    // If the request is abandoned, the client must use up its idempotency key (`abandoned-writes.ts`). For a batch, that
+    // takes one empty operation for each call. For jobs, it may take a probe.
+    const ifAbandoned =
+      jobsBody === undefined ? { operations: calls.length } : { probe: { path, body: jobsBody, fence } };
 
     return {
       method: "POST",
@@ -184,15 +189,15 @@ export class SharedRequest {
       prepare: () => {
         if (this.#nextAttempt === "stop") throw stopError();
         this.#attempts += 1;
-        if (probe === undefined) return { body: this.#bodyOf(calls) };
-        return { body: probe.body, headers: this.#nextAttempt === "probe" ? probeHeaders(idempotencyKey) : {} };
+        if (jobsBody === undefined) return { body: this.#bodyOf(calls) };
+        return { body: jobsBody, headers: this.#nextAttempt === "probe" ? probeHeaders(idempotencyKey) : {} };
       },
       size: this.characters,
       calls: calls.length,
       repeatable,
       final,
       idempotencyKey,
-      ...(probe === undefined ? { operations: calls.length } : { probe }),
+      ...ifAbandoned,
       fence,
       signal,
       accept: (response) => this.#accept(calls, response),
@@ -241,9 +246,11 @@ export class SharedRequest {
       // Retries go on. An aborted write or proposal gets a placeholder in `#bodyOf`, and an aborted read's result is
       // ignored. A job can have no placeholder, so the retries of its list are probes.
       this.#probeFromNowOn();
-      // The aborted write may still be on its way, and could overwrite its caller's next write. So it is recorded as
-      // abandoned. Before its next write, the client then uses up the idempotency key with an empty write. If that reaches
-      // Synod first, Synod refuses this request, and the remaining calls move (`#isKeyUsedUp`).
+
+      // That covers further attempts. But an earlier one may still be on its way, and be applied after the caller's next
+      // write. So the request is also recorded as abandoned, whether it has operations or jobs. Before its next write, the
+      // client then uses up the idempotency key. If it does so before this request is applied, Synod refuses this request,
+      // and the remaining calls move (`#isKeyUsedUp`).
       if (repeatable === "once") this.#transport.abandoned.add(idempotencyKey, request);
     }
 
@@ -252,14 +259,14 @@ export class SharedRequest {
 
   // --- results and errors ---
 
-  /** Ends each call that has a final result. @throws {SynodError} if a call needs another attempt. */
+  /** Ends each call that has a final result. @throws {SynodError} if a call has an error that is not final. */
   #accept(calls: readonly OpenCall[], { json, status, headers }: ReceivedResponse): void {
     const { results } = json as { readonly results?: readonly never[] };
     if (results?.length !== calls.length) throw this.#transport.foreign({ status });
 
     const mayRetry = this.#route.repeatable !== "never";
     const ended: (readonly [OpenCall, unknown])[] = [];
-    const errorsToRetry: SynodError[] = [];
+    const errorsOfOpenCalls: SynodError[] = [];
     calls.forEach((open, at) => {
       if (!this.#open.has(open)) return;
       const result = open.call.resultOf(results[at] as never, this.#attempts > 1, headers);
@@ -272,17 +279,20 @@ export class SharedRequest {
       // A retry would apply the other writes twice. This one was not applied, so it can be retried alone.
       if (!mayRetry && result.retryable && result.outcome === "not-applied") return this.#sendAlone(open);
 
+      // An error such as `internal` causes no retry, but leaves the outcome unknown. Its call stays open, so that the
+      // transport learns of the doubt, and records the request as abandoned. `#fail` then ends the call.
       const isFinal = !result.retryable && result.outcome !== "unknown";
       if (isFinal || !mayRetry) return void ended.push([open, result]);
       this.#errors.set(open, result);
-      errorsToRetry.push(result);
+      errorsOfOpenCalls.push(result);
     });
     this.#end(ended);
 
-    // The transport decides on a retry by one error. Its outcome is unknown if that of any call is.
-    const error = errorsToRetry.find(({ retryable }) => retryable) ?? errorsToRetry[0];
+    // The transport gets one error for all open calls. It retries them all if any error is retryable, and gives up
+    // otherwise. The outcome is unknown if that of any call is.
+    const error = errorsOfOpenCalls.find(({ retryable }) => retryable) ?? errorsOfOpenCalls[0];
     if (error === undefined) return;
-    throw errorsToRetry.some(({ outcome }) => outcome === "unknown") ? error.withOutcome("unknown") : error;
+    throw errorsOfOpenCalls.some(({ outcome }) => outcome === "unknown") ? error.withOutcome("unknown") : error;
   }
 
   /** The transport has given up. Ends the open calls with an error, unless another request may serve them. */
