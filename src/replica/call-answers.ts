@@ -72,8 +72,8 @@ function paxosCallAnswered(
   const event = parts.log.answered(step, { purpose, sentAt }, body, parts.store.appliedSlot);
   leadership.handle(step, event);
   if (event.type === "behind") parts.catchUp.want(step, null);
-  // The ballot has failed although no other proposer has won, so the majority is missing. The acceptor set may have been
-  // replaced, so the replica searches for a later one.
+  // The ballot has failed although no other proposer has won. Usually the majority is missing, maybe because the acceptor
+  // set was replaced. So the replica searches for a later set.
   if (event.type === "lost" && event.to === null) succession.searchLater(step);
 }
 

@@ -5,8 +5,9 @@
  * (`estimator/poll.ts`). The pause is shorter if a round needs confirmation, if the time is unknown or soon will be,
  * and if a leap second is near. The user's plan can instead ask for one round a day, or for a single one.
  *
- * Long pauses widen the bounds. Our clock may drift by 50 parts in a million, which makes 51 ms in 1,024 s. For bounds
- * that are hardly wider than the round trip, the setting `pollMax: 6` limits the interval to 2^6 = 64 s.
+ * Long pauses widen the bounds. Even once our clock's rate is measured, it may vary by 50 parts in a million, which makes
+ * 51 ms in 1,024 s. For bounds that are hardly wider than the round trip, the setting `pollMax: 6` limits the interval
+ * to 2^6 = 64 s.
  *
  * Used by the synchroniser. Never reads a clock: `now` is our monotonic clock, in ms.
  */
@@ -20,7 +21,10 @@ import type { TimeSettings } from "./settings.ts";
 /** A round that confirms or replaces another one begins after 2 to 6 s. The spread keeps many clients apart. */
 const soonMs = 2000;
 const soonSpreadMs = 4000;
-/** The least pause before a round that a clock jump or a reader triggers, so that neither causes endless rounds. */
+/**
+ * Keeps readers and clock jumps from causing endless rounds. A reader may start a round this long after the last one
+ * has ended. A jump between rounds may start one this long after the last one has begun.
+ */
 export const leastPauseMs = 4000;
 
 /** What is due after a round. Infinity means never. */

@@ -219,6 +219,7 @@ export class Synchroniser {
   /** From `waiting` to `polling`: plans a burst of questions for each source that may be asked. */
   #beginRound(now: number): void {
     const { burst, firstBurst, spacingMs, timeoutMs } = this.#settings;
+    // After a failed round or a sleep, the clock asks as often as at its start.
     const burstSize = this.#estimator.hasProblem ? firstBurst : burst;
     const isUrgent = this.#estimator.knownFor(now) <= 0;
 

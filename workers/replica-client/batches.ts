@@ -38,7 +38,7 @@ interface Unfinished {
 
 /**
  * @param refusals for each request, its refusal by the route's permission check. A refused request is not sent.
- * @throws {Problem} if no replica answered at all. Then every outcome is unknown.
+ * @throws {Problem} if no replica answered at all. Its outcome then holds for every request.
  */
 export async function askBatch(
   context: RequestContext,

@@ -51,7 +51,7 @@ export class EstimatedSource {
   readonly #filter: ClockFilter;
   /** The resolution of our clock. */
   readonly #ownTickMs: number;
-  /** How long a measurement is used. Our clock's rate is assumed to be steady for no longer than this. */
+  /** How long a measurement is used: half of the time for which our clock's rate is assumed to be steady. */
   readonly #maxAgeMs: number;
   /** Newest first. */
   #measurements: readonly Measurement[] = [];

@@ -93,7 +93,10 @@ export class Trend {
     return { offset, predictionError };
   }
 
-  /** The offset has jumped a little, so old and new samples would not lie on one line. The rate limits still hold. */
+  /**
+   * The offset has jumped a little, so old and new samples would not lie on one line. The rate limits stay until the next
+   * sample.
+   */
   dropSamples(): void {
     this.#samples = [];
     this.#line = null;

@@ -84,7 +84,8 @@ export async function awaitCheck(
     return fallback;
   }
 
-  // Case 3: the secret is either wrong, or so new that the nearest replica lacks it. Only the majority can tell which.
+  // Case 3: there is nothing to fall back on. The secret may be wrong, or so new that the nearest replica lacks it, or
+  // that replica has not answered. Only the majority can tell which.
   return check.catch(throwCannotCheck);
 }
 

@@ -72,6 +72,7 @@ export async function storeLastUse(context: RequestContext, credential: Credenti
   const { digest, secret, secretRevision } = credential;
   const lastUsed = context.clock();
   const wasStoredRecently = lastUsed < (secret.lastUsed ?? -Infinity) + limits.tokens.lastUsedMs;
+  // A secret that was exchanged for a JWT is not among its token's `secrets`, so no route would show its `lastUsed`.
   const isFromLogin = secret.exchanged !== undefined;
   const hasExpired = lastUsed >= endOf(credential);
   if (wasStoredRecently || isFromLogin || hasExpired) return;

@@ -113,9 +113,9 @@ function prepareMessage<Request extends ClientRequest>(
     // idempotency key, and with a condition that never holds. Only one write per idempotency key is applied, so the
     // original can no longer take effect afterwards (G6).
     //
-    // Every token must be able to cancel, so the operation needs no permission. But its condition names the key `-`, and
-    // the response could reveal something about that key. So `asEmptyWrite` substitutes a key that no client can write.
-    // The write's guard (a condition on a lock or a job) is checked as usual.
+    // Every token that can write must be able to cancel, so the operation needs no permission. But its condition names
+    // the key `-`, and the response could reveal something about that key. So `asEmptyWrite` substitutes a key that no
+    // client can write. The write's guard (a condition on a lock or a job) is checked as usual.
     const emptyOperation = asEmptyWrite(request.operation);
     if (emptyOperation !== null) {
       const needs = [...needsOfGuard(request.guard), ...writerNeeds];

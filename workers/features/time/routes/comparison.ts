@@ -54,6 +54,7 @@ export function compareClocks(context: RequestContext, results: readonly RegionR
     region: context.config.home,
     now: context.clock(),
     ...quality,
+    // As in NTP, the leap indicator also warns of a clock that cannot be trusted: here, unless the majority confirms it.
     leap: isOwnClockRight === true ? quality.leap : leapUnsynchronised,
     agreed: agreed === null ? null : intervalJson(agreed),
     ...("refusal" in majority ? { refusal: majority.refusal } : {}),
