@@ -5,8 +5,8 @@ import { SEMANTICS } from "../../../../src/store/shared/semantics.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { WriteRequest } from "../../../../src/replica/messages.ts";
 import { decodeCommand } from "../../../../src/store/commands/command-codec.ts";
-import type { Command } from "../../../../src/store/shared/command.ts";
-import { Driver, enqueue, startTime } from "../../../support/store/driver.ts";
+import type { Command, Operation } from "../../../../src/store/shared/command.ts";
+import { Driver, enqueue, key, put, startTime } from "../../../support/store/driver.ts";
 import { ReplicaHarness, members } from "../harness.ts";
 
 const operation = enqueue("l", "mine");
@@ -86,4 +86,33 @@ describe("a replica with a stored temporary rejection", () => {
     harness.ask(2, attempt(2));
     expect(passedOn(harness)).toHaveLength(2);
   });
+});
+
+it("[X6] a put without a lease gets its earlier refusal until it reaches a replica that has applied it", () => {
+  const source = new Driver();
+  source.semantics = SEMANTICS;
+  const batches: string[] = [];
+  const commit = (...commands: readonly Command[]): readonly string[] => {
+    batches.push(source.batch(commands));
+    return source.apply(...commands).map((outcome) => (outcome.type === "refused" ? outcome.why : outcome.type));
+  };
+  const attemptAt = (harness: ReplicaHarness, number: number): readonly string[] => {
+    harness.ask(number, { ...attempt(number), operation: put("b/1", "new") });
+    return commit(...passedOn(harness));
+  };
+  const replicaWith = (slots: number): ReplicaHarness => {
+    const harness = new ReplicaHarness(undefined, members);
+    harness.now = startTime;
+    harness.learn(...batches.slice(0, slots));
+    return harness;
+  };
+  const move = { type: "move", prefix: key("b/"), condition: { type: "always" } } satisfies Partial<Operation>;
+
+  commit(source.command({ ...move, record: { to: "shop", state: "frozen" } }));
+  expect(attemptAt(replicaWith(1), 1)).toEqual(["frozen"]);
+  commit(source.command({ ...move, record: null }));
+
+  expect(attemptAt(replicaWith(1), 2)).toEqual(["frozen"]);
+  expect(attemptAt(replicaWith(1), 3)).toEqual(["frozen"]);
+  expect(attemptAt(replicaWith(2), 4)).toEqual(["put"]);
 });
