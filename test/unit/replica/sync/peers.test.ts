@@ -32,6 +32,19 @@ it("[M12] the slots of a peer that stays in a new set count only after its next 
   expect(peers.appliedByMajority(slot(5))).toBe(4);
 });
 
+it("a peer that stays in a new set gets no second call while one is open", () => {
+  const regions = ["wnam", "enam"];
+  const peers = new Peers("wnam", regions, new Calls(), seededRandom(1));
+  const callsAt = (ms: number): number => {
+    const step = new Step(instant(ms));
+    peers.sendProgress(step, { applied: slot(5), leading: true, entriesFrom: () => null });
+    return step.sends.length;
+  };
+  expect(callsAt(1000)).toBe(1);
+  peers.moved(regions, regions);
+  expect(callsAt(2000)).toBe(0);
+});
+
 it("[L35] a peer that makes no progress is asked less often, until it advances", () => {
   const peers = new Peers("wnam", ["wnam", "enam"], new Calls(), seededRandom(1));
   const source = { applied: slot(5), leading: true, entriesFrom: () => null };
