@@ -3,6 +3,8 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { instant, requestId } from "../../../../src/support/brand.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
 import { LeaderPlacement, type PlacementRule } from "../../../../src/replica/consensus/leader-placement.ts";
+import { encodeCommand } from "../../../../src/store/commands/command-codec.ts";
+import { Driver, put } from "../../../support/store/driver.ts";
 import { ReplicaHarness, members, write } from "../harness.ts";
 
 const rule: PlacementRule = { windowMs: 1_000, commands: 20, share: 0.75, restMs: 3_000 };
@@ -19,6 +21,23 @@ it("a leader counts direct writes by their gateway's region, and tells that regi
     harness.step({ type: "client", handle, request: { ...write, id: requestId(`w${handle}`) }, from: "enam" });
   }
   expect(["enam", "weur"].map((region) => harness.replica.leaderFor(region))).toEqual(["enam", "wnam"]);
+});
+
+it.each([
+  ["a forward", false, "enam"],
+  ["a request to relay, whose sender may be cut off", true, "wnam"],
+])("a leader with a successor answers %s (relay: %s) with the leader %s", (_, relay, leader) => {
+  const harness = new ReplicaHarness(seededRandom(1), members, { windowMs: 100, commands: 10, share: 0.9, restMs: 0 });
+  harness.takeOver(1);
+  for (let handle = 2; handle < 22; handle += 1) {
+    if (handle === 21) harness.now += 100;
+    harness.step({ type: "client", handle, request: { ...write, id: requestId(`w${handle}`) }, from: "enam" });
+    harness.acceptorsVote();
+  }
+  const commands = [encodeCommand(new Driver().command(put("a", "1"), { deadline: harness.now + 5_000 }))];
+  harness.step({ type: "peer", handle: 22, from: "enam", request: { type: "forward", commands, relay } });
+  harness.acceptorsVote();
+  expect(harness.answer(22)).toMatchObject({ type: "results", leader });
 });
 
 let placement: LeaderPlacement;
