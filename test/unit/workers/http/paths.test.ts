@@ -138,6 +138,14 @@ describe("queries", () => {
     expect(codeOf(() => Query.of("http://h/kv?flag=true", [a]))).toBe("invalid-query");
   });
 
+  it("may be as long as a parameter of its route allows, and no longer", () => {
+    const cursor = { ...textParameter("c", "A cursor", 20_000), queryCharacters: 10_000 };
+    const ofLength = (characters: number): Query =>
+      Query.of(`http://h/kv?${"c=".padEnd(characters, "x")}`, [a, cursor]);
+    expect(ofLength(10_000).has(cursor)).toBe(true);
+    expect(codeOf(() => ofLength(10_001))).toBe("invalid-query");
+  });
+
   it.each([
     "c=1",
     "a=1&a=1",
