@@ -17,10 +17,9 @@ export class Query {
 
   private constructor(text: string, known: Known) {
     this.#known = known;
-    const { queryCharacters } = limits.gateway;
-    if (text.length > queryCharacters && !known.some((one) => text.length <= (one.queryCharacters ?? 0))) {
-      throw invalidQuery(`a query may have at most ${queryCharacters} characters`);
-    }
+    const maxCharacters = Math.max(limits.gateway.queryCharacters, ...known.map((one) => one.queryCharacters ?? 0));
+    if (text.length > maxCharacters) throw invalidQuery(`a query may have at most ${maxCharacters} characters`);
+
     for (const pair of text.split("&").filter((one) => one !== "")) {
       const end = pair.includes("=") ? pair.indexOf("=") : pair.length;
       const nameBytes = percentDecoded(pair.slice(0, end), " ");

@@ -144,6 +144,7 @@ describe("queries", () => {
       Query.of(`http://h/kv?${"c=".padEnd(characters, "x")}`, [a, cursor]);
     expect(ofLength(10_000).has(cursor)).toBe(true);
     expect(codeOf(() => ofLength(10_001))).toBe("invalid-query");
+    expect(() => ofLength(10_001)).toThrow("at most 10000 characters");
   });
 
   it.each([
