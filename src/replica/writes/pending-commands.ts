@@ -6,7 +6,7 @@
  * 1. It enters by `addClient`, or by `addGroup` if a peer has forwarded it. Copies of one command share an entry.
  * 2. It is "waiting" until `take` hands it out, to be proposed or forwarded. If the leader is lost, it waits again.
  * 3. It leaves by `resolve` with its outcome, or by `#fail`. A failed command that was ever sent may still be applied.
- *    A forwarded command also leaves if `refuseForwards` returns it to its peer.
+ *    A forwarded command also leaves if `refuseForwards` returns it to its peer, and no client waits for it here.
  *
  * A command can be duplicated in two ways:
  * - A "copy" arrives at this replica with an id that it has seen before, for example because a gateway has resent it.

@@ -234,7 +234,7 @@ export class Estimator {
 
     // A small jump of our clock (`shift`) after the round's last answer clears the sources' clock filters. The sources
     // then still have intervals, but no quality by which to average their offsets. So this round has measured no likely
-    // offset, and the guess from the earlier rounds stands in. Any guess is safe: it does not affect the agreed interval.
+    // offset, and the middle of the known interval stands in. Any value is safe: it does not affect the agreed interval.
     const known = this.#agreement.intervalAt(now);
     if (known !== null) return { offset: middle(known), radius: halfWidth(known) };
 
