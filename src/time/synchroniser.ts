@@ -147,7 +147,7 @@ export class Synchroniser {
   wake(now: number): SynchroniserStep {
     if (this.#state.type === "polling" && this.#state.round.isAbandoned(now)) {
       // The caller's timers stopped during the round, as when a Worker's request ends. Its answers are old by now, so
-      // the next round follows without a pause, unless the plan wanted only this one and it has succeeded.
+      // the next round follows without a pause, unless this one has succeeded and the plan is not periodic.
       const concluded = this.#endRound(this.#state, now);
       if (concluded.type === "refused" || this.#schedule.isPeriodic) this.#beginRound(now);
       return { ...this.#advance(now), concluded };

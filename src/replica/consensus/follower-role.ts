@@ -97,6 +97,7 @@ export class FollowerRole {
   /** The search for the leader has reached no majority. It is repeated after a back-off. */
   notLocated(step: Step): void {
     this.#search.invalidate();
+    // This replica may be the one that is cut off. So its failed forwards say nothing against the leader.
     this.#relaying.forgetFailures();
     this.#search.backOff(step);
   }
@@ -248,6 +249,8 @@ export class FollowerRole {
     if (this.#leader !== region) return;
     this.#notLeading.add(region);
 
+    // The reply names no other replica to try, as when a leader has stepped down. Other followers may get the same reply
+    // now. A short random pause keeps them from all taking over at once.
     if (named === null || named === region || named === this.#ownRegion) {
       this.#leader = null;
       return this.#search.pauseBriefly(step);

@@ -150,7 +150,7 @@ export class PendingCommands {
     this.#memory = memory;
   }
 
-  /** The number of commands that were not yet proposed or forwarded. */
+  /** The number of commands that wait to be proposed or forwarded, for the first time or again. */
   get waiting(): number {
     return this.#waiting;
   }

@@ -10,7 +10,7 @@
  *    Without a confirmation, that record permits only reads and renewals.
  * 3. Neither knows the secret. The request waits for the majority after all, and is refused if the check fails.
  *
- * A check is never cancelled, so a late answer still updates the cache. Upholds Z12, Z13, Z36 and Z38.
+ * This file never cancels a check, so a late answer still updates the cache. Upholds Z12, Z13, Z36 and Z38.
  */
 import { afterAnswer, afterStart, afterTimeout, isConfirmedSince } from "../../../src/tokens/check-results.ts";
 import type { CachedRecord, CheckKind } from "../../../src/tokens/checks.ts";

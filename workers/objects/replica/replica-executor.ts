@@ -7,7 +7,7 @@
  * Two kinds of rows are written late:
  * - Buffered rows are the SQL writes of recent steps. They wait a moment, so that several steps share one commit.
  * - Delayed rows are the current values of keys, which a restart can rebuild from the stored batches. They may stay in
- *   memory for long. The store writes some after each step if there are too many, and more while it is idle (SPEC L9).
+ *   memory for long. The store adds some to a commit if there are too many, and writes more while it is idle (SPEC L9).
  *
  * Each call or alarm that reaches the object begins an "invocation". The platform limits the outgoing calls of one
  * invocation, and the "hops" of a chain in which one object calls the next. So messages state their hops, and

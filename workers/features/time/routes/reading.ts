@@ -29,8 +29,8 @@ export interface TimeReading {
 }
 
 /**
- * Requests can be handled out of order. A timestamp that is up to this much earlier does not mean that the clock was
- * set back.
+ * Requests can be handled out of order. So within a period of doubt, a timestamp that is up to this much earlier than
+ * the previous one does not mean that the clock was set back.
  */
 const reorderingMs = 1000;
 /** 2026-01-01. An earlier time proves that the clock was never set. */
