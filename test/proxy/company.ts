@@ -123,10 +123,9 @@ const scenarios: Readonly<Record<string, (setting: Setting) => Promise<void>>> =
 
     const checker = current.start("env NODE_USE_ENV_PROXY=1 synod check --address 127.0.0.1");
     await checker.prints(/running 1 check/);
-    // The command fails until the first result of the check has made the instance healthy.
-    await until("the result of the check", async () =>
-      (await current.run(`${manual.optIn} synod services checked --json || true`)).includes('"passing"'),
-    );
+    // Without `--health any`, the command fails until the check has reported its first result.
+    const lookup = `${manual.optIn} synod services checked --json --health any`;
+    await until("a passing check", async () => (await current.run(lookup)).includes('"status":"passing"'));
     await checker.stop();
   },
 };
