@@ -108,6 +108,7 @@ export const requestsSince: GroupsByRelease = {
   "0.11.0": {},
   "0.12.0": {},
   "0.13.0": {},
+  "0.14.0": {},
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -125,4 +126,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.11.0": {},
   "0.12.0": {},
   "0.13.0": {},
+  "0.14.0": {},
 };
