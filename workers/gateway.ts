@@ -10,9 +10,9 @@
  * 4. `withCors` handles requests from web pages.
  */
 import { requestTimer } from "./adapters/timers.ts";
-import { createHandler } from "./app.ts";
+import { createHandler } from "./gateway/app.ts";
 import { contextOf, scheduleFairly } from "./arrival.ts";
-import { authenticate, secretOf } from "./authentication.ts";
+import { authenticate, secretOf } from "./gateway/authentication.ts";
 import { isEtcdStream } from "./compat/etcd/routes.ts";
 import { consoleResponse } from "./console/serve.ts";
 import { withCors } from "./http/permissions/cors.ts";
@@ -20,8 +20,8 @@ import { withBodyBudget, type BodyContext } from "./http/bodies/large-bodies.ts"
 import { drainUnreadBody } from "./http/bodies/unread-body.ts";
 import { partsOf } from "./http/routing/paths.ts";
 import { isolateMemory } from "./replica-client/memory.ts";
-import { scheduled } from "./scheduled.ts";
-import { trafficOf } from "./traffic.ts";
+import { scheduled } from "./gateway/scheduled.ts";
+import { trafficOf } from "./gateway/traffic.ts";
 import type { Bindings } from "./bindings.ts";
 
 export { Acceptor } from "./objects/acceptor.ts";

@@ -30,7 +30,7 @@ export interface ApiDocument {
 }
 
 /** The path is a variable so that the compiler skips the import: the types of Node and of Workers conflict. */
-const routesModule: string = "../../workers/routes.ts";
+const routesModule: string = "../../workers/gateway/routes.ts";
 
 export async function apiDocument(): Promise<ApiDocument> {
   const { subjects } = (await import(routesModule)) as { readonly subjects: Subjects };

@@ -1,6 +1,6 @@
 /** `synod receipts`: collects a chain of signed time receipts from several regions, and verifies such a chain. */
-import { receiptHash, receiptKey, receiptKeys, verifyChain } from "../client/receipts.ts";
-import type { ChainVerdict, ReceiptKey } from "../client/receipts.ts";
+import { receiptHash, receiptKey, receiptKeys, verifyChain } from "../client/time/receipts.ts";
+import type { ChainVerdict, ReceiptKey } from "../client/time/receipts.ts";
 import { decodeReceipt } from "../time/receipt.ts";
 import { command, type Invocation } from "./command.ts";
 import { CommandError, UsageError } from "../program/errors.ts";

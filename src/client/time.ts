@@ -1,11 +1,11 @@
 /** The module `synod/time`: clocks for programs, and receipts. */
-export { SynodClock } from "./clock.ts";
-export type { SynodClockOptions } from "./clock.ts";
-export { compareStamps, HybridClock } from "./hlc.ts";
-export type { HybridClockOptions, HybridStamp, TooFarAhead } from "./hlc.ts";
-export { usualPlatform } from "./platform.ts";
-export type { ClockPlatform } from "./platform.ts";
-export { receiptHash, receiptKey, receiptKeys, verifyChain } from "./receipts.ts";
-export type { ChainVerdict, ReceiptKey } from "./receipts.ts";
-export { httpTimeSource, regionsAt } from "./time-source.ts";
-export type { Asked, Fetch, HttpTimeSourceOptions, TimeSource } from "./time-source.ts";
+export { SynodClock } from "./time/clock.ts";
+export type { SynodClockOptions } from "./time/clock.ts";
+export { compareStamps, HybridClock } from "./time/hlc.ts";
+export type { HybridClockOptions, HybridStamp, TooFarAhead } from "./time/hlc.ts";
+export { usualPlatform } from "./time/platform.ts";
+export type { ClockPlatform } from "./time/platform.ts";
+export { receiptHash, receiptKey, receiptKeys, verifyChain } from "./time/receipts.ts";
+export type { ChainVerdict, ReceiptKey } from "./time/receipts.ts";
+export { httpTimeSource, regionsAt } from "./time/time-source.ts";
+export type { Asked, Fetch, HttpTimeSourceOptions, TimeSource } from "./time/time-source.ts";

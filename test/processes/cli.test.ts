@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleCommand } from "../../scripts/package/bundles.ts";
 import { startSingle, type Single } from "../../src/launcher/single.ts";
-import { receiptHash } from "../../src/client/receipts.ts";
+import { receiptHash } from "../../src/client/time/receipts.ts";
 import { decodeReceipt, receiptJson, statementBytes } from "../../src/time/receipt.ts";
 import { freeUdpPort } from "../interop/ntp/tools.ts";
 import { served } from "../support/served.ts";

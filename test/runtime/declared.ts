@@ -5,7 +5,7 @@ import type { AnySchema } from "../../workers/http/bodies/schemas.ts";
 import { problemSchema } from "../../workers/http/responses/problem-schema.ts";
 import { codesOf, type DeclaredResponse, type Route } from "../../workers/http/routing/declaration.ts";
 import { partsOf } from "../../workers/http/routing/paths.ts";
-import { routes } from "../../workers/routes.ts";
+import { routes } from "../../workers/gateway/routes.ts";
 
 /** What is answered before a route is known. */
 const unrouted: readonly string[] = ["not-found", "method-not-allowed"];

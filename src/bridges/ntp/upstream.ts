@@ -2,11 +2,11 @@
  * The clock of `synod ntp`: the client library's `SynodClock`, with all regions of a deployment as its time sources,
  * converted to NTP's terms. The machine's own wall clock is only used to detect jumps.
  */
-import { SynodClock } from "../../client/clock.ts";
+import { SynodClock } from "../../client/time/clock.ts";
 import { SynodError } from "../../client/error.ts";
 import { redirectAdvice } from "../../client/errors/intermediaries.ts";
-import { usualPlatform } from "../../client/platform.ts";
-import { httpTimeSource, type Fetch, type TimeSource } from "../../client/time-source.ts";
+import { usualPlatform } from "../../client/time/platform.ts";
+import { httpTimeSource, type Fetch, type TimeSource } from "../../client/time/time-source.ts";
 import type { Conclusion } from "../../time/estimator/estimator.ts";
 import type { Reading } from "../../time/reading.ts";
 import { referenceIdOf } from "../../time/ntp-packet.ts";

@@ -6,7 +6,7 @@ import { readManifest } from "../../../src/backup/manifest.ts";
 import { byteString, utf8 } from "../../../src/support/bytes.ts";
 import type { Route } from "../../../workers/http/routing/declaration.ts";
 import { BucketArchive } from "../../../workers/features/backup/bucket.ts";
-import { routes } from "../../../workers/routes.ts";
+import { routes } from "../../../workers/gateway/routes.ts";
 import { freshNamespace, get, send } from "../api.ts";
 import { Stream } from "../watching.ts";
 

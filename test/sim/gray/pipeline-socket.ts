@@ -11,7 +11,7 @@ import type { GatewayNode } from "../nodes/gateway-node.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 
 /** Loaded by name, because its types are those of the Workers runtime. */
-const admission: string = "../../../workers/token-admission.ts";
+const admission: string = "../../../workers/gateway/token-admission.ts";
 const { admitToken } = (await import(admission)) as {
   admitToken: (
     context: RequestContext,

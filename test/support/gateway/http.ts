@@ -19,7 +19,7 @@ interface App {
 type Answering = (request: Request, env: object, execution: object) => Promise<Response> | Response;
 
 /** The path is a variable so that the compiler skips the import: the types of Node and of Workers conflict. */
-const app: string = "../../../workers/app.ts";
+const app: string = "../../../workers/gateway/app.ts";
 const routes = (await import(app)) as App;
 
 interface Authentication {
@@ -31,12 +31,12 @@ interface Authentication {
     mayBeForeign: boolean,
   ): RequestContext | Promise<RequestContext>;
 }
-const authenticationPath: string = "../../../workers/token-admission.ts";
+const authenticationPath: string = "../../../workers/gateway/token-admission.ts";
 const authentication = (await import(authenticationPath)) as Authentication;
 
 export const { admitToken } = authentication;
 
-const trafficPath: string = "../../../workers/traffic.ts";
+const trafficPath: string = "../../../workers/gateway/traffic.ts";
 export const { trafficOf, isRenewal } = (await import(trafficPath)) as {
   readonly trafficOf: (request: Pick<Request, "method" | "url">) => RequestContext["traffic"];
   readonly isRenewal: (request: Pick<Request, "method" | "url" | "headers">) => boolean;
@@ -95,7 +95,7 @@ export async function responseTo(context: RequestContext, request: Request): Pro
 }
 
 type CreateContext = (request: Request, env: object, execution: object, unchecked?: string) => RequestContext;
-const fullAuthenticationPath: string = "../../../workers/authentication.ts";
+const fullAuthenticationPath: string = "../../../workers/gateway/authentication.ts";
 export const { authenticate } = (await import(fullAuthenticationPath)) as {
   readonly authenticate: (
     request: Request,

@@ -5,14 +5,14 @@ const twins: readonly Pick<Twin, "name" | "wrong" | "file" | "find" | "replace">
   {
     name: "trusts-an-answer-from-before-a-sleep",
     wrong: "The clock uses its very first response, although the machine has slept since.",
-    file: "src/client/clocks/shared-sources.ts",
+    file: "src/client/time/shared-sources.ts",
     find: "isFirstRound && !first.hasSlept()",
     replace: "isFirstRound",
   },
   {
     name: "notices-sleeps-from-its-first-answer-on",
     wrong: "A sleep during the first round has no earlier comparison of the clocks to differ from.",
-    file: "src/client/clock.ts",
+    file: "src/client/time/clock.ts",
     find: "this.#detectSleep(); this.#running = true;",
     replace: "this.#running = true;",
   },

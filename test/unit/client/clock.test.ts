@@ -1,9 +1,9 @@
 /** The client's clock in virtual time: its error bounds, commit wait and the HTTP time source. */
 import { getEventListeners } from "node:events";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { SynodClock } from "../../../src/client/clock.ts";
-import type { ClockPlatform } from "../../../src/client/platform.ts";
-import { httpTimeSource, regionsAt, type Fetch } from "../../../src/client/time-source.ts";
+import { SynodClock } from "../../../src/client/time/clock.ts";
+import type { ClockPlatform } from "../../../src/client/time/platform.ts";
+import { httpTimeSource, regionsAt, type Fetch } from "../../../src/client/time/time-source.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import { spyOnWarnings } from "./warnings.ts";
 

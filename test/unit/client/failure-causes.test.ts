@@ -14,7 +14,7 @@ import { writeFlags } from "../../../src/cli/transfer/consul-flags.ts";
 import { clientOf, explained } from "../../../src/cli/verbs/client.ts";
 import { Synod } from "../../../src/client/index.ts";
 import { Pipeline } from "../../../src/client/pipeline.ts";
-import { regionsAt } from "../../../src/client/time-source.ts";
+import { regionsAt } from "../../../src/client/time/time-source.ts";
 import { Transport } from "../../../src/client/transport/transport.ts";
 import { certificateAuthority } from "../../support/certificates.ts";
 import { served } from "../../support/served.ts";

@@ -1,7 +1,7 @@
 /** The hybrid logical clock: timestamps respect causality despite wrong clocks. Those too far ahead are rejected. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { compareStamps, HybridClock, type HybridStamp } from "../../../src/client/hlc.ts";
+import { compareStamps, HybridClock, type HybridStamp } from "../../../src/client/time/hlc.ts";
 
 describe("the hybrid logical clock", () => {
   it("is the time, and counts where the time stands still or goes back", () => {

@@ -1,7 +1,7 @@
 /** How the time that a gateway spends on other work is taken off the round trip to each region. */
 import { expect, it } from "vitest";
 import { transportKey } from "../../../src/client/jobs/jobs-client.ts";
-import { RegionTimes } from "../../../src/client/region-times.ts";
+import { RegionTimes } from "../../../src/client/time/region-times.ts";
 import { scripted, silent, slow, useVirtualTime, within } from "./scripted-server.ts";
 
 useVirtualTime();

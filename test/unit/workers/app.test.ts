@@ -11,7 +11,7 @@ interface App {
 }
 
 /** The path is a variable so that the compiler skips the import: the types of Node and of Workers conflict. */
-const app: string = "../../../workers/app.ts";
+const app: string = "../../../workers/gateway/app.ts";
 const { createHandler } = (await import(app)) as App;
 
 it("creates the router at the first request, and only once", async () => {

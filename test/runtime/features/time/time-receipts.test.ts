@@ -1,7 +1,7 @@
 /** Signed time: what is signed, under which key, and what a chain of receipts proves. */
 import { env } from "cloudflare:workers";
 import { describe, expect, it } from "vitest";
-import { receiptHash, receiptKeys, verifyChain, type ReceiptKey } from "../../../../src/client/receipts.ts";
+import { receiptHash, receiptKeys, verifyChain, type ReceiptKey } from "../../../../src/client/time/receipts.ts";
 import { base64Of } from "../../../../src/support/bytes.ts";
 import { decodeReceipt, receiptJson, statementBytes } from "../../../../src/time/receipt.ts";
 import { timeKeyOf } from "../../../../workers/features/time/routes/keys.ts";

@@ -2,7 +2,7 @@
 import { permissions as consul } from "../../../../workers/compat/consul/permissions.ts";
 import { calls, probes, type EtcdPermission } from "../../../../workers/compat/etcd/permissions.ts";
 import type { Route } from "../../../../workers/http/routing/declaration.ts";
-import { routes } from "../../../../workers/routes.ts";
+import { routes } from "../../../../workers/gateway/routes.ts";
 
 export interface Sample {
   readonly method: string;

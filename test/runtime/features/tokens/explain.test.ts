@@ -2,8 +2,8 @@
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
 import type { Rule } from "../../../../src/tokens/rules.ts";
-import { explainer } from "../../../../workers/explain.ts";
-import { subjects } from "../../../../workers/routes.ts";
+import { explainer } from "../../../../workers/gateway/explain.ts";
+import { subjects } from "../../../../workers/gateway/routes.ts";
 import { contextWith } from "../../contexts.ts";
 
 const explain = explainer(() => Object.values(subjects).flat());

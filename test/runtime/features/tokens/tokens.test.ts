@@ -27,8 +27,8 @@ import {
 } from "../../api.ts";
 import { expectDeclared } from "../../declared.ts";
 import { bearer, createToken, freshTokenName } from "../../tokens.ts";
-import { routes } from "../../../../workers/routes.ts";
-import { onlyReads } from "../../../../workers/only-reads.ts";
+import { routes } from "../../../../workers/gateway/routes.ts";
+import { onlyReads } from "../../../../workers/gateway/only-reads.ts";
 
 const closed = { ...env, SYNOD_OPEN: "", SYNOD_TOKEN: "first", SYNOD_TOKEN_NEXT: "second", SYNOD_AUDIT: "false" };
 

@@ -6,7 +6,7 @@ import { problemDocument, problemOf } from "../../../../workers/http/responses/p
 import type { Route } from "../../../../workers/http/routing/declaration.ts";
 
 /** Loaded by name, because its types are those of the Workers runtime. */
-const routesFile: string = "../../../../workers/routes.ts";
+const routesFile: string = "../../../../workers/gateway/routes.ts";
 const { routes } = (await import(routesFile)) as { routes: readonly Route[] };
 
 /** A body that fails after its first byte. */

@@ -1,6 +1,6 @@
 /** Without a majority, a request that only reads soon goes on with the last known record of its API token. */
 import { expect, it } from "vitest";
-import { onlyReads } from "../../../../../workers/only-reads.ts";
+import { onlyReads } from "../../../../../workers/gateway/only-reads.ts";
 import { base64, Gateway, rule } from "../../../../support/gateway/permissions.ts";
 
 const reads = (line: string): boolean => {

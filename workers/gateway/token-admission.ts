@@ -9,27 +9,27 @@
  * A step returns a promise only if it must wait, so most requests pass without an await. The route's own permissions
  * are checked later. This file is independent of the platform, so the simulator runs it too. Upholds Z4 and Z11-Z15.
  */
-import { mayInitialize, seesNamespace } from "../src/tokens/coverage.ts";
-import { limits } from "../src/support/limits.ts";
-import { systemNamespace } from "../src/support/names/system-namespace.ts";
-import { isEtcdPath, isEtcdStream } from "./compat/etcd/routes.ts";
-import type { RequestContext } from "./context.ts";
-import { audit, auditRefusal } from "./http/permissions/audit.ts";
-import { actingAs } from "./http/permissions/permit.ts";
-import { anonymous } from "./http/permissions/principal.ts";
-import { charge } from "./http/permissions/token-limits.ts";
-import type { TokenPrincipal } from "./http/permissions/token-memory.ts";
-import { hasNoBody, lengthOf } from "./http/bodies/bodies.ts";
-import { Problem, problemOf } from "./http/responses/problems.ts";
-import { initializesNothing, isGlobal, isOperatorPath, namespaceOf, partsOf } from "./http/routing/paths.ts";
-import { checksDeletionOnArrival, refuseDeleted } from "./features/namespaces/deleted.ts";
-import { namespaceExists } from "./features/tokens/namespaces.ts";
-import { firstCopyMs } from "./features/tokens/checking.ts";
-import { findPrincipal } from "./features/tokens/lookup.ts";
+import { mayInitialize, seesNamespace } from "../../src/tokens/coverage.ts";
+import { limits } from "../../src/support/limits.ts";
+import { systemNamespace } from "../../src/support/names/system-namespace.ts";
+import { isEtcdPath, isEtcdStream } from "../compat/etcd/routes.ts";
+import type { RequestContext } from "../context.ts";
+import { audit, auditRefusal } from "../http/permissions/audit.ts";
+import { actingAs } from "../http/permissions/permit.ts";
+import { anonymous } from "../http/permissions/principal.ts";
+import { charge } from "../http/permissions/token-limits.ts";
+import type { TokenPrincipal } from "../http/permissions/token-memory.ts";
+import { hasNoBody, lengthOf } from "../http/bodies/bodies.ts";
+import { Problem, problemOf } from "../http/responses/problems.ts";
+import { initializesNothing, isGlobal, isOperatorPath, namespaceOf, partsOf } from "../http/routing/paths.ts";
+import { checksDeletionOnArrival, refuseDeleted } from "../features/namespaces/deleted.ts";
+import { namespaceExists } from "../features/tokens/namespaces.ts";
+import { firstCopyMs } from "../features/tokens/checking.ts";
+import { findPrincipal } from "../features/tokens/lookup.ts";
 import { onlyReads } from "./only-reads.ts";
-import { avoidLateRegions } from "./replica-client/suspects.ts";
-import { systemContext } from "./replica-client/system.ts";
-import { startDuringTokenLookup } from "./replica-client/waking.ts";
+import { avoidLateRegions } from "../replica-client/suspects.ts";
+import { systemContext } from "../replica-client/system.ts";
+import { startDuringTokenLookup } from "../replica-client/waking.ts";
 import { isRenewal, trafficOf } from "./traffic.ts";
 
 /** The context in which an admitted request runs. */

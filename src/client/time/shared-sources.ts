@@ -6,12 +6,12 @@
  * questions each, a round sends two requests instead of six, and the nth question to a source is answered from the nth
  * response. Upholds SPEC T6 and T7.
  */
-import type { ClockKind } from "../clock-kinds.ts";
-import type { ClockWarnings } from "../clock-warnings.ts";
+import type { ClockKind } from "./clock-kinds.ts";
+import type { ClockWarnings } from "./clock-warnings.ts";
 import { SynodError } from "../error.ts";
 import { limited } from "../lifetime/limited.ts";
-import type { ClockTime, TimeExchanges } from "../time-exchanges.ts";
-import type { TimeSource } from "../time-source.ts";
+import type { ClockTime, TimeExchanges } from "./time-exchanges.ts";
+import type { TimeSource } from "./time-source.ts";
 import type { Transport } from "../transport/transport.ts";
 
 /** What is needed to ask Synod for the time. */

@@ -8,13 +8,13 @@
  * - Successive requests reuse the nonce, because a browser sends a preflight for each new URL. So the server's
  *   timestamp must also be later than that of the previous response (`time-nonce.ts`).
  */
-import type { Answer } from "../time/answer.ts";
-import { SynodError } from "./error.ts";
-import { pause } from "./lifetime/limited.ts";
+import type { Answer } from "../../time/answer.ts";
+import { SynodError } from "../error.ts";
+import { pause } from "../lifetime/limited.ts";
 import { TimeNonce } from "./time-nonce.ts";
-import { newIdentity } from "./transport/identity.ts";
-import { isInBrowser } from "./transport/runtime.ts";
-import type { Request, Transport } from "./transport/transport.ts";
+import { newIdentity } from "../transport/identity.ts";
+import { isInBrowser } from "../transport/runtime.ts";
+import type { Request, Transport } from "../transport/transport.ts";
 
 /** What one request has found out about one of Synod's clocks. */
 export interface ClockTime {

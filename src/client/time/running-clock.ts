@@ -9,22 +9,22 @@
  *
  * Upholds SPEC T6 and T7.
  */
-import { Divergence } from "../time/estimator/divergence.ts";
-import type { Conclusion } from "../time/estimator/estimator.ts";
-import type { Reading } from "../time/reading.ts";
-import { defaultSettings, type TimeSettings } from "../time/settings.ts";
-import { callRules, is, type CallOptions, type Rules } from "./arguments/options.ts";
+import { Divergence } from "../../time/estimator/divergence.ts";
+import type { Conclusion } from "../../time/estimator/estimator.ts";
+import type { Reading } from "../../time/reading.ts";
+import { defaultSettings, type TimeSettings } from "../../time/settings.ts";
+import { callRules, is, type CallOptions, type Rules } from "../arguments/options.ts";
 import { clockKinds, type ClockKind } from "./clock-kinds.ts";
 import { ClockWarnings } from "./clock-warnings.ts";
 import { settingsOn, SynodClock } from "./clock.ts";
-import { requestTimeoutMs, sharedSources, type FirstResponse, type TimeConnection } from "./clocks/shared-sources.ts";
-import { SynodError } from "./error.ts";
-import { withAdvice } from "./errors/own-advice.ts";
-import { asyncDispose } from "./lifetime/dispose.ts";
-import { limited, withResolvers } from "./lifetime/limited.ts";
+import { requestTimeoutMs, sharedSources, type FirstResponse, type TimeConnection } from "./shared-sources.ts";
+import { SynodError } from "../error.ts";
+import { withAdvice } from "../errors/own-advice.ts";
+import { asyncDispose } from "../lifetime/dispose.ts";
+import { limited, withResolvers } from "../lifetime/limited.ts";
 import { usualPlatform, type ClockPlatform } from "./platform.ts";
 import { TimeExchanges } from "./time-exchanges.ts";
-import type { Transport } from "./transport/transport.ts";
+import type { Transport } from "../transport/transport.ts";
 
 /** The options of `synod.clock`. */
 export interface ClockOptions extends CallOptions {

@@ -3,8 +3,8 @@
  * close to the time. Each stamp is greater than all stamps made or received here before. A received stamp too far ahead
  * is refused, so that one wrong clock does not affect the others. No safety rule of Synod depends on it.
  */
-import { is, knownOptions } from "./arguments/options.ts";
-import { countArguments, warnOfSurplus } from "./arguments/surplus.ts";
+import { is, knownOptions } from "../arguments/options.ts";
+import { countArguments, warnOfSurplus } from "../arguments/surplus.ts";
 
 /** A timestamp of a `HybridClock`. */
 export interface HybridStamp {

@@ -3,14 +3,14 @@
  * possible: before the request, and when the head of the answer has arrived.
  */
 import * as v from "valibot";
-import { randomIdentity, type Random } from "../support/random.ts";
-import type { Answer, TimeFailure } from "../time/answer.ts";
-import { leapUnsynchronised } from "../time/leap.ts";
-import { redirectAdvice } from "./errors/intermediaries.ts";
-import { routeAt } from "./transport/address.ts";
-import { Lifetime, limited } from "./lifetime/limited.ts";
+import { randomIdentity, type Random } from "../../support/random.ts";
+import type { Answer, TimeFailure } from "../../time/answer.ts";
+import { leapUnsynchronised } from "../../time/leap.ts";
+import { redirectAdvice } from "../errors/intermediaries.ts";
+import { routeAt } from "../transport/address.ts";
+import { Lifetime, limited } from "../lifetime/limited.ts";
 import { TimeNonce } from "./time-nonce.ts";
-import { is, knownOptions } from "./arguments/options.ts";
+import { is, knownOptions } from "../arguments/options.ts";
 
 /** The result of one request to a time source: the source's response, or the reason why the request failed. */
 export type PollResult = { readonly type: "answer"; readonly answer: Answer } | TimeFailure;

@@ -1,10 +1,10 @@
 /** Finds what a request's route declares about its traffic. Limits and tokens need that before the routing. Pure. */
 import { TrieRouter } from "hono/router/trie-router";
-import { consulTrafficOf } from "./compat/consul/routes.ts";
-import { etcdTrafficOf } from "./compat/etcd/routes.ts";
-import type { Traffic } from "./context.ts";
-import { routerPath } from "./http/routing/dispatch.ts";
-import { partsOf } from "./http/routing/paths.ts";
+import { consulTrafficOf } from "../compat/consul/routes.ts";
+import { etcdTrafficOf } from "../compat/etcd/routes.ts";
+import type { Traffic } from "../context.ts";
+import { routerPath } from "../http/routing/dispatch.ts";
+import { partsOf } from "../http/routing/paths.ts";
 import { routes } from "./routes.ts";
 
 const declared = new TrieRouter<Traffic>();

@@ -2,9 +2,9 @@
  * Verifies chains of signed time receipts: the signatures, the links, and whether two receipts contradict each other.
  * Uses only WebCrypto's Ed25519, so it runs wherever the client runs. Depends on no clock.
  */
-import { base64Of, bytesOfBase64, utf8 } from "../support/bytes.ts";
-import { chainedBytes, contradictionsIn, decodeReceipt, statementBytes } from "../time/receipt.ts";
-import type { Contradiction, Receipt } from "../time/receipt.ts";
+import { base64Of, bytesOfBase64, utf8 } from "../../support/bytes.ts";
+import { chainedBytes, contradictionsIn, decodeReceipt, statementBytes } from "../../time/receipt.ts";
+import type { Contradiction, Receipt } from "../../time/receipt.ts";
 
 /** A public key that verifies time receipts. */
 export interface ReceiptKey {

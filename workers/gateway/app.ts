@@ -2,15 +2,15 @@
  * Handles all requests of the gateway, in a deployment (`gateway.ts`) and in the simulator. It stores nothing durable.
  * It authenticates each request, and routes it to Synod's own API or to the APIs of etcd and Consul.
  */
-import type { Bindings } from "./bindings.ts";
-import { newApp, serve, serveDirectly, type App } from "./http/routing/dispatch.ts";
-import { partsOf } from "./http/routing/paths.ts";
-import { notFound } from "./http/routing/unmatched.ts";
-import { answerProblem } from "./http/responses/problems.ts";
-import type { RequestContext } from "./context.ts";
-import { addConsulRoutes } from "./compat/consul/routes.ts";
-import { addEtcdRoutes } from "./compat/etcd/routes.ts";
-import { keyPath, oneKeyRoutes } from "./features/keys/routes/kv.ts";
+import type { Bindings } from "../bindings.ts";
+import { newApp, serve, serveDirectly, type App } from "../http/routing/dispatch.ts";
+import { partsOf } from "../http/routing/paths.ts";
+import { notFound } from "../http/routing/unmatched.ts";
+import { answerProblem } from "../http/responses/problems.ts";
+import type { RequestContext } from "../context.ts";
+import { addConsulRoutes } from "../compat/consul/routes.ts";
+import { addEtcdRoutes } from "../compat/etcd/routes.ts";
+import { keyPath, oneKeyRoutes } from "../features/keys/routes/kv.ts";
 import { routedRoutes, routes } from "./routes.ts";
 import { errorResponse } from "./error-response.ts";
 

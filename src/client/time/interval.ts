@@ -3,12 +3,12 @@
  * bounds, use `SynodClock`, which combines several clocks.
  */
 import { measureBrowserTickMs } from "./browser-tick.ts";
-import { newIdentity } from "./transport/identity.ts";
-import { SynodError } from "./error.ts";
-import type { TimeJson } from "./json-types.ts";
+import { newIdentity } from "../transport/identity.ts";
+import { SynodError } from "../error.ts";
+import type { TimeJson } from "../json-types.ts";
 import { TimeNonce } from "./time-nonce.ts";
-import { isInBrowser } from "./transport/runtime.ts";
-import type { Request, Transport } from "./transport/transport.ts";
+import { isInBrowser } from "../transport/runtime.ts";
+import type { Request, Transport } from "../transport/transport.ts";
 
 /** An interval that contains the true time. */
 export interface Interval {

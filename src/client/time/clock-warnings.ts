@@ -1,7 +1,7 @@
 /** Warns once when the clock of `synod.clock()` begins to fail, because no caller sees its errors (SPEC G38). */
-import type { Conclusion } from "../time/estimator/estimator.ts";
-import type { SynodError } from "./error.ts";
-import { warnOfFailure } from "./errors/warning.ts";
+import type { Conclusion } from "../../time/estimator/estimator.ts";
+import type { SynodError } from "../error.ts";
+import { warnOfFailure } from "../errors/warning.ts";
 
 export class ClockWarnings {
   /** The last error of the current round. */

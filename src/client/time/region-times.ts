@@ -1,7 +1,7 @@
 /** Exchanges timestamps with the clocks of all regions in one request: `GET /time/regions?t1=...`. */
-import type { ClocksJson } from "./json-types.ts";
+import type { ClocksJson } from "../json-types.ts";
 import { TimeExchanges, type ClockTime, type TimeRoute } from "./time-exchanges.ts";
-import type { Transport } from "./transport/transport.ts";
+import type { Transport } from "../transport/transport.ts";
 
 export interface RegionTime extends ClockTime {
   readonly region: string;

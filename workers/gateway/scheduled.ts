@@ -1,12 +1,12 @@
 /** The handler of the cron trigger: scheduled backups to the bucket `BACKUPS`. */
-import { limits } from "../src/support/limits.ts";
-import { systemNamespace } from "../src/support/names/system-namespace.ts";
-import { requestTimer } from "./adapters/timers.ts";
-import { contextFrom } from "./arrival.ts";
-import type { Bindings } from "./bindings.ts";
-import { BucketArchive } from "./features/backup/bucket.ts";
-import { cronRun } from "./features/backup/cron-run.ts";
-import { systemContext } from "./replica-client/system.ts";
+import { limits } from "../../src/support/limits.ts";
+import { systemNamespace } from "../../src/support/names/system-namespace.ts";
+import { requestTimer } from "../adapters/timers.ts";
+import { contextFrom } from "../arrival.ts";
+import type { Bindings } from "../bindings.ts";
+import { BucketArchive } from "../features/backup/bucket.ts";
+import { cronRun } from "../features/backup/cron-run.ts";
+import { systemContext } from "../replica-client/system.ts";
 
 /** @throws {Error} if a backup has failed, so that the platform shows the run as failed. */
 export async function scheduled(

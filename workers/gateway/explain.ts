@@ -2,25 +2,25 @@
  * Tells which permissions a request needs. It runs the real handler up to its first call to a Durable Object, so the
  * result cannot differ from what is enforced. The handler gets no transport, shared memory or binding except variables.
  */
-import { covers, rulesFor, type Holder } from "../src/tokens/coverage.ts";
-import { jsonOfNeed, onAll, type Need, type NeedJson } from "../src/tokens/needs.ts";
-import type { Bindings } from "./bindings.ts";
-import { addConsulRoutes } from "./compat/consul/routes.ts";
-import { addEtcdRoutes, isEtcdPath } from "./compat/etcd/routes.ts";
-import type { Principal, RequestContext } from "./context.ts";
-import type { Explain, ExplainedNeed } from "./http/permissions/explanation.ts";
-import { needsRoot } from "./http/permissions/auth.ts";
-import { actingAs } from "./http/permissions/permit.ts";
-import { guardIn } from "./http/guards.ts";
-import { answerProblem } from "./http/responses/problems.ts";
-import { newApp, serve, type App } from "./http/routing/dispatch.ts";
-import { namespaceOf, partsOf } from "./http/routing/paths.ts";
-import type { Served } from "./http/routing/routes.ts";
-import { Memory } from "./replica-client/memory.ts";
-import { needsOfGuard } from "./replica-client/permissions/message-needs.ts";
+import { covers, rulesFor, type Holder } from "../../src/tokens/coverage.ts";
+import { jsonOfNeed, onAll, type Need, type NeedJson } from "../../src/tokens/needs.ts";
+import type { Bindings } from "../bindings.ts";
+import { addConsulRoutes } from "../compat/consul/routes.ts";
+import { addEtcdRoutes, isEtcdPath } from "../compat/etcd/routes.ts";
+import type { Principal, RequestContext } from "../context.ts";
+import type { Explain, ExplainedNeed } from "../http/permissions/explanation.ts";
+import { needsRoot } from "../http/permissions/auth.ts";
+import { actingAs } from "../http/permissions/permit.ts";
+import { guardIn } from "../http/guards.ts";
+import { answerProblem } from "../http/responses/problems.ts";
+import { newApp, serve, type App } from "../http/routing/dispatch.ts";
+import { namespaceOf, partsOf } from "../http/routing/paths.ts";
+import type { Served } from "../http/routing/routes.ts";
+import { Memory } from "../replica-client/memory.ts";
+import { needsOfGuard } from "../replica-client/permissions/message-needs.ts";
 import { errorResponse } from "./error-response.ts";
 import { onlyReads } from "./only-reads.ts";
-import { notFound } from "./http/routing/unmatched.ts";
+import { notFound } from "../http/routing/unmatched.ts";
 
 /** @param routes all routes of Synod's own API. They are read at the first use. */
 export function explainer(routes: () => readonly Served[]): Explain {

@@ -10,18 +10,18 @@
  * In a Worker, timers and fetches stop when the request ends. So the clock cannot rely on its timer, and each reading
  * also does the work that is overdue (SPEC G38).
  */
-import { defaultSettings, type TimeSettings } from "../time/settings.ts";
-import type { SyncPlan } from "../time/plan.ts";
-import { Synchroniser, type Question, type SynchroniserStep } from "../time/synchroniser.ts";
-import type { Conclusion } from "../time/estimator/estimator.ts";
-import type { Reading } from "../time/reading.ts";
+import { defaultSettings, type TimeSettings } from "../../time/settings.ts";
+import type { SyncPlan } from "../../time/plan.ts";
+import { Synchroniser, type Question, type SynchroniserStep } from "../../time/synchroniser.ts";
+import type { Conclusion } from "../../time/estimator/estimator.ts";
+import type { Reading } from "../../time/reading.ts";
 import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
-import { withResolvers } from "./lifetime/limited.ts";
-import { warnOfInvalidTime } from "./arguments/mistakes.ts";
-import { is, knownOptions, warnOfUnknown } from "./arguments/options.ts";
-import { countArguments, warnOfSurplus } from "./arguments/surplus.ts";
-import { isInBrowser, isInWorker, keepRunning } from "./transport/runtime.ts";
+import { withResolvers } from "../lifetime/limited.ts";
+import { warnOfInvalidTime } from "../arguments/mistakes.ts";
+import { is, knownOptions, warnOfUnknown } from "../arguments/options.ts";
+import { countArguments, warnOfSurplus } from "../arguments/surplus.ts";
+import { isInBrowser, isInWorker, keepRunning } from "../transport/runtime.ts";
 
 export interface SynodClockOptions {
   /**

@@ -1,12 +1,12 @@
 /** The response to a failed request, in the format of the API that its path belongs to. */
-import { isConsulPath } from "./compat/consul/agent-path.ts";
-import { answerConsulError } from "./compat/consul/errors.ts";
-import { answerEtcdError } from "./compat/etcd/errors.ts";
-import { isEtcdPath } from "./compat/etcd/routes.ts";
-import type { RequestContext } from "./context.ts";
-import { answerProblem, Problem, problemOf } from "./http/responses/problems.ts";
-import type { RouteContext } from "./http/routing/dispatch.ts";
-import { orDeleted } from "./replica-client/tombstones.ts";
+import { isConsulPath } from "../compat/consul/agent-path.ts";
+import { answerConsulError } from "../compat/consul/errors.ts";
+import { answerEtcdError } from "../compat/etcd/errors.ts";
+import { isEtcdPath } from "../compat/etcd/routes.ts";
+import type { RequestContext } from "../context.ts";
+import { answerProblem, Problem, problemOf } from "../http/responses/problems.ts";
+import type { RouteContext } from "../http/routing/dispatch.ts";
+import { orDeleted } from "../replica-client/tombstones.ts";
 
 export function errorResponse(thrown: unknown, c: RouteContext): Response {
   const { path, method } = c.req;

@@ -5,22 +5,22 @@
  * An "open" server is a local one that needs no token. It treats a request as root, unless the secret looks like an API
  * token. The root token and cached tokens need no await. Called once per request. Upholds Z11-Z15.
  */
-import { formOf } from "../src/tokens/secrets.ts";
-import type { Bindings } from "./bindings.ts";
-import { consulPathOf, isConsulPath } from "./compat/consul/agent-path.ts";
-import { consulApiToken } from "./compat/consul/token.ts";
-import { etcdApiToken } from "./compat/etcd/auth.ts";
-import { needsNoToken } from "./compat/etcd/public-paths.ts";
-import { isEtcdPath } from "./compat/etcd/routes.ts";
-import type { RequestContext } from "./context.ts";
-import { checksDeletionOnArrival, refuseDeleted } from "./features/namespaces/deleted.ts";
-import { audit, auditRefusal, auditRoot } from "./http/permissions/audit.ts";
-import { isRootSecret, secretIn, tokenNotSet, unauthorized } from "./http/permissions/auth.ts";
-import { refuseForeignPages } from "./http/permissions/cors.ts";
-import { actingAs } from "./http/permissions/permit.ts";
-import { anonymous } from "./http/permissions/principal.ts";
-import type { Problem } from "./http/responses/problems.ts";
-import { defaultNamespace, isOperatorPath, partsOf } from "./http/routing/paths.ts";
+import { formOf } from "../../src/tokens/secrets.ts";
+import type { Bindings } from "../bindings.ts";
+import { consulPathOf, isConsulPath } from "../compat/consul/agent-path.ts";
+import { consulApiToken } from "../compat/consul/token.ts";
+import { etcdApiToken } from "../compat/etcd/auth.ts";
+import { needsNoToken } from "../compat/etcd/public-paths.ts";
+import { isEtcdPath } from "../compat/etcd/routes.ts";
+import type { RequestContext } from "../context.ts";
+import { checksDeletionOnArrival, refuseDeleted } from "../features/namespaces/deleted.ts";
+import { audit, auditRefusal, auditRoot } from "../http/permissions/audit.ts";
+import { isRootSecret, secretIn, tokenNotSet, unauthorized } from "../http/permissions/auth.ts";
+import { refuseForeignPages } from "../http/permissions/cors.ts";
+import { actingAs } from "../http/permissions/permit.ts";
+import { anonymous } from "../http/permissions/principal.ts";
+import type { Problem } from "../http/responses/problems.ts";
+import { defaultNamespace, isOperatorPath, partsOf } from "../http/routing/paths.ts";
 import { admitToken, type Entered } from "./token-admission.ts";
 
 type Execution = Pick<ExecutionContext, "waitUntil">;

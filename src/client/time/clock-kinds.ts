@@ -3,11 +3,11 @@
  * trusts the one server that receives the request. A clock measures in rounds of a few requests. The kinds differ in
  * the route, the pace of the rounds, and the error messages.
  */
-import { SynodError } from "./error.ts";
-import type { ClocksJson, TimeJson } from "./json-types.ts";
+import { SynodError } from "../error.ts";
+import type { ClocksJson, TimeJson } from "../json-types.ts";
 import { regionsRoute } from "./region-times.ts";
 import type { ClockTime, TimeRoute } from "./time-exchanges.ts";
-import type { ReceivedResponse } from "./transport/transport.ts";
+import type { ReceivedResponse } from "../transport/transport.ts";
 
 export interface ClockKind {
   readonly route: TimeRoute<ClockTime>;

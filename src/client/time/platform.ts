@@ -1,7 +1,7 @@
 /** What the client's clock needs from its platform. An interface, so that tests and the simulator can replace it. */
-import type { Random } from "../support/random.ts";
+import type { Random } from "../../support/random.ts";
 import { measureBrowserTickMs } from "./browser-tick.ts";
-import { isInBrowser } from "./transport/runtime.ts";
+import { isInBrowser } from "../transport/runtime.ts";
 
 /** The clocks and timers that a `SynodClock` uses. Tests can replace them. */
 export interface ClockPlatform {

@@ -1,6 +1,6 @@
 /** Tells before its body is read whether a request only reads. Pure. */
-import { consulPathOf } from "./compat/consul/agent-path.ts";
-import { partsOf } from "./http/routing/paths.ts";
+import { consulPathOf } from "../compat/consul/agent-path.ts";
+import { partsOf } from "../http/routing/paths.ts";
 
 /** Paths that only read, even with POST. A test compares this file with the routes that declare `changesNothing`. */
 const readingPaths = new Set(["/dns-query", "/time"]);
