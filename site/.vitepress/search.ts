@@ -42,7 +42,7 @@ function tokenize(question: string): string[] {
 function boostDocument(id: string, term: string, section?: Record<string, unknown>): number {
   const weights = [
     [/CHANGELOG|SPEC|\/internals\/|^\/test\//, 0.25],
-    [/\/reference\/(library|api)|\/upgrading(-old|.*\d)|ARCHITECTURE|\/examples\//, 0.4],
+    [/\/reference\/(library|api)|\/upgrading.*\d|ARCHITECTURE|\/examples\//, 0.4],
     [/\/reference\/(?!glossary|limits|settings)|CONTRIBUTING/, 0.7],
   ] as const;
   // A page such as library/locks counts as a section of its entry page, so that the guide to locks stays ahead of it.
