@@ -1,6 +1,6 @@
 /**
  * Rebuilds the sorted lists of jobs (the "order") from the records of a snapshot while it is loaded. Records arrive as
- * rows of `job_rows`, and then as keys (the form of version 0.2.0). In both sections the states of queues come first. A
+ * rows of `job_rows`, and then as keys (the form below semantics 4). In both sections the states of queues come first. A
  * job is stored as a row only if its queue's state is a row, too.
  */
 import type { ByteString } from "../../support/brand.ts";

@@ -43,7 +43,7 @@ export function report(work: JobWork, command: Of<"report">, leases: Leases, con
   return { type: "reported", reports: answers };
 }
 
-/** J2: true if the report may repeat one that version 0.2.0 applied. That version kept no hash of the writes. */
+/** J2: true if the report may repeat one whose job is stored as a key. That form has no hash of the writes. */
 function mayRepeatUnhashed(work: JobWork, { reports: [only], writes, adds }: Of<"report">): boolean {
   if (!work.hasRulesOf040 || only === undefined || writes === undefined || adds !== undefined) return false;
   return work.isUnconverted(only.queue, only.job) && work.job(only.queue, only.job)?.state === "done";

@@ -28,7 +28,7 @@ export function storedQueue({ jobRows }: JobTables, name: string): QueueView {
 export function claimable(tables: JobTables, name: string, now: number): Claimable {
   const { jobRows, jobOrder } = tables;
   const queue = storedQueue(tables, name);
-  // The rules of 0.2.0 wake no claim if a full queue with only delayed jobs gets room, so their time is used anyway.
+  // Below semantics 4, no claim is woken if a full queue with only delayed jobs gets room, so their time always counts.
   const delayed = jobRows.isInUse ? null : jobOrder.first(name, "delayed");
   const at = Math.min(nextStartAt(jobOrder, queue), delayed?.rank ?? Infinity);
   return { inMs: at === Infinity ? null : Math.max(0, Math.ceil(at - now)), leaseMs: queue.settings.leaseMs };

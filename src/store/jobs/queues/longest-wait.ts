@@ -48,7 +48,7 @@ class Search {
     const record = readJob(value);
     const since = waitsSince(record);
     if (since < (this.longest?.since ?? Infinity)) this.longest = { job, since };
-    // Before version 0.4.0 a retry did not set `movedAt`, so only its errors show that such a job was retried.
+    // A retry below semantics 7 sets no `movedAt`, so only its errors show that such a job was retried.
     const isLate = record.readyAt > 0 || record.movedAt > 0 || record.errors.length > 0;
     if (isLate) this.#left -= 1;
     else this.#last = job;

@@ -13,7 +13,7 @@ export interface OpenQueue {
   counted: Counts;
   /** The time from which a worker would have found a job before the current command (`nextClaimAt`). */
   readonly nextBefore: number;
-  /** True if a worker would have found no job before the current command. Set only under the rules of 0.2.0. */
+  /** True if a worker would have found no job before the current command. Set only below semantics 4. */
   readonly wasUnavailable: boolean;
 }
 

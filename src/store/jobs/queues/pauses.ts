@@ -2,7 +2,7 @@
 import { limits } from "../../../support/limits.ts";
 import type { QueueSettings, QueueState } from "../storage/record.ts";
 
-/** Clients of 0.2.0 pause a queue with a `concurrency` of 0. */
+/** Stored settings can also pause a queue with a `concurrency` of 0. */
 export const isPaused = ({ paused, concurrency }: QueueSettings): boolean => paused || concurrency === 0;
 
 /** The state of a queue whose pause begins or ends now. */

@@ -152,7 +152,7 @@ function makeReady(work: JobWork, queue: OpenQueue): void {
   for (const group of groups) work.list(queue, group);
 }
 
-/** Rechecks the groups that version 0.2.0 set aside ("parked") at their limit, after `perGroup` has changed. */
+/** After `perGroup` has changed, rechecks the groups that semantics below 4 have set aside ("parked") at their limit. */
 function lookAtParked(work: JobWork, queue: OpenQueue): void {
   const { perGroup } = queue.settings;
   if (queue.state.perGroup === perGroup) return;

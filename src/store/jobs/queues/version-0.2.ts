@@ -1,6 +1,6 @@
 /**
- * The rules of queues in version 0.2.0, where they differ from today's. They apply until the log has switched to
- * `logSemantics.jobRows` (0.3.0, SPEC J26). They must never change, as old batches must replay identically (SPEC L3).
+ * The rules of queues below semantics 4 (`logSemantics.jobRows`, SPEC J26), where they differ from today's. A stored log
+ * can have such batches that a replica has not applied yet. They must replay identically, so these rules never change (L3).
  */
 import type { JobName } from "../storage/keys.ts";
 import type { JobOrder } from "../storage/order.ts";

@@ -55,11 +55,10 @@ export class JobWork {
   /** The revision of all changes. */
   readonly at: Revision;
   readonly now: number;
-  /** True once the log has switched to the job rules of 0.3.0. Until then a command must act exactly as in 0.2.0. */
+  /** True once the log has semantics 4, with jobs as rows. Stored batches from before must replay identically (L3). */
   readonly hasJobRows: boolean;
-  /** True once the log has switched to the job rules of 0.4.0. Until then a command must act exactly as in 0.3.0. */
+  /** The same for the semantics 7, 8, 9 and 10. `semantics.ts` lists the rules of each. */
   readonly hasRulesOf040: boolean;
-  /** The same for the rules of 0.5.0, 0.6.0 and 0.8.0. */
   readonly hasRulesOf050: boolean;
   readonly hasRulesOf060: boolean;
   readonly hasRulesOf080: boolean;
@@ -89,7 +88,7 @@ export class JobWork {
     this.#budget = budget;
   }
 
-  /** Parses a user's JSON for a comparison. Before the rules of 0.4.0, long integers are rounded. */
+  /** Parses a user's JSON for a comparison. Below semantics 7, long integers are rounded. */
   readonly comparable = (json: string): unknown => (this.hasRulesOf040 ? parseWithIntegers(json) : parseJson(json));
 
   /** J1, Y3: true if the job runs under this fencing token, and its attempt began after the last restore. */
@@ -116,7 +115,7 @@ export class JobWork {
     const state = this.#queues.get(queue)?.state ?? this.#parsed(stateKey(queue), readQueue) ?? newQueue;
     const { queueBytes, waitingJobs, deadJobs } = this.limits;
     const isFull = state.bytes >= queueBytes || (this.hasJobRows && state.dead >= deadJobs);
-    // J15: the limits on bytes and dead jobs do not apply from 0.4.0 on. The namespace's quota protects the storage.
+    // J15: the limits on bytes and dead jobs apply only below semantics 7. The namespace's quota protects the storage.
     return isFull && !this.hasRulesOf040 ? 0 : Math.max(0, waitingJobs - state.waiting);
   }
 
@@ -149,7 +148,7 @@ export class JobWork {
     return this.#jobs.read(queue, job);
   }
 
-  /** True if the job's last change followed the rules of version 0.2.0. */
+  /** True if the job is still stored as a key, because its last change was below semantics 4. */
   isUnconverted(queue: string, job: JobName): boolean {
     return this.#records.isUnconverted(recordKey(queue, job));
   }
@@ -204,7 +203,7 @@ export class JobWork {
     }
     this.count(queue, before?.state ?? null, after.state, bytes);
     if (after.part !== null && after.state !== "waiting" && after.state !== "running") {
-      // The checkpoint is dropped, because the run does not need it, and one of version 0.2.0 may be large.
+      // The checkpoint is dropped, because the run does not need it, and a job that is a key has it inline.
       this.#endedParts.push({ job, record: { ...after, checkpoint: null }, part: after.part });
     }
   }
@@ -301,7 +300,7 @@ export class JobWork {
       const { rank, name } = oldest;
       if (index >= surplus && rank > this.now - keptMs) return;
       const key = recordKey(queue.name, name);
-      // A record of version 0.2.0 contains its result, which may be large. So none is read once `isSpent` is true.
+      // A job that is a key contains its result, which may be large. So none is read once `isSpent` is true.
       if (index > 0 && this.isSpent && this.#records.isUnconverted(key)) return;
       const record = this.hasChanged(key) ? null : this.job(queue.name, name);
       if (record === null) return;
@@ -339,7 +338,7 @@ export class JobWork {
 
   /**
    * Writes a record if it differs, but creates none with only defaults. If the command changes anything, a record that
-   * is still a key of version 0.2.0 is rewritten as a row, because loading a snapshot relies on that (`restore.ts`).
+   * is still stored as a key is rewritten as a row, because loading a snapshot relies on that (`restore.ts`).
    */
   #putIfChanged(key: ByteString, value: string): void {
     const isConverting = this.hasChanges && this.#records.isUnconverted(key);
@@ -376,7 +375,7 @@ export class JobWork {
   }
 }
 
-/** The last step of a command for each queue that it has used, from the rules of 0.3.0 on. It ends no job. */
+/** The last step of a command for each queue that it has used, from semantics 4 on. It ends no job. */
 function settleQueue(work: JobWork, queue: OpenQueue): void {
   skipBlockedGroups(work, queue);
   if (queue.counted !== noCounts)
@@ -386,7 +385,7 @@ function settleQueue(work: JobWork, queue: OpenQueue): void {
   // deleted here, in the step that they all share. Excess done jobs are deleted when workers report their results.
   const surplus = cancelled - work.limits.endedJobs;
   if (surplus > 0) work.forgetOld(queue, Math.min(surplus, limits.jobs.jobsMovedPerClaim));
-  // A queue from version 0.2.0 gets its clean-up timer here, but only in a command that creates a revision anyway.
+  // A queue stored below semantics 4 has no clean-up timer. It gets one in a command that creates a revision anyway.
   if (done + dead + cancelled > 0 && work.hasChanges)
     tendBy(work, queue, work.now + limits.jobs.endedJobsMs + limits.jobs.retentionDelayMs);
 }

@@ -32,7 +32,7 @@ export type ScheduleCommand = { readonly schedule: string } & (
   | {
       readonly type: "set";
       readonly settings: ScheduleSettings;
-      /** True if the cron expression uses syntax that version 0.2.0 lacks, so that version must not get the command. */
+      /** Has no effect. Stored logs have this flag, so the decoder must accept it. */
       readonly extended?: true;
       /** Z30: the schedule forgets its last job or run, unless that belongs to one of these queues or workflows. */
       readonly keepsLastIn?: QueueScope;
@@ -55,7 +55,7 @@ export interface ScheduleResult {
   readonly verdict: (typeof verdicts)[number];
   /** After `set`: the time up to which the schedule's planned times are dealt with. */
   readonly settledTo: number;
-  /** The schedule's state after `set`, `pause` and `resume`. Absent under the rules of version 0.2.0. */
+  /** The schedule's state after `set`, `pause` and `resume`. A stored outcome of semantics below 4 lacks it. */
   readonly state?: Pick<ScheduleRecord, "paused" | "started" | "skipped">;
   /** After `start`: the new job or run. With `overlap`: the earlier one that has not ended. */
   readonly last?: { readonly kind: ScheduleTarget["kind"]; readonly id: string };

@@ -77,7 +77,7 @@ export function withLargeFields(read: ReadValue, queue: string, job: JobName, re
   return whole;
 }
 
-/** The value of a row as gateways read it. A job's record gets its large fields back inline, as in version 0.2.0. */
+/** The value of a row as gateways read it. A job's record gets its large fields back inline. */
 export function wholeEntry(read: ReadValue, key: ByteString, value: string): string {
   // The text is searched first, because most records have no large fields and need not be parsed.
   const parts = jobSpaceOf(key) === "job" && /"(?:checkpointBytes|resultBytes|apart)":/.test(value) && partsOf(key);

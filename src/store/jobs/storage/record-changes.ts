@@ -63,7 +63,7 @@ export class RecordChanges {
     return this.#changed.has(key);
   }
 
-  /** True if the record is still a key of version 0.2.0, which its next change replaces by a row. */
+  /** True if the record is still stored as a key, which its next change replaces by a row. */
   isUnconverted(key: ByteString): boolean {
     const { jobRows } = this.#tables;
     if (!jobRows.holds(key) || this.has(key) || !jobRows.mayHaveKeys(key)) return false;

@@ -29,7 +29,7 @@ export interface JobError {
   readonly message: string;
   /** Set if the message is stored apart (`large-fields.ts`). `message` is empty then. */
   readonly apart?: { readonly id: number; readonly bytes: number };
-  /** J60: the attempt's worker, its start in log time, and the id of its stack (`stackKey`). From version 0.4.0 on. */
+  /** J60: the attempt's worker, its start in log time, and the id of its stack (`stackKey`). From semantics 7 on. */
   readonly worker?: string;
   readonly startedAt?: number;
   readonly stack?: string;
@@ -54,7 +54,7 @@ export interface JobRecord {
   readonly dataBytes: number;
   /** The deduplication key that the client chose, or null. */
   readonly key: string | null;
-  /** J38: the key that a later job has taken from this one, or null. Always null before version 0.4.0. */
+  /** J38: the key that a later job has taken from this one, or null. Always null below semantics 7. */
   readonly lostKey: string | null;
   /** J38: the earlier job with the same key that still runs, and that this job must wait for. Null: there is none. */
   readonly waitsFor: string | null;
@@ -76,7 +76,7 @@ export interface JobRecord {
   /** The fencing token: the revision at which a worker last claimed the job. Reports must name it. 0: none counts. */
   readonly token: number;
   readonly worker: string | null;
-  /** J60: the log time at which the last attempt began. 0 once it has failed or was released, and before version 0.4.0. */
+  /** J60: the log time at which the last attempt began. 0 once it has failed or was released, and below semantics 7. */
   readonly startedAt: number;
   /** JSON texts from the worker, or null. The next attempt gets the checkpoint. */
   readonly checkpoint: string | null;
@@ -141,7 +141,7 @@ const newJob: JobRecord = {
   refusalCounted: false,
   movedAt: 0,
   part: null,
-  // Last, because a replica of 0.5.0 writes it there if a restored backup has it. Replicas must store equal bytes (L3).
+  // Last, because semantics 8 store it there if a restored backup has it. Replicas must store equal bytes (L3).
   uncounted: [],
 };
 
@@ -226,7 +226,7 @@ export interface GroupState {
   readonly running: number;
   /** The group's position among the groups that may start a job. Null: it has no ready job, or is blocked. */
   readonly rank: number | null;
-  /** True if the group has ready jobs, but is at its limit. From version 0.3.0 on, `aside` is used instead. */
+  /** True if the group has ready jobs, but is at its limit. From semantics 4 on, `aside` is used instead. */
   readonly parked: boolean;
   /**
    * The list of a group that cannot start a job. `limited`: by `perGroup`, ranked by its running jobs. `resting`: by its
@@ -264,7 +264,7 @@ export interface BulkChange {
   readonly at: number;
   /** The last job that was looked at. */
   readonly after: { readonly rank: number; readonly name: string } | null;
-  /** The number of jobs that a retry has reached so far. Absent before version 0.4.0. */
+  /** The number of jobs that a retry has reached so far. Absent if it began below semantics 7. */
   readonly retried?: number;
 }
 
@@ -307,7 +307,7 @@ export interface QueueState {
   readonly pushAt: number | null;
   /** The value of the setting `perGroup` when the groups with `parked` were last checked. */
   readonly perGroup: number | null;
-  /** The size of the data of waiting, running and dead jobs. Jobs stored by version 0.2.0 are not counted. */
+  /** The size of the data of waiting, running and dead jobs. Jobs that are still stored as keys are not counted. */
   readonly bytes: number;
   readonly starts: Starts;
   /** Starts before this log time do not count for `ratePerGroup`. */
@@ -328,7 +328,7 @@ export interface QueueState {
   readonly pushAccepted: number;
   /** The token of the push that showed the end of an outage: its job had been refused, and then succeeded. */
   readonly pushRecovered: number;
-  /** J61: null until the first event is counted, and before version 0.4.0. */
+  /** J61: null until the first event is counted, and below semantics 7. */
   readonly throughput: Throughput | null;
 }
 
@@ -400,7 +400,7 @@ export const readJob = (value: BytesOrText): JobRecord => unpacked(value, newJob
 export const packSettings = (settings: QueueSettings): Uint8Array => packed(settings, defaultSettings);
 export const readSettings = (value: BytesOrText): QueueSettings => unpacked(value, defaultSettings);
 
-/** Encodes a queue's state. Where possible, `ungrouped` has exactly the three fields that version 0.2.0 stores. */
+/** Encodes a queue's state. Where possible, `ungrouped` has only the three fields of semantics 2 and 3 (L3). */
 export function queueText(queue: QueueState): string {
   const { running, rank, parked, aside, starts, retry } = queue.ungrouped;
   if (aside !== null || retry !== null || starts.length > 0) return textWithoutDefaults(queue, newQueue);

@@ -15,7 +15,7 @@ const watchedRows = 2;
 
 /**
  * A row has no history, so a watch gets only its current value, if it has changed since the position of the watch. Gateways
- * use the event as a signal, and read again. @returns null if no row gives an event. Keys of version 0.2.0 may still do so.
+ * use the event as a signal, and read again. @returns null if no row gives an event. A job that is a key may still do so.
  */
 export function rowEvents(rows: JobRows, { range, from }: EventQuery, present: Revision): Events | null {
   const { key, end } = range;

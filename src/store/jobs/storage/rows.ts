@@ -1,8 +1,8 @@
 /**
  * The table `job_rows`: one mutable row for each job, and for the other records that a job's life changes. The rows have
- * no history. Version 0.2.0 stored these records as keys with the same names. Such a key is read until its record changes,
- * and is then replaced by a row (SPEC J26). The small records of runs and schedules, which were keys up to version 0.4.0,
- * are converted likewise (J89). Reads do not depend on the cache (SPEC L3).
+ * no history. Below semantics 4, these records are keys with the same names. Such a key is read until its record changes,
+ * and is then replaced by a row (SPEC J26). The small records of runs and schedules are keys below semantics 8 and in
+ * backups, and are converted likewise (J89). Reads do not depend on the cache (SPEC L3).
  */
 import { revision, type ByteString, type Revision } from "../../../support/brand.ts";
 import { byteString, bytesOf, prefixEnd, utf8, type BytesOrText } from "../../../support/bytes.ts";
@@ -69,7 +69,7 @@ export class JobRows {
     this.#semantics = semantics;
   }
 
-  /** True once the log has switched to the job rules of version 0.3.0. The table is empty until then. */
+  /** True once the log has semantics 4. The table is empty until then. */
   get isInUse(): boolean {
     return this.#semantics.newest >= logSemantics.jobRows;
   }

@@ -1,6 +1,6 @@
 /**
  * Which jobs run under the lease of a claim (a worker's request for jobs). A job that is a row is in its queue's list
- * `running`. A job that is still a key of version 0.2.0 is tied to the lease. Both sort by lease id, then job name.
+ * `running`. A job that is still stored as a key is tied to the lease. Both sort by lease id, then job name.
  */
 import { revision, type ByteString, type LeaseId } from "../../../support/brand.ts";
 import { limits } from "../../../support/limits.ts";

@@ -1,6 +1,6 @@
 /**
- * Stores the jobs that one command changes. Under the rules of version 0.2.0, a job is one key with all its fields,
- * tied to the lease of its claim (the worker's request that got the job). Once the log has switched to newer rules, a
+ * Stores the jobs that one command changes. Below semantics 4, a job is one key with all its fields,
+ * tied to the lease of its claim (the worker's request that got the job). From semantics 4 on, a
  * job is a small row. Its large fields are separate keys, and a list records its claim (SPEC J26, J27).
  */
 import type { ByteString, LeaseId, Revision } from "../../../support/brand.ts";
@@ -50,7 +50,7 @@ export class StoredJobs {
     const stored = isNew ? null : this.#parsed(this.#records.peek(key));
     const { record, values } = withoutLargeFields(queue, job, after);
     this.#replace(queue, job, stored, record);
-    // Large fields of a 0.2.0 record are read again for writing, as those of 1,000 jobs would not fit into memory.
+    // A job that is a key has its large fields inline. They are read again, as those of 1,000 jobs exceed the memory.
     const inKey = stored === null || values.size === 0 ? null : withoutLargeFields(queue, job, stored).values;
     for (const [field, value] of values)
       this.#records.put(field, inKey?.get(field) === value ? this.#readerOf(queue, job, field) : value);
@@ -86,7 +86,7 @@ export class StoredJobs {
     this.#left.set(queue, (this.#left.get(queue) ?? new Set<number>()).add(before.token));
   }
 
-  /** Returns a function that reads a large field from the job's old record, which version 0.2.0 stored as a key. */
+  /** Returns a function that reads a large field from the job's record as it was stored in a key. */
   #readerOf(queue: string, job: JobName, field: ByteString): () => string {
     return () => {
       const value = this.#tables.keys.at(recordKey(queue, job), this.#before)?.value ?? "{}";

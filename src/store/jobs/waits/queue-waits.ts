@@ -159,7 +159,7 @@ export class QueueWaits {
     const { name, settings, state } = this.#queue;
     if (settings.push !== null)
       return { reason: "delivery", message: `The jobs of the queue ${name} are pushed to its URL in turn. ${capText}` };
-    // `claimableAt` is 0 if the queue has not changed since version 0.3.0.
+    // `claimableAt` is 0 if the queue's last change was below semantics 7.
     const at = Math.min(state.claimableAt, this.#now);
     const [since, sinceText] = at === 0 ? [{}, " recently"] : [{ since: at }, ` since ${timeText(at)}`];
     if (state.running > 0) {

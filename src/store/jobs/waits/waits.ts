@@ -14,7 +14,7 @@ import { timeText, type Wait, type WaitsWanted } from "./wait.ts";
 
 /** @returns the waits of each name: at most one for a job, and one for each open step of a run. */
 export function findWaits(tables: JobTables, { of, owner, names }: WaitsWanted, now: number): readonly Wait[][] {
-  // Older rules do not keep `claimableAt`.
+  // Semantics below 7 do not keep `claimableAt`.
   if (tables.semantics.newest < logSemantics.jobRulesOf040) return [];
   if (of === "runs") {
     const runs = new RunWaits(tables, now);

@@ -26,9 +26,9 @@ export interface NewRun {
 }
 
 export type RunCommand =
-  /** Stores a workflow that version 0.2.0 would misread (`isExtended`). Other workflows are stored by a `put`. */
+  /** Stores a workflow. A log can also store one with a `put` of its key. */
   | { readonly type: "define"; readonly workflow: string; readonly text: string }
-  /** Like `define`, for a workflow with `otherwise`, which version 0.4.0 would ignore. */
+  /** Like `define`, for a workflow with `otherwise`, which needs semantics 8. */
   | { readonly type: "defineWithOtherwise"; readonly workflow: string; readonly text: string }
   | ({ readonly type: "start" } & NewRun)
   /** `data` is JSON text. */

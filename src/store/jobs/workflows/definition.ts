@@ -80,7 +80,7 @@ export function needsOf(step: StepDefinition): readonly string[] {
   return [...step.after, ...sources.filter((source) => source !== inputName)];
 }
 
-/** True if version 0.2.0 would ignore a part of the workflow. */
+/** True if the workflow has a part that needs semantics 4 or later. */
 export const isExtended = ({ steps, deadlineMs }: Workflow): boolean =>
   deadlineMs !== null ||
   steps.some((step) => step.condition !== undefined || step.onFailure === true || hasOtherwise(step));

@@ -52,7 +52,7 @@ function windowOf(run: OpenRun, { name, each }: JobStep): number {
   const sharing = lists.filter((one) => (hasJobRows ? isActive(run, one) : run.step(one.name).state === "running"));
   const share = Math.min(each.concurrency, Math.ceil(openParts / sharing.length));
   if (!hasJobRows || hasRulesOf040) return share;
-  // Version 0.3.0 never exceeds the limit, and reserves one job for each step that may still need one.
+  // Semantics 4 to 6 never exceed the limit, and reserve one job for each step that may still need one.
   const others = lists.filter((one) => one.name !== name && isInPhase(run, one) && !hasEnded(run, one.name));
   const taken = others.reduce((sum, one) => sum + Math.max(1, run.step(one.name).open), 0);
   return Math.max(1, Math.min(share, openParts - taken));

@@ -17,7 +17,7 @@ export function noteReplacedJobs(run: OpenRun, step: StepDefinition): void {
 
 /** @returns false if the command's budget is spent, so that a timer must continue (J7). */
 export function cancelReplacedJobs(run: OpenRun): boolean {
-  // L3: a restored backup can have `replaced` under older semantics.
+  // L3: a restored backup can have `replaced` below semantics 10.
   if (!run.work.hasRulesOf080) return true;
   const left = [...run.record.replaced];
   for (let step = left.pop(); step !== undefined; step = left.pop()) {

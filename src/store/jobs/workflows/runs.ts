@@ -164,7 +164,7 @@ function resetSteps(run: OpenRun, steps: readonly StepDefinition[], isChosen: (s
 
 function resetStep(run: OpenRun, step: StepDefinition, round: number): void {
   noteReplacedJobs(run, step);
-  // L3: a restored backup can have `failedPart` under older semantics, and version 0.7.0 keeps unknown fields.
+  // L3: a restored backup can have `failedPart` below semantics 10, and these semantics leave it as it is.
   const failedPart = run.work.hasRulesOf080 ? null : run.step(step.name).failedPart;
   run.changeStep(step.name, { ...stepForm.defaults, round, failedPart });
 }

@@ -21,7 +21,7 @@ export function continueWaiting(run: OpenRun, step: WaitingStep): void {
 /** J83: true if the run has gone on without the event, and no other step can still use it. */
 export function isTooLate(run: OpenRun, event: string): boolean {
   const steps = run.definitions.filter((step) => step.type === "event" && step.event === event);
-  // Reads use up the command's budget, so a workflow of an older version must cause none here (L3).
+  // Reads use up the command's budget, and stored logs have none here for a workflow without `otherwise` (L3).
   if (!steps.some(hasOtherwise)) return false;
   const records = steps.map(({ name }) => run.step(name));
   return records.some(({ timedOut }) => timedOut) && records.every(({ state }) => state === "done");
