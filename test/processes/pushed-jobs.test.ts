@@ -62,7 +62,6 @@ describe("a pushed job", { timeout: 120_000 }, () => {
   it("[J85] snoozes more often than it has attempts, and counts no failure", async () => {
     const handler = (job: RunningJob): unknown => {
       job.progress(0, Number(job.checkpoint) + 1);
-      // oxlint-disable-next-line typescript/no-unsafe-call -- `job.snooze` has the type `any`
       return job.checkpoint === 2 ? "ready" : job.snooze(1);
     };
     const { ended } = await app({ poll: { attempts: 1, handler } });

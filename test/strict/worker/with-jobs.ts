@@ -50,7 +50,6 @@ const handlers: JobHandlers<Env> = {
     attempts: 1,
     handler(job): unknown {
       job.progress(0, Number(job.checkpoint) + 1);
-      // oxlint-disable-next-line typescript/no-unsafe-call -- `job.snooze` has the type `any`
       return job.checkpoint === 2 ? "ready" : job.snooze(1);
     },
   },

@@ -134,7 +134,6 @@ it.each([
 
 it("[J75] marks the response to a snooze", async () => {
   const { client } = scripted(batchOf({ id: "mail:2-0", status: 200 }));
-  // oxlint-disable-next-line typescript/no-unsafe-call -- `job.snooze` has the type `any`
   const handlers: JobHandlers = { mail: (running): unknown => running.snooze(30) };
   const response = await serve(handlers, { secret, synod: client })(signed());
   expect([response.status, response.headers.get("synod-outcome")]).toEqual([202, "snoozed"]);

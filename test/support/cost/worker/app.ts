@@ -45,7 +45,6 @@ const steps = {
 
 function poll(job: RunningJob): unknown {
   add("handled");
-  // oxlint-disable-next-line typescript/no-unsafe-call -- `job.snooze` has the type `any`
   return job.snooze(60);
 }
 
