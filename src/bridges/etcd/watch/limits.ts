@@ -32,8 +32,6 @@ export const watchLimits = {
   revisionMs: 10_000,
   /** How long Synod may send nothing while events are read, in ms. Synod reports progress at least every 25 s. */
   silenceMs: 30_000,
-  /** How long a response may stay open after its last message, in ms. If it ends in time, its connection is reused. */
-  endMs: 1_000,
   /** The pause after a failed request, in ms. A feed doubles it up to the maximum. */
   retryMs: 250,
   longestRetryMs: 2_000,

@@ -4,8 +4,7 @@
  * permission for each event (SPEC I13). A new watch joins a feed that includes its key range. Otherwise a feed with a
  * longer list of ranges replaces the feeds that have room (I15). If Synod refuses lists, each range gets its own feed.
  *
- * Watches share feeds because each watch at Synod costs a call every few seconds, and Kubernetes has dozens. Synod
- * confirms a list in its first response, because version 0.3.0 ignores that field.
+ * Watches share feeds because each watch at Synod costs a call every few seconds, and Kubernetes has dozens.
  */
 import type { Header } from "../messages.ts";
 import { Feed, type FeedOwner, type Subscriber } from "./feed.ts";

@@ -7,7 +7,7 @@
  *   message, or else a progress message, and ends the response (I17). A first revision that is too large comes whole,
  *   in several messages. There is no message with `created`, unless the request has `synod_ranges`.
  * - `synod_ranges`, in `create_request`: up to 127 further ranges, each with `key` and `range_end`. The token needs
- *   `keys:read` on all of them. Synod confirms them with `"synod_ranges": true` in the message with `created`.
+ *   `keys:read` on all of them. The message with `created` then has `"synod_ranges": true`.
  * - `synod_resume`, in `create_request`: the watch continues from a compacted `start_revision` if Synod can tell that
  *   none of its keys changed meanwhile (N6). Synod can tell only for the last minute, for up to 256 KiB of key names,
  *   and not after a restart. Otherwise it cancels the watch.
@@ -45,8 +45,7 @@ export type Ending =
 
 export type PageOrEnding = SourcePage | Ending;
 
-/** `synod_ranges` confirms that Synod watches all ranges of a list. Version 0.3.0 watches only the first. */
-type Response = WatchResponse<EventJson> & { readonly synod_ranges?: boolean };
+type Response = WatchResponse<EventJson>;
 
 interface Request {
   readonly create_request?: CreateRequest & {
@@ -93,20 +92,18 @@ export class WatchSource {
 
   /** Reads the store's revision linearizably. @param known a revision that the store had earlier. @throws {RpcError} */
   async revision(known: number): Promise<number> {
-    const request = new AbortController();
-    const responses = this.#responses({ progress_request: {}, synod_once: true }, watchLimits.revisionMs, request);
-    const revision = revisionOf(await firstOf(responses, request));
+    const responses = this.#responses({ progress_request: {}, synod_once: true }, watchLimits.revisionMs);
+    const revision = revisionOf(await firstOf(responses));
     if (revision < known) throw this.#replaced();
     return revision;
   }
 
   /** @returns why the token may not watch the scopes with one request, or null. @throws {RpcError} */
   async refusal(scopes: readonly Scope[]): Promise<string | null> {
-    const request = new AbortController();
     // The watch starts in the far future, so Synod checks the permission but has no events to send.
     const message = { ...creation(scopes, Number.MAX_SAFE_INTEGER, false), synod_once: true };
     try {
-      const response = await firstOf(this.#responses(message, watchLimits.revisionMs, request), request);
+      const response = await firstOf(this.#responses(message, watchLimits.revisionMs));
       return response.canceled === true ? reasonIn(response) : null;
     } catch (error) {
       if (isDenial(error)) return error.message;
@@ -120,9 +117,8 @@ export class WatchSource {
    * @throws {RpcError}
    */
   async read(scopes: readonly Scope[], from: number, resumes: boolean): Promise<PageOrEnding> {
-    const request = new AbortController();
     const message = { ...creation(scopes, from, resumes), synod_once: true };
-    return firstOf(readingsOf(this.#responses(message, watchLimits.silenceMs, request), from), request);
+    return firstOf(readingsOf(this.#responses(message, watchLimits.silenceMs), from));
   }
 
   /** Pages after a revision of the store, until Synod ends the response or `request` is aborted. @throws {RpcError} */
@@ -147,13 +143,12 @@ export class WatchSource {
   async *#responses(
     message: Request,
     silenceMs: number,
-    request: AbortController,
+    request = new AbortController(),
     known = 0,
   ): AsyncGenerator<Response, void, void> {
     if (this.#isClosed) throw failing.stopped();
     this.#open.add(request);
-    const isList = message.create_request?.synod_ranges !== undefined;
-    let isConfirmed = !isList;
+    let isUnansweredList = message.create_request?.synod_ranges !== undefined;
     try {
       const options = { token: this.#token, signal: request.signal, timeoutMs: silenceMs };
       for await (const response of this.#upstream.stream<Response>("watch", message, options).responses) {
@@ -161,14 +156,13 @@ export class WatchSource {
         const isOther = header.cluster_id !== (this.#header.cluster_id ?? header.cluster_id);
         if (isOther || (created && revisionOf(response) < known)) throw this.#replaced();
         this.#header = header;
-        isConfirmed ||= response.synod_ranges === true;
-        if (!isConfirmed) return yield listRefused;
+        isUnansweredList = false;
         yield response;
       }
     } catch (error) {
       if (request.signal.aborted) throw failing.stopped();
       // A list can exceed a limit of the API token that its single ranges do not exceed.
-      if (isConfirmed || isPassing(error) || !(error instanceof RpcError)) throw error;
+      if (!isUnansweredList || isPassing(error) || !(error instanceof RpcError)) throw error;
       yield listRefused;
     } finally {
       this.#open.delete(request);
@@ -185,19 +179,14 @@ function creation(scopes: readonly Scope[], from: number, resumes: boolean): Req
 
 const revisionOf = ({ header }: Response): number => Number(header?.revision ?? 0);
 
-/**
- * Returns the first item, and lets the response end by itself, so that its connection can be reused. An older Synod
- * ignores `synod_once` and keeps the response open, so the request is aborted after `endMs`.
- */
-async function firstOf<T>(items: AsyncGenerator<T, void>, request: AbortController): Promise<T> {
+/** Returns the first item, and lets the response end by itself, so that its connection can be reused. */
+async function firstOf<T>(items: AsyncGenerator<T, void>): Promise<T> {
   const first = await items.next();
   if (first.done === true) throw failing.timedOut();
-  const timer = setTimeout(() => request.abort(), watchLimits.endMs);
   void items
     .next()
     .then(() => items.return())
-    .catch(() => undefined)
-    .finally(() => clearTimeout(timer));
+    .catch(() => undefined);
   return first.value;
 }
 

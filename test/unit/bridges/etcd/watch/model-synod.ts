@@ -51,10 +51,8 @@ export class ModelSynod implements Pick<Upstream, "stream"> {
   cancelReason: string | null = null;
   eventsPerMessage = 1000;
   latencyMs: (request: Request) => number = () => 1;
-  /** False for an older Synod. */
-  knowsOnce = true;
-  /** False for Synod 0.3.0, which ignores `synod_ranges` and `synod_resume`. */
-  knowsLists = true;
+  /** False if a list of ranges is too large for the API token. */
+  takesLists = true;
   /** The events in all responses. */
   readonly sent: EventJson[] = [];
   /** How many revisions the replica is behind that answers. */
@@ -142,7 +140,7 @@ export class ModelSynod implements Pick<Upstream, "stream"> {
     isOver: () => boolean,
   ): AsyncGenerator<Response, void, void> {
     const watch = request.create_request;
-    const isOnce = this.knowsOnce && request.synod_once === true;
+    const isOnce = request.synod_once === true;
     const header = (revision: number) => ({ cluster_id: this.clusterId, revision: String(revision) });
     if (token !== undefined && this.tokens.get(token)?.length === 0) throw new RpcError(7, denied);
     if (watch === undefined) {
@@ -153,8 +151,9 @@ export class ModelSynod implements Pick<Upstream, "stream"> {
     const ranges = this.#rangesOf(watch);
     const mayRead = (): boolean => ranges.every((one) => this.#mayRead(token, one));
     const isWatched = ({ kv }: EventJson): boolean => ranges.some((one) => isInRange(one, textOf(kv?.key)));
-    const resumes = this.knowsLists && watch.synod_resume === true;
+    const resumes = watch.synod_resume === true;
     const isList = ranges.length > 1;
+    if (isList && !this.takesLists) throw new RpcError(3, "etcdserver: request is too large");
     if (!mayRead()) throw new RpcError(7, denied);
     if (!isOnce || isList) yield { header: header(this.revision), created: true, synod_ranges: isList };
     const start = Number(watch.start_revision);
@@ -186,7 +185,7 @@ export class ModelSynod implements Pick<Upstream, "stream"> {
   }
 
   #rangesOf(watch: NonNullable<Request["create_request"]>): readonly CreateRequest[] {
-    return [watch, ...((this.knowsLists && watch.synod_ranges) || [])];
+    return [watch, ...(watch.synod_ranges ?? [])];
   }
 
   #mayRead(token: string | undefined, { key, range_end: rangeEnd }: CreateRequest): boolean {

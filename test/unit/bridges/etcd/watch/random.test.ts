@@ -171,7 +171,7 @@ async function run(seed: number): Promise<void> {
   const random = new RandomStream(seed);
   const { synod, connect } = fixture();
   synod.tokens.set("limited", ["a", "b"]);
-  synod.knowsLists = seed % 4 !== 0;
+  synod.takesLists = seed % 4 !== 0;
   synod.eventsPerMessage = random.pick([1, 3, 1000]);
   synod.latencyMs = () => random.pick([1, 1, 3, 20]);
   synod.lag = () => (random.chance(0.2) ? random.whole(0, Math.min(3, synod.revision - synod.compacted)) : 0);

@@ -243,16 +243,6 @@ describe("progress", () => {
     expect(await client.lines(1_000)).toEqual(["0 @2", "-1 @2"]);
   });
 
-  it("takes a poll's time with a Synod that ignores synod_once, and leaves no request open", async () => {
-    const { synod, connect } = fixture();
-    synod.knowsOnce = false;
-    const client = connect().watch(key("a"));
-    expect(await client.lines()).toEqual(["0 @1 created"]);
-    synod.write();
-    expect(await client.send(progress).lines(10_000)).toEqual(["-1 @2"]);
-    expect(synod.open.size).toBe(1);
-  });
-
   it("waits for a replica that is behind, without a flood of requests", async () => {
     const { synod, connect } = fixture();
     const client = connect().watch(key("a"));

@@ -51,10 +51,14 @@ describe("sharing", () => {
 
   it.each([
     ["a list", true, ["/config/flag.. /services/web.."]],
-    ["a request for each range from Synod 0.3.0", false, ["/config/flag..", "/services/web.."]],
-  ])("[I15] downloads only the watched keys, with %s", async (_, knowsLists, feeds) => {
+    [
+      "a request for each range, if a list is too large for the API token",
+      false,
+      ["/config/flag..", "/services/web.."],
+    ],
+  ])("[I15] downloads only the watched keys, with %s", async (_, takesLists, feeds) => {
     const { synod, connect } = fixture();
-    synod.knowsLists = knowsLists;
+    synod.takesLists = takesLists;
     const client = connect().watch(key("/config/flag"), key("/services/web"));
     await client.lines();
     synod.write(["/blobs/big", "1"], ["/config/other", "1"], ["/services/web", "1"]);
@@ -73,9 +77,9 @@ describe("sharing", () => {
 
   it.each([true, false])(
     "[I15] stops downloading the keys of a watch that has ended (lists: %s)",
-    async (knowsLists) => {
+    async (takesLists) => {
       const { synod, connect } = fixture();
-      synod.knowsLists = knowsLists;
+      synod.takesLists = takesLists;
       const client = connect().watch({ key: b64("a"), range_end: b64("c") }, key("a1"), key("b1"), key("d"));
       await client.lines();
       await client.send({ cancel_request: {} }, { cancel_request: { watch_id: "3" } }).lines(1_000);
@@ -94,22 +98,13 @@ describe("sharing", () => {
     expect(synod.requests.length).toBeLessThan(30);
   });
 
-  it("[I10] misses no event when Synod goes back to a version without lists", async () => {
+  it("[I10] misses no event when its list becomes too large for the API token", async () => {
     const { synod, connect } = fixture();
     const client = connect().watch(key("a"), key("b"));
     await client.lines();
-    Object.assign(synod, { knowsLists: false }).cut();
+    Object.assign(synod, { takesLists: false }).cut();
     synod.write(["b", "1"]);
     expect(await client.lines(2_000)).toEqual(["1 @2 b@2"]);
-  });
-
-  it("serves each range by itself if a list is too large for the API token", async () => {
-    const { synod, connect } = fixture();
-    synod.latencyMs = (request) => {
-      if (request.create_request?.synod_ranges !== undefined) throw new RpcError(3, "etcdserver: request is too large");
-      return 1;
-    };
-    expect(await connect().watch(key("a"), key("b")).lines()).toEqual(["0 @1 created", "1 @1 created"]);
   });
 });
 
