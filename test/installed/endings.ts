@@ -30,7 +30,7 @@ export const endings: Scenarios = {
 
   async "lost-contact-of-commands"(shell) {
     await shell.run("synod queue set mail --lease 10");
-    await shell.run("synod enqueue mail hello");
+    await shell.run(`synod enqueue mail '"hello"'`);
     const proxy = await FaultyProxy.start(shell.env["SYNOD_URL"] ?? "");
     const distant = shell.with({ SYNOD_URL: proxy.url });
     const worker = distant.start(`synod work mail -- ${holder}`);

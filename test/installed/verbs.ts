@@ -82,7 +82,7 @@ export const verbs: Scenarios = {
   async jobs(shell) {
     await shell.run("synod queue set mail --lease 600");
     await shell.run("synod queue pause mail");
-    const id = await shell.run("synod enqueue mail hello --key ada");
+    const id = await shell.run(`synod enqueue mail '"hello"' --key ada`);
     await shell.run("synod queue find mail ada", /hello/);
     for (const verb of ["get", "cancel", "retry", "promote"]) await shell.run(`synod job ${verb} ${id}`);
     await shell.run("synod queue list", /mail/);

@@ -102,7 +102,7 @@ describe("synod receipts", () => {
     expect(chain).toMatchObject({ ephemeral: true });
     expect(chain.receipts).toHaveLength(6);
     const file = join(directory, "chain.json");
-    writeFileSync(file, `\ufeff${collected.stdout}`, "utf16le");
+    writeFileSync(file, `\ufeff${collected.stdout}`);
     const x = chain.keys[0]?.x ?? "";
     for (const trust of [[], ["--key", x], ["--from", synod.url]]) {
       const verdict = await run(["receipts", "verify", file, ...trust]);

@@ -23,7 +23,7 @@ const flags = {
   every: { value: "SECONDS", about: "instead of a pattern: the time between starts" },
   queue: { value: "NAME", about: "add a job to this queue" },
   workflow: { value: "NAME", about: "start a run of this workflow" },
-  data: { value: "DATA", about: "the job's data or the run's input: JSON, or text" },
+  data: { value: "DATA", about: "the job's data or the run's input, as JSON" },
   missed: { value: "HOW", about: "after an outage: latest (default), skip or all", offers: ["latest", "skip", "all"] },
   overlap: {
     value: "HOW",

@@ -10,7 +10,7 @@ const node = (program: string): readonly string[] => ["--", process.execPath, "-
 describe("synod work", () => {
   it("runs a command for each job, and fences its writes", async () => {
     const { stdout } = await run(["enqueue", "q", '{"n":20}']);
-    const text = await run(["enqueue", "q"], { input: "text\n" });
+    const text = await run(["enqueue", "q"], { input: '"text"\n' });
     const program = `
       const data = JSON.parse(require("node:fs").readFileSync(0, "utf8"));
       if (data === "text") throw new Error("no number");
@@ -162,7 +162,7 @@ describe("synod txn", () => {
     proxy.faultOf = () => (proxy.requests.length === 1 ? "lose" : undefined);
     const first = await run(["txn"], { input: `\ufeff${swap}`, url: proxy.url });
     expect([first.code, JSON.parse(first.stdout)]).toMatchObject([0, { succeeded: true }]);
-    const second = await run(["txn", "--json"], { input: Buffer.from(`\ufeff${swap}`, "utf16le") });
+    const second = await run(["txn", "--json"], { input: `\ufeff${swap}\r\n` });
     expect([second.code, JSON.parse(second.stdout)]).toMatchObject([1, { succeeded: false }]);
   });
 

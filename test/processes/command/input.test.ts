@@ -13,15 +13,16 @@ it("long numbers keep their digits from enqueue through a program to its result"
   expect([code, stdout]).toEqual([0, expect.stringContaining(`"result":${data}`)]);
 });
 
-it("JSON Lines are added as text, with a warning", async () => {
+it("JSON Lines are refused as the data of one job", async () => {
   const { code, stdout, stderr } = await run(["enqueue", "lines"], { input: '{"a":1}\n{"a":2}\n' });
-  expect([code, stderr]).toEqual([0, expect.stringContaining("sent as text")]);
-  expect(await client().job(stdout.trim())).toMatchObject({ data: '{"a":1}\n{"a":2}' });
+  expect([code, stdout, stderr]).toEqual([2, "", expect.stringContaining("the data is not JSON")]);
 });
 
-it("a workflow is read from UTF-16", async () => {
-  const input = Buffer.from('\uFEFF{"steps":{"a":{"sleep":1}}}\r\n', "utf16le").swap16();
-  expect(await run(["workflow", "put", "wide"], { input })).toMatchObject({ code: 0, stderr: "" });
+it("a workflow is read from UTF-8 with a mark and CRLF, and UTF-16 is refused with its cause", async () => {
+  const text = '\uFEFF{"steps":{"a":{"sleep":1}}}\r\n';
+  expect(await run(["workflow", "put", "marked"], { input: text })).toMatchObject({ code: 0, stderr: "" });
+  const { code, stderr } = await run(["workflow", "put", "wide"], { input: Buffer.from(text, "utf16le") });
+  expect([code, stderr]).toEqual([2, expect.stringContaining("standard input is not UTF-8")]);
 });
 
 it("an import without keys warns", async () => {
