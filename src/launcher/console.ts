@@ -47,7 +47,7 @@ export async function buildConsole(root = repository): Promise<Metafile> {
     target: "es2024",
     legalComments: "none",
     plugins: [withoutProxy],
-    // `root` may be a checkout of an older release, which has no `node_modules`.
+    // `root` may be a checkout of a release, which has no `node_modules`.
     nodePaths: [join(repository, "node_modules")],
     logLevel: "silent",
   });

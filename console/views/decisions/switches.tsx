@@ -39,7 +39,7 @@ function Switches({ regions }: Hangs): VNode {
   const status = useJson<StatusJson>("/status", 1_000);
   const [error, setError] = useState<SynodError | null>(null);
   const states = status.data === undefined || status.error !== undefined ? [] : regionsOf(status.data);
-  const isNew = status.data?.set?.epoch === null && status.data.acceptors.some(({ reachable }) => reachable);
+  const isNew = status.data?.set.epoch === null && status.data.acceptors.some(({ reachable }) => reachable);
   // The server initializes `default` before a hang.
   const needsFirstWrite = isNew && address.value.namespace !== "default";
 

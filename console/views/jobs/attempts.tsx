@@ -34,7 +34,7 @@ function stateOf({ state, startedAt, endedAt }: Row): VNode {
   );
 }
 
-/** An attempt from before version 0.4.0 has no start, so its end is shown. */
+/** A stored attempt may have no start. Its end is then shown. */
 const startOf = ({ worker, endedAt, startedAt = endedAt }: Row): VNode => (
   <div class="stack">
     {startedAt !== undefined && <Time at={startedAt} relative={false} />}

@@ -33,7 +33,7 @@ export function Overview(): VNode {
   useEffect(() => noteSource(attention.data), [attention.data]);
   // The welcome stays after the first proposal, because it shows the result.
   const wasEmpty = useRef(false);
-  if (data?.set?.epoch === null && regions?.hasMajority === true) wasEmpty.current = true;
+  if (data?.set.epoch === null && regions?.hasMajority === true) wasEmpty.current = true;
   const about =
     data === undefined ? "Regions, leader and clocks" : `Synod ${data.version}, cluster ${shortened(data.cluster, 16)}`;
   return (

@@ -123,8 +123,6 @@ function membersIn(module: Module, owner: string, nodes: readonly Element[]): re
   const members = nodes.flatMap((node) => memberIn(module, owner, node) ?? []);
   return [...Map.groupBy(members, ({ name }) => name).values()].flatMap(([first, ...others]) => {
     if (first === undefined) return [];
-    // Overloads that exist for programs of earlier releases are shown as the implementation.
-    if (others[0]?.comment.startsWith("@released")) return { ...first, signatures: others.at(-1)?.signatures ?? [] };
     return { ...first, signatures: [first, ...others.slice(0, -1)].flatMap(({ signatures }) => signatures) };
   });
 }

@@ -100,7 +100,7 @@ export async function inspect(
 }
 
 /**
- * A restore takes the newest backup, whichever deployment wrote it. Backups from before version 0.5.0 record no history.
+ * A restore takes the newest backup, whichever deployment wrote it. A manifest may name no history.
  * @param backups within each namespace, the oldest first.
  */
 function noteMixedHistories(session: BackupSession, backups: readonly Backup[]): void {

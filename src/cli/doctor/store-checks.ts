@@ -72,7 +72,7 @@ export async function checkLock(session: DoctorSession, lease: string): Promise<
   const lock = `a lock with a ttl of ${lockTtl} s`;
   if (second === null)
     return failed(`${lock} had not passed to the next client after ${seconds(freeAt - heldAt)}`, advice);
-  session.undoWith("DELETE", `${path}/${second.token}`);
+  session.deleteLater(`${path}/${second.token}`);
   if (freeAt - requestedAt < lockTtl * 1000)
     return failed(`${lock} ended after only ${seconds(freeAt - requestedAt)}`, bugAdvice);
   const headers = { "if-lock": `${session.id};${first.token}` };

@@ -48,9 +48,9 @@ export function judgePushError(message: string): Finding {
 }
 
 export async function checkPush(session: DoctorSession, { url, headers }: DoctorTarget): Promise<Finding> {
-  // Version 0.2.0 cannot delete a queue, so all runs share the same queue.
+  // All runs use one name, so that the next run deletes what a killed one has left.
   const queue = "/queues/doctor";
-  session.undoWith("PUT", queue, {});
+  session.deleteLater(queue);
   try {
     // Several attempts are allowed, because a restart of a replica during a push costs the job an attempt.
     await session.send("PUT", queue, { attempts: 5, lease: 10, push: { url, headers, timeout: targetTimeout } });
@@ -61,7 +61,6 @@ export async function checkPush(session: DoctorSession, { url, headers }: Doctor
   const startedAt = performance.now();
   const added = v.object({ id: v.string() });
   const { id } = await session.ask(added, "POST", `${queue}/jobs`, { data: "synod doctor" }, { repeatable: "once" });
-  session.undoWith("DELETE", `/jobs/${id}`);
   const jobSchema = v.object({ state: v.string(), errors: v.optional(v.array(v.object({ message: v.string() })), []) });
   const job = await session.poll(waitMs, async () => {
     const found = await session.ask(jobSchema, "GET", `/jobs/${id}`);
@@ -81,7 +80,7 @@ export async function checkPush(session: DoctorSession, { url, headers }: Doctor
 
 export async function checkHealthCheck(session: DoctorSession, { url, headers }: DoctorTarget): Promise<Finding> {
   const path = `/services/doctor/${session.id}`;
-  session.undoWith("DELETE", path);
+  session.deleteLater(path);
   const checks = [{ kind: "http", url, headers, interval: targetTimeout, timeout: targetTimeout }];
   const startedAt = performance.now();
   // The address is reserved for documentation, and is never called.

@@ -23,7 +23,7 @@ const forms = [`replace REGION [--with REGION] ${changeFlags}`, `set A,B,C ${cha
 const namespacesAtOnce = 4;
 
 const unlisted =
-  "A namespace that was not used since the upgrade to 0.3.0 is not listed. Name each such one with --namespace.";
+  "A namespace that was last used with version 0.2.0 or earlier is not listed. Name each such one with --namespace.";
 
 /** The state of a namespace when the command has ended. */
 type Row = Omit<RegionsJson, "revision"> & { readonly namespace: string; readonly changed: boolean };
@@ -109,7 +109,7 @@ function oneRegion(what: string, text: string): string {
 
 /**
  * Lists the namespaces. The system, default and current namespaces are always added, because the list may lack
- * namespaces that an older version created. They are returned even if the list cannot be read, because the system
+ * namespaces whose data is older than the list. They are returned even if the list cannot be read, because the system
  * namespace, which holds the list, may itself need the repair.
  */
 async function allNamespaces(

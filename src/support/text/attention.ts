@@ -2,7 +2,6 @@
 
 interface Item {
   readonly message: string;
-  readonly command: string;
 }
 
 const unitsMs: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, min: 60_000, s: 1000 };
@@ -22,7 +21,3 @@ function ageMsOf(item: Item): number {
 /** Sorts old items by age alone. The server sorts by severity first, which puts last month's above last night's. */
 export const newestFirst = <One extends Item>(items: readonly One[]): readonly One[] =>
   [...items].sort((a, b) => ageMsOf(a) - ageMsOf(b));
-
-/** The server's line suits the commands of all releases. The current command can leave the healthy instances out. */
-export const commandOf = ({ command }: Item): string =>
-  command.replace(/^synod services --health any /, "synod services --health critical ");

@@ -22,7 +22,7 @@ function withHistories() {
     expect(response.ok, await response.text()).toBe(true);
   };
   const createToken = async (name: string) => post("tokens", { name, rules: [{ ns: "n", on: "keys", may: ["read"] }] });
-  /** @param isOld whether the backup records no history, as before version 0.5.0. */
+  /** @param isOld whether the backup records no history. */
   const backUp = async (directory = "b", isOld = false, namespace = "n") => {
     const printed = await must(`backup ${directory} --namespace ${namespace} --no-tokens --json`);
     const place = JSON.parse(printed) as { namespace: string; name: string; history: string };

@@ -44,7 +44,6 @@ async function look(session: BackupSession, namespace: string): Promise<Namespac
   showProgress(`examining ${namespace}`);
   const status = await session.send<StatusJson>(namespace, { method: "GET", path: "/status" });
   const { set, acceptors, replicas, warnings } = status;
-  if (set === undefined) throw new CommandError("all regions must run Synod 0.3.0 or later");
   // F17: with a wrong list of regions, a namespace can look empty or lost.
   const wrongList = warnings.find((warning) => warning.startsWith(warningPhrases.wrongList));
   if (wrongList !== undefined) throw new CommandError(wrongList);

@@ -17,7 +17,7 @@ const wentBack = (from: State, to: State): boolean =>
   to.revision < from.revision &&
   (to.replica === null ? to.time > from.time : (to.logTime ?? 0) > (from.logTime ?? Infinity));
 
-/** Versions before 0.5.0 record no history. Then only a revision that went back shows that there are two. */
+/** A stored namespace or a manifest may name no history. Then only a revision that went back shows that there are two. */
 export const isSameHistory = (a: State, b: State): boolean =>
   a.history !== undefined && b.history !== undefined ? a.history === b.history : !wentBack(a, b) && !wentBack(b, a);
 

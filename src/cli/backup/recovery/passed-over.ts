@@ -57,7 +57,7 @@ export async function findPassedOver(
     return passedOver(unknown, startedEmpty);
   // Clients change data all the time, so a working namespace is no failure without a proof of its loss.
   if (present.beganAt === undefined) {
-    const unsure = `${namespace} works, but versions before 0.5.0 record no history. Either clients have changed, or all regions have lost, data in`;
+    const unsure = `${namespace} works, but it and its backup record no history. Either clients have changed, or all regions have lost, data in`;
     session.note(passedOver(unknown, unsure).message);
   }
   return null;

@@ -141,10 +141,7 @@ export const namespaceStatusSchema = named(
       "The region that orders the writes. Null if there is no leader, which is normal for an idle namespace",
       v.nullable(text),
     ),
-    set: about(
-      "The namespace's current regions. Missing if the server is older than version 0.3.0",
-      v.optional(setSchema),
-    ),
+    set: about("The namespace's current regions", setSchema),
     acceptors: about("One entry for each region", v.array(acceptorSchema)),
     replicas: about("One entry for each region", v.array(replicaSchema)),
     clocks: about("One entry for each region", v.array(clockSchema)),
