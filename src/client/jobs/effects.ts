@@ -1,6 +1,6 @@
 /** Writes and follow-up jobs that Synod applies together with the result of a job (SPEC J2). Sends nothing. */
 import { withWholeDelay } from "./delay.ts";
-import { jsonOf } from "./json.ts";
+import { jsonOf } from "../arguments/json.ts";
 import type { NewJobJson } from "../json-types.ts";
 import type { Operation } from "../keys/operation.ts";
 import { is, knownOptions } from "../arguments/options.ts";

@@ -2,7 +2,7 @@
 import { isWellFormed } from "../../support/text/well-formed.ts";
 import { utf8Length } from "../../support/bytes.ts";
 import { jobLimits } from "../../support/limits/jobs.ts";
-import { jsonOf } from "./json.ts";
+import { jsonOf } from "../arguments/json.ts";
 import type { AddResultJson, JobAddedJson } from "../json-types.ts";
 import type { CallOptions } from "../arguments/options.ts";
 import { exchange } from "../transport/resource.ts";

@@ -2,7 +2,7 @@
 import { utf8Length } from "../../support/bytes.ts";
 import { requestLimits } from "../../support/limits/requests.ts";
 import { SynodError } from "../error.ts";
-import { jsonOf } from "../jobs/json.ts";
+import { jsonOf } from "../arguments/json.ts";
 import type { Entry } from "../keys/value.ts";
 
 export interface Stored {

@@ -113,8 +113,8 @@ describe("a worker", () => {
       throw new Error("another error");
     });
     const ended = await Promise.all(ids.map(async (id) => other.job(id, { wait: 30 })));
-    const [size, bigint, notJson] = ["65536", "cannot be sent as JSON", "not JSON"].map((text): unknown =>
-      expect.stringContaining(text),
+    const [size, bigint, notJson] = ["65536", "JSON cannot hold a BigInt", "JSON cannot hold a function"].map(
+      (text): unknown => expect.stringContaining(text),
     );
     expect(ended.map(({ result, errors }) => result ?? errors?.[0]?.message)).toEqual([
       1,

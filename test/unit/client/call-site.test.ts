@@ -1,7 +1,7 @@
 /** Errors name the call and a remedy, and their stack begins at the caller. */
 import { describe, expect, it, vi } from "vitest";
 import { explained } from "../../../src/cli/verbs/client.ts";
-import { json, op, Synod, SynodError, type Fetch } from "../../../src/client/index.ts";
+import { op, Synod, SynodError, type Fetch } from "../../../src/client/index.ts";
 import {
   batchOf,
   broken,
@@ -265,8 +265,6 @@ describe("a common mistake", () => {
     ["10 days: did you mean 900?", async () => call("put", ["a", "1", { ttl: 15 * 60 * 1000 }])],
     ["did you mean 86400?", async () => call("enqueue", ["q", {}, { delay: 86_400_000 }])],
     ["expirationTtl is unknown", async () => call("put", ["a", "1", { expirationTtl: 60 }])],
-    ["missing await", async () => call("enqueue", ["q", { user: Promise.resolve() }])],
-    ["Object.fromEntries", () => json(new Map([[1, 2]]))],
   ])("that may be meant gets only the warning: %s", async (remedy, run) => {
     const warn = vi.spyOn(console, "warn").mockReturnValue();
     expect(await within(0, Promise.resolve(run()))).not.toMatchObject({ code: "invalid-argument" });

@@ -1,10 +1,85 @@
-/** Tests what the library does with numbers that JSON cannot express. */
-import { afterEach, expect, test, vi } from "vitest";
-import type { Synod } from "../../../src/client/index.ts";
-import { jsonOf } from "../../../src/client/jobs/json.ts";
+/** Tests that the library refuses input which JSON would lose or change, and takes all other input. */
+import { Readable } from "node:stream";
+import { runInNewContext } from "node:vm";
+import { expect, test } from "vitest";
+import { json, type Synod } from "../../../src/client/index.ts";
 import { refuse, scripted } from "./scripted-server.ts";
 
-afterEach(() => void vi.restoreAllMocks());
+class Money {
+  readonly #cents = 5;
+  get cents(): number {
+    return this.#cents;
+  }
+}
+
+class Cache extends Map<string, number> {
+  readonly most = 10;
+}
+
+const refusalOf = (text: string): unknown =>
+  expect.objectContaining({ code: "invalid-argument", message: expect.stringContaining(text) as unknown });
+
+test.each<readonly [string, unknown]>([
+  ["a Set", new Set(["admin"])],
+  ["a Set", runInNewContext("new Set([1])")],
+  ["a Map", new Map([["a", 1]])],
+  ["a Map", new Cache()],
+  ["a Promise", Promise.resolve(1)],
+  ["a FormData", new FormData()],
+  ["a URLSearchParams", new URLSearchParams("a=1")],
+  ["a Headers", new Headers({ a: "1" })],
+  ["a Response", new Response("text")],
+  ["a Blob", new Blob(["text"])],
+  ["an Error", Object.assign(new TypeError("text"), { code: 1 })],
+  ["a RegExp", /a/],
+  ["an Array Iterator", [1].values()],
+  ["a stream", Readable.from(["text"])],
+  ["bytes", new Uint8Array([1])],
+  ["bytes", new ArrayBuffer(1)],
+  ["an object whose content is private or inherited", new Money()],
+  ["an object whose content is private or inherited", Object.create({ colour: "blue" })],
+  ["an invalid Date", new Date("soon")],
+  ["NaN", NaN],
+  ["Infinity", Infinity],
+  ["-Infinity", -Infinity],
+  ["a BigInt", 1n],
+  ["a function", () => 1],
+  ["a symbol", Symbol("a")],
+])("json refuses %s, and names the field", (what, lost) => {
+  expect(() => json(lost)).toThrow(refusalOf(`JSON cannot hold ${what}: `));
+  expect(() => json([lost])).toThrow(refusalOf(`JSON cannot hold ${what} in "[0]": `));
+  const users = [{ tags: [{}] }, { address: { city: "Rome" }, age: null, roles: lost }];
+  expect(() => json({ first: {}, users })).toThrow(refusalOf(`JSON cannot hold ${what} in "users[1].roles": `));
+});
+
+test("json refuses undefined and a cycle, but takes one object in two places", () => {
+  expect(() => json(undefined)).toThrow(refusalOf("JSON cannot hold undefined"));
+  const parent: { children: object[] } = { children: [] };
+  parent.children.push({ parent });
+  expect(() => json(parent)).toThrow(refusalOf('a circular reference in "children[0].parent"'));
+  const shared = { a: [] };
+  expect(json([shared, shared, { shared }])).toBe('[{"a":[]},{"a":[]},{"shared":{"a":[]}}]');
+});
+
+test("json writes all other input like JSON.stringify", () => {
+  class Filter {
+    declare readonly state?: string;
+  }
+  class User {
+    readonly name = "Ada";
+    readonly greet = (): string => this.name;
+  }
+  const value = {
+    primitives: ["", 0, -1.5, true, null, undefined, "\uD800"],
+    absent: undefined,
+    empty: [{}, [], Object.create(null), runInNewContext("({})"), new Filter()] as unknown,
+    converted: [new Date(0), new URL("https://example.com"), Buffer.from("a"), { toJSON: () => null }],
+    set: Object.assign(new Set([1]), { toJSON: () => [1] }),
+    user: new User(),
+    tagged: { [Symbol.toStringTag]: "Row", id: 1 },
+  };
+  expect(json(value)).toBe(JSON.stringify(value));
+});
 
 const sendEverywhere = async (synod: Synod, data: unknown) =>
   Promise.allSettled([
@@ -13,24 +88,25 @@ const sendEverywhere = async (synod: Synod, data: unknown) =>
     synod.workflow("w").start(data),
     synod.run("w:1-0").send("paid", data),
     synod.schedule("s").put({ cron: "@daily", zone: "UTC", job: { queue: "q", data } }),
+    synod.txn({ if: [{ key: "a", version: data }] }),
   ]);
 
-test.each([NaN, Infinity, -Infinity])("the number %s is sent as null, with one warning", async (price) => {
-  const warn = vi.spyOn(console, "warn").mockReturnValue();
+test.each([NaN, Infinity, 1n, new Set([1])])(
+  "%s is refused wherever data is sent, before any request",
+  async (lost) => {
+    const server = scripted(refuse(401, "unauthorized"));
+    const results = await sendEverywhere(server.client, { concurrency: lost });
+    expect(results).toMatchObject(Array.from({ length: 6 }, () => ({ reason: refusalOf('concurrency": ') })));
+    expect(server.requests).toEqual([]);
+  },
+);
+
+test("Infinity means no limit in the settings of a queue, and nowhere else", async () => {
   const server = scripted(refuse(401, "unauthorized"));
-  await sendEverywhere(server.client, { price });
-  expect(server.requests.filter(({ body }) => JSON.stringify(body).includes('{"price":null}'))).toHaveLength(5);
-  expect(warn.mock.calls).toEqual([[`synod: JSON has no number ${price}, so it is sent as null in "price"`]]);
-});
-
-test("a BigInt is refused wherever data is sent", async () => {
-  const reason = { code: "invalid-argument", message: expect.stringContaining('1 in "price"') as string };
-  const results = await sendEverywhere(scripted(refuse(401, "unauthorized")).client, { price: 1n });
-  expect(results).toMatchObject(Array.from({ length: 5 }, () => ({ reason })));
-});
-
-test("Infinity means no limit in the settings of a queue, and gets no warning there", () => {
-  const warn = vi.spyOn(console, "warn").mockReturnValue();
-  expect(jsonOf({ concurrency: Infinity, perGroup: Infinity })).toBe('{"concurrency":null,"perGroup":null}');
-  expect(warn).not.toHaveBeenCalled();
+  const queue = server.client.queue("q");
+  const settings = { concurrency: Infinity, perGroup: Infinity, attempts: 3 };
+  await Promise.allSettled([queue.put(settings), queue.update(settings)]);
+  const sent = { concurrency: null, perGroup: null, attempts: 3 };
+  expect(server.requests.map(({ body }) => body)).toEqual([sent, sent]);
+  expect(() => json(settings)).toThrow(refusalOf('Infinity in "concurrency"'));
 });

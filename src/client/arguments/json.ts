@@ -1,0 +1,112 @@
+/**
+ * Writes JSON for values, for the data of jobs, and for the bodies of requests.
+ *
+ * `JSON.stringify` silently writes a `Set` as `{}` and `NaN` as null. Once that is stored, the content is gone. So all
+ * data of the user passes through `jsonOf`, which refuses such input before a request is sent.
+ */
+import { invalid } from "../error.ts";
+
+/** What JSON cannot hold, such as "a Set", and how to pass its content instead. */
+type Loss = readonly [what: string, remedy: string];
+
+/**
+ * Like `JSON.stringify`, but refuses input whose content would be lost or changed. As usual, `toJSON` is called, so a
+ * `Date` becomes text. `undefined` is left out of an object, and is null in an array.
+ * @param root names the value in a message, such as "result".
+ * @throws {SynodError} `invalid-argument`, with the path of the field.
+ */
+export function jsonOf(value: unknown, root = ""): string {
+  // The objects from the root down to the current field, and the name of each in its parent.
+  const parents: unknown[] = [];
+  const names: string[] = [];
+
+  function checked(this: Readonly<Record<string, unknown>>, name: string, field: unknown): unknown {
+    if (typeof field === "string" || Number.isFinite(field)) return field;
+
+    while (parents.length > 0 && parents.at(-1) !== this) parents.pop();
+    names.length = parents.length;
+    names.push(name);
+
+    const loss = parents.includes(field) ? cycle : lossOf(field, this, name);
+    if (loss !== null) throw refusal(loss, pathOf(root, parents, names));
+    if (typeof field === "object" && field !== null) parents.push(field);
+    return field;
+  }
+
+  const text = JSON.stringify(value, checked) as string | undefined;
+  if (text === undefined) throw refusal(["undefined", "pass null"], root);
+  return text;
+}
+
+const cycle: Loss = ["a circular reference", "leave that field out"];
+const convert = "convert it to text, numbers, arrays or plain objects";
+
+const refusal = ([what, remedy]: Loss, path: string) =>
+  invalid(`JSON cannot hold ${what}${path === "" ? "" : ` in ${JSON.stringify(path)}`}: ${remedy}`);
+
+/** Such as `data.users[0].roles`. The first of `names` is the empty name that `JSON.stringify` gives the root. */
+const pathOf = (root: string, parents: readonly unknown[], names: readonly string[]): string =>
+  names.slice(1).reduce((path, name, at) => {
+    if (Array.isArray(parents[at])) return `${path}[${name}]`;
+    return path === "" ? name : `${path}.${name}`;
+  }, root);
+
+/** @param field `holder[name]`, or what its `toJSON` has returned. */
+function lossOf(field: unknown, holder: Readonly<Record<string, unknown>>, name: string): Loss | null {
+  if (field === null) return kindOf(holder[name]) === "Date" ? ["an invalid Date", "pass a valid date, or null"] : null;
+  if (typeof field === "object") return lossOfObject(field);
+  if (typeof field === "number") return [String(field), "pass a finite number, or null"];
+  if (typeof field === "bigint") return ["a BigInt", "pass String(value)"];
+  if (typeof field === "symbol") return ["a symbol", convert];
+  // In an instance of a class, a function is a method, and no content.
+  const isContent = typeof field === "function" && (Array.isArray(holder) || isPlain(holder));
+  return isContent ? ["a function", "pass its result, or leave it out"] : null;
+}
+
+/** The content of these kinds is not in their fields, even if a subclass or a library has added some. */
+const remedyByKind = new Map([
+  ["Map", "pass Object.fromEntries(map)"],
+  ["Set", "pass [...set]"],
+  ["FormData", "pass Object.fromEntries(formData)"],
+  ["URLSearchParams", "pass Object.fromEntries(parameters)"],
+  ["Headers", "pass Object.fromEntries(headers)"],
+  ["Request", "pass its content, such as await request.json()"],
+  ["Response", "pass its content, such as await response.json()"],
+  ["Error", "pass error.message"],
+]);
+
+function lossOfObject(object: object): Loss | null {
+  if (Array.isArray(object)) return null;
+  if ("then" in object && typeof object.then === "function") return ["a Promise", "add the missing await"];
+
+  const kind = kindOf(object);
+  const remedy = remedyByKind.get(kind);
+  if (remedy !== undefined) return [withArticle(kind), remedy];
+  if (ArrayBuffer.isView(object) || kind === "ArrayBuffer") return ["bytes", "pass them as text, such as base64"];
+  if (Symbol.asyncIterator in object) return ["a stream", "read it first, and pass its content"];
+
+  // JSON writes only an object's own fields. A `RegExp`, an iterator or a class with private fields has none.
+  const isWritten = isPlain(object) || Object.keys(object).length > 0 || /^(String|Number|Boolean)$/.test(kind);
+  if (isWritten || (kind === "Object" && !inheritsMembers(object))) return null;
+  return [kind === "Object" ? "an object whose content is private or inherited" : withArticle(kind), convert];
+}
+
+/** Not `instanceof`, because other realms and libraries such as node-fetch have classes of their own. */
+const kindOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
+
+const withArticle = (kind: string): string => `${/^[AEIO]/.test(kind) ? "an" : "a"} ${kind}`;
+
+const prototypeOf = (object: object): object | null => Object.getPrototypeOf(object) as object | null;
+
+/** True for an object literal of any realm, and for an object without a prototype. */
+function isPlain(object: object): boolean {
+  const prototype = prototypeOf(object);
+  return prototype === null || prototypeOf(prototype) === null;
+}
+
+/** False for an instance of a class that only declares fields. Without any field, such an instance is really empty. */
+function inheritsMembers(object: object): boolean {
+  const prototype = prototypeOf(object);
+  if (prototype === null || isPlain(object)) return false;
+  return Reflect.ownKeys(prototype).some((name) => name !== "constructor") || inheritsMembers(prototype);
+}
