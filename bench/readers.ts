@@ -37,7 +37,7 @@ async function measure({ words, choices }: Run<"only">): Promise<Report> {
 await runBenchmark({
   name: "readers",
   words: ["[DIR]", "[DIR]"],
-  method: `A gateway and a replica share one isolate, in virtual time. Each DIR is another checkout, from 0.9.0 on, after npm ci.
+  method: `A gateway and a replica share one isolate, in virtual time. Each DIR is another checkout, after npm ci.
 A slow client reads 200 kB/s. The delay is the longest of the clients that a case names first.
 Each count is for these clients + all others. The memory is the largest growth of Node's live heap and buffers.`,
   flags: { only: `the cases, of ${keysOf(cases).join(", ")}` },

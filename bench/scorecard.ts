@@ -7,10 +7,9 @@
  * server, and must fit those of the release too. If it does not, the run fails, and `scorecard/sources.ts` has the
  * remedy. Computing takes no virtual time, so a change of processor time does not show here.
  */
-import { readChoice } from "../src/cli/flags.ts";
 import { CommandError, UsageError } from "../src/program/errors.ts";
 import { checkoutOf, MissingHistory } from "../test/released/checkout.ts";
-import { released, type Release } from "../test/released/versions.ts";
+import { lastRelease } from "../test/released/versions.ts";
 import { progress, runBenchmark, times, type Report, type Run } from "./run.ts";
 import { acceptedTrades } from "./scorecard/accepted.ts";
 import { compareScenario, type Comparison, type Measure } from "./scorecard/comparison.ts";
@@ -20,7 +19,7 @@ import { startSide, type Side } from "./scorecard/side.ts";
 /** `--unpaired` adds this to each seed of the working tree. */
 const unpairedOffset = 1_000;
 
-type Flag = "only" | "seed" | "unpaired" | "release" | "jobs";
+type Flag = "only" | "seed" | "unpaired" | "jobs";
 
 /** Two processes that take turns, so they need one core. */
 interface Pair {
@@ -37,25 +36,22 @@ function chooseScenarios(names: readonly string[], only: string | undefined): re
   return names.filter((name) => texts.some((text) => name.includes(text)));
 }
 
-async function startPairs({ resources, integer }: Run<Flag>, version: Release): Promise<readonly Pair[]> {
-  const checkout = await checkoutOf(version).catch((error: unknown) => {
+async function startPairs({ resources, integer }: Run<Flag>): Promise<readonly Pair[]> {
+  const checkout = await checkoutOf(lastRelease).catch((error: unknown) => {
     throw error instanceof MissingHistory ? new CommandError(error.message) : error;
   });
   const startPair = async (): Promise<Pair> => ({
-    release: await startSide(resources, version, checkout),
+    release: await startSide(resources, lastRelease, checkout),
     tree: await startSide(resources, "the working tree", null),
   });
   return Promise.all(times(integer("jobs", 1), startPair));
 }
 
 async function measure(run: Run<Flag>): Promise<Report> {
-  const lastRelease = released.at(-1) ?? released[0];
-  const version = readChoice("--release", run.text("release"), released) ?? lastRelease;
   const firstSeed = run.integer("seed", 1);
   const offset = run.isSet("unpaired") ? unpairedOffset : 0;
-  const trades = acceptedTrades.filter(({ release }) => release === version);
 
-  const pairs = await startPairs(run, version);
+  const pairs = await startPairs(run);
   const allNames = pairs[0]?.tree.scenarios ?? [];
   const waiting = [...chooseScenarios(allNames, run.text("only"))];
   const comparisons: Comparison[] = [];
@@ -64,7 +60,7 @@ async function measure(run: Run<Flag>): Promise<Report> {
       progress(name);
       const before: Measure = async (scenario, round) => release.run(scenario, firstSeed + round);
       const after: Measure = async (scenario, round) => tree.run(scenario, firstSeed + round + offset);
-      comparisons.push(await compareScenario(name, { before, after }, run.rounds, trades));
+      comparisons.push(await compareScenario(name, { before, after }, run.rounds, acceptedTrades));
     }
   };
   await Promise.all(pairs.map(work));
@@ -79,7 +75,7 @@ async function measure(run: Run<Flag>): Promise<Report> {
     .map(({ name, scenario }) => `"${name}" of "${scenario}" may be worse. Look at it with other seeds.`);
   const verdict = problems.length === 0 ? ["Passed", passed] : ["Failed", ...problems];
   const result = [...verdict, ...suspects];
-  return { tables: { differences: differencesTable(figures, version), result: result.map((line) => [line]) } };
+  return { tables: { differences: differencesTable(figures, lastRelease), result: result.map((line) => [line]) } };
 }
 
 await runBenchmark({
@@ -93,7 +89,6 @@ or if 8 seeds show a failure that the release has in none.`,
     only: 'runs the scenarios with one of these texts in their name, such as "busy|new gateways"',
     seed: "the first seed (1)",
     unpaired: "gives the working tree other seeds than the release, to look for false alarms",
-    release: "compares with an earlier release",
     jobs: "how many cores are used (1)",
   },
   switches: ["unpaired"],

@@ -5,7 +5,7 @@ import { bundleWorker } from "../src/launcher/bundle.ts";
 import { findPort } from "../src/launcher/ports.ts";
 import { CommandError } from "../src/program/errors.ts";
 import { checkoutOf, MissingHistory } from "../test/released/checkout.ts";
-import { released } from "../test/released/versions.ts";
+import { lastRelease } from "../test/released/versions.ts";
 import type { Resources } from "../test/support/measuring/resources.ts";
 import { inTurns, type Turn } from "./comparison.ts";
 import { progress, runBenchmark, times, type Report, type Run } from "./run.ts";
@@ -39,11 +39,10 @@ async function build(resources: Resources, name: string, checkout: string): Prom
 }
 
 async function buildLastRelease(resources: Resources): Promise<BuiltPackage> {
-  const version = released.at(-1) ?? released[0];
-  const checkout = await checkoutOf(version).catch((error: unknown) => {
+  const checkout = await checkoutOf(lastRelease).catch((error: unknown) => {
     throw error instanceof MissingHistory ? new CommandError(error.message) : error;
   });
-  return build(resources, version, checkout);
+  return build(resources, lastRelease, checkout);
 }
 
 async function createSite(resources: Resources): Promise<Site> {

@@ -1,8 +1,8 @@
 /**
  * Goes a new user's way outside of the repository: installs the packed package, runs `synod init`, and then the
  * project's own commands. Drives the app under `wrangler dev`, also across a restart. Needs the npm registry.
- * With `--all`, it also checks the standalone project, and that the project of each release works unchanged, with the
- * tools that it pins. The app's data then moves to the older runtime of such a project, and back.
+ * With `--all`, it also checks the standalone project, and that the recorded projects work unchanged, with the
+ * tools that they pin. The app's data then moves to the older runtime of such a project, and back.
  *
  *   npm run suite -- starter [--all]
  */
@@ -159,7 +159,7 @@ async function checkReleasedProjects(app: string, made: Made): Promise<void> {
     console.log(`the project of ${version}`);
     const project = join(scratch, version);
     unpackProject(version, join(app, tarballPath), project);
-    // Most releases pin the same tools, so npm has little to replace.
+    // The projects share many packages, so npm has less to fetch.
     if (previous !== undefined) renameSync(join(previous, "node_modules"), join(project, "node_modules"));
     checkCommands(project);
     if (version === releaseWithLowestTools) await moveDataAndBack(app, project, made);

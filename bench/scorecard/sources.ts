@@ -11,11 +11,23 @@ const treeUrl = new URL("../../", import.meta.url).href;
  */
 const pathsOfRelease = ["src/", "workers/"];
 
+/** Today's file or folder, and where the release has it. The first match counts. A new release empties this table. */
+const movedPaths: readonly (readonly [today: string, inRelease: string])[] = [
+  ["src/client/time/shared-sources.ts", "src/client/clocks/shared-sources.ts"],
+  ["src/client/time/", "src/client/"],
+  ["workers/gateway/", "workers/"],
+];
+
 /** Git does not have these generated files, and no scenario uses them. */
 const generatedFiles = ["workers/console/files.js", "workers/features/openapi/routes/document.js"];
 
 const comesFromRelease = (path: string): boolean =>
   pathsOfRelease.some((prefix) => path.startsWith(prefix)) && !generatedFiles.includes(path);
+
+function pathInRelease(path: string): string {
+  const moved = movedPaths.find(([today]) => path.startsWith(today));
+  return moved === undefined ? path : path.replace(...moved);
+}
 
 /** From now on, imports get the server and the library from this checkout, and all else from the working tree. */
 export function importFromRelease(checkout: string): void {
@@ -31,7 +43,7 @@ export function importFromRelease(checkout: string): void {
       const path = href.slice(base?.length);
       if (base === undefined || path.includes("node_modules/")) return nextResolve(specifier, context);
 
-      return nextResolve(`${comesFromRelease(path) ? releaseUrl : treeUrl}${path}`, context);
+      return nextResolve(comesFromRelease(path) ? releaseUrl + pathInRelease(path) : treeUrl + path, context);
     },
   });
 }

@@ -9,20 +9,18 @@ import { SEMANTICS } from "../../src/store/shared/semantics.ts";
 import { startMixed, type Mixed } from "../mixed/launch.ts";
 import { allParts, partsOfMessage } from "../mixed/parts.ts";
 import { furtherRequests, holderRules, newerRequests, notSent, type Requests } from "../mixed/requests.ts";
+import { changedResponses } from "../released/breaks.ts";
 import { checkoutOf, isMissingRelease } from "../released/checkout.ts";
 import { Busy, Client, type Answer } from "../released/client.ts";
-import { correctionsOf } from "../released/correct.ts";
-import { corrections } from "../released/corrections.ts";
 import { textIn } from "../released/json.ts";
 import { playAll } from "../released/play.ts";
 import { readRecording } from "../released/recording.ts";
 import { reportOn } from "../released/report.ts";
 import { bearer } from "../released/requests/tokens.ts";
-import { released } from "../released/versions.ts";
+import { lastRelease } from "../released/versions.ts";
 
-const last = released.reduce((_, later) => later);
 const current = resolve(import.meta.dirname, "../..");
-const older = await checkoutOf(last).catch((error: unknown) => {
+const older = await checkoutOf(lastRelease).catch((error: unknown) => {
   if (!isMissingRelease(error)) throw error;
   return "";
 });
@@ -32,10 +30,10 @@ const attempts = 5;
 
 const isWithin = (part: string, outer: string): boolean => `${part}.`.startsWith(`${outer}.`);
 
-describe.skipIf(older === "")(`[W1] beside ${last}`, { concurrent: true, timeout: 900_000 }, () => {
+describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, timeout: 900_000 }, () => {
   it("the current gateway works with the older objects, and refuses what they cannot do", async () => {
     await withMixed(current, older, async (synod) => {
-      expect(await changedResponses(synod)).toEqual([]);
+      expect(await unexpectedResponses(synod)).toEqual([]);
       expect(await lastingProblems(synod)).toEqual([]);
 
       for (const [part, requests] of Object.entries(newerRequests)) {
@@ -52,7 +50,7 @@ describe.skipIf(older === "")(`[W1] beside ${last}`, { concurrent: true, timeout
     const refused = SEMANTICS > ofRelease.SEMANTICS ? ["backups: /backup"] : [];
 
     await withMixed(older, current, async (synod) => {
-      expect(await changedResponses(synod, refused)).toEqual([]);
+      expect(await unexpectedResponses(synod, refused)).toEqual([]);
       expect(await lastingProblems(synod)).toEqual([]);
     });
   });
@@ -80,14 +78,14 @@ async function withMixed(gateway: string, objects: string, check: (synod: Mixed)
  * Sends the recorded requests. A correction of a response may be in the gateway or in an object, so the recorded response
  * and the corrected one are both right.
  */
-async function changedResponses({ url }: Mixed, ignored: readonly string[] = []): Promise<readonly string[]> {
-  const observed = await playAll(url, { version: last });
-  const compared = [...readRecording(last, "api")].filter(([request]) => !ignored.includes(request));
+async function unexpectedResponses({ url }: Mixed, ignored: readonly string[] = []): Promise<readonly string[]> {
+  const observed = await playAll(url);
+  const compared = [...readRecording(lastRelease, "api")].filter(([request]) => !ignored.includes(request));
 
   return compared.flatMap((recorded) => {
     const recording = new Map([recorded]);
     const isAsRecorded = reportOn(recording, observed, []).length === 0;
-    return isAsRecorded ? [] : reportOn(recording, observed, correctionsOf(last, corrections));
+    return isAsRecorded ? [] : reportOn(recording, observed, changedResponses);
   });
 }
 

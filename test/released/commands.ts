@@ -1,29 +1,27 @@
 /**
- * Reads the commands, flags and exports of a released version from its `commands.json`. That file is copied from the
+ * Reads the commands, flags and exports of the last release from its `commands.json`. That file is copied from the
  * help texts, `package.json` and the public modules.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { folderOf } from "./versions.ts";
+import { folderOf, lastRelease } from "./versions.ts";
 
-/** The values that a module of the package exports, each with its properties. `test/compatibility` compares the types. */
+/** The values that a module of the package exports, each with its properties. */
 export type Exports = Readonly<Record<string, readonly string[]>>;
 
 interface Commands {
   /** Commands of `synod`, each with its flags and a value for those that take one. */
   readonly synod: Readonly<Record<string, readonly string[]>>;
   /** The words that may follow a command. */
-  readonly verbs?: Readonly<Record<string, readonly string[]>>;
+  readonly verbs: Readonly<Record<string, readonly string[]>>;
   /** npm's scripts with their flags. Those without flags, or with plain arguments only, must exist. */
   readonly scripts: Readonly<Record<string, readonly string[]>>;
-  /** What modules export, and the members of exported classes. */
-  readonly modules: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
   /** By the name under which users import the module. */
-  readonly exports?: Readonly<Record<string, Exports>>;
+  readonly exports: Readonly<Record<string, Exports>>;
 }
 
-export const readCommands = (version: string): Commands =>
-  JSON.parse(readFileSync(join(folderOf(version), "commands.json"), "utf8")) as Commands;
+export const readCommands = (): Commands =>
+  JSON.parse(readFileSync(join(folderOf(lastRelease), "commands.json"), "utf8")) as Commands;
 
 /** A TypeScript program that compiles and bundles only if the module has all these exports. */
 export function programUsing(module: string, values: Exports): string {

@@ -5,78 +5,35 @@ import type { Release } from "./versions.ts";
 /** In a correction: the member is no longer answered. */
 export const gone: unique symbol = Symbol("gone");
 
-interface OfRelease {
-  /** The only release whose answer is wrong. Default: all releases that recorded the request. */
+export interface Correction {
+  /** The only release whose answer differs. Default: all releases that recorded the request. */
   readonly version?: Release;
-}
-
-export interface Correction extends OfRelease {
+  /** The group or the stored set, a colon and the request's name, such as "locks: release again". */
   readonly request: string;
+  /**
+   * The new value of each changed path: `status`, `headers.<name>`, `body` or `body.results.0.status`. `gone` marks a
+   * removed member. `~string`, `~digits` (a number as text), `~number`, `~boolean`, `~array`, `~object` and `~any` match
+   * any value of that type.
+   */
   readonly now: Readonly<Record<string, Json | typeof gone>>;
-  readonly reason: string;
 }
 
-/** A group of requests makes fewer revisions: all later ones have lower numbers. */
-export interface FewerRevisions extends OfRelease {
-  readonly group: string;
-  /** Released revisions whose changes belong to the revision before. */
-  readonly joined: readonly number[];
-  readonly reason: string;
-}
-
-/** A release refused requests that an earlier one answered. Only the earlier recording counts for them. */
-interface Restored {
-  readonly version: Release;
-  /** The name of a request, or of a group with its colon. */
-  readonly restored: string;
-  readonly reason: string;
-}
-
-export type AnyCorrection = Correction | FewerRevisions | Restored;
-
-export const correctionsOf = (release: Release, all: readonly AnyCorrection[]): readonly AnyCorrection[] =>
+export const correctionsOf = (release: Release, all: readonly Correction[]): readonly Correction[] =>
   all.filter(({ version = release }) => version === release);
 
-/** A released answer as it should have been. Of several corrections the later ones count. */
-export function corrected(name: string, released: Json, corrections: readonly AnyCorrection[]): Json {
-  let value = released;
-  for (const correction of corrections) {
-    if ("restored" in correction) {
-      if ([name, `${name.split(":", 1)[0]}:`].includes(correction.restored)) return "~any";
-    } else if ("group" in correction) {
-      if (name.startsWith(`${correction.group}:`)) value = renumbered(value, correction.joined);
-    } else if (correction.request === name) {
-      for (const [at, changed] of Object.entries(correction.now)) {
-        value = replaced(value, at.split("."), changed) ?? null;
-      }
-    }
-  }
-  return value;
-}
-
-/** Members and headers that hold a revision. */
-const revisions: ReadonlySet<string> = new Set([
-  ...["synod-index", "synod-revision", "x-consul-index", "index", "revision", "createRevision", "modRevision"],
-  ...["CreateIndex", "ModifyIndex", "LTime"],
-]);
-
-function renumbered(value: Json, joined: readonly number[], name = ""): Json {
-  if (isList(value)) return value.map((item) => renumbered(item, joined));
-  if (isObject(value)) {
-    return Object.fromEntries(
-      Object.entries(value).map(([member, inner]) => [member, renumbered(inner, joined, member)]),
-    );
-  }
-  if (!revisions.has(name) || value === null || !/^\d+$/.test(String(value))) return value;
-  const now = Number(value) - joined.filter((one) => one <= Number(value)).length;
-  return typeof value === "string" ? String(now) : now;
+/** A released answer as it must be now. Of several corrections the later ones count. */
+export function corrected(name: string, released: Json, corrections: readonly Correction[]): Json {
+  return corrections
+    .filter(({ request }) => request === name)
+    .flatMap(({ now }) => Object.entries(now))
+    .reduce((value, [at, changed]) => replaced(value, at.split("."), changed) ?? null, released);
 }
 
 /** Corrections that change none of the recorded answers: their request is misspelt, or the answer was never wrong. */
 export function idleCorrections(
-  corrections: readonly AnyCorrection[],
+  corrections: readonly Correction[],
   recordings: readonly ReadonlyMap<string, Json>[],
-): readonly AnyCorrection[] {
+): readonly Correction[] {
   const answers = recordings.flatMap((recording) => [...recording]);
   return corrections.filter((correction) =>
     answers.every(

@@ -1,6 +1,6 @@
 /**
  * Records the answers and stored data of a released version. Add it to `versions.ts` and write its `commands.json`.
- * Usage: npm run released -- --version 0.2.0
+ * Usage: npm run released -- --version VERSION
  * The release is built from the git history, or from the directory `--checkout`.
  * `--runs N` sets the repetitions (5). Values that vary are recorded by type, so use a busy machine to make them vary.
  * `--only NAME` records only `api`, `project` or one data set.
@@ -19,7 +19,7 @@ import { playAll } from "./play.ts";
 import { releasesWithProject, storeProject } from "./project.ts";
 import { readRecording, recordingOf, writeRecording } from "./recording.ts";
 import { readSet, serveChecked, setOf, setsOf, type SetName } from "./stored-sets.ts";
-import { folderOf, released, type Release } from "./versions.ts";
+import { folderOf, lastRelease, released, type Release } from "./versions.ts";
 
 async function recordApi(version: Release, checkout: string, runs: number, group?: string): Promise<void> {
   const all: ReadonlyMap<string, Json>[] = [];
@@ -27,7 +27,7 @@ async function recordApi(version: Release, checkout: string, runs: number, group
     const directory = mkdtempSync(join(tmpdir(), "synod-released-"));
     const synod = await launch(checkout, join(directory, "data"));
     try {
-      all.push(await playAll(synod.url, { version, group }));
+      all.push(await playAll(synod.url, group));
     } finally {
       await synod.stop();
       rmSync(directory, { recursive: true, force: true });
@@ -79,7 +79,7 @@ const checkout = values.checkout === undefined ? await checkoutOf(version) : res
 mkdirSync(folderOf(version), { recursive: true });
 const runs = Number(values.runs);
 const isWanted = (name: string): boolean => (values.group === undefined ? (values.only ?? name) : "api") === name;
-if (isWanted("api")) await recordApi(version, checkout, runs, values.group);
+if (isWanted("api") && version === lastRelease) await recordApi(version, checkout, runs, values.group);
 if (isWanted("project") && releasesWithProject.includes(version)) storeProject(version, checkout);
 const stopServing = await serveChecked();
 for (const name of setsOf(version)) {

@@ -2,8 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { Busy, Client, type Answer } from "./client.ts";
 import type { Json } from "./json.ts";
-import { requestsSince, requestsWithoutNamespace, type Requests } from "./requests/all.ts";
-import { includes, released, type Release } from "./versions.ts";
+import { groupsInNamespace, groupsWithoutNamespace, type Requests } from "./requests/all.ts";
 
 /** How often a group of requests starts again in a fresh namespace, on a machine that is too busy. */
 const attempts = 5;
@@ -16,20 +15,11 @@ type Group = readonly [name: string, requests: Requests];
 /** The answers by request. */
 type Answers = ReadonlyMap<string, Answer>;
 
-interface Choice {
-  /** Only the groups that this release can answer. */
-  readonly version?: Release;
-  readonly group?: string | undefined;
-}
-
-/** Sends everything that is recorded of the API, or a part of it. @returns the answers by `group: request`. */
-export async function playAll(url: string, { version, group }: Choice = {}): Promise<ReadonlyMap<string, Json>> {
-  const known = released.filter((since) => version === undefined || includes(version, since));
-  const requests = known.flatMap((since) => Object.entries(requestsSince[since]));
-  const unprefixed = known.flatMap((since) => Object.entries(requestsWithoutNamespace[since]));
+/** Sends everything that is recorded of the API, or one group. @returns the answers by `group: request`. */
+export async function playAll(url: string, group?: string): Promise<ReadonlyMap<string, Json>> {
   const isChosen = ([name]: Group): boolean => (group ?? name) === name;
-  const own = await play(url, requests.filter(isChosen), true);
-  const others = await play(url, unprefixed.filter(isChosen), false);
+  const own = await play(url, Object.entries(groupsInNamespace).filter(isChosen), true);
+  const others = await play(url, Object.entries(groupsWithoutNamespace).filter(isChosen), false);
   return new Map([...own, ...others].map(([name, { status, headers, body }]) => [name, { status, headers, body }]));
 }
 

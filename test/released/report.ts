@@ -1,6 +1,6 @@
 /** Compares all answers with a recording, and describes each difference. */
 import { differences, type Difference } from "./compare.ts";
-import { corrected, type AnyCorrection } from "./correct.ts";
+import { corrected, type Correction } from "./correct.ts";
 import type { Json } from "./json.ts";
 import { steady } from "./patterns.ts";
 import type { Recording } from "./recording.ts";
@@ -12,7 +12,7 @@ export type Observed = ReadonlyMap<string, Json>;
 export function reportOn(
   recording: Recording,
   observed: Observed,
-  corrections: readonly AnyCorrection[],
+  corrections: readonly Correction[],
 ): readonly string[] {
   return [...recording].flatMap(([request, released]) => {
     const found = differences(corrected(request, released, corrections), observed.get(request));
@@ -26,11 +26,11 @@ function describe(request: string, found: readonly Difference[]): string {
   const changes = found.map(
     ({ at, now }) => `${JSON.stringify(at)}: ${shown(now === undefined ? now : settled(at, now))}`,
   );
-  const entry = `{ request: ${JSON.stringify(request)}, now: { ${changes.join(", ")} }, reason: "" },`;
+  const entry = `{ request: ${JSON.stringify(request)}, now: { ${changes.join(", ")} } },`;
   return [
     request,
     ...lines,
-    "  If the released answer was wrong, add this to test/released/corrections.ts:",
+    "  If this is intended, add this to test/released/breaks.ts, or for stored data to corrections.ts:",
     `  ${entry}`,
   ].join("\n");
 }

@@ -8,7 +8,7 @@ import { listIn, memberOf, textIn, type Json } from "./json.ts";
 import { count, threeDaily } from "./requests/counting.ts";
 import { add } from "./requests/jobs.ts";
 
-/** In seconds. The library of 0.4.0 judges a result of `once` by the machine's clock, which a test cannot set back. */
+/** In seconds. The stored results of `once` have this ttl, so that they never expire. */
 const century = 3_155_760_000;
 
 const queues = ["mail", "reports"];

@@ -1,5 +1,5 @@
 /**
- * Writes and reads what version 0.5.0 added: keys with a ttl in every kind of write, refunds, snoozed jobs, strict pushes,
+ * Writes and reads keys with a ttl in every kind of write, refunds, snoozed jobs, strict pushes,
  * steps with `otherwise`, a quota of decisions, and declared plans. `opened.ts` has those plans.
  */
 import type { Synod } from "../../src/client/index.ts";

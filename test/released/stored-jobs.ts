@@ -1,4 +1,4 @@
-/** Writes and reads jobs in every state, runs, schedules, and what version 0.2.0 added to the registry. */
+/** Writes and reads jobs in every state, runs, schedules, and the agents and checks of the registry. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "./client.ts";
 import { listIn, memberOf, numberIn, textIn, type Json } from "./json.ts";
@@ -14,7 +14,7 @@ const large = { digits: "0123456789".repeat(500) };
 
 const everyMinute = { cron: "* * * * *", zone: "UTC", job: { queue: "reports", data: "tick" } };
 
-/** @param firing the plan of a schedule that must fire once. Version 0.2.0 has none that fires within seconds. */
+/** @param firing the plan of a schedule that must fire once. */
 export async function writeJobs(client: Client, firing: object = everyMinute): Promise<void> {
   await client.send("configure", "PUT /queues/mail", { lease: longLease, attempts: 3, perGroup: 1 });
   const reports = {

@@ -1,4 +1,4 @@
-/** Writes and reads what version 0.6.0 added: a put that keeps a ttl, uncounted attempts, and the owner of an instance. */
+/** Writes and reads a put that keeps a ttl, uncounted attempts, and the owner of an instance. */
 import type { Client } from "./client.ts";
 import { textIn, type Json } from "./json.ts";
 import { add, claim, longLease, report } from "./requests/jobs.ts";

@@ -1,4 +1,4 @@
-/** Writes and reads what version 0.8.0 added: a run that keeps a late result, and a step that names its failed job. */
+/** Writes and reads a run that keeps a late result, and a step that names its failed job. */
 import type { Client } from "./client.ts";
 import { textIn, type Json } from "./json.ts";
 import { claim, longLease, report } from "./requests/jobs.ts";

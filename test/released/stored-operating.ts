@@ -1,4 +1,4 @@
-/** Writes and reads what version 0.3.0 added: API tokens, changed regions, a quota, moves, and more of jobs. */
+/** Writes and reads API tokens, changed regions, a quota, moves, and more of jobs. */
 import { createHash } from "node:crypto";
 import type { Client } from "./client.ts";
 import { isObject, listIn, textIn, type Json } from "./json.ts";

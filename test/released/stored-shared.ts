@@ -1,4 +1,4 @@
-/** Writes and reads what version 0.10.0 added: an API token that its holders cannot revoke, rotate or change. */
+/** Writes and reads an API token that its holders cannot revoke, rotate or change. */
 import type { Client } from "./client.ts";
 import { textIn, type Json } from "./json.ts";
 import { bearer } from "./requests/tokens.ts";

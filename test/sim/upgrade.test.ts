@@ -1,5 +1,5 @@
 /**
- * A rolling upgrade from 0.6.0 in simulated clusters, while regions, links and disks fail. That version is
+ * A rolling upgrade in simulated clusters, while regions, links and disks fail. The previous version is
  * the current code behind a `WireVersion` that reports lower semantics. The votes show which semantics the log contains.
  */
 import { expect, it } from "vitest";

@@ -8,14 +8,13 @@ import type { Decoded, Undecodable } from "../../src/wire/envelope.ts";
 const ours = '{"v":1,';
 const theirs = '{"v":2,';
 
-/** Version 0.6.0 reports older semantics, and has no hint that it is cut off (L42). */
 const asOldestPeer = (message: string): string =>
-  message.replaceAll(',"cutOff":true', "").replace(/"(knows|semantics)":\d+/g, `"$1":${oldestPeerSemantics}`);
+  message.replace(/"(knows|semantics)":\d+/g, `"$1":${oldestPeerSemantics}`);
 
 export class WireVersion {
   /** Runs the next version. */
   next = false;
-  /** Runs version 0.6.0: it reports that version's semantics, and learns of no newer ones. */
+  /** Runs the previous version: it reports the oldest semantics of a peer, and learns of no newer ones. */
   previous = false;
 
   /** Converts an outgoing message to this node's version. */

@@ -48,9 +48,8 @@ function bodyOf<Body>(decoded: Decoded<Body>): Body {
 
 export class AcceptorObjects {
   readonly place: Place = { cluster: "c", namespace: "n", regions: firstRegions };
-  /** Regions that do not answer, and regions whose version knows no change. */
+  /** Regions that do not answer. */
   readonly down = new Set<string>();
-  readonly outdated = new Set<string>();
   /** The size of each region's databases. */
   readonly usedBytes = new Map<string, number>();
   /** The clock of all objects. */
@@ -80,10 +79,9 @@ export class AcceptorObjects {
 
   /** Each call starts the object anew, so only its rows count. */
   call(region: string, plan: string | null, sent: AcceptorRequest): AcceptorReply | null {
-    const isOld = this.outdated.has(region);
-    if (this.down.has(region) || (isOld && sent.type === "change")) return null;
+    if (this.down.has(region)) return null;
     const executor = new AcceptorExecutor({
-      sql: this.sql(region, isOld ? null : plan),
+      sql: this.sql(region, plan),
       random: this.#random,
       object: "object",
       now: () => this.now,
@@ -91,7 +89,6 @@ export class AcceptorObjects {
       transaction: (work) => work(),
     });
     const reply = executor.receive(bodyOf(decodeAcceptorRequest(encodeAcceptorRequest(sent))));
-    if (isOld && reply.type === "identity") return { type: "identity", identity: reply.identity };
     return bodyOf(decodeAcceptorReply(encodeAcceptorReply(reply)));
   }
 

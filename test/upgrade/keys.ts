@@ -19,7 +19,7 @@ interface Read extends Write {
   readonly by: string;
 }
 
-/** Since 0.2.0, values of this size are stored apart from their keys. */
+/** Values of this size are stored apart from their keys. */
 const largeBytes = 5_000;
 
 const brief = (value: string | null): string => value?.trim() ?? "nothing";

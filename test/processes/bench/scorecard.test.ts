@@ -5,13 +5,13 @@ import { resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { beforeEach, expect, it } from "vitest";
 import { checkoutOf, isMissingRelease } from "../../released/checkout.ts";
-import { released } from "../../released/versions.ts";
+import { lastRelease } from "../../released/versions.ts";
 
 const main = resolve(import.meta.dirname, "../../../bench/main.ts");
 const scenario = "steady, 16 writers beside the leader";
 
 beforeEach(async ({ skip }) => {
-  await checkoutOf(released.at(-1) ?? released[0]).catch((error: unknown) => {
+  await checkoutOf(lastRelease).catch((error: unknown) => {
     if (isMissingRelease(error)) skip(error.message);
     throw error;
   });

@@ -1,4 +1,4 @@
-/** What version 0.2.0 added to older parts of the API. */
+/** Fences of elections, odd bodies, etcd's login, probes and socket, and requests of other origins. */
 import type { Client } from "../client.ts";
 import { numberIn } from "../json.ts";
 

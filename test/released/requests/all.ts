@@ -7,7 +7,6 @@ import { namespaceDeletion } from "../stored-deleted.ts";
 import { readKept, writeKept } from "../stored-kept.ts";
 import { readLateResult, writeLateResult } from "../stored-late.ts";
 import { readSharedToken, writeSharedToken } from "../stored-shared.ts";
-import type { Release } from "../versions.ts";
 import { additions } from "./additions.ts";
 import { consulKeys, consulSessions } from "./consul.ts";
 import { consulLocality, consulRegistry } from "./consul-services.ts";
@@ -34,7 +33,9 @@ import { schedules, workflows, workflowSteps } from "./workflows.ts";
 
 export type Requests = (client: Client) => Promise<void>;
 
-const first = {
+type Groups = Readonly<Record<string, Requests>>;
+
+export const groupsInNamespace: Groups = {
   keys,
   rules,
   batches,
@@ -57,9 +58,6 @@ const first = {
   "consul registry": consulRegistry,
   dns,
   "ignored input": ignoredInput,
-};
-
-const second = {
   jobs,
   "failing jobs": failingJobs,
   "order of jobs": jobOrder,
@@ -69,9 +67,6 @@ const second = {
   "consul agents": consulAgents,
   "host checks": checksOnHosts,
   additions,
-};
-
-const third = {
   lists,
   "large values": largeValues,
   "control of queues": queueControl,
@@ -81,50 +76,25 @@ const third = {
   moves,
   regions,
   backups,
-};
-
-type GroupsByRelease = Readonly<Record<Release, Readonly<Record<string, Requests>>>>;
-
-/** The groups by the release that introduced their routes. */
-export const requestsSince: GroupsByRelease = {
-  "0.1.0": first,
-  "0.2.0": second,
-  "0.3.0": third,
-  "0.4.0": { counters, "rate limits": rateLimits, diagnosis },
-  "0.5.0": {
-    "expiring keys": expiringKeys,
-    refunds,
-    "many decisions": manyDecisions,
-    "waiting jobs": waitingJobs,
-  },
-  "0.6.0": {
-    "kept state": async (client) => readKept(client, await writeKept(client)),
-    "time of regions": timeOfRegions,
-  },
-  "0.7.0": { "default key of proposals": defaultProposalKey },
-  "0.8.0": { monitor, "late results": async (client) => readLateResult(client, await writeLateResult(client)) },
-  "0.9.0": {},
-  "0.10.0": { "consul locality": consulLocality },
-  "0.11.0": {},
-  "0.12.0": {},
-  "0.13.0": {},
-  "0.14.0": {},
+  counters,
+  "rate limits": rateLimits,
+  diagnosis,
+  "expiring keys": expiringKeys,
+  refunds,
+  "many decisions": manyDecisions,
+  "waiting jobs": waitingJobs,
+  "kept state": async (client) => readKept(client, await writeKept(client)),
+  "time of regions": timeOfRegions,
+  "default key of proposals": defaultProposalKey,
+  monitor,
+  "late results": async (client) => readLateResult(client, await writeLateResult(client)),
+  "consul locality": consulLocality,
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
-export const requestsWithoutNamespace: GroupsByRelease = {
-  "0.1.0": { "without namespace": withoutNamespace },
-  "0.2.0": {},
-  "0.3.0": { tokens },
-  "0.4.0": {},
-  "0.5.0": {},
-  "0.6.0": {},
-  "0.7.0": { "namespace deletion": namespaceDeletion },
-  "0.8.0": {},
-  "0.9.0": {},
-  "0.10.0": { "shared token": async (client) => readSharedToken(client, await writeSharedToken(client)) },
-  "0.11.0": {},
-  "0.12.0": {},
-  "0.13.0": {},
-  "0.14.0": {},
+export const groupsWithoutNamespace: Groups = {
+  "without namespace": withoutNamespace,
+  tokens,
+  "namespace deletion": namespaceDeletion,
+  "shared token": async (client) => readSharedToken(client, await writeSharedToken(client)),
 };

@@ -59,19 +59,18 @@ export async function consulRegistry(client: Client): Promise<void> {
   await client.send("remove a node", "PUT /v1/catalog/deregister", { Node: "db1" });
   await client.send("remove the agent's node", "PUT /v1/catalog/deregister", { Node: "synod" });
   await client.send("remove a check", "PUT /v1/agent/check/deregister/disk");
-  // Late, because the released version refused it, and all other answers are about the instance as it was.
+  // Late, because all other answers are about the instance as it was.
   await client.send("register under another service", "PUT /v1/agent/service/register", { ...web, Name: "api" });
   await client.send("remove a service", "PUT /v1/agent/service/deregister/web-1");
   await client.send("remove it again", "PUT /v1/agent/service/deregister/web-1");
   await client.send("node's maintenance", "PUT /v1/agent/maintenance?enable=true");
-  // Last, because it changes the registry only in versions after 0.1.0.
   await client.send("register with a script", "PUT /v1/agent/service/register", {
     ...web,
     Check: { Args: ["x"], Interval: "10s" },
   });
 }
 
-/** From 0.10.0 on, an instance may name a location hint where the deployment has no region. */
+/** An instance may name a location hint where the deployment has no region. */
 export async function consulLocality(client: Client): Promise<void> {
   const register = "PUT /v1/agent/service/register";
   const web = { Name: "web", ID: "web-1", Address: "10.0.0.1", Port: 80 };

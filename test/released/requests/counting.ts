@@ -1,4 +1,4 @@
-/** Counters and rate limits, from version 0.4.0 on. */
+/** Counters and rate limits. */
 import type { Client } from "../client.ts";
 import { add, claim, longLease, report } from "./jobs.ts";
 

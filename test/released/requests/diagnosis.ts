@@ -1,4 +1,4 @@
-/** What version 0.4.0 added to find out what is wrong: histories of attempts, reasons for waiting, and `/attention`. */
+/** The routes that say what is wrong: histories of attempts, reasons for waiting, and `/attention`. */
 import type { Client } from "../client.ts";
 import { add, claim, longLease, report } from "./jobs.ts";
 

@@ -1,4 +1,4 @@
-/** The lists that version 0.3.0 added, withdrawn requests, and large values. */
+/** Lists, withdrawn requests, and large values. */
 import type { Client } from "../client.ts";
 
 export async function lists(client: Client): Promise<void> {

@@ -1,4 +1,4 @@
-/** The routes of operators, from version 0.3.0 on: the quota, moves, regions, backups and metrics. */
+/** The routes of operators: the quota, moves, regions, backups and metrics. */
 import type { Client } from "../client.ts";
 import { numberIn } from "../json.ts";
 

@@ -1,4 +1,4 @@
-/** What version 0.3.0 added to queues, workers, schedules and workflows. */
+/** The control of queues, workers, schedules and workflows. */
 import type { Client } from "../client.ts";
 import { textIn } from "../json.ts";
 import { add, claim, longLease, report } from "./jobs.ts";

@@ -1,4 +1,4 @@
-/** API tokens and their permissions, from version 0.3.0 on. They belong to the deployment, not to a namespace. */
+/** API tokens and their permissions. They belong to the deployment, not to a namespace. */
 import type { Client, Headers } from "../client.ts";
 import { textIn } from "../json.ts";
 

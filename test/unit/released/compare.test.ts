@@ -1,14 +1,12 @@
 /** The comparison with released answers notices every kind of change, in every recorded answer. */
 import { describe, expect, it } from "vitest";
 import { differences } from "../../released/compare.ts";
-import { corrected, correctionsOf, gone, idleCorrections, type Correction } from "../../released/correct.ts";
-import { corrections } from "../../released/corrections.ts";
+import { gone, idleCorrections, type Correction } from "../../released/correct.ts";
 import { isList, isObject, type Json } from "../../released/json.ts";
 import { common, startMark, steady } from "../../released/patterns.ts";
 import { readRecording, recordingOf } from "../../released/recording.ts";
 import { reportOn } from "../../released/report.ts";
-import { setsOf } from "../../released/stored-sets.ts";
-import { released } from "../../released/versions.ts";
+import { lastRelease } from "../../released/versions.ts";
 
 /** An answer that fits what was recorded. */
 function exampleOf(recorded: Json): Json {
@@ -60,8 +58,8 @@ const isFree = (recorded: Json, { at }: Change): boolean =>
 const memberAt = (value: Json, name: string): Json =>
   (isList(value) ? value[Number(name)] : isObject(value) ? value[name] : null) ?? null;
 
-describe.each(released)("what %s answered", (version) => {
-  const recording = readRecording(version, "api");
+describe(`what ${lastRelease} answered`, () => {
+  const recording = readRecording(lastRelease, "api");
 
   it("fits itself, and may be added to", () => {
     for (const [request, answer] of recording) {
@@ -87,15 +85,6 @@ describe.each(released)("what %s answered", (version) => {
     }
     expect(changes).toBeGreaterThan(5_000);
   });
-});
-
-it("every correction in the list changes a recorded answer", () => {
-  const idle = released.map((version) => {
-    const recordings = ["api", ...setsOf(version)].map((name) => readRecording(version, name));
-    const own = correctionsOf(version, corrections);
-    return [...corrections.filter((one) => !own.includes(one)), ...idleCorrections(own, recordings)];
-  });
-  expect(corrections.filter((one) => idle.every((list) => list.includes(one)))).toEqual([]);
 });
 
 describe("differences", () => {
@@ -145,7 +134,6 @@ describe("a correction", () => {
   const correction: Correction = {
     request: "locks: release",
     now: { status: 404, "body.released": false, "body.was": gone },
-    reason: "it was wrong",
   };
 
   it("is needed for every difference, and proposed", () => {
@@ -160,21 +148,10 @@ describe("a correction", () => {
     ).toHaveLength(1);
   });
 
-  it("lowers the later revisions of a group that makes fewer", () => {
-    const fewer = { group: "services", joined: [5, 7], reason: "registered at once" };
-    const answer = (...revisions: readonly number[]) => ({
-      headers: { "synod-revision": String(revisions[0]) },
-      body: revisions.map((modRevision) => ({ modRevision, port: 8 })),
-    });
-    expect(corrected("services: look up", answer(8, 7, 6, 5, 4), [fewer])).toEqual(answer(6, 5, 5, 4, 4));
-    expect(corrected("locks: read", answer(8, 7), [fewer])).toEqual(answer(8, 7));
-  });
-
   it("must change something", () => {
     const idle = [
       { ...correction, now: { status: 200 } },
       { ...correction, request: "locks: relaese" },
-      { group: "services", joined: [5], reason: "no such group here" },
     ];
     expect(idleCorrections([correction, ...idle], [recording, new Map()])).toEqual(idle);
   });

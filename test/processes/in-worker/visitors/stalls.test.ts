@@ -52,10 +52,10 @@ async function isServed(site: Site): Promise<boolean> {
   return got === 200;
 }
 
-it("[G56] the route /tickets of the project of 0.13.0 serves impatient visitors after one has left", async (test) => {
+it("[G56] the route /tickets of a project without `waitUntil` serves impatient visitors after one has left", async (test) => {
   const project = mkdtempSync(join(tmpdir(), "synod-visitors-"));
   test.onTestFinished(() => rmSync(project, { recursive: true, force: true }));
-  unpack(readArchive("0.13.0", "project"), project);
+  unpack(readArchive("0.9.0", "project"), project);
   const site = await startSite(join(project, "src/index.ts"), "embedded");
   test.onTestFinished(site.stop);
 

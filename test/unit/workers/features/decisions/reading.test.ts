@@ -173,7 +173,7 @@ describe("[P9] waiting reads", () => {
 
   it("are still held if only one acceptor holds nothing", async () => {
     const { deployment, gateway } = await warmed();
-    deployment.outdated.add("weur");
+    deployment.holdingNothing.add("weur");
     expect(await deployment.callsOf(async () => gateway.send("GET /decisions/d?wait=60"))).toHaveLength(12);
   });
 
