@@ -1,9 +1,6 @@
 import type { Synod } from "../client/index.ts";
 
-/**
- * A running Synod with a temporary store. It needs no token.
- * `hang` and `resume` are optional only for your own doubles. `startSynod` returns a `Required<TestSynod>`.
- */
+/** A running Synod with a temporary store. It needs no token. */
 export interface TestSynod extends AsyncDisposable {
   /** The address on 127.0.0.1, for the clients of your app. */
   readonly url: string;
@@ -26,12 +23,12 @@ export interface TestSynod extends AsyncDisposable {
     (options?: object & { readonly now?: Date | string | number | undefined }): Promise<void>;
   };
   /** Hangs a region, such as `"wnam"`. Its objects neither answer nor call anyone until `resume` or `reset`. */
-  readonly hang?: (region: string) => Promise<void>;
+  readonly hang: (region: string) => Promise<void>;
   /** Ends the hang of a region, which then catches up. */
-  readonly resume?: (region: string) => Promise<void>;
+  readonly resume: (region: string) => Promise<void>;
   /** Ends Synod and deletes its files. That also happens when this process ends in any way. */
   readonly stop: () => Promise<void>;
 }
 
 /** Starts the real Synod on a free port. If the project has no `workerd`, the first call downloads it. */
-export declare function startSynod(): Promise<Required<TestSynod>>;
+export declare function startSynod(): Promise<TestSynod>;

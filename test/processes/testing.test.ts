@@ -49,7 +49,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 describe("startSynod", () => {
-  let test: Required<TestSynod>;
+  let test: TestSynod;
   let synod: Synod;
 
   beforeAll(async () => {
@@ -78,13 +78,10 @@ describe("startSynod", () => {
     expect(await synod.job(id, { wait: 60 })).toMatchObject({ state: "done" });
   });
 
-  it("warns of unknown options, but not of a runner's context", async (context) => {
-    const warnings = spyOnWarnings();
+  it("[G59] refuses unknown options, but takes a runner's context", async (context) => {
     await test.reset(context);
-    expect(warnings()).toBe("");
-    await test.reset({ time: 0 } as object);
-    await test.advance(0, { timeout: 1 } as object);
-    expect(warnings()).toMatch(/reset: the option time .*\n.*advance: the option timeout /);
+    await expect(test.reset({ time: 0 } as object)).rejects.toThrow("reset: the option time is unknown");
+    await expect(test.advance(0, { timeout: 1 } as object)).rejects.toThrow("advance: the option timeout is unknown");
   });
 
   it("[T8] has no warning of a clock after advance, or after a reset to an earlier time", async () => {
@@ -366,7 +363,7 @@ describe("startSynod", () => {
 
   it("refuses what is no duration", async () => {
     for (const seconds of [-1, NaN, Infinity, "60", 14 * day * 1000])
-      await expect(test.advance(seconds as number)).rejects.toThrow("seconds must be a number of seconds");
+      await expect(test.advance(seconds as number)).rejects.toThrow("must be a number of seconds");
   });
 });
 

@@ -23,8 +23,8 @@ const writes = (branches: Branches): boolean =>
   });
 
 /**
- * A transaction that reads once. Without `else`, the server would take it for the first read of an older library's
- * `transact`, and would first delete all expired keys of the namespace (SPEC E17).
+ * A transaction that reads once. Without `else`, the server would take it for the first read of a `transact`
+ * that runs again, and would first delete all expired keys of the namespace (SPEC E17).
  */
 // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
 export const readOnly = (get: object): object => ({ then: [{ get }], else: [{ txn: {} }] });

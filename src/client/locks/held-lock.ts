@@ -4,7 +4,7 @@ import { asyncDispose } from "../lifetime/dispose.ts";
 import type { Unchecked } from "../jobs/typed-queues.ts";
 import { JobsClient } from "../jobs/jobs-client.ts";
 import { valueFields, type Bytes } from "../keys/value.ts";
-import { callRules, knownOptions, type CallOptions } from "../arguments/options.ts";
+import { callRules, knownOptions, markAsHolder, type CallOptions } from "../arguments/options.ts";
 import { jsonBody } from "../transport/request.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Hold } from "./hold.ts";
@@ -22,6 +22,7 @@ export interface Held {
 
 class HeldLock<Jobs> extends JobsClient<Jobs> {
   static {
+    markAsHolder(this.prototype);
     countArguments("lock", this.prototype, { release: 0 });
   }
 

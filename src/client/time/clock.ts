@@ -18,9 +18,9 @@ import type { Reading } from "../../time/reading.ts";
 import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
 import { withResolvers } from "../lifetime/limited.ts";
-import { warnOfInvalidTime } from "../arguments/mistakes.ts";
-import { is, knownOptions, warnOfUnknown } from "../arguments/options.ts";
-import { countArguments, warnOfSurplus } from "../arguments/surplus.ts";
+import { remedies } from "../arguments/mistakes.ts";
+import { checkArgument, is, knownOptions, type Rule, type Rules } from "../arguments/options.ts";
+import { countArguments, refuseSurplus } from "../arguments/surplus.ts";
 import { isInBrowser, isInWorker, keepRunning } from "../transport/runtime.ts";
 
 export interface SynodClockOptions {
@@ -44,6 +44,21 @@ export interface SynodClockOptions {
    */
   readonly onRound?: (conclusion: Conclusion) => void;
 }
+
+/** A `Date` and a bigint compare correctly too. */
+const timeRule: Rule = [
+  "milliseconds since 1970",
+  (value) => (["number", "bigint"].includes(typeof value) || value instanceof Date) && !Number.isNaN(Number(value)),
+];
+const planRule: Rule = [
+  '{ type: "once" } or { type: "periodic" } or { type: "daily", atMs }',
+  (value) => {
+    const { type, atMs } = Object(value) as Readonly<Record<string, unknown>>;
+    return type === "daily" ? Number.isFinite(atMs) : (type === "once" || type === "periodic") && atMs === undefined;
+  },
+];
+const settingRule: Rule = ["a number", (value) => typeof value === "number" && !Number.isNaN(value)];
+const settingRules = Object.fromEntries(Object.keys(defaultSettings).map((name) => [name, settingRule]));
 
 /** While the bounds are unknown, `waitUntilAfter` checks again after this time, or when a round ends. */
 const recheckMs = 1000;
@@ -96,13 +111,13 @@ export class SynodClock {
    */
   constructor(given: SynodClockOptions) {
     // Callers in plain JavaScript have no type checks, so check the arguments here.
-    warnOfSurplus("SynodClock", arguments, 1);
+    refuseSurplus("SynodClock", arguments, 1);
     const { object } = is;
     const rules = {
       sources: is.listOf(object),
       platform: object,
       settings: object,
-      plan: object,
+      plan: planRule,
       onRound: is.function,
     };
     const { sources, platform, settings, plan, onRound } = knownOptions(
@@ -112,12 +127,16 @@ export class SynodClock {
       "sources",
       "platform",
     );
-    warnOfUnknown("SynodClock: settings", settings, Object.keys(defaultSettings));
+    const ownSettings = knownOptions<Partial<TimeSettings>>(
+      "SynodClock: settings",
+      settings,
+      settingRules as Rules<TimeSettings>,
+    );
 
     this.#sources = new Map(sources.map((source) => [source.name, source]));
     if (this.#sources.size !== sources.length) throw new Error("two sources of time have the same name");
 
-    const allSettings = { ...settingsOn(platform), ...settings };
+    const allSettings = { ...settingsOn(platform), ...ownSettings };
     this.#timeoutMs = allSettings.timeoutMs;
     this.#platform = platform;
     this.#onRound = onRound;
@@ -157,13 +176,13 @@ export class SynodClock {
 
   /** Returns true only if the current time is certainly before `unixMs`, a time in milliseconds since 1970. */
   before(unixMs: number): boolean {
-    warnOfInvalidTime("clock.before", unixMs, "the result is always false");
+    checkArgument("clock.before: the time", unixMs, timeRule, remedies.time);
     return this.now().latest < unixMs;
   }
 
   /** Returns true only if the current time is certainly after `unixMs`, a time in milliseconds since 1970. */
   after(unixMs: number): boolean {
-    warnOfInvalidTime("clock.after", unixMs, "the result is always false");
+    checkArgument("clock.after: the time", unixMs, timeRule, remedies.time);
     return this.now().earliest > unixMs;
   }
 
@@ -176,7 +195,8 @@ export class SynodClock {
    * @throws {Error} If the clock is stopped or `signal` aborts before that time has passed.
    */
   async waitUntilAfter(unixMs: number, signal?: AbortSignal): Promise<void> {
-    warnOfInvalidTime("clock.waitUntilAfter", unixMs, "the wait never ends");
+    checkArgument("clock.waitUntilAfter: the time", unixMs, timeRule, remedies.time);
+    if (signal !== undefined) checkArgument("clock.waitUntilAfter: the signal", signal, is.signal);
     for (;;) {
       signal?.throwIfAborted();
       const { earliest, status } = this.now();

@@ -4,7 +4,7 @@
  * is refused, so that one wrong clock does not affect the others. No safety rule of Synod depends on it.
  */
 import { is, knownOptions } from "../arguments/options.ts";
-import { countArguments, warnOfSurplus } from "../arguments/surplus.ts";
+import { countArguments, refuseSurplus } from "../arguments/surplus.ts";
 
 /** A timestamp of a `HybridClock`. */
 export interface HybridStamp {
@@ -72,7 +72,7 @@ export class HybridClock {
 
   /** Creates a hybrid logical clock, which sends no requests. */
   constructor(given: HybridClockOptions) {
-    warnOfSurplus("HybridClock", arguments, 1);
+    refuseSurplus("HybridClock", arguments, 1);
     const rules = { physical: is.function, maxOffsetMs: is.number(0), above: is.number(0) };
     const {
       physical,

@@ -5,7 +5,6 @@ import { SynodClock } from "../../../src/client/time/clock.ts";
 import type { ClockPlatform } from "../../../src/client/time/platform.ts";
 import { httpTimeSource, regionsAt, type Fetch } from "../../../src/client/time/time-source.ts";
 import { seededRandom } from "../../../src/support/random.ts";
-import { spyOnWarnings } from "./warnings.ts";
 
 const start = Date.UTC(2026, 10, 23, 12);
 const unused = new AbortController().signal;
@@ -93,32 +92,12 @@ describe("the client's clock", () => {
     expect(clock.after(0)).toBe(false);
   });
 
-  it("warns of a time that it cannot compare, but not of a Date", async () => {
-    const warnings = spyOnWarnings();
+  it.each([Number.NaN, new Date("soon"), undefined, null, "2027-01-01"])("[G59] refuses the time %s", async (time) => {
     const clock = clockIn(new World(), gateway(new World()));
-    const text = "2020-01-01T00:00:00Z" as never;
-
-    clock.after(new Date(text) as never);
-    expect(warnings()).toEqual([]);
-
-    expect([clock.after(text), clock.before(text)]).toEqual([false, false]);
-    await expect(clock.waitUntilAfter(text)).rejects.toThrow("the clock is stopped");
-    expect(warnings()).toEqual([
-      expect.stringMatching(/clock\.after: .* always false\. .*Date\.parse/),
-      expect.stringMatching(/clock\.before: .* always false/),
-      expect.stringMatching(/clock\.waitUntilAfter: .* never ends/),
-    ]);
-  });
-
-  it.each([Number.NaN, new Date("soon"), undefined])("warns of the time %s, as from a failed parse", (time) => {
-    const warnings = spyOnWarnings();
-    const clock = clockIn(new World(), gateway(new World()));
-
-    clock.after(1_700_000_000_000n as never);
-    expect(warnings()).toEqual([]);
-
-    clock.after(time as never);
-    expect(warnings()).toEqual([expect.stringContaining("the time is not a number")]);
+    expect(() => clock.after(time as never)).toThrow("clock.after: the time must be milliseconds since 1970");
+    expect(() => clock.before(time as never)).toThrow("clock.before: the time must be");
+    await expect(clock.waitUntilAfter(time as never)).rejects.toMatchObject({ code: "invalid-argument" });
+    expect([1_700_000_000_000n, new Date(0)].map((valid) => clock.after(valid as never))).toEqual([false, false]);
   });
 
   it("returns an interval, and reports which instants are certainly past or future", async () => {

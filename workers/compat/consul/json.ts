@@ -6,7 +6,7 @@
 import { rawJson } from "../../../src/support/json/json-numbers.ts";
 import { locationIn } from "../../http/bodies/json-faults.ts";
 import { quotesHint } from "../../http/bodies/field-faults.ts";
-import { nearestName, suggestion } from "../../http/bodies/did-you-mean.ts";
+import { nearestName, suggestion } from "../../../src/support/text/did-you-mean.ts";
 import { jsonText, strictJson } from "../../http/bodies/strict-json.ts";
 import { durationFault, durationOf } from "./durations.ts";
 import { ConsulError } from "./errors.ts";

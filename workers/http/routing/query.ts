@@ -2,7 +2,7 @@
 import { assert } from "../../../src/support/assert.ts";
 import { textOf } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { suggestion } from "../bodies/did-you-mean.ts";
+import { suggestion } from "../../../src/support/text/did-you-mean.ts";
 import { invalidQuery, type Parameter } from "./parameters.ts";
 import { partsOf, percentDecoded } from "./paths.ts";
 

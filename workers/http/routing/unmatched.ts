@@ -1,5 +1,5 @@
 /** Problems for requests that match no route, with a hint at the route that the client meant. Pure. */
-import { nearestName } from "../bodies/did-you-mean.ts";
+import { nearestName } from "../../../src/support/text/did-you-mean.ts";
 import { Problem } from "../responses/problems.ts";
 import type { Route } from "./declaration.ts";
 

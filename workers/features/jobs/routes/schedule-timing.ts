@@ -3,7 +3,7 @@ import { PatternError } from "../../../../src/planning/cron-fields.ts";
 import { parsePattern, timesOf } from "../../../../src/planning/cron.ts";
 import { isZone } from "../../../../src/planning/zones.ts";
 import type { ScheduleSettings } from "../../../../src/store/jobs/schedules/record.ts";
-import { nearestName } from "../../../http/bodies/did-you-mean.ts";
+import { nearestName } from "../../../../src/support/text/did-you-mean.ts";
 import { invalid } from "../../../http/bodies/fields.ts";
 
 interface SentTiming {

@@ -13,7 +13,7 @@ import type {
   Workflow,
 } from "../../../../src/store/jobs/workflows/definition.ts";
 import { invalid, secondsSchema, wholeSchema } from "../../../http/bodies/fields.ts";
-import { suggestion } from "../../../http/bodies/did-you-mean.ts";
+import { suggestion } from "../../../../src/support/text/did-you-mean.ts";
 import { about, anyJson, named } from "../../../http/bodies/schemas.ts";
 import { jsonTextOf } from "./job-json.ts";
 import { attemptsSchema, nameSchema, recordSchema, shortText } from "./requests.ts";

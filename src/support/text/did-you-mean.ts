@@ -1,4 +1,4 @@
-/** Finds the known name that is closest to a misspelt one. Used only when a request is refused. Pure. */
+/** Finds the known name that is closest to a misspelt one. Used only when a request or a call is refused. Pure. */
 
 /** Ignores letter case, hyphens and underscores, which users often confuse. */
 const plain = (name: string): string => name.toLowerCase().replaceAll(/[-_]/g, "");
