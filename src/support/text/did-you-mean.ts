@@ -29,7 +29,7 @@ export function nearestName(name: string, known: readonly string[], atMost = Inf
   const ranked = known
     .map((one) => ({ one, away: distance(plain(name), plain(one)), most: Math.floor(Math.max(one.length, 3) / 3) }))
     .filter(({ away, most }) => away <= Math.min(most, atMost))
-    .toSorted((a, b) => a.away - b.away);
+    .sort((a, b) => a.away - b.away);
   return ranked[0]?.one ?? null;
 }
 
