@@ -32,7 +32,7 @@ export function deregister(ref: InstanceRef, named: readonly CheckName[], readAt
 
 /**
  * Removes an instance whose check has failed for too long. Its maintenance state stays, because only a client ends it
- * (S8). Version 0.1.0 put that state under the instance's lease, so the state is detached to let the lease end.
+ * (S8). A state that was written under log semantics 1 has the instance's lease, so it is detached to let the lease end.
  */
 export function removeDead(ref: InstanceRef, named: readonly CheckName[], onlyIf: readonly Compare[]): Transact {
   const key = keys.instanceKey(ref);

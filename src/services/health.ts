@@ -40,7 +40,7 @@ const missingState = (kind: CheckDefinition["kind"]): CheckState =>
 /**
  * An alias check copies the status of another instance, so it needs no state of its own. Its state can instead store a
  * pin: the name of the service that this other instance must belong to (SPEC Z31). The output then begins with this
- * text. Version 0.3.0 reads a pin as a state, and ignores it.
+ * text.
  */
 const pinMark = "\0service ";
 export const pinnedTo = (service: string): CheckState => ({ status: "critical", output: `${pinMark}${service}` });

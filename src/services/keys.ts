@@ -145,7 +145,7 @@ export const nodeCheckKey = (node: NodeName, check: CheckName): ByteString =>
 export const nodeStateKey = (node: NodeName, check: CheckName): ByteString =>
   key(`${serviceSpace}!t${nodeBytes(node)}\0${bytesIn(check)}`);
 
-/** The key that marks a check of `agentNode` as stored by version 0.1.0. Lookups watch it through `nodeStatesRange`. */
+/** The key that marks a check of `agentNode` as original (SPEC S12). Lookups watch it through `nodeStatesRange`. */
 export const originalCheckKey = (check: CheckName): ByteString => after(nodeStateKey(agentNode, check));
 
 /** @returns null when `stored` is not the key of a node's check. */

@@ -198,10 +198,7 @@ const instanceParts = [
 /** Fields that are stored only if they have a value. */
 const optionalParts = ["spelling", "storesExpiry"] as const;
 
-/**
- * The owner is stored as a tagged address with this name. Replicas of 0.5.0 and earlier cannot decode an instance that
- * has a new field, and they run beside this version during an upgrade.
- */
+/** A stored record has no field for the owner, but a tagged address with this name. */
 const ownerTag = "synod:owner";
 
 /** An instance as it is stored. */

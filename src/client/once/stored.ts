@@ -1,4 +1,4 @@
-/** The value in which `once` stores a result. The clients of all versions read and write it. */
+/** The value in which `once` stores a result. */
 import { utf8Length } from "../../support/bytes.ts";
 import { requestLimits } from "../../support/limits/requests.ts";
 import { SynodError } from "../error.ts";

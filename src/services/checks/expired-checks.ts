@@ -24,8 +24,7 @@ export function remainderOf(reads: Pick<RegistryReads, "get" | "leaseKeys">, lea
   const beside = keys.instanceKey(state.ref);
   const entry = reads.get(beside);
   const stored = entry === null ? null : decodeStored(entry.value);
-  // Version 0.1.0 cannot apply an expiry that leaves a state. It cannot read records with `storesExpiry` either, so
-  // such a record shows that all replicas are newer.
+  // In a record without `storesExpiry`, a missing state means "expired". So its expiry must leave no state.
   if (stored?.storesExpiry !== true) return null;
   const isListed = stored.record.checks.some(({ kind, check }) => kind === "ttl" && check === state.check);
   return isListed ? { value: encodeState(expiredState), beside } : null;

@@ -57,7 +57,7 @@ export function checksWithStates(
  *
  * | `storesExpiry`                     | The key is created    | An expiry        | A missing key means |
  * | ---------------------------------- | --------------------- | ---------------- | ------------------- |
- * | false: Consul's API, version 0.1.0 | with the instance     | deletes the key  | expired             |
+ * | false: Consul's API, semantics 1   | with the instance     | deletes the key  | expired             |
  * | true: Synod's API, to save a row   | by the first report*  | rewrites the key | not reported yet    |
  *
  * (*) Or with the instance, if the first state is not critical or has an output.

@@ -1,7 +1,7 @@
 /**
- * In version 0.1.0 a check of `agentNode`, the node that many machines share, counted for all its instances. Checks
- * that are registered since then count for none. A check that version 0.1.0 stored keeps its effect until a client
- * removes it (SPEC S12). Pure.
+ * A check of `agentNode`, the node that many machines share, counts for none of its instances. The exception is an
+ * "original" check, which was stored while the log had only semantics 1. It counts for all instances of the node, until
+ * a client removes it (SPEC S12). Pure.
  */
 import type { Entry } from "../../store/shared/entry.ts";
 import type { ByteString } from "../../support/brand.ts";
@@ -19,8 +19,8 @@ function isMarked(reads: Reads, check: CheckName, definition: Entry): boolean {
 }
 
 /**
- * Builds the transaction that marks a check as stored by version 0.1.0. The mark is needed because the store knows only
- * until its next start which keys that version wrote.
+ * Builds the transaction that marks a check as original. The mark is needed because the store knows only until its next
+ * start which keys are original.
  * @returns null unless the entry needs a mark.
  */
 export function markOf(reads: Reads, entry: Entry): Transact | null {
@@ -58,7 +58,7 @@ function cutoffOf(reads: Reads, { definition: { check }, modRevision }: CheckVie
   const isOriginal = definition.createRevision <= reads.registryFormat.originalRevision;
   if (isOriginal || isMarked(reads, check, definition)) return everyInstance;
 
-  // Only version 0.1.0 can have stored a maintenance of this node. Its mark is missing if version 0.2.0 ran since. It
-  // has then long had no effect, and must not suddenly take newer instances out of service.
+  // A maintenance of this node is always original. It has no mark if the log left semantics 1 before this migration ran.
+  // It has then had no effect since, and must not suddenly take newer instances out of service.
   return check === keys.nodeMaintenanceCheck ? modRevision : noInstance;
 }

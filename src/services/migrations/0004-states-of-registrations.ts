@@ -1,7 +1,7 @@
 /**
- * Finds keys of services that version 0.1.0 left behind, and builds the transactions that repair them (SPEC S12). Each
+ * Finds the orphaned keys of a registry below format 4, and builds the transactions that repair them (SPEC S12). Each
  * transaction compares all that was read for it, so it does no harm if it is delayed, repeated, or built from an old
- * state. Version 0.1.0 can apply these transactions. Pure.
+ * state. These transactions need only log semantics 1. Pure.
  */
 import type { ByteString, LeaseId } from "../../support/brand.ts";
 import type { Entry } from "../../store/shared/entry.ts";
@@ -38,7 +38,7 @@ function repairState(reads: Reads, entry: Entry, ref: InstanceRef, name: CheckNa
 }
 
 /**
- * Detaches an instance's maintenance key from the instance's lease, where version 0.1.0 put it. This happens only when
+ * Detaches an instance's maintenance key from the instance's lease, which it has under semantics 1. This happens only when
  * the lease is due to end, so that an upgrade changes no revision of a consistent store.
  * @returns null if the lease has no maintenance key.
  */

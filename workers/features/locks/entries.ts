@@ -9,7 +9,7 @@ export interface EntryValue {
   readonly owner: string | null;
   /** The value that a candidate publishes while it leads, such as its address. Null for a lock. */
   readonly value: Uint8Array | null;
-  /** When the entry was requested, in ms since 1970. Absent from entries that versions before 0.4.0 have written. */
+  /** When the entry was requested, in ms since 1970. A stored entry may lack it. */
   readonly joinedAt?: number | undefined;
   /** How long the client had already waited with earlier requests. */
   readonly waitedMs?: number | undefined;

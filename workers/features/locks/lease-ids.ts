@@ -15,7 +15,7 @@ export function drawLeaseId({ random, principal }: Sender): LeaseId {
 export async function newLeaseId(sender: Sender, headers: Headers): Promise<LeaseId> {
   const key = idempotencyKey(headers);
   if (key === null) return drawLeaseId(sender);
-  // For the root token, this formula must never change: a retry may reach an older gateway, which derives the id again.
+  // For the root token, this formula must never change: a retry across an upgrade must derive the same id.
   return leaseFor(sender, idFrom((await hexDigest(utf8(`lease/${key}`))).slice(0, 16)));
 }
 

@@ -137,7 +137,7 @@ export async function reportRun(
   { node, service, instance, view: { definition, createRevision } }: LocatedCheck,
   run: Pick<RunResult, "state" | "failure">,
 ): Promise<Stored | null> {
-  // S8: ignore the result if the instance was re-created since. Version 0.1.0 wrote states older than their instance.
+  // S8: ignore the result if the instance was re-created since. Below format 4, a state can be older than its instance.
   const isFor: RunResult["isFor"] = (view, of) =>
     JSON.stringify(view.definition) === JSON.stringify(definition) &&
     (of === null ||

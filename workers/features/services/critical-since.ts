@@ -1,8 +1,8 @@
 /**
  * Uses the store's history to tell whether a health check has stayed critical since a revision (SPEC S7).
  *
- * A Checker's memory would miss a short recovery or a new registration. A field in the stored state would be unreadable
- * for older versions, and an alias check has no state. A compaction restarts the time.
+ * A Checker's memory would miss a short recovery or a new registration. A field in the stored state would not cover an
+ * alias check, which has no state. A compaction restarts the time.
  */
 import type { ByteString, Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
