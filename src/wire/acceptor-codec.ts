@@ -157,7 +157,6 @@ const protocolMore = v.object({
 });
 const groupMore = v.object({ ...protocolMore.entries, identity: v.exactOptional(identity) });
 const refusalMore = v.object({ vote: voteSchema });
-const identityMore = v.object({ changes: v.literal(true), groups: v.exactOptional(v.literal(true)) });
 const reportMore = v.object({ repeated: v.literal(true) });
 const inquiryMore = v.object({ holdMs: whole });
 const earlyMore = v.object({ early: requestSchema });
@@ -216,7 +215,7 @@ function packChange(body: ChangeRequest | ChangeReply): object {
   return "page" in body ? { ...body, page: packPage(body.page) } : body;
 }
 
-/** P13: a request with an early value travels in `more`. An acceptor before 0.9.0 reads only this query, and writes nothing. */
+/** P13: a request with an early value travels in `more`, and the body is this query. */
 const queryOfIdentity = ({ namespace, region }: Address): AcceptorRequest => ({
   type: "founding",
   namespace,
@@ -240,13 +239,13 @@ export function encodeAcceptorRequest(request: AcceptorRequest): string {
     return encodeSteps(request.address, { ...request, body }, isEarly);
   }
   if (request.type === "founding" && request.prepares !== undefined) {
-    const { prepares, ...released } = request;
-    return withMore(encode(released), { prepares: packFields(prepares) });
+    const { prepares, ...plain } = request;
+    return withMore(encode(plain), { prepares: packFields(prepares) });
   }
   const { body } = request;
   if (body.type === "list" || body.type === "seal") {
-    const { bounds, ...released } = body;
-    return withMore(encode({ ...request, body: released }), bounds === undefined ? {} : { bounds });
+    const { bounds, ...plain } = body;
+    return withMore(encode({ ...request, body: plain }), bounds === undefined ? {} : { bounds });
   }
   return encode(request.type === "change" ? { ...request, body: packChange(request.body) } : request);
 }
@@ -269,28 +268,27 @@ export function decodeAcceptorRequest(message: unknown): Decoded<AcceptorRequest
 export function encodeAcceptorReply(reply: AcceptorReply, clock: number | null = null): string {
   if (reply.type === "protocol") {
     const { type, counter, body, ...more } = reply;
-    const { vote, ...released } = packFields(body);
-    return withMore(encode({ type, counter, body: released }, clock), vote === undefined ? more : { ...more, vote });
+    const { vote, ...plain } = packFields(body);
+    return withMore(encode({ type, counter, body: plain }, clock), vote === undefined ? more : { ...more, vote });
   }
   if (reply.type === "group") {
     const { type, counter, replies, ...more } = reply;
     return withMore(encode({ type, counter, replies: replies.map((one) => one && packFields(one)) }, clock), more);
   }
   if (reply.type === "change" && reply.body.type === "report") {
-    const { repeated, ...released } = reply.body;
-    return withMore(encode({ ...reply, body: released }, clock), repeated === undefined ? {} : { repeated });
+    const { repeated, ...plain } = reply.body;
+    return withMore(encode({ ...reply, body: plain }, clock), repeated === undefined ? {} : { repeated });
   }
   if (reply.type === "change") return encode({ ...reply, body: packChange(reply.body) }, clock);
   if (reply.type !== "identity") return encode(reply, clock);
-  const { type, identity: released, ...more } = reply;
-  return withMore(encode({ type, identity: released }, clock), more);
+  // Nothing here reads these fields. Without them, a gateway of the last release refuses a change of regions.
+  return withMore(encode(reply, clock), { changes: true, groups: true });
 }
 
 export function decodeAcceptorReply(message: unknown): Decoded<AcceptorReply> {
   const decoded = decode<AcceptorReply>(replySchema, message);
   if (!decoded.ok || decoded.more === undefined) return decoded;
   const reply = decoded.body;
-  if (reply.type === "identity") return { ...decoded, body: { ...reply, ...moreIn(decoded, identityMore) } };
   if (reply.type === "group") return { ...decoded, body: { ...reply, ...moreIn(decoded, groupMore) } };
   if (reply.type === "change" && reply.body.type === "report")
     return { ...decoded, body: { ...reply, body: { ...reply.body, ...moreIn(decoded, reportMore) } } };

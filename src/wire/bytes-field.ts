@@ -8,7 +8,7 @@ type BytesFields<Name extends string, Encoding extends string> = Readonly<
 
 /** The bytes as text. Null if they need base64: they are not UTF-8, or are many and JSON escapes would bloat them. */
 export const textForJson = (bytes: Uint8Array): string | null =>
-  bytes.length > limits.requests.earlierValueBytes && hasManyEscapes(bytes) ? null : textOf(bytes);
+  bytes.length > limits.requests.smallValueBytes && hasManyEscapes(bytes) ? null : textOf(bytes);
 
 export function bytesField<Name extends string, Encoding extends string>(
   name: Name,

@@ -1,11 +1,11 @@
 /** Codec for a replica's status. */
 import * as v from "valibot";
-import type { ClientReply } from "../replica/messages.ts";
+import type { ClientReply, ReplicaStatus } from "../replica/messages.ts";
 import { reloadReasons } from "../store/engine/meta/reload.ts";
 import { name, regionSchema, revisionSchema, setSchema, slotSchema, text, whole, type Decoded } from "./envelope.ts";
 import { moreIn } from "./extension.ts";
 
-/** The fields that all versions know. */
+/** The body of a status. Its details travel in the envelope. */
 export const status = v.strictObject({
   region: regionSchema,
   applied: slotSchema,
@@ -36,10 +36,17 @@ const details = v.object({
   closed: v.exactOptional(v.literal(true)),
 });
 
+/** A reply as its body has it. */
+export type SentReply =
+  | Exclude<ClientReply, { readonly type: "status" }>
+  | { readonly type: "status"; readonly status: Omit<ReplicaStatus, "details"> };
+
 /** Adds the details from the envelope to a decoded status. */
-export function withDetails(decoded: Decoded<ClientReply>): Decoded<ClientReply> {
-  if (!decoded.ok || decoded.body.type !== "status") return decoded;
+export function withDetails(decoded: Decoded<SentReply>): Decoded<ClientReply> {
+  if (!decoded.ok) return decoded;
+  const { body } = decoded;
+  if (body.type !== "status") return { ...decoded, body };
   const more = moreIn(decoded, details);
-  if (more === null) return decoded;
-  return { ...decoded, body: { type: "status", status: { ...decoded.body.status, details: more } } };
+  if (more === null) return { ok: false, why: { type: "malformed", reason: "a status has details" } };
+  return { ...decoded, body: { type: "status", status: { ...body.status, details: more } } };
 }

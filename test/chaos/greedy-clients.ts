@@ -31,7 +31,7 @@ const flood =
 const put = async (gateway: string, name: string, body: string) =>
   exchange(`${gateway}/kv/${name}`, { method: "PUT", body, headers: { "user-agent": "greedy" } });
 
-const largest = "x".repeat(limits.requests.earlierValueBytes);
+const largest = "x".repeat(limits.requests.smallValueBytes);
 
 /** Clients that disconnect a few milliseconds after they have sent a request. */
 const leave: Participant = async ({ gateways }, isOver) => {

@@ -59,7 +59,7 @@ describe("[L7] a page of a snapshot fits its message", () => {
     for (const [at, text] of texts.entries()) {
       const bytes = utf8(text).length;
       const value = text.repeat(
-        Math.floor((text === 'xx"' ? limits.requests.valueBytes : limits.requests.earlierValueBytes) / bytes),
+        Math.floor((text === 'xx"' ? limits.requests.valueBytes : limits.requests.smallValueBytes) / bytes),
       );
       // Two large rows at a time. Both must be sent, and no page may exceed its limit.
       for (const key of ["\u0001", '"']) {

@@ -45,13 +45,9 @@ interface Plan {
   readonly fault: string | undefined;
 }
 
-/** Up to 0.3.0 each mode had its own flag, such as `--jobs`. */
-const inModeForm = (arg: string): string =>
-  modeNames.some((mode) => arg === `--${mode}`) ? `--mode=${arg.slice(2)}` : arg;
-
 function planOf(args: readonly string[]): Plan {
   const { values } = parseArgs({
-    args: args.map(inModeForm),
+    args: [...args],
     options: {
       seeds: { type: "string" },
       from: { type: "string" },
@@ -71,10 +67,7 @@ function planOf(args: readonly string[]): Plan {
   });
   const { seed, from, seeds, minutes, trace, stop, all, only } = values;
   const clients = clientFlags.filter((flag) => values[flag]);
-  const named = new Set(values.mode);
-  // Releases accepted a repeated flag, and ignored `--jobs` beside `--services`.
-  if (named.has("services")) named.delete("jobs");
-  const mode = modeIn([...named], clients);
+  const mode = modeIn(values.mode ?? [], clients);
   if (seed !== undefined && (from !== undefined || seeds !== undefined || minutes !== undefined))
     throw new Error("--seed stands alone");
   if (seeds !== undefined && minutes !== undefined) throw new Error("either --seeds or --minutes");

@@ -1,7 +1,4 @@
-/**
- * Gives a store the tables that older versions would have left. `npm run test:upgrade` does the same with the released
- * code itself.
- */
+/** Gives a store the tables of an older format. `test/released` has such stores as the releases wrote them. */
 import { hasTable, type Sql } from "../../src/support/storage/sql.ts";
 
 const format1Tables = ["kv", "batches", "changes", "leases", "lease_keys", "outcomes", "sessions", "store_meta"];
@@ -39,7 +36,7 @@ export function backToFormat5(sql: Sql): void {
   sql.all("UPDATE formats SET number = 5 WHERE kind = 'store'");
 }
 
-/** As version 0.2.0 wrote it, also with a half-loaded snapshot. */
+/** Also with a half-loaded snapshot. */
 export function backToFormat3(sql: Sql): void {
   backToFormat5(sql);
   sql.all("DROP VIEW IF EXISTS outcomes");
@@ -63,7 +60,7 @@ function copyKeysToKv(sql: Sql): void {
   );
 }
 
-/** As version 0.1.0 wrote it. */
+/** All keys are in `kv`, and the store has no format number. */
 export function backToFormat1(sql: Sql): void {
   backToFormat3(sql);
   copyKeysToKv(sql);
@@ -71,8 +68,8 @@ export function backToFormat1(sql: Sql): void {
 }
 
 /**
- * As version 0.1.0 leaves a store of 0.2.0 after it has loaded a snapshot: `kv` has all keys, and `entries` only those up
- * to the revision of the rollback.
+ * A store of format 3 that has loaded a snapshot in format 1 after a rollback: `kv` has all keys, and `entries` only
+ * those up to the revision of the rollback.
  */
 export function rollBack(sql: Sql, revision: number): void {
   backToFormat3(sql);
@@ -80,21 +77,18 @@ export function rollBack(sql: Sql, revision: number): void {
   sql.all("DELETE FROM entries WHERE mod > ?", revision);
 }
 
-/** As version 0.1.0 begins to load a snapshot. */
-export function beginLoadAsFirstVersion(sql: Sql): void {
+/** Begins to load a snapshot, and sets aside only the tables of format 1. */
+export function beginLoadOfFormat1(sql: Sql): void {
   for (const name of format1Tables) if (hasTable(sql, name)) sql.all(`ALTER TABLE ${name} RENAME TO before_${name}`);
   sql.all("CREATE TABLE kv (key BLOB, mod INTEGER)");
   sql.all("CREATE TABLE store_meta (name TEXT PRIMARY KEY, value TEXT) WITHOUT ROWID");
   sql.all("INSERT INTO store_meta VALUES ('loading', '1')");
 }
 
-/** The statements with which version 0.1.0 opens a store, as far as they can write or fail. */
-export function openAsFirstVersion(sql: Sql): void {
-  if (!hasTable(sql, "store_meta")) return;
-  if (sql.all("SELECT name FROM store_meta WHERE name = 'loading'").length > 0) {
-    for (const name of format1Tables) sql.all(`DROP TABLE IF EXISTS ${name}`);
-    for (const name of format1Tables)
-      if (hasTable(sql, `before_${name}`)) sql.all(`ALTER TABLE before_${name} RENAME TO ${name}`);
+/** Undoes a half-loaded snapshot, but only for the tables of format 1. */
+export function undoLoadOfFormat1(sql: Sql): void {
+  for (const name of format1Tables) {
+    sql.all(`DROP TABLE IF EXISTS ${name}`);
+    if (hasTable(sql, `before_${name}`)) sql.all(`ALTER TABLE before_${name} RENAME TO ${name}`);
   }
-  if (hasTable(sql, "store_meta")) sql.all("SELECT 1 AS one FROM outcomes LIMIT 1");
 }

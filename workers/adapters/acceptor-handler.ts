@@ -32,7 +32,7 @@ export function handleAcceptorMessage(event: AcceptorEvent, request: AcceptorReq
     const prepares = unpackPrepares(request, outcome.identity);
     const promises = prepares && handleAcceptorMessage(event, prepares);
     if (promises?.type === "group") return { ...promises, identity: outcome.identity };
-    return { type: "identity", identity: outcome.identity, changes: true, groups: true };
+    return { type: "identity", identity: outcome.identity };
   }
   if (request.type === "change") {
     const { namespace, region, body } = request;
@@ -68,7 +68,7 @@ function handleGroup(storage: AcceptorStorage, request: GroupRequest, now: numbe
   return withAbandoned(storage, { type: "group", counter: storage.save(persist), replies }, now);
 }
 
-/** P10: versions before 0.5.0 kept no record of missed decisions, so the first use after an upgrade compares all. */
+/** P10: an acceptor that is stored without a record of missed decisions compares all of them, at its first use. */
 function startComparison(storage: AcceptorStorage): void {
   const own = storage.storedIdentity;
   const others = (own?.members ?? []).map(({ region }) => region).filter((region) => region !== own?.region);

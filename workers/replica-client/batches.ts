@@ -56,7 +56,7 @@ export async function askBatch(
     else unfinished.push({ at, request, inDoubt: false, lastFailure: null });
   });
 
-  // Reads go first. At a replica of 0.4.0, a read behind a write would wait for it, and return its value.
+  // Reads go first, because a read behind a write would wait for it, and return its value.
   unfinished.sort((a, b) => Number(a.request.type === "write") - Number(b.request.type === "write"));
 
   // Each round sends the unfinished requests to a replica that has not answered yet.

@@ -29,11 +29,11 @@ const acceptor = v.object({
     members: v.optional(v.array(v.object({ region: v.string(), incarnation: v.string() }))),
     history: v.optional(v.object({ lists: v.array(v.array(v.string())) })),
   }),
-  inheriting: v.optional(v.boolean()),
+  inheriting: v.boolean(),
   /** The regions that this acceptor knows to have missed decisions. */
-  behind: v.optional(v.array(v.string())),
-  /** Changes with every vote for a decision. Absent before 0.7.0. */
-  decisionsMark: v.optional(v.string()),
+  behind: v.array(v.string()),
+  /** Changes with every vote for a decision. */
+  decisionsMark: v.string(),
   createdAt: v.optional(v.number()),
   counter: v.number(),
   promised: v.nullable(v.object({ round: v.number(), proposer: v.string(), incarnation: v.string() })),

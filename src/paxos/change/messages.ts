@@ -1,8 +1,7 @@
 /**
  * Messages between acceptors and the driver, the process that changes the acceptor set. The old acceptors choose their
  * successor set and are sealed: they never vote again. The new ones inherit (copy) the votes for the log and for
- * decisions, which are single values outside of the log. Every request can be repeated. An acceptor of an older version
- * cannot decode these requests, so it changes nothing.
+ * decisions, which are single values outside of the log. Every request can be repeated.
  */
 import type { Slot } from "../../support/brand.ts";
 import type { Ballot } from "../ballot.ts";
@@ -60,11 +59,11 @@ export interface LoadedDecision {
   readonly ballot?: Ballot;
 }
 
-/** Says where a page of decisions ends. An acceptor before version 0.5.0 ignores this. */
+/** Says where a page of decisions ends. */
 export interface PageBounds {
   readonly prefix: Subject;
   readonly rows: number;
-  /** The sender can decode more than `messagePageRows` rows. An acceptor before 0.7.0 ignores this and `partial`. */
+  /** The sender can decode more than `messagePageRows` rows. */
   readonly long?: true;
   /** In a `list`: an acceptor that is still inheriting lists what it has, as the sender reads the old set too (P12). */
   readonly partial?: true;
@@ -120,7 +119,7 @@ export interface Report {
   readonly member: string | null;
   readonly missing: Missing;
   readonly pointer: AcceptorSet | null;
-  /** After `inherit`: the acceptor had this page of decisions already, and lacks later ones. Absent before 0.7.0. */
+  /** After `inherit`: the acceptor had this page of decisions already, and lacks later ones. */
   readonly repeated?: true;
 }
 

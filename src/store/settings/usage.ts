@@ -4,7 +4,7 @@ import { limits } from "../../support/limits.ts";
 export interface Usage {
   readonly usedBytes: number;
   readonly quotaBytes: number;
-  /** The quota also bounds the decisions, which are counted apart (SPEC O10). Replicas before 0.7.0 leave it out. */
+  /** The quota also bounds the decisions, which are counted apart (SPEC O10). */
   readonly boundsDecisions?: true;
 }
 

@@ -9,7 +9,7 @@ import { logSemantics, oldestSemantics } from "./semantics.ts";
 import type { Transaction } from "./transaction.ts";
 
 const semanticsOfSize = (bytes: number): number =>
-  bytes > limits.requests.earlierValueBytes ? logSemantics.largeValues : oldestSemantics;
+  bytes > limits.requests.smallValueBytes ? logSemantics.largeValues : oldestSemantics;
 
 export const semanticsOfValue = (value: Uint8Array): number => semanticsOfSize(value.length);
 

@@ -53,7 +53,7 @@ export function receive(
     const step = stepIdentity(storedIdentity, { namespace, region: request.region }, request.body, fresh);
     return [
       { ...storage, storedIdentity: step.persist ?? storedIdentity },
-      { type: "identity", identity: step.identity, changes: true },
+      { type: "identity", identity: step.identity },
     ];
   }
   if (request.type === "change") {

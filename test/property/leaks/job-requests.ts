@@ -12,12 +12,15 @@ const run = (draw: Draws): string => draw.seen("run", id(draw), "jobs");
 const state = (draw: Draws): string => draw.pick(["waiting", "cancelled", "dead"]);
 const order = (draw: Draws): string => draw.pick(["oldest", "newest"]);
 
-/** A position among the waiting jobs of any queue. It names no queue, as in version 0.2.0. */
+/** A position among the waiting jobs of any queue. A cursor has it after the queue's name. */
 const firstWaitingJob = JSON.stringify([lists.ready, "", 0, jobName(revision(1), 0)]);
 
-function jobsQuery(draw: Draws): string {
-  if (draw.chance(0.4)) return draw.read({}, draw.page(firstWaitingJob));
-  return draw.read({ limit: 1, order: order(draw), state: state(draw), key: draw.pick(["k", "dead"]) });
+function listJobs(draw: Draws): Sent {
+  const queue = name(draw);
+  const query = draw.chance(0.4)
+    ? draw.read({}, draw.page(`${queue} ${firstWaitingJob}`))
+    : draw.read({ limit: 1, order: order(draw), state: state(draw), key: draw.pick(["k", "dead"]) });
+  return [`GET /queues/${queue}/jobs${query}`];
 }
 
 /** The manual lists as visible whether a job or a run with a key has the same data, so these are no guesses. */
@@ -67,7 +70,7 @@ export const jobRequests: Generators = {
   pauseQueue: (d) => [`POST /queues/${name(d)}/pause`],
   resumeQueue: (d) => [`POST /queues/${name(d)}/resume`],
   addJobs: (d) => [`POST /queues/${name(d)}/jobs`, job(d)],
-  listJobs: (d) => [`GET /queues/${name(d)}/jobs${jobsQuery(d)}`],
+  listJobs,
   deleteJobs: (d) => [`DELETE /queues/${name(d)}/jobs?wait=0&state=${state(d)}`],
   retryJobs: (d) => [`POST /queues/${name(d)}/retry?wait=0&state=cancelled`],
   claimJobs: (d) => [`POST /queues/${name(d)}/claims`, { max: d.whole(1, 3) }],

@@ -49,16 +49,6 @@ const faults: Readonly<Record<string, (app: QuietApp) => void>> = {
   },
   "is replaced": ({ system }) => system.replica(far).replace(20_000),
   "has a clock that stands still": ({ system }) => system.replica(far).clock.freeze(),
-  "has a clock that stands still, and an older version": ({ system }) => {
-    const replica = system.replica(far);
-    replica.clock.freeze();
-    // Such a replica ignores the hints in the envelope, and does not measure an age by the gateway's clock.
-    const fromClient = replica.fromClient.bind(replica);
-    replica.fromClient = (message, ...rest) => {
-      const envelope = { ...(JSON.parse(message) as object), more: undefined, clock: undefined };
-      fromClient(JSON.stringify(envelope), ...rest);
-    };
-  },
   "has a clock that is set back": ({ system, world }) =>
     world.after(4_000, () => system.replica(far).clock.setBack(4_000)),
 };

@@ -14,7 +14,6 @@ import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client
 import type { RequestContext } from "../../../workers/context.ts";
 import { Driver, expire, startTime } from "../store/driver.ts";
 import { contextWith, regions } from "./context.ts";
-import { replicaStatesOf } from "../../../workers/replica-client/memory/replica-states.ts";
 
 /** How the store handles a request. */
 export type Handling =
@@ -53,7 +52,11 @@ export class OneStore {
   readonly #after = new Set<Promise<unknown>>();
 
   constructor() {
-    const context = contextWith(async (_port, _to, message) => this.#take(message));
+    const context = contextWith(async (_port, _to, message, timeoutMs, onAlive) => {
+      // One sign of life covers the whole call.
+      onAlive?.(timeoutMs);
+      return this.#take(message);
+    });
     this.context = {
       ...context,
       coalesces: false,
@@ -65,11 +68,8 @@ export class OneStore {
         this.#after.add(watched);
       },
     };
-    // The gateway already knows the semantics of every replica, and that it gives no signs of life.
-    for (const region of regions) {
-      context.memory.semantics.set(this.context, region, SEMANTICS);
-      replicaStatesOf(this.context).announcedSigns(region, false);
-    }
+    // The gateway already knows the semantics of every replica.
+    for (const region of regions) context.memory.semantics.set(this.context, region, SEMANTICS);
   }
 
   get now(): number {

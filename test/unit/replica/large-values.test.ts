@@ -21,7 +21,7 @@ const manyValues = txn(
 );
 
 describe.each<readonly [string, Operation]>([
-  ["a large value", put("a", "x".repeat(limits.requests.earlierValueBytes + 1))],
+  ["a large value", put("a", "x".repeat(limits.requests.smallValueBytes + 1))],
   ["a long command of small values", manyValues],
 ])("[L16] %s", (_, operation) => {
   /** A replica whose peers have reported semantics 6 and these. */

@@ -6,7 +6,6 @@ import type { ClientReply, ClientRequest } from "../../../src/replica/messages.t
 import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client-codec.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { contextWith } from "../../support/gateway/context.ts";
-import { replicaStatesOf } from "../../../workers/replica-client/memory/replica-states.ts";
 
 interface Call {
   readonly request: ClientRequest;
@@ -26,10 +25,12 @@ export class Fixture {
 
   constructor() {
     const context = contextWith(
-      async (_port, _to, message) =>
+      async (_port, _to, message, timeoutMs, onAlive) =>
         new Promise((end) => {
           const decoded = decodeClientRequest(message);
           if (!decoded.ok) throw new Error(JSON.stringify(decoded.why));
+          // One sign of life covers the whole call.
+          onAlive?.(timeoutMs);
           this.calls.push({ request: decoded.body, end });
         }),
     );
@@ -43,7 +44,6 @@ export class Fixture {
         return () => this.#timers.delete(timer);
       },
     };
-    for (const region of context.regions) replicaStatesOf(context).announcedSigns(region, false);
   }
 
   call(at: number): Call {

@@ -12,7 +12,7 @@ export interface AcceptorReport {
   /**
    * A text that stays equal while no acceptor votes for a decision (a write-once value). A majority's marks would not
    * be enough, because one late vote of another acceptor can complete a choice. Null if an acceptor is silent, lost,
-   * sealed, inheriting, or older than 0.7.0.
+   * sealed or inheriting.
    */
   readonly mark: string | null;
   /** True if all copies of the decisions together may exceed one page of a backup. */
@@ -26,7 +26,7 @@ export async function acceptorReport(context: RequestContext): Promise<AcceptorR
   if (set === null) return { mark: null, isLarge: false, hasLostAcceptor: false };
   const regions = set.members.map(({ region }) => region as LocationHint);
   const acceptors = await Promise.all(regions.map(async (region) => acceptorStatus(context, region, set.current.plan)));
-  const voters = acceptors.filter((one) => one?.identity.type === "enrolled" && one.inheriting !== true);
+  const voters = acceptors.filter((one) => one?.identity.type === "enrolled" && !one.inheriting);
   const marks = voters.flatMap((one) => one?.decisionsMark ?? []);
   const sizes = voters.flatMap((one) => one?.decisionBytes ?? one?.databaseBytes ?? []);
   // A minority may have missed all decisions.

@@ -10,11 +10,11 @@ export async function plannedRegionWarnings(context: RequestContext, found: Surv
   const since = context.clock() - 2 * limits.store.snapshotPauseMaxMs;
   const members = new Set<string>(found.regions);
   const planned = found.replicas
-    .flatMap((replica) => replica?.details?.unfinishedCopies ?? [])
+    .flatMap((replica) => replica?.details.unfinishedCopies ?? [])
     .filter(({ region, beganAt }) => beganAt > since && !members.has(region))
     .map(({ region }) => region);
   const warningsOf = async (region: string): Promise<readonly string[]> => {
-    const failed = (await replicaStatus(context, region, false))?.details?.failedLoads;
+    const failed = (await replicaStatus(context, region, false))?.details.failedLoads;
     return failed === undefined ? [] : [loadWarning(region, failed)];
   };
   return (await Promise.all([...new Set(planned)].map(warningsOf))).flat();

@@ -42,7 +42,7 @@ export async function loadReplicas(
     regions,
     revision: highestRevision([...statuses.values()]),
     warnings: regions.flatMap((region) => {
-      const failed = statuses.get(region)?.details?.failedLoads;
+      const failed = statuses.get(region)?.details.failedLoads;
       return failed === undefined ? [] : [loadWarning(region, failed)];
     }),
   });
@@ -72,7 +72,7 @@ export async function loadReplicas(
 }
 
 const appliedBy = (status: ReplicaStatus | null): number =>
-  status === null || (status.details?.reloading ?? null) !== null ? 0 : status.applied;
+  status === null || status.details.reloading !== null ? 0 : status.applied;
 
 /**
  * The highest floor (the log slot up to which votes are deleted) of the set's acceptors. It exceeds `set.floor` if the
@@ -114,7 +114,7 @@ function faultOf(
     return `a majority of the current replicas must answer, and these did not: ${away.join(", ")}`;
   }
   if (absent.length > 0) {
-    return `every region of the new set must answer and run Synod 0.3.0 or newer, and these did not: ${absent.join(", ")}`;
+    return `every region of the new set must answer, and these did not: ${absent.join(", ")}`;
   }
   const halted = planned.find((region) => (statuses.get(region)?.halted ?? null) !== null);
   return halted === undefined ? null : `the replica in ${halted} has stopped: ${statuses.get(halted)?.halted}`;

@@ -10,7 +10,7 @@ export class StaleClock {
   #usual = { aheadMs: 0, at: 0 };
 
   /**
-   * @param sentAt the sender's clock. Older versions do not send it.
+   * @param sentAt the sender's clock. Of the requests of a peer, only forwarded commands carry it.
    * @returns by how much this clock may be held back, in ms. 0 if the request can be handled now.
    */
   behindMs(sentAt: number | undefined, now: number, isTimerDue: boolean): number {

@@ -284,7 +284,7 @@ export class WatchSockets {
   /** When the client last sent something. Includes pings, which the runtime answers itself during hibernation. */
   #heardAt({ socket, window }: Watcher): number {
     const pingedAt = this.#ctx.getWebSocketAutoResponseTimestamp(socket)?.getTime() ?? 0;
-    return Math.max(pingedAt, window.heardAt ?? 0);
+    return Math.max(pingedAt, window.heardAt);
   }
 
   /** Restores a watch from the socket's attachment after the object slept. */

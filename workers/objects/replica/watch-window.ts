@@ -27,8 +27,8 @@ export interface Window {
   /** The client has acknowledged all events before this position. */
   readonly acked: EventPosition;
   readonly unacked: readonly Unacked[];
-  /** The time of the client's last message, in ms by the object's clock. Absent in records of older versions. */
-  readonly heardAt?: number;
+  /** The time of the client's last message, in ms by the object's clock. */
+  readonly heardAt: number;
   /** Since when events have waited because too much is unacknowledged, in ms by the object's clock. */
   readonly heldUpSince: number | null;
 }

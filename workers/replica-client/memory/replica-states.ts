@@ -41,11 +41,6 @@ interface ReplicaState {
   heardAt: number;
   /** When the replica last completed a write of this gateway. */
   wroteAt: number;
-  /**
-   * False if the replica runs a version before 0.6.0, which no cluster may mix in any more (record 0082). The member stays
-   * for the fixtures of the unit tests, whose scripted replicas give no signs of life.
-   */
-  givesSignsOfLife: boolean;
   /** The recent answer times of small requests, by their kind. */
   readonly answerTimes: Readonly<Record<Kind, Patience>>;
   readonly largeCalls: LargeCalls;
@@ -60,7 +55,6 @@ const newState = (): ReplicaState => ({
   lateSince: never,
   heardAt: never,
   wroteAt: never,
-  givesSignsOfLife: true,
   answerTimes: { write: new Patience(), read: new Patience(), local: new Patience() },
   largeCalls: new LargeCalls(),
 });
@@ -90,11 +84,6 @@ export class ReplicaStates {
     state.heardAt = now;
     state.liveness = "answering";
     state.lateSince = never;
-  }
-
-  /** Each reply says whether the replica's version gives signs of life. */
-  announcedSigns(region: string, givesSignsOfLife: boolean): void {
-    this.#stateOf(region).givesSignsOfLife = givesSignsOfLife;
   }
 
   /** The replica has answered a call. If it was avoided, it gets its usual place back, unless the call was very slow. */
@@ -200,10 +189,6 @@ export class ReplicaStates {
 
   unansweredBytes(region: string, now: number): number {
     return this.#stateOf(region).largeCalls.unansweredBytes(now);
-  }
-
-  givesSignsOfLife(region: string): boolean {
-    return this.#stateOf(region).givesSignsOfLife;
   }
 
   heardAt(region: string): number {

@@ -51,7 +51,7 @@ export class AnswerWait {
   readonly #states: ReplicaStates;
   readonly #sentAt: number;
   readonly #isWrite: boolean;
-  /** The longest wait. It is needed because a replica of version 0.6.0 gives signs of life even without a majority. */
+  /** The longest wait. It ends the wait for a replica that gives signs of life, but does not get the work done. */
   readonly #longestWaitMs: number;
   #expectation: Expectation;
   /** When the next sign of life is overdue. In the past until the first sign has come. */
@@ -162,11 +162,7 @@ export class AnswerWait {
 
   /** Way 2. @param firstSignBy when the answer or the first sign of life is overdue. */
   #dueWithSigns(firstSignBy: number): number {
-    const latestAt = this.#longestWaitEndsAt;
-    // A replica of a version before 0.6.0 gives no signs of life, so its silence means nothing.
-    if (!this.#states.givesSignsOfLife(this.#region)) return latestAt;
-
-    return Math.min(latestAt, this.#silentAt(firstSignBy) + this.#backlogMs);
+    return Math.min(this.#longestWaitEndsAt, this.#silentAt(firstSignBy) + this.#backlogMs);
   }
 
   /** When the replica counts as silent: its signs in this call are overdue, and it is quiet in the other calls too. */

@@ -58,7 +58,7 @@ export interface RunResult {
 }
 
 const runName = { workflow: isQueueName, run: isJobName };
-const definition = { workflow: isQueueName, text: textUpTo(limits.requests.earlierValueBytes) };
+const definition = { workflow: isQueueName, text: textUpTo(limits.requests.smallValueBytes) };
 
 export const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand> = {
   define: variant("define", "d", logSemantics.jobRows, definition),

@@ -65,7 +65,7 @@ it("a frozen prefix asks for a retry, which succeeds after the move was deleted"
 
 it("[O2] the old keys are deleted page by page, and no others", async () => {
   const ns = freshNamespace();
-  const large = new Uint8Array(limits.requests.earlierValueBytes);
+  const large = new Uint8Array(limits.requests.smallValueBytes);
   for (const key of ["b", "b/1", "b/2", "b/3", "b0"]) await put(`${ns}/kv/${key}`, key.includes("/") ? large : "x");
   await expectProblem(await send("DELETE", `${ns}/moves/keys?prefix=b/`), 409, "move-conflict", "not-applied");
   await move(ns, "moved");

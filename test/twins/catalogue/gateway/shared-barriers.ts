@@ -20,17 +20,6 @@ export const sharedBarriers: readonly Twin[] = [
     expected: /\[Z11\] answers 10 s after the revocation/,
   },
   {
-    name: "takes-an-old-state-from-an-older-replica",
-    area,
-    rule: "Z36",
-    wrong: "A replica of 0.10.0 whose clock stands still accepts a revoked token for ever.",
-    file: checking,
-    find: ", needsBothClocks: true",
-    replace: "",
-    check: revocations,
-    expected: /\[Z11\] answers 10 s after the revocation/,
-  },
-  {
     name: "serves-every-read-that-follows-a-barrier",
     area,
     rule: "R19",

@@ -10,8 +10,8 @@ import { ReplicaHarness, members, write } from "../harness.ts";
 it("a transaction may compare the values of a range only up to a number of bytes", () => {
   const harness = new ReplicaHarness(undefined, members);
   const source = new Driver();
-  const value = "x".repeat(limits.requests.earlierValueBytes);
-  const most = limits.store.comparedBytes / limits.requests.earlierValueBytes;
+  const value = "x".repeat(limits.requests.smallValueBytes);
+  const most = limits.store.comparedBytes / limits.requests.smallValueBytes;
   for (let count = 0; count < most; count += 1) {
     const name = `${count % 2 === 0 ? "even" : "odd"}-${count}`;
     harness.learn(source.batch([source.command(put(name, value))]));

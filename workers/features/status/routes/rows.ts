@@ -12,16 +12,16 @@ export type DetailsJson = {
   readonly [Field in Exclude<keyof ReplicaDetails, (typeof hidden)[number]>]?: NonNullable<ReplicaDetails[Field]>;
 };
 
-/** Only the fields that have a value. Replicas before version 0.3.0 report none. */
-export const detailsToJson = (details: ReplicaDetails | undefined): DetailsJson =>
+/** Only the fields that have a value. */
+export const detailsToJson = (details: ReplicaDetails): DetailsJson =>
   Object.fromEntries(
-    Object.entries(details ?? {}).filter(([name, value]) => value !== null && !hidden.some((one) => one === name)),
+    Object.entries(details).filter(([name, value]) => value !== null && !hidden.some((one) => one === name)),
   );
 
 const causes: Readonly<Record<ReloadReason, string>> = {
   differs: "its rows differed from those of the majority",
-  stale: "version 0.2.0 ran on outdated rows after a rollback to 0.1.0",
-  "rolled-back": "version 0.1.0 wrote to its rows after a rollback",
+  stale: "it ran on outdated rows after a rollback",
+  "rolled-back": "an older version wrote to its rows after a rollback",
   requested: "synod doctor has requested it",
 };
 

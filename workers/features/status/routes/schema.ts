@@ -39,10 +39,7 @@ const acceptorSchema = part("AcceptorStatus", {
   ),
   floor: about("The slot (entry in the log of writes) up to which the acceptor has deleted its votes", integer),
   lastVoted: about("The last slot for which the acceptor has voted", integer),
-  createdAt: about(
-    "When the acceptor was created, in ms since 1970. Absent if a version before 0.5.0 created it",
-    integer,
-  ),
+  createdAt: about("When the acceptor was created, in ms since 1970. Absent if it has not stored that time", integer),
   storedBytes,
 });
 

@@ -43,7 +43,7 @@ export function storageOf(
   const usages = replicas
     .filter((one) => one !== null)
     .toSorted((a, b) => b.applied - a.applied)
-    .flatMap(({ details }) => details?.usage ?? []);
+    .flatMap(({ details }) => details.usage ?? []);
   const [newest] = usages;
   if (newest === undefined) return null;
   const usage = { usedBytes: Math.max(...usages.map(({ usedBytes }) => usedBytes)), quotaBytes: newest.quotaBytes };

@@ -11,7 +11,6 @@ import { claimResponse } from "../../../../../workers/features/jobs/routes/claim
 import { claim, reportAndClaim, type Claim } from "../../../../../workers/features/jobs/claims.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
 import { contextWithTimers, regions } from "../../../../support/gateway/context.ts";
-import { replicaStatesOf } from "../../../../../workers/replica-client/memory/replica-states.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -20,7 +19,11 @@ const sleep = async (ms: number): Promise<void> => new Promise((resolve) => void
 
 class Replicas {
   readonly jobs = new Jobs();
-  readonly context = contextWithTimers(async (_port, { region }, message) => this.#call(region, message));
+  readonly context = contextWithTimers(async (_port, { region }, message, timeoutMs, onAlive) => {
+    // One sign of life covers the whole call.
+    onAlive?.(timeoutMs);
+    return this.#call(region, message);
+  });
   /** The kinds of the requests, and their regions. */
   readonly requests: string[] = [];
   readonly regions: string[] = [];
@@ -31,10 +34,6 @@ class Replicas {
   disturb: (kind: string, reply: ClientReply) => ClientReply | null = (_, reply) => reply;
   refusesHolds = false;
   readonly #withdrawn = new Set<string>();
-
-  constructor() {
-    for (const region of regions) replicaStatesOf(this.context).announcedSigns(region, false);
-  }
 
   wanted(parts: Partial<Claim> = {}): Claim {
     const { signal } = this.client;

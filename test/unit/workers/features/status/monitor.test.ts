@@ -168,15 +168,6 @@ const incidents: readonly Incident[] = [
       await site.idle(2 * dayMs);
     },
   },
-  {
-    name: "version 0.7.0 left no summary",
-    cause: async (site) => {
-      await site.idle(2 * dayMs);
-      await site.backUp();
-      const { context } = site.deployment.gateway("wnam");
-      await site.deployment.until(changeRecords(context, [], [deleteRecord(systemKey("backup", "_run"))]));
-    },
-  },
   { name: "a short-lived token is about to expire", cause: async (site) => site.createToken("ci", "n", dayMs) },
 ];
 

@@ -22,7 +22,7 @@ const newerRead: ClientRequest = {
   consistency: { type: "linearizable" },
   query: { type: "claimable", queue: "q" },
 };
-const largeWrite = { ...write, operation: put("a", "x".repeat(limits.requests.earlierValueBytes + 1)) };
+const largeWrite = { ...write, operation: put("a", "x".repeat(limits.requests.smallValueBytes + 1)) };
 const answer: ClientReply = { type: "result", result: { type: "entry", entry: null }, revision: revision(1), ageMs: 0 };
 const refusal = { type: "failed", failure: "unknown-semantics", outcome: "not-applied" };
 

@@ -55,7 +55,7 @@ export async function plansOf(
     return plans;
   };
   const workflows = validated("workflows", workflowSchema, (sent) => {
-    const [workflow, atMost] = [workflowIn(sent), limits.requests.earlierValueBytes];
+    const [workflow, atMost] = [workflowIn(sent), limits.requests.smallValueBytes];
     // No replica could decode a longer command `define`.
     if (utf8Length(workflowText(workflow)) > atMost) throw new Error(`its steps have more than ${atMost} bytes`);
     return workflow;
