@@ -15,7 +15,7 @@ export interface StoredIdentity {
   readonly namespace: string;
   readonly region: string;
   readonly incarnation: string;
-  /** When the incarnation was drawn, in ms by this acceptor's clock. Absent if a version before 0.5.0 drew it. */
+  /** When the incarnation was drawn, in ms by this acceptor's clock. A stored identity may lack it. */
   readonly createdAt?: number;
   /** The complete set of members. Immutable once stored (F2). */
   readonly members: Members | null;

@@ -14,8 +14,8 @@ export interface Trust {
   readonly anyOwner?: true;
   /**
    * Counts the trust's changes and rotations. A secret obtained for a JWT is valid while the trust's JSON text is
-   * unchanged, and this number keeps an earlier text from returning. It is part of the trust, because gateways of 0.3.0
-   * compare that text too. Absent means 0. No response shows it.
+   * unchanged, and this number keeps an earlier text from returning. It is part of the trust, because stored secrets
+   * have it in that text. Absent means 0. No response shows it.
    */
   readonly generation?: number;
 }
@@ -34,7 +34,7 @@ export interface TokenSettings {
   readonly trust: Trust | null;
   /**
    * True if many holders have the same secret, such as the visitors of a web page. They cannot change any token (SPEC
-   * Z34). Gateways up to 0.9.0 ignore this field, and keep it when they rewrite the record.
+   * Z34).
    */
   readonly shared?: true | undefined;
 }

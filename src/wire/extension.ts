@@ -1,5 +1,5 @@
 /**
- * Fields of a message that older versions do not know. Those versions refuse a body with unknown fields, but ignore
+ * Fields of a message that travel beside its body. Every version refuses a body with unknown fields, but ignores
  * unknown fields of the envelope. So new fields travel in the envelope, under `more`. Safety must not depend on them.
  */
 import * as v from "valibot";

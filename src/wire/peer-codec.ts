@@ -98,7 +98,7 @@ const laterFields = v.object({
   state: v.exactOptional(v.object({ slot: slotSchema, reason: v.nullable(v.picklist(reloadReasons)) })),
 });
 
-/** Separates the fields that later versions added from the body that all versions understand. */
+/** Separates the fields that travel in the envelope from the body. */
 function pack(message: PeerRequest | PeerReply): readonly [body: object, more: object] {
   const packed =
     "entries" in message ? { ...message, entries: message.entries.map((e) => [e.slot, e.value]) } : message;

@@ -82,7 +82,7 @@ export const queryTable: { readonly [Type in Query["type"]]: QueryKind<OfType<Qu
       range: readBy(readRangeQuery, "a range"),
       place: v.strictObject({ after: v.nullable(byteStringSchema), skip: whole }),
     }),
-    // `inParts` is left out, because older replicas would refuse it. `withReadHints` puts it in the envelope.
+    // `inParts` is left out. `withReadHints` puts it in the envelope.
     pack: ({ type, range, place }) => ({ type, range: packRangeQuery(range), place }),
     coalesces: false,
   },

@@ -115,7 +115,7 @@ class Scene {
     expect(new Set(this.replicas.map(({ store }) => store.digest())).size, "[L13] equal rows").toBe(1);
   }
 
-  /** Restarts a replica on the rows that a rollback to 0.1.0 leaves. @param isStale 0.2.0 has then written again. */
+  /** Restarts a replica on the rows that a rollback to format 1 leaves. @param isStale they were then written in format 3. */
   rollBack(replica: ReplicaNode, isStale: boolean): void {
     replica.setUp(false);
     rollBack(replica.sql, 5);
@@ -234,11 +234,11 @@ it("[L13] comparing a small namespace needs no message and no row of its own", a
   expect(costs[0]).toEqual(costs[1]);
 });
 
-describe("after a rollback to 0.1.0", () => {
+describe("after a rollback to format 1", () => {
   it.for([
     { name: "one region", rolledBack: ["enam"], stale: [], keeps: [] },
-    { name: "two regions, and 0.2.0 ran on both", rolledBack: [], stale: ["wnam", "enam"], keeps: [] },
-    { name: "all regions, and 0.2.0 ran on two", rolledBack: ["weur"], stale: ["wnam", "enam"], keeps: ["weur"] },
+    { name: "two regions, and both are stale", rolledBack: [], stale: ["wnam", "enam"], keeps: [] },
+    { name: "all regions, and two are stale", rolledBack: ["weur"], stale: ["wnam", "enam"], keeps: ["weur"] },
   ])("[L14] [L15] no write is lost: $name", async ({ rolledBack, stale, keeps }) => {
     const scene = new Scene();
     await scene.fill();

@@ -1,6 +1,6 @@
 /**
  * An acceptor's record of the decisions that other regions have missed (SPEC P10). Safety does not depend on it.
- * Older versions ignore these tables, so they need no new storage format.
+ * An acceptor of any storage format may have these tables, or lack them.
  */
 import { BEFORE_DECISIONS } from "../../src/paxos/change/pages.ts";
 import type { Missed, Subject } from "../../src/paxos/messages.ts";
@@ -34,7 +34,7 @@ export class BacklogStorage {
     this.#hasTables = hasTable(sql, "backlogs");
   }
 
-  /** False if a version before 0.5.0 has used this acceptor last. Its gateways did not report missed decisions. */
+  /** False if the acceptor was stored without this record, so that any region may have missed any decision. */
   get hasTables(): boolean {
     return this.#hasTables;
   }

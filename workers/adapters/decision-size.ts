@@ -1,7 +1,7 @@
 /**
  * Keeps the size of an acceptor's decisions (SPEC O10). The size of the database would include the log. The count is a
- * column of the row that each change of a decision writes anyway. Versions before 0.5.0 replace that row without the
- * column, so after an upgrade or a rollback the count starts again, and covers the stored decisions in steps.
+ * column of the row that each change of a decision writes anyway. A stored row may lack the column. The count then
+ * starts again, and covers the stored decisions in steps.
  */
 import { utf8 } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
@@ -19,7 +19,7 @@ export class DecisionSize {
   #bytes: number;
   /** The count covers the ids up to this one. */
   #upTo: string;
-  /** How many votes were stored. Versions before 0.7.0 drop this number, and it then starts again. */
+  /** How many votes were stored. A stored count may lack this number, which then starts again. */
   #votes: number;
 
   /** @param stored the last value of `packed`, or null to start the count. */
@@ -36,7 +36,7 @@ export class DecisionSize {
     return JSON.stringify([this.#bytes, this.#upTo, this.#votes]);
   }
 
-  /** A text that changes with every vote. The size shows the votes that an older version stored during a rollback. */
+  /** A text that changes with every vote. The size shows the votes that were stored without being counted. */
   get mark(): string {
     return `${this.#votes}/${this.#bytes}`;
   }

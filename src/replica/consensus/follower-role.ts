@@ -174,7 +174,7 @@ export class FollowerRole {
 
   /**
    * A peer or a gateway in the region `reporter` has waited too long for a leader.
-   * @param suspect that leader. Peers of older versions name none.
+   * @param suspect that leader. By default the known one.
    */
   doubted({ now }: Step, reporter: string, suspect = this.#leader): void {
     const isAboutFormerLeader = this.#leader !== null && suspect !== this.#leader;

@@ -108,8 +108,8 @@ export class TtlWaits<Reader extends TimedReader> {
 }
 
 /**
- * True for a transaction that consists of one plain `get`. Libraries up to 0.5.0 begin `transact` with it, and then
- * read any other key at its revision, without a check of their own. So it waits for all expired keys.
+ * True for a transaction that consists of one plain `get`. The library's `transact` begins with it when it runs
+ * again, and then reads any other key at its revision. So it waits for all expired keys.
  */
 function mayBeginSnapshot({ compares, success, failure }: Transaction): boolean {
   const [step] = success;

@@ -1,8 +1,8 @@
 /**
  * Migrates the service registry to storage format 4 (SPEC S12). It reads the registry page by page and proposes repairs
  * as ordinary commands. It never changes a key itself: replicas are upgraded at different slots, and would differ (L2).
- * A first pass begins with the replica's first event. Old code may still write then, so a last pass follows once the
- * log has newer semantics than those of 0.1.0.
+ * A first pass begins with the replica's first event. Later batches of semantics 1 may still write format 1, so a last
+ * pass follows once the log has newer semantics.
  */
 import { markOf } from "../../services/migrations/0004-checks-of-all-machines.ts";
 import { repairOf } from "../../services/migrations/0004-states-of-registrations.ts";
@@ -33,7 +33,7 @@ export class RegistryMigration {
   }
 
   /**
-   * Reads at most one page. @param isUpgraded whether 0.1.0 can no longer apply the log, and this replica has caught up.
+   * Reads at most one page. @param isUpgraded whether the log has semantics above 1, and this replica has caught up.
    * @returns the commands to propose.
    */
   dueCommands(step: Pick<Step, "now" | "logNow" | "wakeBy">, isUpgraded: () => boolean): readonly Command[] {

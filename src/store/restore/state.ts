@@ -51,7 +51,7 @@ export class Restores {
     return this.#state;
   }
 
-  /** True once a restore command was applied. Until then snapshots omit this state, so older versions can load them. */
+  /** True once a restore command was applied. Until then snapshots omit this state. */
   get isUsed(): boolean {
     return this.#state !== never;
   }

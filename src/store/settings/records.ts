@@ -49,7 +49,7 @@ export function moveIn({ key, value, modRevision }: Entry): PrefixMove {
   return { prefix: key.slice(movesPrefix.length) as ByteString, ...record, revision: modRevision };
 }
 
-/** A plus sign marks a quota that also bounds decisions. Versions before 0.5.0 read the same number, and ignore the sign. */
+/** A plus sign marks a quota that also bounds decisions. */
 export const quotaValue = (bytes: number, boundsDecisions = false): Uint8Array =>
   utf8(`${boundsDecisions ? "+" : ""}${bytes}`);
 

@@ -1,6 +1,6 @@
 /**
- * Which commands are so large that they need the log version `logSemantics.largeValues` (SPEC L16). Earlier releases
- * cannot decode a larger value or batch, and refuse a larger result of a transaction.
+ * Which commands are so large that they need the log version `logSemantics.largeValues` (SPEC L16). A batch of lower
+ * semantics has no larger value, and refuses a larger result of a transaction.
  */
 import { utf8Length } from "../../support/bytes.ts";
 import { isList } from "../../support/json/json-shape.ts";
@@ -13,7 +13,7 @@ const semanticsOfSize = (bytes: number): number =>
 
 export const semanticsOfValue = (value: Uint8Array): number => semanticsOfSize(value.length);
 
-/** Also covers `add` and `ttl`, which earlier releases do not know. */
+/** Also covers `add` and `ttl`, which need later semantics. */
 export function semanticsOfTransaction({ success, failure }: Transaction): number {
   let needed: number = oldestSemantics;
   for (const one of [...success, ...failure]) {

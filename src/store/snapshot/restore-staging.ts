@@ -37,7 +37,7 @@ function restoredRow(item: SnapshotRow, { begin, elapsedMs }: RunningRestore): S
       // Y3: holders and waiters of locks are dropped, because a lock may have had another holder since the backup.
       return isWaitListKey(item.row.key) ? "ended" : item;
     case "job":
-      // J91: no backup has such a row, and a replica of version 0.4.0 refuses it.
+      // J91: no backup has such a row, because backups store runs and schedules as keys.
       if (isOfRunOrSchedule(item.row.key)) return "invalid";
       return item.row.mod > begin.revision ? "invalid" : item;
     // K13: permits keep their times, so those that have returned since the backup do not count again.

@@ -22,7 +22,7 @@ export function prepareForBatch(tables: StoreTables, batch: Batch, encoded: stri
 
   // Pending rows save writes when several batches change the same row, but each read must merge them with the table. A
   // large batch already writes a row once for all its commands, and the merging would slow each command. So it writes
-  // directly (L31). So does every batch until the log shows that all replicas have version 0.5.0 or later.
+  // directly (L31). So does every batch until the log has recorded semantics 8.
   const isSmall =
     batch.commands.length <= limits.store.pendingCommands && encoded.length <= tables.limits.pendingCommandCharacters;
   pending.beginBatch(now, isSmall && semantics.newest >= logSemantics.rulesOf050);

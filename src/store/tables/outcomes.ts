@@ -261,6 +261,6 @@ const momentary: readonly Refusal[] = ["busy", "queue-full", "jobs-full", "froze
 export const isLaterAttempt = ({ deadline }: Pick<Command, "deadline">, known: KnownOutcome): boolean =>
   isMomentary(known.outcome) && deadline > known.deadline;
 
-/** True if the store evaluates a retry anew. Without `again` the first outcome stands, as in version 0.1.0. */
+/** True if the store evaluates a retry anew. Without `again` the first outcome stands. */
 export const isEvaluatedAgain = (command: Pick<Command, "again" | "deadline">, known: KnownOutcome): boolean =>
   command.again === true && isLaterAttempt(command, known);

@@ -39,7 +39,7 @@ interface Table {
   readonly valid?: string;
   /** A page has this many times fewer rows, because they may be large. */
   readonly weight?: number;
-  /** The semantics that first fill the table. Older versions refuse a range for it. */
+  /** The semantics that first fill the table. Until then, a comparison has no range for it. */
   readonly since?: number;
 }
 

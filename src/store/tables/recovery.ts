@@ -15,7 +15,7 @@ type Put = Extract<Operation, { readonly type: "put" }>;
 
 /**
  * The largest value whose row may be written later. Larger ones nearly fill a page, so waiting saves nothing. The limit
- * may be raised but never lowered, because rows that an earlier version delayed must be restored, too.
+ * may be raised but never lowered, because rows that were delayed under a higher limit must be restored, too.
  */
 const waitingBytes = 256;
 

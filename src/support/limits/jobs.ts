@@ -44,11 +44,11 @@ export const jobLimits = {
   reportedAttempts: 1000,
   /** The waiting jobs of one queue. */
   waitingJobs: 1_000_000,
-  /** The dead jobs that make a queue full. Applies only until all replicas run version 0.4.0 (log semantics 7). */
+  /** The dead jobs that make a queue full. Applies only below the log semantics 7. */
   deadJobs: 2_000_000,
   /**
    * The size that makes a queue full: the data, large checkpoints and long errors of its waiting, running and dead
-   * jobs. Applies only until all replicas run version 0.4.0.
+   * jobs. Applies only below the log semantics 7.
    */
   queueBytes: 1024 * MiB,
   /** The unfinished bulk changes (retry, clear, delete) of one queue. Few, because the queue's record holds them. */
@@ -115,7 +115,7 @@ export const jobLimits = {
   /** The errors that a job shows as `errors`, and the size of each, in characters. */
   jobErrors: 5,
   jobErrorCharacters: 1000,
-  /** The failed attempts that a job keeps from version 0.4.0 on: all of them with the default `jobAttempts`. */
+  /** The failed attempts that a job keeps from the log semantics 7 on: all of them with the default `jobAttempts`. */
   jobFailures: 10,
   /** The released and snoozed attempts that a job keeps. Few, because they are part of the job's row. */
   jobUncounted: 10,

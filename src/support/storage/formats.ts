@@ -25,7 +25,7 @@ export interface StoredKind {
   readonly migrations: readonly Migration[];
 }
 
-/** The format of stores without a recorded number, which the first version wrote. */
+/** The format of stores without a recorded number. */
 const firstFormat = 1;
 
 /** The store was written by a newer version. Nothing in it was changed. */

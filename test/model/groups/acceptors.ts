@@ -24,7 +24,7 @@ export interface Acceptor {
 
 export type Replies = readonly (ProtocolReply | null)[];
 
-/** `cut`: the reply is full after its first vote. `single`: each step comes alone, as for version 0.4.0. */
+/** `cut`: the reply is full after its first vote. `single`: each step comes alone. */
 export type Delivery = "group" | "cut" | "single";
 
 export const ballotOf = (round: number) => ballot(round, "p", "p");

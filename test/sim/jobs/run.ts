@@ -97,7 +97,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
 
   // The first planned time of the schedules is in the middle of the fault phase.
   const flowsAt = world.now + 35_000;
-  // With each third seed, the queues begin beside a replica of version 0.6.0, which is upgraded while they work.
+  // With each third seed, the queues begin beside a replica of the last release, which is upgraded while they work.
   const hasUpgrade = options.seed % 3 === 2;
   if (hasUpgrade) {
     const old = world.pick([...cluster.replicas.values()]);

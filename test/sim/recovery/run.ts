@@ -103,7 +103,7 @@ async function live(stage: Stage): Promise<Evidence> {
   return { world, calls: api.calls, sources, times: { lost, settled, recovered }, ...(await finalState(stage)) };
 }
 
-/** `synod recover`, or the commands of version 0.3.0, which must be as safe. */
+/** `synod recover`, or `backup` and `restore --lost-majority`, which must be as safe. */
 async function chooseCommand({ deployment, operator }: Stage, hasBackup: boolean): Promise<CommandLine> {
   const { world, survivors } = deployment;
   if (!hasBackup || world.chance(0.6)) return ["recover", operator.directory, "--yes"];

@@ -77,7 +77,7 @@ const nextVersion: Begin = ({ acceptor, replica }) => {
   return () => set(false);
 };
 
-/** The regions restart in turn. Until then, each runs version 0.6.0. */
+/** The regions restart in turn. Until then, each runs the last release. */
 const upgrade: Begin = (site, deployment, ms) => {
   const { world, sites } = deployment;
   const turnMs = ms / sites.length;

@@ -8,7 +8,7 @@ export class Region {
   /** The work to run when the process resumes. Null if it is not suspended. */
   #waiting: (() => void)[] | null = null;
   up = true;
-  /** The region reports that it knows only the commands of version 0.6.0. */
+  /** The region reports that it knows only the commands of the last release. */
   isOld = false;
 
   constructor(world: World) {

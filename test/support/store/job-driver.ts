@@ -25,7 +25,7 @@ export class Jobs extends Driver {
   queue: string = "encode";
   override semantics: number = SEMANTICS;
 
-  /** Applies commands as version 0.2.0 does, until `upgrade` is called. Must be called before the first command. */
+  /** Applies commands below semantics 4, until `upgrade` is called. Must be called before the first command. */
   beforeUpgrade(): this {
     this.semantics = oldestSemantics;
     return this;

@@ -39,7 +39,7 @@ function withHistories() {
     expect(text).not.toContain("is working");
     return `restore b ${/run synod restore DIR ([^,]*),/.exec(text)?.[1]}`;
   };
-  /** As if a version before 0.5.0 had initialized the namespace. */
+  /** As if the acceptors were stored without the time of their creation. */
   const forgetCreation = (): void => {
     for (const region of first) {
       deployment.acceptorSql(region).all("UPDATE acceptor SET enrolment = json_remove(enrolment, '$.createdAt')");
@@ -74,7 +74,7 @@ describe("the history in a backup", { timeout: 300_000 }, () => {
     expect((await backUp()).history).toMatch(new RegExp(`^(?!${history})[0-9a-f]{12}$`));
   });
 
-  it("[Y15] adds no field to the manifest, because versions 0.3.0 and 0.4.0 would refuse it", async () => {
+  it("[Y15] adds no field to the manifest, because the last release would refuse it", async () => {
     const { put, backUp } = withHistories();
     await put("old");
     const fieldsOf = (path: string | URL) => Object.keys(JSON.parse(readFileSync(path, "utf8")) as object);
@@ -155,7 +155,7 @@ describe("a backup without a history", { tags: "long", timeout: 300_000 }, () =>
     expect(await http("GET n/kv/k")).toBe("404");
   });
 
-  it("[Y16] is not passed over if an older version began the new history", async () => {
+  it("[Y16] is not passed over if the start of the new history is unknown", async () => {
     const { wipe, put, backUp, refuses, forgetCreation } = withHistories();
     await put("old");
     const { name } = await backUp("b", true);

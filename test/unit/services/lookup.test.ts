@@ -61,7 +61,7 @@ describe("lookups", () => {
     registry.register(refOf("a", "x"), { ttlMs: null });
     registry.register(refOf("b", "y"), { ttlMs: 2_000, checks: [ttl] }, { initial: { beat: say("passing") } });
     expect(findServices(registry.driver.store, 1, null)).toMatchObject({ services: [{ name: "a" }], more: true });
-    // Version 0.1.0 leaves the states of ttl checks until their own time ends.
+    // Format 1 keeps the states of ttl checks until their own time ends.
     registry.do({ type: "revoke", lease: instanceLease(refOf("b", "y")) });
     expect(registry.find("b").instances).toEqual([]);
     expect(registry.driver.store.count("sb\0" as ByteString, 10)).toBe(1);

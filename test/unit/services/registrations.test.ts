@@ -57,7 +57,7 @@ describe("results of checks", () => {
     expect(registry.statuses("web")).toEqual({ "web-1": "critical" });
   });
 
-  test("[S8] of another kind do not count if a registration has left them, as those of version 0.1.0 did", () => {
+  test("[S8] of another kind do not count if a registration has left them, as in format 1", () => {
     const registry = new Registry();
     const before = { ...plain, check: same };
     registry.register(web1, { ttlMs: null, checks: [before] });

@@ -26,7 +26,7 @@ const counted: Migration = {
 const first: StoredKind = { name: "letters", format: 1, migrations: [] };
 const newest: StoredKind = { name: "letters", format: 4, migrations: [renamed, counted] };
 
-/** A store of version 0.1.0, without a format number. */
+/** A store without a format number. */
 function unnumbered(): NodeSql {
   const sql = new NodeSql();
   sql.all("CREATE TABLE notes (text TEXT)");

@@ -26,7 +26,7 @@ it.each([
   expect(new LongTexts(sql, "pieces").unpack(7, { value }, "value") === text).toBe(true);
 });
 
-it("[L17] an older version fails on a first piece instead of using it", () => {
+it("[L17] a first piece cannot be mistaken for the text", () => {
   const value = fresh().texts.pack(1, "x".repeat(pieceBytes + 1));
   expect(() => textIn({ value }, "value")).toThrow(TypeError);
 });

@@ -1,4 +1,4 @@
-/** Early values travel in the envelope, so the strict decoders of older versions see only a query of their identity. */
+/** Early values travel in the envelope, and the body is a query of the identity. */
 import { expect, it } from "vitest";
 import { ballot } from "../../../src/paxos/ballot.ts";
 import { decisionSubject, type AcceptorRequest, type Prepare } from "../../../src/paxos/messages.ts";
@@ -35,7 +35,7 @@ it.for([
     early: group(prepare("a", "one"), prepare("b"), prepare("c", "")),
     plain: group(prepare("a"), prepare("b"), prepare("c")),
   },
-])("[P13, W1] $name arrives with its early values, and older versions read a query", ({ early, plain }) => {
+])("[P13, W1] $name arrives with its early values, and its body is a query", ({ early, plain }) => {
   const text = encodeAcceptorRequest(early);
   expect(decoded(text)).toStrictEqual(early);
   expect(bodyOf(text)).toEqual(identify);

@@ -1,4 +1,4 @@
-/** Fields that version 0.3.0 added to messages do not reach the strict decoders of older versions. */
+/** The fields that travel in the envelope arrive, and leave the body as it is. */
 import { expect, it } from "vitest";
 import type { ClientReply, DigestRound, PeerReply, PeerRequest } from "../../../src/replica/messages.ts";
 import { revision, slot } from "../../../src/support/brand.ts";

@@ -1,4 +1,4 @@
-/** Piggybacked prepares travel in the envelope, so the strict decoders of older versions see only `identify`. */
+/** Piggybacked prepares travel in the envelope, and the body is `identify`. */
 import { expect, it } from "vitest";
 import { ballot } from "../../../src/paxos/ballot.ts";
 import { decisionSubject, LOG, type AcceptorRequest, type Subject } from "../../../src/paxos/messages.ts";

@@ -6,7 +6,7 @@ import { Problem } from "../../http/responses/problems.ts";
 import { firstPage, hasMoreRows, laterPage } from "./pages.ts";
 
 /**
- * Each page of decisions may be twice as long as the last one, until its bytes end it. An older acceptor or many open
+ * Each page of decisions may be twice as long as the last one, until its bytes end it. Many open
  * proposals end a page early, and the other acceptors would read the rest of a long page in vain.
  * @param onLarge is awaited if the rows need a second page. If the replica drops its state meanwhile, `writeBackup`
  * starts again.

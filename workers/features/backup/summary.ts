@@ -30,7 +30,7 @@ export interface RunSummary {
   readonly subrequests: number | null;
 }
 
-/** No namespace can have this name, so earlier versions ignore the record. */
+/** No namespace can have this name, so the record collides with none of theirs. */
 const summaryKey = systemKey("backup", "_run");
 
 /** Linearizable by default. @returns null if no run has finished yet. @throws {Problem} like `read`. */

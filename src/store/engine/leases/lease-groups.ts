@@ -7,7 +7,7 @@ import type { LogTime } from "../../../support/brand.ts";
 import type { Lease, LeaseGroup } from "./lease.ts";
 import { isMissing } from "./rules.ts";
 
-/** Separates the group from the lease's owner in a name `group#owner`. Versions before 0.3.0 send no such name. */
+/** Separates the group from the lease's owner in a name `group#owner`. A stored name may have no owner. */
 export const ownerMark = "#";
 
 const emptyGroup: LeaseGroup = { leases: 0, missing: 0 };

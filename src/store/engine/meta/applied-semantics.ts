@@ -7,15 +7,12 @@ import { readableFormat, recordFormat } from "../../../support/storage/formats.t
 import { textIn, type Sql } from "../../../support/storage/sql.ts";
 import { logSemantics, oldestSemantics } from "../../shared/semantics.ts";
 
-/** L15: the formats that a store gets with the semantics of its log. Each keeps the previous version away. */
+/** L15: the formats that a store gets with the semantics of its log. They are stored, and keep older code away. */
 const formats = [
-  // Version 0.3.0 would apply the same job commands by its own rules.
   { name: "store", format: 8, from: logSemantics.jobRulesOf040 },
-  // Version 0.4.0 would miss the rows that are not in their tables yet.
+  // From this format on, rows may be pending, and not yet in their tables (L28).
   { name: "store", format: 9, from: logSemantics.rulesOf050 },
-  // Version 0.5.0 would apply the same commands by its own rules.
   { name: "store", format: 10, from: logSemantics.rulesOf060 },
-  // Versions 0.6.0 and 0.7.0 would drop the late results of runs.
   { name: "store", format: 11, from: logSemantics.rulesOf080 },
 ] as const;
 

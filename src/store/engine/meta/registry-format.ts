@@ -11,7 +11,7 @@ import { serviceSpace } from "../../shared/key-space.ts";
 export const registryKind = { name: "registry", format: 4 } as const;
 
 export class RegistryFormat {
-  /** The revision at which the store was opened, if only version 0.1.0 had written to it until then. Otherwise 0. */
+  /** The revision at which the store was opened, if its log had only semantics 1 until then. Otherwise 0. */
   originalRevision = 0;
   /** Grows whenever a key of the registry may have changed. */
   changes = 0;
@@ -29,8 +29,8 @@ export class RegistryFormat {
   }
 
   /**
-   * The store calls this when it opens with data that only version 0.1.0 has written. If that is at revision 40, a check of
-   * `agentNode` that was created up to 40 counts for all instances of that node, as in 0.1.0. A later one counts for none.
+   * The store calls this when it opens with a log that has only semantics 1. If that is at revision 40, a check of
+   * `agentNode` that was created up to 40 counts for all instances of that node, as in format 1. A later one counts for none.
    */
   openedAt(revision: number): void {
     if (!this.#isCurrent) this.originalRevision = revision;

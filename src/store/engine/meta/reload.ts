@@ -5,8 +5,8 @@ import type { LocalNotes } from "./local-notes.ts";
 /**
  * The least reliable rows come first. The names are stored.
  * - `differs`: a majority of replicas has another digest.
- * - `stale`: version 0.2.0 ran on keys from before a rollback to 0.1.0.
- * - `rolled-back`: version 0.1.0 wrote last, after a rollback. Version 0.2.0 may have run in between.
+ * - `stale`: the store has keys in formats 1 and 3, and the last write went to the outdated ones of format 3.
+ * - `rolled-back`: the store has keys in formats 1 and 3, and the last write went to those of format 1.
  * - `requested`: nothing is known against the rows. `synod doctor` tests the transfer of a snapshot.
  */
 export const reloadReasons = ["differs", "stale", "rolled-back", "requested"] as const;

@@ -24,7 +24,7 @@ export function convertKeys(sql: Sql): void {
   sql.all(`INSERT OR REPLACE INTO store_meta (name, value) VALUES ('values-moved', '["",0]')`);
 }
 
-/** True if a version before 0.3.0 stopped while it was loading a snapshot. */
+/** True if a store below format 5 has a half-loaded snapshot. */
 export const isHalfLoaded = (sql: Sql): boolean =>
   hasTable(sql, "store_meta") && sql.all("SELECT name FROM store_meta WHERE name = 'loading'").length > 0;
 

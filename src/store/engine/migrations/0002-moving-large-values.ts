@@ -1,5 +1,5 @@
 /**
- * The slow part of format 2: moves the large values that version 0.1.0 stored in their keys' rows, a few in each step.
+ * The slow part of format 2: moves the large values that format 1 has in their keys' rows, a few in each step.
  * A note records the last examined row. The next step reuses the freed pages, so the file does not grow. The logical
  * rows stay the same, and the store works between any two steps.
  */

@@ -1,4 +1,4 @@
-/** Twins of what an API token can learn or change beside its rules. Version 0.3.0 had most of them. */
+/** Twins of what an API token can learn or change beside its rules. */
 import type { Twin } from "../../twin.ts";
 
 const common = { area: "leaks", check: "test/property/leaks.test.ts" } as const;

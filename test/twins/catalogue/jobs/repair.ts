@@ -54,7 +54,7 @@ export const repair: readonly Twin[] = [
     name: "names-a-failed-job-before-the-upgrade",
     area,
     rule: "L3",
-    wrong: "A replica stores a step's failed job while another replica still runs version 0.7.0.",
+    wrong: "A replica stores a step's failed job while another replica still has semantics 9.",
     file,
     find: "run.work.hasRulesOf080 ? { failedPart: { index, job } } : {}",
     replace: "{ failedPart: { index, job } }",

@@ -208,7 +208,7 @@ it("[I4] a part that ends with the range has no rest, which the API token might 
   expect((await read(all)).count).toBe("25");
 });
 
-it("[L10] the body of a request for a part is one that older replicas decode", () => {
+it("[L10] a request for a part has its hint in the envelope", () => {
   const query = { type: "range", range: allOf(userRange), place: rangeStart } as const;
   const plain = { type: "read", consistency: { type: "linearizable" }, query } as const;
   const inParts = { ...plain, query: { ...query, inParts: true } } as const;

@@ -185,7 +185,7 @@ it("[L25] a replica's own delay is that of its majority or of a late timer, for 
   expect(recentMs(0)).toBe(500);
 });
 
-it("[W1] an offer is a plain ping for older versions", () => {
+it("[W1] an offer is a ping with a field in the envelope", () => {
   const text = encodePeerRequest("wnam", { type: "ping", slowMs: 560 });
   expect(JSON.parse(text)).toMatchObject({ more: { slowMs: 560 } });
   expect(decodePeerRequest(text)).toMatchObject({ body: { request: { type: "ping", slowMs: 560 } } });

@@ -35,7 +35,7 @@ function answerAll(harness: ReplicaHarness, type: string, body: ProtocolReply): 
 }
 
 describe("a read in one message with a write", () => {
-  it("[R1] gets a barrier behind the write, where a gateway of 0.4.0 sends it", () => {
+  it("[R1] gets a barrier behind the write if it follows the write", () => {
     const harness = leader();
     const { send } = harness.ask(2, batch(put("second"), read));
     harness.acceptorsVote();

@@ -1,5 +1,5 @@
 /**
- * S12, on the data of three replicas that a server of version 0.1.0 wrote (`stale-registry.data`). Its service `web` got:
+ * S12, on the data of three replicas with a registry of format 1 (`stale-registry.data`). Its service `web` got:
  * - `sound` and `indexed`, with passing checks, and `maintained`, in maintenance with a ttl of an hour;
  * - `other-kind`, whose passing plain check became a ttl check, and `many-checks`, registered with 65 check ids in turn;
  * - `expired`, which ended before its passing ttl check, and `raced`, removed while its check `late` was registered.
@@ -165,7 +165,7 @@ it("[S12] old maintenance outlasts the lease that it was tied to", () => {
   expect(statusOf(driver, "maintained")).toBe("critical");
 });
 
-it("[S12] marks a check that version 0.1.0 stored for the shared node, so it still counts after the next start", () => {
+it("[S12] marks a check that format 1 has for the shared node, so it still counts after the next start", () => {
   const [driver] = oldReplicas();
   const check = { definition: checks[4], state: { status: "critical", output: "" } } as const;
   driver.one(registerAll({ node: keys.agentNode, checks: [check] }));

@@ -18,7 +18,7 @@ const attempt = (number: number): WriteRequest => ({
   operation,
 });
 
-/** As a gateway of version 0.1.0 sends it. */
+/** The replica then picks the deadline. */
 function withoutDeadline(request: WriteRequest): WriteRequest {
   const { deadline: _, ...rest } = request;
   return rest;

@@ -77,7 +77,7 @@ describe("the record of the semantics", () => {
   });
 });
 
-describe("a command that version 0.6.0 knows", () => {
+describe("a command that the last release knows", () => {
   it("[L10] is proposed at once while the peers are silent, with the semantics of that version", () => {
     const harness = new ReplicaHarness(undefined, members);
     harness.ask(1, several);

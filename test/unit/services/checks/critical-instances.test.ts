@@ -104,7 +104,7 @@ it("[S7] a recovery counts even if the Checker is evicted before it is written",
   expect(completeAfter(ref, 300_000)).toBeGreaterThanOrEqual(60_000);
 });
 
-it("the time that version 0.2.0 has stored starts again", () => {
+it("a time in the older stored form starts again", () => {
   shell.ring();
   const [run] = shell.list(placed(http, { status: "critical", output: "" })).run;
   const old = { streak: 0, criticalSince: shell.now - 59_000, revision: 2 };

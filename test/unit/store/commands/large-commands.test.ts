@@ -115,7 +115,7 @@ describe("[L17] the largest value", () => {
     expect(loadFrom(source).value("a") === value).toBe(true);
   });
 
-  it("is base64 in JSON if escapes would make it longer, unlike the values of earlier versions", () => {
+  it("is base64 in JSON if escapes would make it longer, unlike a small value", () => {
     const encodingOf = (text: string) => bytesField("value", "encoding", utf8(text)).encoding;
     const texts = [value.slice(0, 512 * KiB), value.slice(0, 512 * KiB + 1), "x".repeat(512 * KiB + 1)];
     expect(texts.map(encodingOf)).toEqual([undefined, "base64", undefined]);

@@ -93,7 +93,7 @@ describe("the time since which no worker has asked", () => {
     expect(jobs.store.revision).toBe(revision);
   });
 
-  it("[L4] is not stored under the rules of 0.3.0, and not guessed after the upgrade", () => {
+  it("[L4] is not stored below semantics 7, and not guessed after the upgrade", () => {
     const jobs = new Jobs().beforeUpgrade().upgrade(logSemantics.largeValues);
     jobs.add({});
     expect([jobs.state.claimableAt, ofQueue(jobs)]).toEqual([0, undefined]);

@@ -183,7 +183,7 @@ describe("the rows", () => {
     expect(take(restore(target, backup))).toMatchObject({ allowed: false, retryAfterMs: 40_000 });
   });
 
-  test("[L13] replicas compare the rows, but only when no replica of 0.3.0 takes part", () => {
+  test("[L13] replicas compare the rows, but only from semantics 7 on", () => {
     const driver = new Driver();
     driver.one(put("k", "v"));
     const earlier = driver.store.rangesAfter([], 10);
@@ -195,7 +195,7 @@ describe("the rows", () => {
     expect(driver.store.pageDigest(ranges, 10).digest).not.toBe(digest);
   });
 
-  test("[L10] a store of 0.3.0 gets the table, and only upgraded replicas get its commands and rows", () => {
+  test("[L10] a store of format 7 gets the table, and only upgraded replicas get its commands and rows", () => {
     const driver = new Driver();
     driver.one(put("k", "v"));
     driver.sql.all("DROP TABLE rate_limits");

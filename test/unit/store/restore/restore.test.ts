@@ -125,7 +125,7 @@ describe("what a backup contains", () => {
     expect(() => backUp(source, compacting)).toThrow("gone");
   });
 
-  test("the jobs that version 0.2.0 stored as keys keep their order", () => {
+  test("the jobs that are stored as keys keep their order", () => {
     const source = newStore().beforeUpgrade();
     source.add({ data: 1 }, { data: 2, priority: 9 }, { data: 3, group: "g" });
     const target = restore(newStore(), backUp(source));

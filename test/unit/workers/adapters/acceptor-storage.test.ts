@@ -206,10 +206,9 @@ describe("an acceptor's storage", () => {
     expect(node.storage.votes(LOG, slot(2), 1, 1).votes[0]?.value === value).toBe(true);
   });
 
-  it("[L15] [L17] older versions refuse an acceptor from its first vote in pieces on", () => {
+  it("[L15] [L17] an acceptor has format 9 from its first vote in pieces on", () => {
     const node = new Node().found();
     const opensInOlder = (): unknown => readableFormat(node.sql, { name: "acceptor", format: 8 });
-    // Version 0.1.0 reads no format.
     const identity = (): unknown =>
       JSON.parse(String(node.sql.all("SELECT enrolment FROM acceptor")[0]?.["enrolment"]));
     node.ask(accept(1, low, 0, "x".repeat(limits.log.pieceBytes)));

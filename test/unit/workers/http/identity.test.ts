@@ -30,7 +30,7 @@ describe("the id of a write", () => {
     [["order-4711", null], "key/order-4711"],
     [["a/b", null], "key/a/b"],
     [["order-4711", 3], "batch/order-4711/3"],
-  ])("[X1] has the form under which the outcomes of earlier versions are remembered: %j", async (named, id) => {
+  ])("[X1] has the form under which stored outcomes are remembered: %j", async (named, id) => {
     expect(await idOf(named)).toBe(id);
   });
 });

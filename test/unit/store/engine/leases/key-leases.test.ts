@@ -61,7 +61,7 @@ test("[E17] a read of a large range waits only for its own expired keys", () => 
     [rangeFrom("a0", "b"), rangeFrom("0", "1")],
   ])
     expect(driver.store.expiredAmong(ranges, driver.now + 200)).toMatchObject([{ id: leaseOf(driver, "az") }]);
-  // L3: a command still ends the other keys first, as in 0.5.0.
+  // L3: a command still ends the other keys first, as under semantics 8.
   driver.now += 100;
   const before = driver.store.revision;
   driver.one(clear("a", "b"));

@@ -1,4 +1,4 @@
-/** The migration of a store of 0.1.0 does a limited amount of work in each event, and needs no additional space. */
+/** The migration of a store of format 1 does a limited amount of work in each event, and needs no additional space. */
 import { expect, it } from "vitest";
 import { limits } from "../../../../../src/support/limits.ts";
 import { numberIn } from "../../../../../src/support/storage/sql.ts";

@@ -9,7 +9,7 @@ import { done, Jobs } from "../../../../support/store/job-driver.ts";
 
 const count = ({ sql }: Jobs, from: string): unknown => sql.all(`SELECT count(*) AS n FROM ${from}`)[0]?.["n"];
 const storing = (jobs: Jobs): unknown => count(jobs, "batches WHERE pending IS NOT NULL");
-const openAs040 = ({ sql }: Jobs): number => readableFormat(sql, { name: "store", format: 8 });
+const openAsFormat8 = ({ sql }: Jobs): number => readableFormat(sql, { name: "store", format: 8 });
 const direct = (): Jobs => new Jobs({ limits: { pendingCommandCharacters: 0 } });
 
 function runJob(jobs: Jobs): void {
@@ -41,39 +41,39 @@ it.for([
   expect(jobs.rowsWritten(() => work(jobs))).toBe(rows);
 });
 
-it("[L15] [L28] version 0.4.0 finds all rows in their tables, or refuses the store", () => {
+it("[L15] [L28] a store has pending rows only from format 9 on", () => {
   const jobs = new Jobs().upgrade(logSemantics.jobRulesOf040);
   const older = jobs.store.openSnapshot().page(null);
   runJob(jobs);
-  expect([openAs040(jobs), storing(jobs)]).toEqual([8, 0]);
+  expect([openAsFormat8(jobs), storing(jobs)]).toEqual([8, 0]);
   runJob(jobs.upgrade());
   expect(storing(jobs)).toBe(3);
-  expect(() => openAs040(jobs)).toThrow(NewerFormat);
+  expect(() => openAsFormat8(jobs)).toThrow(NewerFormat);
   jobs.store.beginLoad();
   expect(older.type === "page" && jobs.store.loadPage(older.rows)).toBeNull();
   expect(jobs.store.provenSemantics).toBe(logSemantics.jobRulesOf040);
   jobs.reopen();
-  expect(() => openAs040(jobs)).toThrow(NewerFormat);
+  expect(() => openAsFormat8(jobs)).toThrow(NewerFormat);
 });
 
-it("[L15] version 0.5.0 opens a store until its log has newer semantics", () => {
+it("[L15] a store keeps format 9 until its log has newer semantics", () => {
   const jobs = new Jobs().upgrade(logSemantics.rulesOf050);
-  const openAs050 = (): number => readableFormat(jobs.sql, { name: "store", format: 9 });
+  const openAsFormat9 = (): number => readableFormat(jobs.sql, { name: "store", format: 9 });
   runJob(jobs);
-  expect(openAs050()).toBe(9);
+  expect(openAsFormat9()).toBe(9);
   runJob(jobs.upgrade());
   jobs.reopen();
-  expect(openAs050).toThrow(NewerFormat);
+  expect(openAsFormat9).toThrow(NewerFormat);
 });
 
-it("[L28] adds the column to a store of 0.4.0 with half a snapshot", () => {
+it("[L28] adds the column to a store of format 8 with half a snapshot", () => {
   const jobs = new Jobs().upgrade(logSemantics.jobRulesOf040);
   runJob(jobs);
   const digest = jobs.store.digest();
   jobs.store.beginLoad();
   for (const table of ["batches", "before_batches"]) jobs.sql.all(`ALTER TABLE ${table} DROP COLUMN pending`);
   jobs.reopen();
-  expect([jobs.store.digest(), openAs040(jobs)]).toEqual([digest, 8]);
+  expect([jobs.store.digest(), openAsFormat8(jobs)]).toEqual([digest, 8]);
 });
 
 it("[L29] a statement that does not merge sees the pending rows", () => {

@@ -118,7 +118,7 @@ describe("the attempts at a job", () => {
     expect(keysIn(jobs, "job-data")).toBe(1);
   });
 
-  it("[L10] a stack needs the semantics of 0.4.0, and the report has a form without it", () => {
+  it("[L10] a stack needs semantics 7, and the report has a form without it", () => {
     const reports = [{ queue: "q", job: new Jobs().add({})[0] ?? "", token: 3, update: thrown("at send") }];
     const report = { type: "report", reports } as const;
     const claim = { type: "claim", queue: "q", max: 1, worker: null, leaseGroup: null } as const;
@@ -220,23 +220,23 @@ describe("the counters of a queue", () => {
     expect(now).toBe(before);
   });
 
-  it("[L15] keep version 0.3.0 away from the store, because it would not count", () => {
-    const openAs030 = ({ sql }: Jobs) => readableFormat(sql, { name: "store", format: 7 });
+  it("[L15] give the store format 8, because older code would not count", () => {
+    const openAsFormat7 = ({ sql }: Jobs) => readableFormat(sql, { name: "store", format: 7 });
     const jobs = busy(before040());
-    expect([openAs030(jobs), openAs030(copyOf(jobs))]).toEqual([7, 7]);
+    expect([openAsFormat7(jobs), openAsFormat7(copyOf(jobs))]).toEqual([7, 7]);
     jobs.upgrade();
     for (const one of [jobs, copyOf(jobs)]) {
-      expect(() => openAs030(one)).toThrow(NewerFormat);
+      expect(() => openAsFormat7(one)).toThrow(NewerFormat);
       // A snapshot that is begun and abandoned does not lower the number.
       setTablesAside(one.sql);
       createTables(one.sql);
       markIncomplete(one.sql);
       expect(prepareTables(one.sql)).toBe(true);
-      expect(() => openAs030(one)).toThrow(NewerFormat);
+      expect(() => openAsFormat7(one)).toThrow(NewerFormat);
     }
   });
 
-  it("[L3] and the evidence of attempts begin with the semantics of 0.4.0", () => {
+  it("[L3] and the evidence of attempts begin with semantics 7", () => {
     const jobs = before040();
     const [job = ""] = jobs.add({});
     for (let round = 0; round < 7; round += 1) attempt(jobs, failed({ afterMs: 0 }));
@@ -249,7 +249,7 @@ describe("the counters of a queue", () => {
   });
 });
 
-it("[L3] a restored job with uncounted attempts is stored as a replica of 0.5.0 stores it", () => {
+it("[L3] a restored job with uncounted attempts is stored in the order of fields of semantics 8", () => {
   const uncounted = [{ attempt: 1, at: 5, reason: "snoozed" }];
   const part = { run: "w:1-0", step: "charge", index: 0 };
   const changed = { ...readJob(JSON.stringify({ uncounted })), snoozed: true, part };

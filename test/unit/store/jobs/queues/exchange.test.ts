@@ -207,7 +207,7 @@ describe("[J18] the guard against mass expiry", () => {
   });
 });
 
-test("[J2] a result with writes that version 0.2.0 has applied can be repeated after the upgrade", () => {
+test("[J2] a result with writes that was applied below semantics 4 can be repeated after the upgrade", () => {
   const jobs = new Jobs().beforeUpgrade();
   const [job = "", later = ""] = jobs.add({}, {});
   const { token } = jobs.claim(2);

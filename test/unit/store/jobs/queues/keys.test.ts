@@ -108,7 +108,7 @@ describe("a full queue", () => {
     expect(jobs.add({})).toHaveLength(1);
   });
 
-  test("[J15] refuses jobs as in 0.3.0 once its data has reached the limit, until jobs are done or deleted", () => {
+  test("[J15] refuses jobs below semantics 7 once its data has reached the limit, until jobs are done or deleted", () => {
     const jobs = new Jobs({ limits: { queueBytes: 3001 } }).upgrade(logSemantics.jobRulesOf040 - 1);
     const job = { data: "x".repeat(1498) };
     const [first = "", second = ""] = jobs.add(job, job);
@@ -141,7 +141,7 @@ describe("a full queue", () => {
     [2, null],
     [6, "jobs-full"],
     [7, null],
-  ])("[J15] has too many dead jobs only in version 0.3.0: semantics %i", (semantics, refusal) => {
+  ])("[J15] has too many dead jobs only below semantics 7: semantics %i", (semantics, refusal) => {
     const jobs = new Jobs({ limits: { deadJobs: 2 } }).upgrade(semantics);
     for (const _ of [1, 2]) ways["dead"]?.(jobs, jobs.add({})[0] ?? "");
     const outcome = jobs.one({ type: "jobs", command: { type: "add", queue: jobs.queue, jobs: [newJob()] } });

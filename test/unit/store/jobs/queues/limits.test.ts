@@ -144,7 +144,7 @@ describe("a claim that would find nothing", () => {
     expect(jobs.taken(5)).toHaveLength(5);
   });
 
-  test("is not worth one after groups that version 0.2.0 has parked were looked at", () => {
+  test("is not worth one after groups that were parked below semantics 4 were looked at", () => {
     const jobs = new Jobs().beforeUpgrade();
     jobs.set({ perGroup: 2 });
     jobs.add(...ofGroups("a", "a", "a"));

@@ -41,7 +41,7 @@ test("[J84] a job survives more pauses than its queue remembers", () => {
 test.each([
   [logSemantics.jobRulesOf040, "dead"],
   [logSemantics.rulesOf050, "running"],
-])("[J84] after a long pause of 0.4.0 that ends with semantics %d, a job is %s", (semantics, state) => {
+])("[J84] after a long pause under semantics 7 that ends with semantics %d, a job is %s", (semantics, state) => {
   const jobs = new Jobs().upgrade(logSemantics.jobRulesOf040);
   const [job = ""] = jobs.add({});
   jobs.update({ paused: true });

@@ -88,7 +88,7 @@ test("[J92] a job counts as missing while its deletion is in progress", () => {
   expect(jobs.change("promote", all.at(-1) ?? "")).toBeNull();
 });
 
-test("[L10] a promotion needs semantics 8, and earlier records stay as version 0.4.0 writes them", () => {
+test("[L10] a promotion needs semantics 8, and earlier records keep the form of semantics 7", () => {
   const schedules = new Schedules().upgrade(7);
   const { job } = replaced(schedules, target.name);
   expect(jobText(schedules.job(job))).not.toContain("isReplacement");

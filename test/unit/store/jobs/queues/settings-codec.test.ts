@@ -21,7 +21,7 @@ test("[L10] the compiler demands a version for a new setting, and for a new memb
   expect(values.map((one) => semanticsOfSetting({ ...queueSettings.backoff, members }, one))).toEqual([4, 8, 4]);
 });
 
-test("[L10] only the settings of version 0.3.0 have its semantics", () => {
+test("[L10] only the settings that semantics 4 adds need them", () => {
   const released = Object.entries(queueSettings)
     .flatMap(([name, { since, members }]): readonly (readonly [string, number])[] =>
       members === undefined
@@ -44,7 +44,7 @@ test.each([
   expect(semanticsOfJobCommand({ type: "queue", command: { type: "update", queue: "q", changes } })).toBe(semantics);
 });
 
-test("[L3] the settings are in an outcome as version 0.3.0 stores them", () => {
+test("[L3] the settings are in an outcome in the form of semantics 4", () => {
   const packed = (ordered: boolean): string =>
     JSON.stringify(jobResultCodec.pack({ type: "configured", settings: { ...defaultSettings, ordered } }));
   expect(packed(true)).toBe(

@@ -1,4 +1,4 @@
-/** Jobs that version 0.2.0 stored as keys become rows, each with its next change. */
+/** Jobs that are stored as keys become rows, each with its next change. */
 import { describe, expect, it, vi } from "vitest";
 import { leaseOfClaim, partsOf, recordKey, stateKey } from "../../../../../src/store/jobs/storage/keys.ts";
 import { RecordChanges } from "../../../../../src/store/jobs/storage/record-changes.ts";

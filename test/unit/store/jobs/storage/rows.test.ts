@@ -231,7 +231,7 @@ describe("a watch", () => {
     expect(eventsOf(jobs, range, token + 4).events).toEqual([]);
   });
 
-  it("of a queue's signals, as gateways of version 0.2.0 have it, gets new jobs and settings", () => {
+  it("of a queue's signals gets new jobs and settings", () => {
     const jobs = new Jobs();
     jobs.add({});
     jobs.set({ attempts: 2 });
@@ -250,7 +250,7 @@ describe("a watch", () => {
   });
 });
 
-it("a transaction reads the counts of a queue, as gateways of version 0.2.0 do", () => {
+it("a transaction reads the counts of a queue", () => {
   const jobs = new Jobs();
   jobs.one(put("a", "1"));
   jobs.add({}, {});

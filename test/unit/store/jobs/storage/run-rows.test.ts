@@ -1,4 +1,4 @@
-/** Compares a store that has runs and schedules as rows with one that has them as the keys of version 0.4.0. */
+/** Compares a store that has runs and schedules as rows with one that has them as the keys of semantics 7. */
 import { expect, it } from "vitest";
 import { dueSchedules } from "../../../../../src/planning/plan.ts";
 import { startOf } from "../../../../../src/store/engine/history/events.ts";
@@ -189,7 +189,7 @@ it.for([jobRulesOf040, rulesOf050])(
   },
 );
 
-it("[J91] a restore refuses a run in the form of a row, as version 0.4.0 does", () => {
+it("[J91] a restore refuses a run in the form of a row", () => {
   const flows = storeOf(jobRulesOf040);
   // The reader of backups refuses such a line too, so the row is encoded here.
   const rows = [["j", inSpace("run-counts", workflow), 2, "{}"]];

@@ -54,7 +54,7 @@ test.each([
   expect(start(flows)).toMatchObject({ state: "running", verdict: "changed" });
 });
 
-test("[L3] before the upgrade is recorded, keys behave as in version 0.2.0", () => {
+test("[L3] before the upgrade is recorded, keys follow semantics 2", () => {
   const flows = new Flows().beforeUpgrade().define({ only: { queue } });
   flows.send({ type: "cancel", workflow, run: start(flows)?.run ?? "" });
   expect([start(flows)?.verdict, start(flows, { input: '{"b":2,"a":1}' })?.verdict]).toEqual(["unchanged", "conflict"]);

@@ -163,11 +163,11 @@ describe("the upgrade to semantics 10", () => {
     expect(flows.job(deadJob).state).toBe("cancelled");
   });
 
-  test("[L15] keeps version 0.7.0 away from the store", () => {
+  test("[L15] gives the store format 11", () => {
     const { flows } = failedPayouts(new Flows().upgrade(logSemantics.rulesOf060));
-    const openAs070 = () => readableFormat(flows.sql, { name: "store", format: 10 });
-    expect(openAs070).not.toThrow();
+    const openAsFormat10 = () => readableFormat(flows.sql, { name: "store", format: 10 });
+    expect(openAsFormat10).not.toThrow();
     flows.upgrade();
-    expect(openAs070).toThrow(NewerFormat);
+    expect(openAsFormat10).toThrow(NewerFormat);
   });
 });

@@ -1,4 +1,4 @@
-/** Requests that Consul's clients send in practice, and that programs for version 0.1.0 sent. */
+/** Requests that Consul's clients send in practice, and checks of the registry's format 1. */
 import { describe, expect, it } from "vitest";
 import { markOf } from "../../../../../src/services/migrations/0004-checks-of-all-machines.ts";
 import { setState } from "../../../../../src/services/checks/states.ts";
@@ -159,7 +159,7 @@ describe("a critical check of the shared agent", () => {
     );
   const restart = ({ store: { driver } }: ConsulGateway): void => void (driver.store = new Store(driver.sql));
 
-  /** Writes an instance and the check with the commands of version 0.1.0. */
+  /** Writes an instance and the check in format 1. */
   async function stored(definition: CheckDefinition): Promise<ConsulGateway> {
     const consul = new ConsulGateway();
     await consul.put(register, { Name: "web", ID: "old" });
@@ -173,23 +173,20 @@ describe("a critical check of the shared agent", () => {
   it.each([
     [nodeMaintenance, "maintenance?enable=false"],
     [checks[4], "check/deregister/by-hand"],
-  ])(
-    "[S12] that version 0.1.0 stored keeps all instances out, until it is released: %#",
-    async (definition, release) => {
-      const consul = await stored(definition);
-      restart(consul);
-      expect(await passing(consul)).toEqual([]);
-      const { store } = consul.store.driver;
-      const entry = store.get(nodeCheckKey(agentNode, definition.check));
-      const mark = entry === null ? null : markOf(store, entry);
-      if (mark !== null) consul.store.do(mark);
-      await consul.put(register, { Name: "web", ID: "new", Check: { TTL: "1h", Status: "passing" } });
-      restart(consul);
-      expect([consul.store.driver.store.registryFormat.originalRevision, await passing(consul)]).toEqual([0, []]);
-      await consul.put(`/v1/agent/${release}`);
-      expect(await passing(consul)).toEqual(["new", "old"]);
-    },
-  );
+  ])("[S12] of format 1 keeps all instances out, until it is released: %#", async (definition, release) => {
+    const consul = await stored(definition);
+    restart(consul);
+    expect(await passing(consul)).toEqual([]);
+    const { store } = consul.store.driver;
+    const entry = store.get(nodeCheckKey(agentNode, definition.check));
+    const mark = entry === null ? null : markOf(store, entry);
+    if (mark !== null) consul.store.do(mark);
+    await consul.put(register, { Name: "web", ID: "new", Check: { TTL: "1h", Status: "passing" } });
+    restart(consul);
+    expect([consul.store.driver.store.registryFormat.originalRevision, await passing(consul)]).toEqual([0, []]);
+    await consul.put(`/v1/agent/${release}`);
+    expect(await passing(consul)).toEqual(["new", "old"]);
+  });
 
   it("[S12] that is registered after the upgrade gets no mark", async () => {
     const consul = await stored(nodeMaintenance);
@@ -203,7 +200,7 @@ describe("a critical check of the shared agent", () => {
     [nodeMaintenance, ["new"]],
     [checks[4], ["new", "old"]],
   ])(
-    "[S12] on which version 0.2.0 has run counts only if it is a maintenance, for older instances: %#",
+    "[S12] of format 1 in a log of semantics 2 counts only if it is a maintenance, for older instances: %#",
     async (definition, ids) => {
       const consul = await stored(definition);
       restart(consul);

@@ -106,7 +106,7 @@ describe("[V6] an add", () => {
     expect(await add(root, {})).toMatchObject({ problem: { code: "prefix-moved" } });
   });
 
-  it("[L10] [O3] needs the semantics of 0.4.0, and counts as data for the quota", () => {
+  it("[L10] [O3] needs semantics 7, and counts as data for the quota", () => {
     const step = { type: "add", key: key("n"), by: 1, min: null, max: null, lease: "keep" } as const;
     const operation = txn(transaction([], [], [nest(transaction([], [step]))]));
     expect(semanticsOf({ operation })).toBe(logSemantics.jobRulesOf040);

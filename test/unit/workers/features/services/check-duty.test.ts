@@ -91,7 +91,7 @@ describe("[S10] only the Checker in charge", () => {
 });
 
 describe("an instance that the Checker removes", () => {
-  it.each([false, true])("[S8] is still in maintenance when it comes back (stored by 0.1.0: %s)", async (isOld) => {
+  it.each([false, true])("[S8] is still in maintenance when it comes back (stored in format 1: %s)", async (isOld) => {
     store.do(setMaintenance(ref, "new disk"));
     const key = stateKey(ref, maintenanceCheck(ref.instance));
     const ofInstance = { type: "put", key, value: null, lease: instanceLease(ref), previous: false } as const;

@@ -80,7 +80,7 @@ describe("[Z17] an exchanged secret", () => {
     expect(await codeFrom(() => synod.as(second.secret))).toBe("unauthorized");
   });
 
-  it("ends when its trust is rotated, also for a gateway of 0.3.0", async () => {
+  it("ends when its trust is rotated", async () => {
     const { synod, token, sign, exchange } = await trusting();
     const first = await exchange(await sign());
     const rotation = { overlap: 86_400, replace: false, format: "synod" } as const;
@@ -88,7 +88,7 @@ describe("[Z17] an exchanged secret", () => {
     const second = await exchange(await sign());
     expect(await codeFrom(() => synod.as(first.secret))).toBe("unauthorized");
     await synod.as(second.secret);
-    // 0.3.0 accepts a secret if it has the token's trust as JSON text, and takes that text from the index.
+    // The stored form: a secret has its token's trust as JSON text, and so has the index.
     const records = new Map(synod.entries.map(([key, text]) => [key, JSON.parse(text) as SecretRecord & TokenRecord]));
     const textIn = (key: string): string => JSON.stringify(records.get(key)?.trust);
     const texts = [first, second].map(

@@ -28,7 +28,7 @@ function written(): OneStore {
 }
 
 describe("[Z18] a namespace", () => {
-  it("of an earlier version is listed by a read, which does not wait for that and writes nothing to it", async () => {
+  it("that the list lacks is listed by a read, which does not wait for that and writes nothing to it", async () => {
     const [synod, store] = [new Deployment(), written()];
     const [get, began] = [reader(synod, store), synod.store.now];
     synod.delayMs = 500;

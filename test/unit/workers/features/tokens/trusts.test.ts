@@ -73,7 +73,7 @@ async function stored(trust: Trust) {
     ...{ id: "7kf2m9qd4xw1", number: 7, secrets: [], created: 0, createdBy: "root" },
   };
   const { id, name } = token;
-  // The records of 0.3.0, which accepted any claim.
+  // A stored trust may name any claim.
   const steps = [
     putRecord(systemKey("token", id), token),
     putRecord(systemKey("name", name), id),

@@ -34,11 +34,11 @@ it.each([1, 9, largestTokenNumber])(
   },
 );
 
-// The ids of 0.2.0. The second lies in the range of the tokens.
+// The ids of stored leases. The second lies in the range of the tokens.
 it.each([
   ["k4", "272279987930788700"],
   ["k15", "5906739496307619233"],
-])("[X1] root's idempotency key %s gives the id of earlier versions", async (key, id) => {
+])("[X1] root's idempotency key %s gives the id that stored leases have", async (key, id) => {
   const { root } = new Gateway();
   expect(await root.must("POST /leases", { ttl: 60 }, { "idempotency-key": key })).toMatchObject({ id });
 });

@@ -10,7 +10,7 @@ import { askOneReplica } from "../../../../../workers/replica-client/stages.ts";
 import { contextWith } from "../../../../support/gateway/context.ts";
 import { put, together } from "../../../../support/store/driver.ts";
 
-/** Version 0.1.0 cannot decode its operation. */
+/** Its operation needs semantics 2. */
 const write: WriteRequest = {
   type: "write",
   id: requestId("key/k"),
@@ -46,7 +46,7 @@ async function knownReplicaWith(semantics: number): Promise<ReturnType<typeof re
   return replica;
 }
 
-it("[L10] a new gateway sends a request of version 0.6.0 without asking for the replica's version", async () => {
+it("[L10] a new gateway sends a request of the last release without asking for the replica's version", async () => {
   const { state, ask } = replicaWith(SEMANTICS);
   await ask(write);
   expect(state.received).toEqual(["write"]);
