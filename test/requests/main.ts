@@ -3,7 +3,7 @@
  *
  *   --seed N           default: SYNOD_SEED, or 1
  *   --seconds S        how long requests are generated (150). The search for limits ends, however long that takes
- *   --release VERSION  run a release, such as 0.13.0, instead of this checkout
+ *   --release VERSION  run a release, such as 0.14.0, instead of this checkout
  *   --checkout DIR     run another checkout
  *   --only PATTERN     only the routes that match, such as "GET /services". Such a run need not reach everything
  */

@@ -11,6 +11,7 @@ import { encodeClientReply } from "../../../src/wire/client-codec.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { floorOf, loadReplicas, replicasBelow, tellReplicas } from "../../../workers/features/regions/replicas.ts";
 import { contextWith } from "../../support/gateway/context.ts";
+import { details, voter } from "../../support/gateway/status.ts";
 import type { Model, Successor } from "../explorer.ts";
 import { sets } from "./acceptors.ts";
 
@@ -46,18 +47,11 @@ const combinations = <Item>([first, ...rest]: readonly (readonly Item[])[]): rea
 /** A gateway whose replicas give these answers, and whose first pause uses up the time for loading. */
 function gatewayWith(answers: Answers, floor: number): RequestContext {
   const context = contextWith(async (port, { region }) => {
-    const acceptor = {
-      dataCentre: region,
-      identity: { type: "enrolled" },
-      counter: 0,
-      promised: null,
-      floor,
-      highest: floor,
-    };
+    const acceptor = { ...voter, dataCentre: region, counter: 0, floor, highest: floor };
     if (port === "acceptor-status") return JSON.stringify(acceptor);
     const applied = answers[regions.indexOf(region)] ?? null;
     if (applied === null) return null;
-    const idle = { leading: false, leader: null, waiting: 0, halted: null, digest: null };
+    const idle = { leading: false, leader: null, waiting: 0, halted: null, digest: null, details };
     const status = { region, applied: slot(applied), revision: revision(1), logTime: 0, firstKept: slot(1), ...idle };
     return encodeClientReply({ type: "status", status }, null);
   });

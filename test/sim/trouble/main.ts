@@ -1,6 +1,6 @@
 /**
  * `npm run trouble` writes `table.md` again.
- * `npm run trouble -- --release 0.10.0` prints the cells in which that release's library differs from the current one.
+ * `npm run trouble -- --release 0.14.0` prints the cells in which that release's library differs from the current one.
  * Both libraries talk to the current server.
  */
 import { writeFileSync } from "node:fs";

@@ -233,6 +233,7 @@ const clientReplies: readonly ClientReply[] = [
       waiting: 0,
       halted: null,
       digest: "d",
+      details: { version: "1.0.0", reloading: null, lastReload: null, disputed: null },
     },
   },
   ...failures.map((one): ClientReply => ({ type: "failed", failure: one, outcome: "unknown", detail: "why" })),

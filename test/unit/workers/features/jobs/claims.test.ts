@@ -10,7 +10,7 @@ import { decodeClientRequest, encodeClientReply } from "../../../../../src/wire/
 import { claimResponse } from "../../../../../workers/features/jobs/routes/claim-response.ts";
 import { claim, reportAndClaim, type Claim } from "../../../../../workers/features/jobs/claims.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
-import { contextWithTimers, regions } from "../../../../support/gateway/context.ts";
+import { contextWithTimers } from "../../../../support/gateway/context.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

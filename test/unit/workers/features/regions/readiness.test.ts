@@ -35,7 +35,7 @@ it("[M12] a plan is ready when all its replicas have the slots", async () => {
 it("[M12] a plan waits for a replica that replaces its rows", async () => {
   const reloading = (status: ReplicaStatus): ReplicaStatus => ({
     ...status,
-    details: { ...(status.details ?? expect.fail("no details")), reloading: "differs" },
+    details: { ...status.details, reloading: "differs" },
   });
   expect(await readinessWith(reloading)).toMatchObject({ type: "loading", regions: ["weur"] });
 });
