@@ -1,6 +1,7 @@
-/** A later read of `transact` is at the first read's revision, which may have expired keys. */
+/** Tests `transact`: reads at a revision that may have expired keys, and functions that return too early. */
 import { expect, it, onTestFinished } from "vitest";
-import { refuse, scripted, silent, type Script } from "./scripted-server.ts";
+import type { Transaction } from "../../../src/client/index.ts";
+import { refuse, scripted, silent, slow, type Script, type ScriptedServer } from "./scripted-server.ts";
 
 const session = { key: "session", value: "1", createRevision: 2, modRevision: 2, version: 1, lease: "7" };
 const found =
@@ -151,4 +152,105 @@ it("[G7] a stream whose client is closed reports no outcome, because it writes n
   const page = client.pages("a").next();
   client.close();
   await expect(page).rejects.toMatchObject({ code: "closed", outcome: undefined });
+});
+
+const commitsOf = ({ requests }: ScriptedServer): readonly unknown[] =>
+  requests.map(({ body }) => body).filter((body) => "if" in Object(body));
+
+/** Leaves a function running, as `forEach(async ...)` or a missing `await` does. */
+const leave = (work: () => Promise<unknown>): void => void work();
+
+const lateWrite = { code: "invalid-argument", message: expect.stringContaining("Add the missing await") as unknown };
+
+it.each<[string, (transaction: Transaction) => Promise<unknown>]>([
+  ["a read", async (transaction) => transaction.get("payee")],
+  ["a list", async (transaction) => transaction.list("payee")],
+  ["two reads in turn", async (transaction) => [await transaction.get("other"), await transaction.get("payee")]],
+  [
+    "ten awaits without a read",
+    async () => {
+      for (let turn = 0; turn < 10; turn += 1) await Promise.resolve();
+    },
+  ],
+])("[G60] nothing is written if the function returns while writes still wait for %s", async (_, wait) => {
+  const rejections = watchRejections();
+  const server = scripted(slow(5, found([], [])));
+  const paying = server.client.transact((transaction) => {
+    transaction.add("payer", -2);
+    for (const payee of ["credits/ada", "credits/bob"]) {
+      leave(async () => {
+        await wait(transaction);
+        transaction.add(payee, 1);
+      });
+    }
+  });
+  await expect(paying).rejects.toMatchObject({ ...lateWrite, outcome: "not-applied" });
+  expect([commitsOf(server), await rejections()]).toEqual([[], []]);
+});
+
+it("[G60] a function whose only writes are late fails too", async () => {
+  const paying = scripted(found([])).client.transact((transaction) =>
+    leave(async () => transaction.put("a", String(await transaction.get("a")))),
+  );
+  await expect(paying).rejects.toMatchObject(lateWrite);
+});
+
+it("[G60] the loser of Promise.any does not fail the transaction, and is not compared", async () => {
+  const server = scripted(found([]), slow(5, found([], [])), found([]));
+  const winner = await server.client.transact(async (transaction) => {
+    const free = async (seat: string): Promise<string> => transaction.get(seat).then(() => seat);
+    const seat = await Promise.any(["a", "b"].map(free));
+    transaction.put(seat, "ada");
+    return seat;
+  });
+  expect(winner).toBe("a");
+  expect(commitsOf(server)).toMatchObject([{ if: [{ key: "a" }] }]);
+});
+
+it("[G60] a late read that fails keeps the writes from a commit, and leaves a result without writes alone", async () => {
+  const server = scripted(refuse(403, "forbidden"));
+  const run = async (writes: boolean): Promise<string> =>
+    server.client.transact((transaction) => {
+      void transaction.get("payee");
+      if (writes) transaction.add("payer", -1);
+      return "result";
+    });
+  await expect(run(true)).rejects.toMatchObject({ code: "forbidden" });
+  expect([await run(false), commitsOf(server)]).toEqual(["result", []]);
+});
+
+it("[G60] a late read whose revision was compacted makes the function run again", async () => {
+  const server = scripted(found([]), refuse(410, "revision-compacted"), found([], []));
+  let runs = 0;
+  await server.client.transact(async (transaction) => {
+    runs += 1;
+    await Promise.any([transaction.get("a"), transaction.get("b")]);
+    transaction.put("a", "ada");
+  });
+  expect([runs, commitsOf(server).length]).toEqual([2, 1]);
+});
+
+it.each([
+  [true, "applied"],
+  [false, "not-applied"],
+])("[G60] a write during a commit that succeeds (%s) fails the transaction as %s", async (succeeded, outcome) => {
+  let writeLate = (): void => undefined;
+  const server = scripted(() => {
+    writeLate();
+    return { succeeded, revision: 2, results: [] };
+  });
+  const paying = server.client.transact((transaction) => {
+    transaction.add("payer", -1);
+    writeLate = () => transaction.add("payee", 1);
+  });
+  await expect(paying).rejects.toMatchObject({ ...lateWrite, outcome });
+  expect(server.requests).toHaveLength(1);
+});
+
+it("[G60] a write after the end of the transaction throws", async () => {
+  const ended = await scripted(found()).client.transact((transaction) => {
+    transaction.add("payer", -1);
+    return transaction;
+  });
+  expect(() => ended.add("payee", 1)).toThrow("Add the missing await");
 });
