@@ -20,7 +20,7 @@ export const locateInBatch = (
   results.map((one, at) => (SynodError.is(one) ? locate(one, `: ${operationText(operations[at])}`) : one));
 
 /** Such as `op.put("a")`. */
-function operationText(operation: Operation<unknown> | undefined): string {
+export function operationText(operation: Operation<unknown> | undefined): string {
   const [verb, fields] = Object.entries(operation?.body ?? {})[0] ?? [];
   const { key = "", keyEncoding } = Object(fields) as { readonly key?: string; readonly keyEncoding?: "base64" };
   return `op.${verb}(${nameText(decodeValue(key, keyEncoding))})`;

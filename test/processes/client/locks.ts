@@ -1,5 +1,6 @@
 /** Locks and elections: a client stops using a lock as soon as another client may hold it. */
 import { describe, expect, it, vi } from "vitest";
+import { op } from "../../../src/client/index.ts";
 import { createFixture, holdTime, passTimeUntil, seen } from "./fixture.ts";
 
 describe("a lock", () => {
@@ -181,7 +182,8 @@ describe("a lock of another client", () => {
     expect(lock.signal.aborted).toBe(true);
     await expect(lock.queue("mail").add([{ data: 3 }])).rejects.toMatchObject(lost);
     await expect(lock.workflow("flow").start(2)).rejects.toMatchObject(lost);
-    await expect(lock.deletePrefix("")).rejects.toMatchObject(lost);
+    await expect(lock.deletePrefix("a")).rejects.toMatchObject(lost);
+    await expect(lock.batch([op.put("a", "1"), op.put("b", "1")])).rejects.toMatchObject(lost);
     await expect(lock.put("a", "1", { ttl: 5 })).rejects.toMatchObject(lost);
     expect((await lock.queue("mail").get()).jobs.waiting).toBe(1);
   });

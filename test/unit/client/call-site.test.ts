@@ -81,13 +81,14 @@ describe("the stack of an error begins at the caller", () => {
 
 describe("an error in a result names its call, and begins at the caller", () => {
   it("in a batch", async () => {
-    const refused = { status: 403, problem: problemOf(403, "forbidden", { detail: "no" }) };
+    const refused = { status: 412, problem: problemOf(412, "precondition-failed", { detail: "no" }) };
     const { client } = scripted(() => ({ results: [written, refused, refused] }));
-    const results = await client.batch([op.put("a", "1"), op.delete("b"), op.add(new TextEncoder().encode("ü"), 1)]);
+    const [key, present] = [new TextEncoder().encode("ü"), { if: "present" }] as const;
+    const results = await client.batch([op.put("a", "1"), op.delete("b", present), op.put(key, "1", present)]);
     expect(results).toMatchObject([
       { revision: written.revision },
-      { code: "forbidden", message: expect.stringMatching(/^batch\(\): op.delete\("b"\): no/) as unknown },
-      { code: "forbidden", message: expect.stringMatching(/^batch\(\): op.add\("ü"\): no/) as unknown },
+      { status: 412, message: expect.stringMatching(/^batch\(\): op.delete\("b"\): no/) as unknown },
+      { status: 412, message: expect.stringMatching(/^batch\(\): op.put\("ü"\): no/) as unknown },
     ]);
     expect(topOf(results[1])).toContain("call-site.test.ts");
   });

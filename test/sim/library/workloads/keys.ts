@@ -97,9 +97,13 @@ async function batch(stage: Stage, program: Program): Promise<void> {
   const { rng } = program;
   const puts = sharedKeys.slice(rng.whole(0, 4)).map((key) => ({ key, mark: program.mark() }));
   mayRefuseRetries(stage, program);
-  const results = await program.call("batch", async () =>
+  const ended = await program.call("batch", async () =>
     program.synod.batch(puts.map(({ key, mark }) => op.put(key, mark))),
   );
+  if (!(ended instanceof Error) && ended.some((one) => SynodError.is(one)))
+    violated("G61", "a batch without conditions has resolved although a write has failed");
+  const each = SynodError.is(ended) ? (ended.details["results"] as readonly unknown[] | undefined) : undefined;
+  const results = each ?? ended;
   for (const [at, { mark }] of puts.entries())
     stage.writes.report(mark, results instanceof Error ? results : results[at]);
   if (!(results instanceof Error) && new Set(results.map((one) => SynodError.is(one))).size === 2)

@@ -1,0 +1,61 @@
+/** Tests that a batch or a deletion that has not done its work cannot be taken for a success. */
+import { describe, expect, it } from "vitest";
+import { op, Synod, SynodError } from "../../../src/client/index.ts";
+import { Gateway, rule, type Client } from "../../support/gateway/permissions.ts";
+import { batchOf, problemOf, scripted, written } from "./scripted-server.ts";
+
+/** The library in front of the gateway's routes and a real store. */
+function libraryOf(client: Client): Synod {
+  const fetch = async (url: string, init?: RequestInit): Promise<Response> => {
+    const request = new Request(url, init);
+    const [body, headers] = [await request.text(), Object.fromEntries(request.headers)];
+    const line = `${request.method} ${url.slice("http://synod".length)}`;
+    return client.open(line, body === "" ? { headers } : { body, headers });
+  };
+  return new Synod({ fetch });
+}
+
+/** A client that may use only the keys that begin with `app/`. */
+const newApp = (): Synod => libraryOf(new Gateway().token(rule("keys", "read write", "app/")));
+
+describe("a batch", () => {
+  it("[G61] throws if an operation fails, with the result of each", async () => {
+    const synod = newApp();
+    const writing = synod.batch([op.put("app/a", "1"), op.put("other", "1"), op.put("app/b", "1", { if: "present" })]);
+    await expect(writing).rejects.toMatchObject({
+      code: "forbidden",
+      status: 403,
+      outcome: "unknown",
+      message: expect.stringMatching(/^batch\(\): op\.put\("other"\): .*1 of 3 operations failed/) as unknown,
+      details: { results: [{ version: 1 }, { code: "forbidden" }, { code: "precondition-failed" }] },
+    });
+    expect((await synod.get("app/a"))?.text()).toBe("1");
+  });
+
+  it.each([
+    ["not-applied", [op.put("other", "1"), op.put("app/a", "1", { if: "present" }), op.get("app/a")]],
+    ["applied", [op.get("other"), op.put("app/a", "1")]],
+    [undefined, [op.get("other"), op.get("app/a")]],
+  ])("[G61] has the outcome %s if that holds for all of its writes", async (outcome, operations) => {
+    await expect(newApp().batch(operations)).rejects.toMatchObject({ code: "forbidden", outcome });
+  });
+
+  it("[G61] resolves if only conditions and bounds do not hold, so an app can seed its defaults at each start", async () => {
+    const synod = newApp();
+    const seed = async () =>
+      synod.batch([op.put("app/colour", "blue", { if: "absent" }), op.add("app/n", 1, { max: 1 })]);
+    expect(await seed()).toMatchObject([{ version: 1 }, 1]);
+    const [put, sum] = await seed();
+    expect([SynodError.is(put, "precondition-failed"), sum]).toEqual([true, null]);
+  });
+
+  it("[G61] is retryable only if each failure is", async () => {
+    const failed = (status: number, code: string): object => ({ status, problem: problemOf(status, code) });
+    const run = async (second: object) =>
+      scripted(batchOf(failed(503, "overloaded"), second)).client.batch([op.put("a", ""), op.put("b", "")], {
+        once: false,
+      });
+    await expect(run(written)).rejects.toMatchObject({ code: "overloaded", retryable: true });
+    await expect(run(failed(403, "forbidden"))).rejects.toMatchObject({ code: "overloaded", retryable: false });
+  });
+});
