@@ -31,7 +31,7 @@ describe("a late copy", () => {
     ["put", async (client, options) => client.put("a", "old", options)],
     ["delete", async (client, options) => client.delete("a", options)],
     ["batch", async (client, options) => client.batch([op.put("b", "old"), op.put("a", "old")], options)],
-    ["deletePrefix", async (client, options) => client.deletePrefix("", options)],
+    ["deletePrefix", async (client, options) => client.deletePrefix("a", options)],
     ["transact", async (client, options) => client.transact((changes) => changes.put("a", "old"), options)],
   ])("of %s changes nothing", async (_name, write) => {
     const { client, abandon } = await withDelay();

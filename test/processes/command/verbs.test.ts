@@ -34,6 +34,13 @@ describe("synod kv", () => {
     expect(await json("kv add stock --by 0.5")).toEqual([2]);
   });
 
+  it("prints the revision of a deletion, also if the key did not exist", async () => {
+    const [, written] = await json("kv put link 1 --namespace deletions --json");
+    const revision = (written as { readonly revision: number }).revision + 1;
+    expect(await json("kv delete link --namespace deletions --json")).toEqual([0, { deleted: true, revision }]);
+    expect(await json("kv delete link --namespace deletions --json")).toEqual([1, { deleted: false, revision }]);
+  });
+
   it("gives a key a ttl", async () => {
     await run(["kv", "put", "brief", "1", "--ttl", "777"]);
     const [, listed] = await json("leases list");

@@ -59,3 +59,38 @@ describe("a batch", () => {
     await expect(run(failed(403, "forbidden"))).rejects.toMatchObject({ code: "overloaded", retryable: false });
   });
 });
+
+describe("a deletion", () => {
+  it("gives null for a missing key, so only one visitor can use a link", async () => {
+    const synod = newApp();
+    expect(await synod.delete("app/never")).toBeNull();
+    expect(await synod.batch([op.delete("app/never")])).toEqual([null]);
+
+    const { revision } = await synod.put("app/link", "ada");
+    const visits = await Promise.all([1, 2, 3].map(async () => synod.delete("app/link")));
+    expect(visits.filter(Boolean)).toEqual([{ deleted: true, revision: revision + 1 }]);
+  });
+
+  it("still throws for a condition, or gives null with orElse", async () => {
+    const synod = newApp();
+    await synod.put("app/link", "ada");
+    const use = async () => synod.delete("app/link", { if: "present", orElse: "null" });
+    expect([await use(), await use()]).toMatchObject([{ deleted: true }, null]);
+    await expect(synod.delete("app/link", { if: "present" })).rejects.toMatchObject({ code: "precondition-failed" });
+  });
+
+  it.each(["", new Uint8Array(0)])(
+    "refuses the empty prefix %o, and names a call that deletes all keys",
+    async (empty) => {
+      const synod = libraryOf(new Gateway().token(rule("keys", "read write")));
+      await synod.batch([op.put("a/1", ""), op.put("b/1", "")]);
+      const call = 'txn({ then: [{ delete: { prefix: "" } }] })';
+      await expect(synod.deletePrefix(empty)).rejects.toThrow(call);
+      expect(await synod.deletePrefix("a")).toMatchObject({ deleted: 1 });
+
+      // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
+      const { results } = await synod.txn({ then: [{ delete: { prefix: "" } }] });
+      expect(results).toEqual([{ delete: { deleted: 1 } }]);
+    },
+  );
+});

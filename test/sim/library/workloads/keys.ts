@@ -81,7 +81,7 @@ export async function replace(stage: Stage, program: Program): Promise<void> {
   await put(stage, program, program.synod, key);
   stage.writes.begin(program.process.name, deletionOf(key));
   const result = await program.call("delete", async () => program.synod.delete(key));
-  const isVoid = !(result instanceof Error) && !result.deleted;
+  const isVoid = result === null;
   stage.writes.report(deletionOf(key), result, isVoid ? "not-applied" : stage.writes.outcomeOf(result, key));
   await put(stage, program, program.synod, key);
 }
