@@ -295,12 +295,18 @@ describe("single requests", () => {
     const waiting = run(["decide", "race/2", "--wait", "Infinity"]);
     expect((await run(["decide", "race/2", "--wait", "1"])).stderr).toContain("no value was chosen for race/2");
     const own = client();
-    await Promise.all([own.decide("race/2", "ada"), own.decide("race/1", Uint8Array.of(255)), own.decide("s", "")]);
+    await Promise.all([own.decide("race/2", "ada"), own.decide("race/1", Uint8Array.of(255)), own.decide("s", "1")]);
     expect((await waiting).stdout).toBe("ada\n");
     expect((await run(["decisions", "race/"])).stdout).toBe(
       '{"id":"race/1","value":"/w==","encoding":"base64"}\n{"id":"race/2","value":"ada"}\n',
     );
     expect((await run(["decisions", "race/", "--after", "race/1"])).stdout).toBe('{"id":"race/2","value":"ada"}\n');
+  });
+
+  it("refuse an empty value, as from an unset variable, and leave the decision open", async () => {
+    const { code, stderr } = await run(["decide", "unset", ""]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining("the value is empty")]);
+    expect((await run(["decide", "unset", "0"])).stdout).toBe("0\n");
   });
 
   it("tell the winner of a decision by the exit code, also when it asks again", async () => {

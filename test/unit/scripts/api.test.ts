@@ -67,7 +67,8 @@ describe("the OpenAPI document", () => {
   it.each([
     ["POST /txn", true],
     ["POST /runs/{id}/retry", false],
-    ["PUT /decisions/{id}", false],
+    ["PUT /decisions/{id}", true],
+    ["PUT /kv/{key}", false],
   ])("states whether %s requires a body", (name, required) => {
     expect(operations.find(({ request }) => request === name)?.requestBody).toMatchObject({ required });
   });

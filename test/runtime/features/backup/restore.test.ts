@@ -119,6 +119,16 @@ it("[Y6] decisions are backed up and restored, and one that exists keeps its val
   expect(await Promise.all(values)).toEqual(["1", "3"]);
 });
 
+it("[Y6] a decision with an empty value is restored, read and saved, although nobody can propose one", async () => {
+  const ns = freshNamespace();
+  const line = { type: "decision", id: "a", value: "", proposal: "p" };
+  expect((await send("POST", `${ns}/restore/decisions`, ndjson([line]))).status).toBe(200);
+  expect(await jsonIn(await get(`${ns}/decisions/a`))).toMatchObject({ value: "" });
+  expect(await jsonIn(await put(`${ns}/decisions/a`, "other"))).toMatchObject({ value: "", yours: false });
+  expect(await jsonIn(await get(`${ns}/decisions`))).toMatchObject({ decisions: [{ id: "a", value: "" }] });
+  expect((await backUp(ns)).lines).toEqual([line]);
+});
+
 it("[Y6] a backup has the decisions beyond the first page", async () => {
   const ns = freshNamespace();
   await send("PUT", `${ns}/decisions/a`, { body: "1" });

@@ -70,12 +70,18 @@ describe("PUT /decisions/{id}", () => {
     await expectProblem(await post("a b"), 400, "invalid-header", "not-applied");
   });
 
-  it("takes bytes that are not text, nothing at all, and ids with slashes", async () => {
+  it("takes bytes that are not text, and ids with slashes", async () => {
     const ns = freshNamespace();
     const bytes = await put(`${ns}/decisions/a/b%2Fc`, Uint8Array.of(0xff));
     expect(await jsonIn(bytes)).toMatchObject({ id: "a/b/c", value: "/w==", encoding: "base64" });
-    expect(await jsonIn(await put(`${ns}/decisions/empty`, ""))).toMatchObject({ value: "", yours: true });
     expect((await put(`${ns}/decisions/large`, "x".repeat(64 * 1024))).status).toBe(201);
+  });
+
+  it("refuses an empty or missing body, and leaves the decision open", async () => {
+    const url = `${freshNamespace()}/decisions/pay/2`;
+    await expectProblem(await put(url, ""), 400, "invalid-body", "not-applied");
+    await expectProblem(await send("PUT", url), 400, "invalid-body", "not-applied");
+    expect(await jsonIn(await put(url, " "))).toMatchObject({ value: " ", yours: true });
   });
 });
 

@@ -50,11 +50,30 @@ export const toJson = (id: string, { proposal, ballot, acceptors }: Decided): De
   acceptors,
 });
 
-/** @param key the client's idempotency key. It gives the same proposal in `PUT` and in `POST`. */
-export const proposalOf = (context: RequestContext, key: string | null, value: Uint8Array): Proposal => ({
-  id: key === null ? `random/${randomIdentity(context.random)}` : `key/${ownName(context, key)}`,
-  value,
-});
+/** Begins the id of a proposal without an idempotency key. */
+const keyless = "random/";
+
+/**
+ * @param key the client's idempotency key. It gives the same proposal in `PUT` and in `POST`.
+ * @param place names the value in a message.
+ * @throws {Problem} for an empty value, which usually comes from a forgotten body, and would use up the id for ever.
+ */
+export function proposalOf(context: RequestContext, key: string | null, value: Uint8Array, place: string): Proposal {
+  if (value.length === 0)
+    throw new Problem("invalid-body", `${place} is empty. Send the value to propose, because a decision is permanent`);
+  return { id: key === null ? keyless + randomIdentity(context.random) : `key/${ownName(context, key)}`, value };
+}
+
+const retryAdvice =
+  "The proposal may still be chosen. It has no Idempotency-Key, so a retry gets `yours: false` even then: act on " +
+  "`value`. To rely on `yours`, send the same Idempotency-Key with the first request and with each retry";
+
+/** A client such as `curl --retry` repeats a failed proposal, and would conclude that it has lost against itself. */
+export function withRetryAdvice(error: unknown, { id }: Proposal): unknown {
+  const isInDoubt = error instanceof Problem && error.options.outcome === "unknown";
+  if (!isInDoubt || !id.startsWith(keyless)) return error;
+  return new Problem(error.code, `${error.message}. ${retryAdvice}`, error.options);
+}
 
 export const isChosen = (proposal: Proposal, decided: Decided): boolean =>
   decided.proposal.id === proposal.id && encodeProposal(decided.proposal) === encodeProposal(proposal);

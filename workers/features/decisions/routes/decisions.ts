@@ -13,7 +13,16 @@ import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { decisionCacheControl } from "../reading/decision-cache.ts";
 import { decide, lookUp } from "../decisions.ts";
-import { codes, decisionSchema, example, isChosen, proposalOf, refuseReusedKey, toJson } from "./decision-json.ts";
+import {
+  codes,
+  decisionSchema,
+  example,
+  isChosen,
+  proposalOf,
+  refuseReusedKey,
+  toJson,
+  withRetryAdvice,
+} from "./decision-json.ts";
 import { listServed } from "./list.ts";
 import { proposalsServed } from "./proposals.ts";
 
@@ -64,8 +73,7 @@ const putRoute = route({
   permission: needs("path", "decisions:write"),
   headers: ["Idempotency-Key"],
   precheck: idempotencyKey,
-  // A request without a body proposes the empty value.
-  body: { ...bytesBody(limits.requests.decisionValueBytes), optional: true },
+  body: bytesBody(limits.requests.decisionValueBytes),
   responses: {
     200: { about: "Another proposal was chosen. The response has the value of that proposal", json: decisionSchema },
     201: { about: "Your proposal was chosen", json: decisionSchema },
@@ -93,8 +101,10 @@ async function put({
   context,
 }: Call<typeof putRoute>): Responds<typeof putRoute> {
   // `clientKey` is the header `Idempotency-Key`, which the route's `precheck` has read. It identifies a retry.
-  const proposal = proposalOf(context, clientKey, value);
-  const decided = await decide(context, id, proposal);
+  const proposal = proposalOf(context, clientKey, value, "the body");
+  const decided = await decide(context, id, proposal).catch((error: unknown) => {
+    throw withRetryAdvice(error, proposal);
+  });
 
   const yours = isChosen(proposal, decided);
   // A client that has used its idempotency key for another value gets an error, and not an ordinary loss.

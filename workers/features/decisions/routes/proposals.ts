@@ -17,14 +17,23 @@ import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { decideAll } from "../decisions.ts";
 import type { DecisionProposal } from "../proposing/proposal.ts";
-import { codes, decisionFields, example, isChosen, proposalOf, refuseReusedKey, toJson } from "./decision-json.ts";
+import {
+  codes,
+  decisionFields,
+  example,
+  isChosen,
+  proposalOf,
+  refuseReusedKey,
+  toJson,
+  withRetryAdvice,
+} from "./decision-json.ts";
 
 const { groupDecisions, responseBytes } = limits.decisions;
 const { decisionValueBytes } = limits.requests;
 
 const proposalSchema = v.strictObject({
   id: about("The decision's id, which is a text of 1 to 256 bytes", v.string()),
-  value: about("The proposed value", v.string()),
+  value: about("The proposed value, which must not be empty", v.string()),
   encoding: about("With `base64`, `value` is the Base64 of the value's bytes", encodingSchema),
   idempotencyKey: about(
     "A unique text for this proposal. The default is the header `Idempotency-Key`. A retry with the same text gets the same `yours`",
@@ -92,7 +101,7 @@ function proposalIn(
   const value = bytesFrom(json.value, json.encoding, `${at}.value`);
   if (value.length > decisionValueBytes)
     throw new Problem("body-too-large", `${at}.value: a value may have at most ${decisionValueBytes} bytes`);
-  return { id, proposal: proposalOf(context, json.idempotencyKey ?? defaultKey, value) };
+  return { id, proposal: proposalOf(context, json.idempotencyKey ?? defaultKey, value, `${at}.value`) };
 }
 
 async function proposeMany({
@@ -115,7 +124,7 @@ async function proposeMany({
   const resultOf = (item: DecisionProposal): Json<typeof resultSchema> => {
     const result = decided.get(item);
     assert(result !== undefined, "each proposal has a result");
-    if (result instanceof Error) throw result;
+    if (result instanceof Error) throw withRetryAdvice(result, item.proposal);
     if (isChosen(item.proposal, result)) return { status: 201, ...toJson(item.id, result), yours: true };
     foreignBytes += result.proposal.value.length;
     if (foreignBytes > responseBytes)

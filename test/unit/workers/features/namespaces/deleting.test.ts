@@ -88,7 +88,7 @@ it.each(["GET /decisions/open?wait=60", "GET /decisions/open", "PUT /decisions/o
       noteTombstone(gateway.context, new Error(deletedMessage));
       return "lost";
     };
-    const { status, tookMs } = await gateway.send(line);
+    const { status, tookMs } = await gateway.send(line, line.startsWith("PUT") ? "value" : undefined);
     expect(status).toBe(410);
     expect(tookMs).toBeLessThan(limits.log.decisionMs / 2);
   },
