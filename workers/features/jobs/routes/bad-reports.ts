@@ -1,6 +1,6 @@
 /**
  * Keeps a worker's invalid report on one job from failing the other reports of the request. The job's attempt fails
- * with 412, because older workers take any other status for a success. A request with no valid report is refused.
+ * with 412, the only status of a report besides 200. A request with no valid report is refused.
  */
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";

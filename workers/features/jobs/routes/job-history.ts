@@ -58,7 +58,7 @@ const uncountedSchema = named(
   }),
 );
 
-// These are not part of `history`, because released programs take each earlier entry of that list for a failure.
+// These are not part of `history`, because programs take each earlier entry of that list for a failure.
 const uncountedField = about(
   `The job's last ${limits.jobs.jobUncounted} attempts that were snoozed or given back, oldest first. They do not ` +
     "count in `attempts`, and are not in `history`",

@@ -43,8 +43,8 @@ export const pushSchema = named(
       v.optional(wholeSchema(0)),
     ),
     strict: about(
-      "If true, only a response with the header `Synod-Outcome` can end a job. `serve` sets that header from " +
-        "version 0.5.0 on. After any other response, such as a proxy's page, the queue backs off. By default `false`",
+      "If true, only a response with the header `Synod-Outcome` can end a job. `serve` sets that header. " +
+        "After any other response, such as a proxy's page, the queue backs off. By default `false`",
       v.optional(v.boolean()),
     ),
     timeout: about(

@@ -78,8 +78,8 @@ export const stepFields = {
   ),
   error: about("Why the step has failed. Present only in the state `failed`", v.optional(v.string())),
   failedJob: about(
-    "The job of this step that has failed last, also if the step tolerates the failure. Absent if that job failed " +
-      "before the upgrade to Synod 0.8.0",
+    "The job of this step that has failed last, also if the step tolerates the failure. Absent if Synod has no " +
+      "record of that job",
     v.optional(
       fields({
         id: about("The job's id", v.string()),

@@ -269,7 +269,7 @@ function ofQueues(scraped: ScrapedQueues | null, now: number): readonly Family[]
     ),
     gauge(
       "queue_paused",
-      "1 if the queue starts no jobs, because it is paused or its concurrency is 0.",
+      "1 if the queue is paused, so that it starts no jobs.",
       each(({ settings }) => settings.paused || settings.concurrency === 0),
     ),
   ];

@@ -19,7 +19,7 @@ it.each([
   expect((await gateway.token(rule("jobs", may, queue)).send(promote)).status).toBe(status);
 });
 
-it("[L10] a promotion is not sent to replicas of version 0.4.0", async () => {
+it("[L10] a promotion is not sent to replicas without its semantics", async () => {
   const { gateway, promote } = await delayed();
   const { context, root } = gateway;
   for (const region of regions) context.memory.semantics.set(context, region, 7);

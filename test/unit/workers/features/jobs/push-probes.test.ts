@@ -168,7 +168,7 @@ test("[J10] a probe keeps to the rate of its group", () => {
   expect(run(jobs, 600, refusing(unauthorized))).toEqual(["bad", "bad"]);
 });
 
-test("[L4] before semantics 7, every probe sends the first job, as in version 0.3.0", () => {
+test("[L4] before semantics 7, every probe sends the first job", () => {
   const jobs = new Jobs().upgrade(logSemantics.jobRows);
   jobs.update({ push, concurrency: 1 });
   const [first = ""] = jobs.add(bad, good);

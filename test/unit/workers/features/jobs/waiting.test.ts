@@ -59,7 +59,7 @@ it("[J50] a token that may read only the workflow learns nothing about the queue
   expect(await reader.must("GET /workflows/w/runs?key=k")).toMatchObject({ runs: [{ waiting: { reason: "event" } }] });
 });
 
-it("[L10] the member is left out while the log has the rules of 0.3.0", async () => {
+it("[L10] the member is left out below semantics 7", async () => {
   const { root, run } = await withRun(logSemantics.largeValues);
   for (const line of [run, "GET /queues/mail"]) expect(await root.must(line)).not.toHaveProperty("waiting");
 });
