@@ -9,7 +9,7 @@ import { warnOfDurations } from "../arguments/mistakes.ts";
 
 /**
  * A function that you pass to `serve` or `jobs`, and that runs one attempt at a job. Its return value becomes the job's
- * result. If it throws, Synod retries the job, as with `synod.work`. Annotate `job` as `RunningJob<Data>` to give the
+ * result. A thrown error or a returned `Response` has the same effect as in a `Handler` of `synod.work`. Annotate `job` as `RunningJob<Data>` to give the
  * job's data a type.
  *
  * Writes through the argument `synod` succeed even after this attempt has lost its lease, so they can overwrite the

@@ -113,17 +113,8 @@ describe("a worker", () => {
       throw new Error("another error");
     });
     const ended = await Promise.all(ids.map(async (id) => other.job(id, { wait: 30 })));
-    const [size, bigint, notJson] = ["65536", "JSON cannot hold a BigInt", "JSON cannot hold a function"].map(
-      (text): unknown => expect.stringContaining(text),
-    );
-    expect(ended.map(({ result, errors }) => result ?? errors?.[0]?.message)).toEqual([
-      1,
-      size,
-      bigint,
-      notJson,
-      4,
-      size,
-    ]);
+    const [size, notJson] = ["65536", "has returned a function"].map((text): unknown => expect.stringContaining(text));
+    expect(ended.map(({ result, errors }) => result ?? errors?.[0]?.message)).toEqual([1, size, "2", notJson, 4, size]);
     await work.stop();
   });
 

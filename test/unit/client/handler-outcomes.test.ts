@@ -1,0 +1,89 @@
+/** What a worker reports for a value that its handler returns or throws. */
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { SynodError, type Handler, type JobFailure } from "../../../src/client/index.ts";
+import { Queue } from "./scripted-queue.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+async function run(handler: Handler, queue = new Queue()) {
+  const failures: JobFailure[] = [];
+  queue.work(handler, { onFailure: (failure) => failures.push(failure) });
+  await vi.advanceTimersByTimeAsync(1);
+  return { reported: queue.reported, errors: queue.errors, failures };
+}
+
+const containing = (text: string): unknown => expect.stringContaining(text);
+
+describe("[J105] a returned Response", () => {
+  it.each([
+    ...[500, 502, 503, 401, 403, 407, 408, 425, 429].map((status) => [status, true] as const),
+    ...[400, 404, 409, 422].map((status) => [status, false] as const),
+  ])("with the status %i fails the attempt, with retry: %s", async (status, retry) => {
+    expect(await run(() => new Response("no", { status }))).toMatchObject({
+      reported: [{ failed: { message: containing(`the status ${status}`), retry } }],
+      failures: [{ error: { status } }],
+      errors: [],
+    });
+  });
+
+  it.each([200, 204, 302])("with the status %i is a result for which a workflow's `if` holds", async (status) => {
+    const expected = { reported: [{ done: { status } }], failures: [], errors: [] };
+    expect(await run(() => new Response(null, { status }))).toMatchObject(expected);
+  });
+
+  it("is a failure if it stands for a network error, or has the class of another library", async () => {
+    for (const response of [Response.error(), { [Symbol.toStringTag]: "Response", status: 500, body: {} }])
+      expect((await run(() => response)).reported).toMatchObject([{ failed: { retry: true } }]);
+  });
+
+  it("frees its connection, and may have been read", async () => {
+    const cancel = vi.fn<() => void>();
+    await run(() => new Response(new ReadableStream({ cancel })));
+    expect(cancel).toHaveBeenCalledOnce();
+
+    const read = new Response("sent");
+    await read.text();
+    expect((await run(() => read)).reported).toMatchObject([{ done: { status: 200 } }]);
+  });
+});
+
+describe("[J105] a result that JSON cannot hold", () => {
+  const circular: Record<string, unknown> = {};
+  circular["request"] = circular;
+
+  it.each([
+    ["result.roles", { receipt: "R-1", roles: new Set(["a"]) }, { receipt: "R-1", roles: {} }],
+    ["result.fee", { receipt: "R-1", fee: NaN }, { receipt: "R-1", fee: null }],
+    ["result.id", { id: 2n ** 63n }, { id: "9223372036854775808" }],
+    ["result.request", circular, {}],
+  ])("leaves the job done, and onError names %s", async (field, result, done) => {
+    const { reported, errors, failures } = await run(() => result);
+    expect([reported, failures]).toEqual([[{ id: "q:1-0", token: 7, done }], []]);
+    expect(errors).toMatchObject([
+      { code: "invalid-value", message: expect.stringMatching(`q:1-0 .*"${field}"`) as unknown },
+    ]);
+  });
+
+  it("is not a date or a missing field", async () => {
+    const expected = { reported: [{ done: { at: "1970-01-01T00:00:00.000Z" } }], errors: [] };
+    expect(await run(() => ({ at: new Date(0), note: undefined }))).toMatchObject(expected);
+  });
+});
+
+describe("[J105] a thrown error", () => {
+  it("is not retried if the library has refused an argument", async () => {
+    const { reported, failures } = await run(async (job) => job.store.put("paid", "1", { ttl: "60" } as never));
+    expect(reported).toMatchObject([{ failed: { retry: false } }]);
+    expect(failures).toMatchObject([{ next: "dead", error: { code: "invalid-argument" } }]);
+  });
+
+  it.each([
+    new SynodError("precondition-failed", "the key has changed"),
+    Object.assign(new Error("an error of gRPC or Firebase"), { code: "invalid-argument" }),
+    { fee: NaN },
+  ])("is retried otherwise: %s", async (error) => {
+    const { reported } = await run(vi.fn<Handler>().mockRejectedValue(error));
+    expect(reported).toMatchObject([{ failed: { retry: true } }]);
+  });
+});
