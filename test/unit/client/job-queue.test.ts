@@ -42,6 +42,36 @@ test.each([
   expect(withEffects({}, { jobs: [{ queue: "q", delay: given }] })).toEqual({ jobs: [{ queue: "q", delay }] });
 });
 
+test.each([
+  [201, "applied"],
+  [200, "not-applied"],
+])("add throws if a key is taken, and has each result: %i", async (status, outcome) => {
+  const results = [
+    { status, id: "q:3-0" },
+    { status: 422, id: "q:2-0", code: "job-key-reused" },
+  ];
+  const added = scripted(() => ({ results }))
+    .client.queue("q")
+    .add([{ key: "a" }, { key: "b" }]);
+  const message: unknown = expect.stringContaining("jobs[1], whose key belongs to q:2-0");
+  await expect(added).rejects.toMatchObject({ code: "job-key-reused", message, outcome, details: { results } });
+});
+
+test("add can be repeated with the same keys and data, as at each start of an app", async () => {
+  const results = [{ status: 200, id: "q:2-0", state: "done" }];
+  expect(
+    await scripted(() => ({ results }))
+      .client.queue("q")
+      .add([{ key: "a" }]),
+  ).toEqual(results);
+});
+
+test("a timeout of Infinity means no limit", async () => {
+  const server = scripted(() => response);
+  await server.client.queue("q").update({ timeout: Infinity });
+  expect(server.requests).toMatchObject([{ body: { timeout: null } }]);
+});
+
 test("enqueue passes on what the server has ignored", async () => {
   const existing = { id: "q:2-0", state: "waiting", ignored: ["delay"] };
   expect(await scripted(() => existing).client.enqueue("q", 1)).toEqual({ ...existing, created: false });
