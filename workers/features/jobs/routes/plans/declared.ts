@@ -70,6 +70,8 @@ export async function plansOf(
 
 function parsed<Sent>(schema: v.GenericSchema<unknown, Sent>, name: string, sent: unknown): Sent {
   if (!isQueueName(name)) throw new Error('a name consists of letters, digits, "_", "." and "-"');
+  // `jobs()` sends this text in place of a plan that JSON cannot hold.
+  if (typeof sent === "string") throw new Error(sent);
   if (typeof sent !== "object" || sent === null) throw new Error("it must be an object that has only JSON values");
   const found = readBy(schema, sent);
   if (!found.ok) throw new Error(faultText(found.fault, "the body"));
