@@ -17,24 +17,34 @@ beforeAll(async () => {
 });
 afterAll(async () => server.stop());
 
-/** Serves the handlers, and points their queues at them. `deploy` replaces the handlers and the secret. */
+const split = (handlers: JobHandlers) =>
+  Object.entries(handlers).map(([queue, entry]) => {
+    const { handler, ...settings } = typeof entry === "function" ? { handler: entry } : entry;
+    return { queue, handler, settings };
+  });
+
+const functionsOf = (handlers: JobHandlers): JobHandlers =>
+  Object.fromEntries(split(handlers).map(({ queue, handler }) => [queue, handler]));
+
+/** Serves the handlers, and gives their queues the URL and the settings. `deploy` replaces the handlers and the secret. */
 async function app(handlers: JobHandlers) {
   count += 1;
   const clientFor = (namespace: string | undefined): Synod => new Synod(server.url, { namespace });
   const synod = clientFor(`pushed-${count}`);
-  let handle = serve(handlers, { secret, synod: clientFor });
+  let handle = serve(functionsOf(handlers), { secret, synod: clientFor });
   const pages: Response[] = [];
   const http = await servedFetch(async (request) => pages.shift() ?? handle(request));
   onTestFinished(http.stop);
-  for (const [name, settings] of handle.queues) {
-    await synod.queue(name).update({ ...settings, push: { url: http.url, secret } });
+  for (const { queue, settings } of split(handlers)) {
+    await synod.queue(queue).update({ ...settings, push: { url: http.url, secret } });
   }
   return {
     synod,
     url: http.url,
     /** What a proxy responds to the next requests. */
     pages,
-    deploy: (next: JobHandlers, own = secret) => void (handle = serve(next, { secret: own, synod: clientFor })),
+    deploy: (next: JobHandlers, own = secret) =>
+      void (handle = serve(functionsOf(next), { secret: own, synod: clientFor })),
     ended: async (queue: string, data: unknown) => synod.job((await synod.enqueue(queue, data)).id, { wait: 60 }),
     refusal: async (queue: string) => (await synod.queue(queue).get()).pushBackoff?.message,
   };
@@ -110,16 +120,6 @@ describe("a pushed job", { timeout: 120_000 }, () => {
     await expect.poll(async () => refusal("mail")).toContain("HTTP 503 this code has no handler");
     deploy({ mail: () => "sent" });
     expect(await synod.job(id, { wait: 60 })).toMatchObject({ state: "done" });
-  });
-
-  it("causes a warning only if the settings beside its handler are not stored", async () => {
-    const warn = vi.spyOn(console, "warn").mockReturnValue();
-    const entry = { concurrency: 1, backoff: { delay: 2 }, rate: null, handler: () => null };
-    const { synod, ended } = await app({ stored: entry, other: entry });
-    await ended("stored", null);
-    await synod.queue("other").update({ concurrency: 6 });
-    await ended("other", null);
-    await expect.poll(() => warn.mock.calls).toEqual([[expect.stringContaining("not store the settings of other")]]);
   });
 
   it("sees its signal abort when it is cancelled", async () => {

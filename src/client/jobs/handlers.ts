@@ -24,7 +24,7 @@ export type JobHandler<Data = Unchecked, Env = Unchecked> = (
 
 /**
  * A handler together with the settings of its queue, such as `{ concurrency: 4, handler: resize }`. The object can have
- * any field of `QueueSettings` except `push` and `paused`.
+ * any field of `QueueSettings` except `push` and `paused`. Only `jobs` takes settings, and `serve` refuses them.
  */
 export interface QueueHandler<Data = Unchecked, Env = Unchecked> extends Omit<QueueSettings, "push" | "paused"> {
   /** The function that runs the jobs of the queue. */
