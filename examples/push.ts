@@ -39,7 +39,7 @@ await once(server.listen(0, "127.0.0.1"), "listening");
 
 // 3. Point the queue at the app. Synod tests a new URL, so the app must already be listening.
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/jobs`;
-await synod.queue("welcome").update({ push: { url, secret, strict: true } });
+await synod.queue("welcome").update({ push: { url, secret } });
 
 // 4. Add a job, and wait for its result.
 const { id } = await synod.enqueue("welcome", { userId: "user-17" });

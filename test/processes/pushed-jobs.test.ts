@@ -103,18 +103,26 @@ describe("a pushed job", { timeout: 120_000 }, () => {
     expect(await ended("mail", {})).toMatchObject({ state: "dead", attempts: 2 });
   });
 
-  it.each([200, 404])("[J75] of a strict queue outlasts a proxy's page with the status %i", async (status) => {
-    const { synod, url, pages, ended } = await app({ mail: { attempts: 1, handler: () => "sent" } });
-    await synod.queue("mail").update({ push: { url, strict: true } });
-    expect(await synod.queue("mail").update({ push: { url, timeout: 90 } })).toMatchObject({ push: { strict: true } });
+  it.each([200, 404])("[J75] outlasts a proxy's page with the status %i", async (status) => {
+    const { pages, ended } = await app({ mail: { attempts: 1, handler: () => "sent" } });
     pages.push(new Response("maintenance", { status }));
     expect(await ended("mail", null)).toMatchObject({ state: "done", result: "sent" });
-    expect((await synod.queue("mail").update({ push: { url, strict: false } })).push).not.toHaveProperty("strict");
+  });
+
+  it("[J75] makes its queue strict, if serve has not answered the probe", async () => {
+    const { synod, url, pages, ended } = await app({ mail: () => "sent" });
+    const queue = synod.queue("mail");
+    pages.push(new Response(null, { status: 204 }));
+    expect((await queue.put({ push: { url: `${url}/cors`, secret } })).push).not.toHaveProperty("strict");
+
+    await ended("mail", null);
+    await expect.poll(async () => queue.get(), patiently).toMatchObject({ push: { strict: true, secrets: 1 } });
+    pages.push(new Response("maintenance"));
+    expect(await ended("mail", null)).toMatchObject({ state: "done", result: "sent" });
   });
 
   it("[J75] of a strict queue waits for a missing handler, and gets 503 instead of 401", async () => {
-    const { synod, url, deploy, refusal } = await app({ mail: { attempts: 1, handler: () => "sent" } });
-    await synod.queue("mail").update({ push: { url, strict: true } });
+    const { synod, deploy, refusal } = await app({ mail: { attempts: 1, handler: () => "sent" } });
     deploy({});
     const { id } = await synod.enqueue("mail", null);
     await expect.poll(async () => refusal("mail")).toContain("HTTP 503 this code has no handler");

@@ -177,7 +177,7 @@ export interface Push {
   readonly timeoutMs: number;
   /** Each of them signs every push (SPEC J47). Absent: pushes are not signed. */
   readonly secrets?: readonly string[];
-  /** Only a response that is marked as an outcome can end a job (SPEC J75). */
+  /** Only a response that is marked as an outcome can end a job (SPEC J75). Absent: the first such response sets it. */
   readonly strict?: boolean;
 }
 

@@ -126,7 +126,7 @@ describe("the answer to a push", () => {
       { type: "refused", counts: true },
     ]),
     ["400", { status: 400 }, { type: "failed", retry: false }],
-    ["404", { status: 404, body: "gone" }, { retry: false, message: "push: HTTP 404 gone" }],
+    ["404", { status: 404, body: "gone" }, { type: "failed", retry: true, message: "push: HTTP 404 gone" }],
     ["500", { status: 500 }, { retry: true, afterMs: null }],
     ["a redirection", { status: 307, headers: { location: "/other" } }, { retry: true, message: "push: HTTP 307" }],
   ])("is %s", async (_, behaviour, update) => {

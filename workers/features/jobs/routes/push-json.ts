@@ -44,7 +44,8 @@ export const pushSchema = named(
     ),
     strict: about(
       "If true, only a response with the header `Synod-Outcome` can end a job. `serve` sets that header. " +
-        "After any other response, such as a proxy's page, the queue backs off. By default `false`",
+        "After any other response, such as a proxy's page, the queue backs off. By default, the queue becomes strict " +
+        "when Synod sees that header from the URL. Pass `false` if the URL also responds without `serve`",
       v.optional(v.boolean()),
     ),
     timeout: about(
@@ -65,7 +66,11 @@ export const pushResponseSchema = fields({
     v.array(v.string()),
   ),
   timeout: about("The time in seconds that the URL has to respond", seconds),
-  strict: about("True if only a response with the header `Synod-Outcome` can end a job", v.optional(v.boolean())),
+  strict: about(
+    "True if only a response with the header `Synod-Outcome` can end a job. Absent until you set it, or Synod sees " +
+      "that header from the URL",
+    v.optional(v.boolean()),
+  ),
   secrets: about(
     "The number of secrets with which Synod signs each request. Absent if Synod does not sign the requests",
     v.optional(integer),
@@ -77,6 +82,6 @@ export const pushToJson = ({ url, headers, timeoutMs, secrets, strict }: Push): 
   url,
   headerNames: Object.keys(headers),
   timeout: timeoutMs / 1000,
-  ...(strict && { strict }),
+  ...(strict !== undefined && { strict }),
   ...(secrets !== undefined && { secrets: secrets.length }),
 });

@@ -5,7 +5,9 @@ import { reportOf } from "../../../../../workers/features/jobs/push.ts";
 it.each([
   [200, false, { type: "done" }],
   [302, false, { type: "failed", retry: true }],
-  [404, false, { type: "failed", retry: false }],
+  [400, false, { type: "failed", retry: false }],
+  [404, false, { type: "failed", retry: true }],
+  [405, false, { type: "failed", retry: true }],
   [500, true, { type: "failed", retry: true, afterMs: null }],
   [502, true, { type: "failed", retry: true, afterMs: 7000 }],
   [503, false, { type: "refused", counts: true, afterMs: 7000 }],

@@ -25,8 +25,12 @@ function pushed(settings: Partial<QueueSettings> = {}): Jobs {
 
 /** A replica with its pusher. `faults` says what happens to its next writes. */
 function replicaOf(jobs: Jobs, follows = false, memory = unshared) {
-  const open: { readonly job: string; readonly stop: AbortSignal; readonly answer: (update: AttemptUpdate) => void }[] =
-    [];
+  const open: {
+    readonly job: string;
+    readonly stop: AbortSignal;
+    readonly answer: (update: AttemptUpdate) => void;
+    readonly onMarked: (() => void) | undefined;
+  }[] = [];
   const faults = { lostAnswers: 0, lateMs: 0, isCutOff: false, hasLeft: false };
   const writes: Operation[] = [];
   const confirmations: boolean[] = [];
@@ -50,10 +54,10 @@ function replicaOf(jobs: Jobs, follows = false, memory = unshared) {
       faults.lostAnswers -= 1;
       return faults.lostAnswers >= 0 ? unknown : { type: "outcome", outcome, revision: jobs.store.revision };
     },
-    deliver: async (_, { job, reported }, stop) =>
+    deliver: async (_, { job, reported, onMarked }, stop) =>
       new Promise((answer) => {
         void reported?.then((isStored) => confirmations.push(isStored));
-        open.push({ job, stop, answer });
+        open.push({ job, stop, answer, onMarked });
         stop.addEventListener("abort", () => answer(released));
       }),
     after: (ms, then) => {
@@ -404,4 +408,52 @@ test.each([true, false])("[J72] a handler learns whether the log has its result:
   open[0]?.answer(done(1));
   await pass(300_000);
   expect(confirmations).toEqual([isStored]);
+});
+
+/** A replica with two open requests. `strictWrites` are its writes of the queue's settings. */
+async function pushingTwo(strict?: boolean) {
+  const jobs = pushed();
+  jobs.update({ push: { ...push, ...(strict !== undefined && { strict }) } });
+  jobs.add({}, {});
+  const replica = replicaOf(jobs);
+  await replica.pass(0);
+  const mark = async (): Promise<void> => {
+    for (const { onMarked } of replica.open) onMarked?.();
+    await replica.pass(0);
+  };
+  const strictWrites = () => replica.writes.filter(({ type }) => type === "put");
+  return { ...replica, jobs, mark, strictWrites, settings: () => jobs.store.queue(jobs.queue).settings };
+}
+
+test("[J75] marked responses make the queue strict with one write, which is repeated if it has failed", async () => {
+  const { faults, mark, strictWrites, settings } = await pushingTwo();
+  const before = settings();
+  faults.isCutOff = true;
+  await mark();
+  faults.isCutOff = false;
+  await mark();
+  await mark();
+  expect([settings(), strictWrites().length]).toEqual([{ ...before, push: { ...push, strict: true } }, 1]);
+});
+
+test("[J75] a marked response changes neither strict: false nor another URL", async () => {
+  const [lenient, moved] = [await pushingTwo(false), await pushingTwo()];
+  moved.jobs.update({ push: { ...push, url: "http://127.0.0.1/plain" } });
+  for (const { mark, strictWrites } of [lenient, moved]) {
+    await mark();
+    expect(strictWrites()).toEqual([]);
+  }
+});
+
+test("[J75] the write that makes a queue strict does not undo an operator's change", async () => {
+  const { jobs, mark, settings } = await pushingTwo();
+  const moved = { ...push, url: "http://127.0.0.1/plain" };
+  const apply = jobs.one.bind(jobs);
+  // The operator's command reaches the log first.
+  vi.spyOn(jobs, "one").mockImplementation((operation, ...more) => {
+    if (operation.type === "put") jobs.update({ push: moved });
+    return apply(operation, ...more);
+  });
+  await mark();
+  expect(settings().push, "the replica has undone a change").toEqual(moved);
 });
