@@ -1,12 +1,14 @@
 /** Classifies a command by what it adds to the store. Used for the quota (SPEC O3). Reads the store, and never changes it. */
 import { assertNever } from "../../support/assert.ts";
 import type { ByteString } from "../../support/brand.ts";
-import { equalBytes } from "../../support/bytes.ts";
+import { equalBytes, utf8 } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { isStatusKey } from "../../services/keys.ts";
 import { quotaKey } from "../../store/settings/records.ts";
 import type { Command, Operation } from "../../store/shared/command.ts";
 import type { JobCommand } from "../../store/jobs/commands.ts";
+import type { RunCommand } from "../../store/jobs/workflows/commands.ts";
+import { workflowKey } from "../../store/jobs/workflows/keys.ts";
 import { consulHolders, electionSpace, jobSpaceOf, lockSpace, userRange } from "../../store/shared/key-space.ts";
 import type { Store } from "../../store/store.ts";
 import { covers, type Transaction, type TxnOperation } from "../../store/shared/transaction.ts";
@@ -135,12 +137,19 @@ function ofJobCommand(store: View, command: JobCommand): Growth {
     case "queue":
       return command.command.type === "update" ? "progress" : "nothing";
     case "run":
-      return runGrowths[command.command.type];
+      return isDefined(store, command.command) ? "nothing" : runGrowths[command.command.type];
     case "schedule":
       return scheduleGrowths[command.command.type];
     default:
       return assertNever(command, "job command");
   }
+}
+
+/** True if the command stores a workflow as it already is. Apps send that at each start, also in a full namespace. */
+function isDefined(store: View, command: RunCommand): boolean {
+  if (!("text" in command)) return false;
+  const stored = store.get(workflowKey(command.workflow));
+  return stored !== null && equalBytes(stored.value, utf8(command.text));
 }
 
 const runGrowths = {

@@ -4,10 +4,11 @@ import { dataKey } from "../../../src/store/jobs/storage/keys.ts";
 import { storedText } from "../../../src/store/jobs/storage/record.ts";
 import type { NewRun, RunResult, RunCommand } from "../../../src/store/jobs/workflows/commands.ts";
 import { defineCommand } from "../../../src/store/jobs/workflows/commands.ts";
-import { isExtended, workflowText } from "../../../src/store/jobs/workflows/definition.ts";
+import { workflowText } from "../../../src/store/jobs/workflows/definition.ts";
 import { contentsOf, runKey, stepKey, workflowKey, type RunName } from "../../../src/store/jobs/workflows/keys.ts";
 import { runForm, stepForm, type RunRecord, type StepRecord } from "../../../src/store/jobs/workflows/record.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
+import { logSemantics } from "../../../src/store/shared/semantics.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { workflowIn, workflowSchema } from "../../../workers/features/jobs/routes/workflow-json.ts";
 import { done, Jobs } from "./job-driver.ts";
@@ -41,7 +42,8 @@ export class Flows extends Jobs {
       condition: { type: "always" },
       keepIfEqual: true,
     } as const;
-    if (isExtended(definition)) this.send(defineCommand(workflow, definition));
+    // A log below semantics 4 has no command `define`.
+    if (this.semantics >= logSemantics.jobRows) this.send(defineCommand(workflow, definition));
     else this.one({ type: "put", ...put });
     return this;
   }

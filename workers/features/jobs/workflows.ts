@@ -1,22 +1,20 @@
 /** Stores the definition of a workflow. */
 import { defineCommand } from "../../../src/store/jobs/workflows/commands.ts";
-import { isExtended, workflowText, type Workflow } from "../../../src/store/jobs/workflows/definition.ts";
-import { workflowKey } from "../../../src/store/jobs/workflows/keys.ts";
+import type { Workflow } from "../../../src/store/jobs/workflows/definition.ts";
 import { assert } from "../../../src/support/assert.ts";
-import { utf8 } from "../../../src/support/bytes.ts";
 import type { RequestContext } from "../../context.ts";
 import type { RequestParts } from "../../http/identity.ts";
 import { write, type Written } from "../../replica-client/writes.ts";
-import { change } from "./jobs.ts";
+import { changed } from "./jobs.ts";
 
 interface Defined {
   readonly version: number;
   /** False if the stored workflow already had this definition. */
   readonly isNew: boolean;
-  readonly headers: Written<"put">["headers"];
+  readonly headers: Written<"jobs">["headers"];
 }
 
-/** L10: newer fields are sent with the command `define`. An old replica would accept a plain `put`, and ignore them. */
+/** The command takes 512 KiB of text. The stored form of a request's 64 KiB stays below that. */
 export async function defineWorkflow(
   context: RequestContext,
   sentHeaders: Headers,
@@ -24,19 +22,12 @@ export async function defineWorkflow(
   workflow: string,
   definition: Workflow,
 ): Promise<Defined> {
-  if (isExtended(definition)) {
-    const command = { type: "run", command: defineCommand(workflow, definition) } as const;
-    const { answer, headers } = await change(context, sentHeaders, request, command, "run");
-    assert(answer.defined !== undefined, "J6 a definition has a version");
-    return { ...answer.defined, headers };
-  }
-  const put = {
-    type: "put",
-    key: workflowKey(workflow),
-    value: utf8(workflowText(definition)),
-    condition: { type: "always" },
-    keepIfEqual: true,
-  } as const;
-  const { outcome, headers } = await write(context, sentHeaders, request, put, "put");
-  return { version: outcome.version, isNew: !outcome.renewedOnly, headers };
+  const operation = { type: "jobs", command: { type: "run", command: defineCommand(workflow, definition) } } as const;
+  const { outcome, headers } = await write(context, sentHeaders, request, operation, ["jobs", "put"]);
+  // A log can also store a workflow with a `put` of its key, and a retry can get that stored outcome.
+  if (outcome.type === "put") return { version: outcome.version, isNew: !outcome.renewedOnly, headers };
+
+  const { defined } = changed({ outcome, headers }, "run").answer;
+  assert(defined !== undefined, "J6 a definition has a version");
+  return { ...defined, headers };
 }

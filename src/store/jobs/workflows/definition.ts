@@ -80,11 +80,6 @@ export function needsOf(step: StepDefinition): readonly string[] {
   return [...step.after, ...sources.filter((source) => source !== inputName)];
 }
 
-/** True if the workflow has a part that needs semantics 4 or later. */
-export const isExtended = ({ steps, deadlineMs }: Workflow): boolean =>
-  deadlineMs !== null ||
-  steps.some((step) => step.condition !== undefined || step.onFailure === true || hasOtherwise(step));
-
 /** A workflow without a deadline is stored as the list of its steps. */
 export const workflowText = (workflow: Workflow): string =>
   JSON.stringify(workflow.deadlineMs === null ? workflow.steps : workflow);

@@ -126,6 +126,8 @@ it.each<readonly [string, Growth, Operation]>([
     jobs({ type: "queue", command: { type: "bulk", queue: "q", action: "delete", state: "all" } }),
   ],
   ["a definition", "data", jobs({ type: "run", command: { type: "define", workflow: "w", text: "{}" } })],
+  ["the same definition", "nothing", jobs({ type: "run", command: { type: "define", workflow: "flow", text: "1" } })],
+  ["a changed definition", "data", jobs({ type: "run", command: { type: "define", workflow: "flow", text: "2" } })],
   [
     "a new run",
     "data",
