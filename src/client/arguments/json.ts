@@ -92,7 +92,7 @@ function lossOfObject(object: object): Loss | null {
 }
 
 /** Not `instanceof`, because other realms and libraries such as node-fetch have classes of their own. */
-const kindOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
+export const kindOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
 
 const withArticle = (kind: string): string => `${/^[AEIO]/.test(kind) ? "an" : "a"} ${kind}`;
 

@@ -1,6 +1,6 @@
 /** What a worker reports for a value that its handler returns or throws. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { SynodError, type Handler, type JobFailure } from "../../../src/client/index.ts";
+import { SynodError, type Handler, type JobFailure, type RunningJob } from "../../../src/client/index.ts";
 import { Queue } from "./scripted-queue.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -86,4 +86,17 @@ describe("[J105] a thrown error", () => {
     const { reported } = await run(vi.fn<Handler>().mockRejectedValue(error));
     expect(reported).toMatchObject([{ failed: { retry: true } }]);
   });
+});
+
+it("[J105] a handler that is a generator has not run, so its job is not done", async () => {
+  const { reported } = await run(function* () {
+    yield "sent";
+  });
+  expect(reported).toMatchObject([{ failed: { message: containing("a generator"), retry: false } }]);
+});
+
+it("[J2] effects that come after the job is done are refused, and not dropped", async () => {
+  const jobs: RunningJob[] = [];
+  expect((await run((job) => jobs.push(job))).reported).toMatchObject([{ done: 1 }]);
+  expect(() => jobs[0]?.withResult({ jobs: [{ queue: "receipts" }] })).toThrow("before the handler returns");
 });
