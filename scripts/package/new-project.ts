@@ -89,7 +89,9 @@ export async function whileServing<Result>(
       if (child.exitCode !== null) throw new Error("npm run dev has ended");
       return /(?:Ready on|Local:) +(http:\S+?)\/?\s/.exec(printed)?.[1];
     });
-    if (/warning/i.test(printed)) throw new Error("npm run dev warns");
+    // workerd logs this line when it moves an alarm that is just firing. That depends on timing, and not on the project.
+    const ofProject = printed.replaceAll(/^.*SQLite alarm handler canceled.*$/gm, "");
+    if (/warning/i.test(ofProject)) throw new Error("npm run dev warns");
     return await work(url);
   } catch (error) {
     console.error(printed);
