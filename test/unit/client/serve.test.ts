@@ -8,7 +8,8 @@ import { batchOf, scripted } from "./scripted-server.ts";
 const secretOf = (letter: string): string => `whsec_${btoa(letter.repeat(32))}`;
 const [secret, newer] = [secretOf("a"), secretOf("b")];
 const synod = new Synod("http://synod.test", { fetch: async () => expect.fail() });
-const job = JSON.stringify({ id: "mail:2-0", token: 3, attempt: 1, data: "grüße 合意", checkpoint: null });
+const claimed = { id: "mail:2-0", token: 3, attempt: 1, data: "grüße 合意", checkpoint: null };
+const job = JSON.stringify({ ...claimed, namespace: "default", lease: 30, pushTimeout: 60 });
 const mail = vi.fn<(job: { readonly data: unknown }) => unknown>(({ data }) => data);
 const url = "http://app.test/jobs";
 

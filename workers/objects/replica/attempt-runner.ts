@@ -15,7 +15,6 @@ import { LeaseRenewer } from "./lease-renewer.ts";
 import type { PushPlatform } from "./push-platform.ts";
 import { PushStop, type ClaimTimes } from "./push-stop.ts";
 import { unstarted, type Attempt } from "./sent-attempts.ts";
-import { StrictQueues } from "./strict-queues.ts";
 import { Turns } from "./turns.ts";
 
 export interface PendingReport {
@@ -29,7 +28,6 @@ export class AttemptRunner {
   readonly #sendReports: () => void;
   readonly #turns: Turns;
   readonly #leases: LeaseRenewer;
-  readonly #strictQueues: StrictQueues;
   /** Null if no Worker has handlers. */
   readonly #handlerCaller: HandlerCaller | null;
 
@@ -43,7 +41,6 @@ export class AttemptRunner {
     this.#sendReports = sendReports;
     this.#turns = new Turns(platform);
     this.#leases = new LeaseRenewer(platform);
-    this.#strictQueues = new StrictQueues(platform);
     this.#handlerCaller = handlers === null ? null : new HandlerCaller(handlers, this.#turns, this.#leases);
   }
 
@@ -115,10 +112,7 @@ export class AttemptRunner {
     this.#addMemory(bytes);
     try {
       if (push === null) return await (this.#handlerCaller?.call(pushed, signal) ?? unstarted);
-      const onMarked = (): void => {
-        if (push.strict === undefined) this.#platform.afterwards(this.#strictQueues.noteMarked(queue, push.url));
-      };
-      return stop.reportOf(await this.#platform.deliver(push, { ...pushed, onMarked }, signal));
+      return stop.reportOf(await this.#platform.deliver(push, pushed, signal));
     } finally {
       this.#addMemory(-bytes);
     }

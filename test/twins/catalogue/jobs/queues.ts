@@ -16,17 +16,6 @@ export const queues: readonly Twin[] = [
     expected: /\[J1\] \[J2\] \[J3\] \[J4\]/,
   },
   {
-    name: "makes-a-queue-strict-with-old-settings",
-    area,
-    rule: "J75",
-    wrong: "The write that makes a queue strict brings back the URL that an operator has just replaced.",
-    file: "workers/objects/replica/strict-queues.ts",
-    find: '{ type: "unchanged-since", modRevision: entry.modRevision }',
-    replace: '{ type: "always" }',
-    check: "test/unit/workers/features/jobs/pusher.test.ts",
-    expected: /the replica has undone a change/,
-  },
-  {
     name: "leaves-no-trace-of-a-released-attempt",
     area,
     rule: "J93",
