@@ -17,6 +17,18 @@ export const libraryModes: readonly Twin[] = [
     expected: /\[G6\] .* more than once/,
   },
   {
+    name: "resolves-a-batch-whose-write-has-failed",
+    area,
+    rule: "G61",
+    wrong: "A batch resolves although Synod has refused some of its writes.",
+    file: "src/client/keys/store.ts",
+    find: "throwIfFailed(operations, results);",
+    replace: "throwIfFailed(operations, []);",
+    check: "library simulation",
+    only: "keys",
+    expected: /\[G61\] a batch without conditions has resolved/,
+  },
+  {
     name: "confirms-a-release-of-a-lock-that-it-keeps",
     area,
     rule: "G7",
