@@ -190,7 +190,7 @@ it.each<[string, (transaction: Transaction) => Promise<unknown>]>([
 
 it("[G60] a function whose only writes are late fails too", async () => {
   const paying = scripted(found([])).client.transact((transaction) =>
-    leave(async () => transaction.put("a", String(await transaction.get("a")))),
+    leave(async () => transaction.put("a", (await transaction.get("a"))?.text() ?? "")),
   );
   await expect(paying).rejects.toMatchObject(lateWrite);
 });
