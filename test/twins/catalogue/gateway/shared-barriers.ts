@@ -4,7 +4,6 @@ import type { Twin } from "../../twin.ts";
 const area = "shared-barriers";
 const revocations = "test/sim/gray/revocations.test.ts";
 const recentReads = "test/sim/gray/recent-reads.test.ts";
-const checking = "workers/features/tokens/checking.ts";
 const readers = "src/replica/reads/readers.ts";
 
 export const sharedBarriers: readonly Twin[] = [

@@ -62,7 +62,7 @@ export function familiesOf(
 }
 
 function ofNamespace({ acceptors, replicas, set, storage, backup }: StatusJson): readonly Family[] {
-  const epoch = set?.epoch ?? undefined;
+  const epoch = set.epoch ?? undefined;
   const initialized =
     epoch !== undefined ||
     acceptors.some(({ identity }) => identity === "enrolled" || identity === "retired") ||

@@ -12,7 +12,7 @@ type Status = Pick<StatusJson, "set" | "acceptors" | "replicas" | "backup" | "wa
 export const commandIn = (warning: string): string => /`(synod [^`]+)`/.exec(warning)?.[1] ?? "synod status";
 
 export const hasMajority = ({ set }: Pick<Status, "set">): boolean =>
-  set === undefined || 2 * (set.lost.length + set.silent.length) <= set.regions.length;
+  2 * (set.lost.length + set.silent.length) <= set.regions.length;
 
 /** For a token that may not read the status. It learns this much from each failed request. */
 export const noMajority: Item = {
@@ -25,7 +25,7 @@ export const noMajority: Item = {
 /** What a silent region means for writes. Null if writes fail for a reason that has its own item. */
 function effectOnWrites(status: Status): string | null {
   const { set, replicas, storage } = status;
-  if (set === undefined || !hasMajority(status)) return null;
+  if (!hasMajority(status)) return null;
   if (set.epoch === null) return "The first write of a namespace needs all regions";
   const serving = mostAdvanced(replicas);
   if (serving === undefined || serving.closed === true || storage?.state === "exceeded") return null;

@@ -1,9 +1,7 @@
 /** Causes each incident in a deployment on virtual time, and polls `/monitor` before, during and after it. */
 import { expect, it, onTestFinished } from "vitest";
 import type { AttentionJson, StatusJson } from "../../../../../src/client/json-types.ts";
-import { systemKey } from "../../../../../src/store/shared/key-space.ts";
 import { noteFailure } from "../../../../../workers/adapters/exhausted-limits.ts";
-import { changeRecords, deleteRecord } from "../../../../../workers/replica-client/system.ts";
 import { digestAtOnce } from "../../../../support/gateway/http.ts";
 import { setUp } from "../../../backup/operator.ts";
 import { first } from "../regions/deployment.ts";

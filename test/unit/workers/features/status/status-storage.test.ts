@@ -11,7 +11,7 @@ const replica = (applied: number, usedBytes: number, quotaBytes: number) => ({
 it("the storage has the size of the largest replica, and the quota of the newest", () => {
   const replicas = [replica(1, 9e6, 5e6), null, { applied: slot(9), details }, replica(2, 1e6, 1e7)];
   expect(storageOf(replicas)).toEqual({ usedBytes: 9e6, quotaBytes: 1e7, state: "near" });
-  expect(storageOf([null, { applied: slot(9) }])).toBeNull();
+  expect(storageOf([null, { applied: slot(9), details }])).toBeNull();
 });
 
 it.each([

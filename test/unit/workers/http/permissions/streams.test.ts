@@ -7,6 +7,7 @@ import { requestId, revision } from "../../../../../src/support/brand.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
+import type { Transport } from "../../../../../workers/adapters/port.ts";
 import { may, permit } from "../../../../../workers/http/permissions/permit.ts";
 import { supervise } from "../../../../../workers/http/permissions/supervision.ts";
 import type { Problem } from "../../../../../workers/http/responses/problems.ts";
@@ -201,7 +202,8 @@ it("[Z3] a waiting claim is withdrawn", async () => {
   const gateway = new Gateway();
   const { promise: reply, resolve } = Promise.withResolvers<string>();
   const result = { type: "claimable", inMs: null, leaseMs: 1000 } as const;
-  const call = async (_port: unknown, _to: unknown, message: string): Promise<string> => {
+  const call: Transport["call"] = async (_port, _to, message, timeoutMs, onAlive) => {
+    onAlive?.(timeoutMs);
     const decoded = decodeClientRequest(message);
     const isWithdrawal = decoded.ok && decoded.body.type === "claim" && decoded.body.waitMs === 0;
     if (isWithdrawal) resolve(encodeClientReply({ type: "result", result, revision: revision(1), ageMs: 0 }));
