@@ -87,7 +87,7 @@ describe("synod workflow, run and schedule", () => {
     expect(await run(["run", "wait", id])).toMatchObject({ code: 1 });
     expect((await run(["run", "list", "release", "--state", "cancelled"])).stdout).toContain(id);
     await client().run(id).retry({ from: "review" });
-    expect(await answer(["run", "send", id, "approved", "fine"])).toMatchObject({ state: "done" });
+    expect(await answer(["run", "send", id, "approved", '"fine"'])).toMatchObject({ state: "done" });
     expect(await client().run(id).get()).toMatchObject({
       input: { n: 1 },
       group: "g",

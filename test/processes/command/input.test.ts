@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { commandFixture } from "./fixture.ts";
 
-const { run, start, client } = commandFixture();
+const { run, start } = commandFixture();
 
 it("long numbers keep their digits from enqueue through a program to its result", async () => {
   const data = '{"id":1970670598291980288,"at":1798347265.123456789}';

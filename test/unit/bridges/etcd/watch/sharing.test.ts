@@ -1,6 +1,5 @@
 /** How the bridge's watches share requests, what they may see, and what a slow client costs. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { RpcError } from "../../../../../src/bridges/etcd/errors.ts";
 import { elapse, fixture } from "./client.ts";
 import { b64, key, prefix, textOf } from "./model-synod.ts";
 
