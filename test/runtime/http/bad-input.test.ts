@@ -172,6 +172,19 @@ describe("headers that would change what a request means", () => {
   });
 });
 
+it("a deletion refuses a condition in its body, but takes a blank body", async () => {
+  const key = `${freshNamespace()}/kv/a`;
+  await put(key, "1");
+  await expectProblem(
+    await send("DELETE", key, { body: '{"if":{"modRevision":99}}' }),
+    400,
+    "invalid-body",
+    "not-applied",
+  );
+  expect(await valueOf(await get(key))).toBe("1");
+  expect((await send("DELETE", key, { body: "{}" })).status).toBe(200);
+});
+
 it("takes an entity tag that was weakened on its way", async () => {
   const ns = freshNamespace();
   const etag = (await put(`${ns}/kv/a`, "1")).headers.get("etag") ?? "";

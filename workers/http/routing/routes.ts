@@ -1,7 +1,7 @@
 /** Declares routes, and binds them to handlers whose types follow from the declarations (`declaration.ts`). */
 import type { Bindings } from "../../bindings.ts";
 import type { RequestContext } from "../../context.ts";
-import type { RequestBody } from "../bodies/bodies.ts";
+import { noBody, type RequestBody } from "../bodies/bodies.ts";
 import type { AnySchema, Json } from "../bodies/schemas.ts";
 import type { Problem } from "../responses/problems.ts";
 import type { JsonResponse, OtherResponse } from "../responses/responses.ts";
@@ -38,7 +38,7 @@ export function route<const Declared extends Declaration, Body>(
 ): Route<Declared> {
   const { method, path, headers = [], changesNothing = method === "GET", parameters = none } = declared;
   const refused = refusedHeaders(`${method} ${publicPath(path)}`, headers, changesNothing);
-  return { ...declared, parameters, refused, needsOf, itemsOf };
+  return { ...(method !== "GET" && { body: noBody }), ...declared, parameters, refused, needsOf, itemsOf };
 }
 
 /** Caches the result of `parse`, so that a route's `needsOf` and its handler parse the body only once. */

@@ -43,6 +43,10 @@ describe("a route that needs no body", () => {
   );
   const meaningOf = (read: unknown): unknown => (read as { value: unknown } | null | undefined)?.value ?? null;
 
+  it("is each write that declares none", () => {
+    expect(routes.filter(({ method, body }) => method !== "GET" && body === undefined)).toEqual([]);
+  });
+
   it.each(optional)("%s reads a blank body like none", async (_, { read }) => {
     const expected = meaningOf(await read(post(null)));
     for (const text of ["", "{}", "null", "\ufeff{ }\r\n", " null\n"]) {

@@ -2,7 +2,6 @@
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import type { JobCommand } from "../../../../src/store/jobs/commands.ts";
-import { noBody } from "../../../http/bodies/bodies.ts";
 import { about, fields, named, revisionField, timestamp } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
@@ -115,7 +114,6 @@ const retryRoute = route({
   about: "run a dead or cancelled job again. If the job is pausing after a failed attempt, end that pause",
   permission: needs("path", "jobs:manage"),
   headers: writeHeaders,
-  body: noBody,
   responses: {
     200: { about: "The state of the job after the request", json: changedSchema, headers: writeResponseHeaders },
   },
@@ -136,7 +134,6 @@ const promoteRoute = route({
   about: "run a delayed job now: end its `delay`, its snooze, or its pause after a failed attempt",
   permission: needs("path", "jobs:manage"),
   headers: writeHeaders,
-  body: noBody,
   responses: {
     200: { about: "The state of the job after the request", json: changedSchema, headers: writeResponseHeaders },
   },

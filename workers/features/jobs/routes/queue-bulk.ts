@@ -2,7 +2,6 @@
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
 import { jobStates, type BulkChange } from "../../../../src/store/jobs/storage/record.ts";
-import { noBody } from "../../../http/bodies/bodies.ts";
 import { about, fields, integer, named } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { choiceParameter, invalidQuery, secondsParameter } from "../../../http/routing/parameters.ts";
@@ -51,7 +50,6 @@ const bulkParts = {
   segments: { queue: resourceSegment("a queue") },
   permission: needs("path", "jobs:manage"),
   headers: writeHeaders,
-  body: noBody,
   responses: {
     200: { about: "Synod has finished retrying or deleting the jobs", json: bulkSchema, headers: writeResponseHeaders },
     202: {

@@ -11,7 +11,7 @@ import { jsonResponse } from "../../../http/responses/responses.ts";
 import { encodeCursor, nameCursorParameter } from "../../../http/routing/cursors.ts";
 import { keyFields, nameToJson } from "../../keys/entries.ts";
 import { newLeaseId } from "../lease-ids.ts";
-import { jsonBody, noBody } from "../../../http/bodies/bodies.ts";
+import { jsonBody } from "../../../http/bodies/bodies.ts";
 import { leaseFrom, ttlSchema } from "../../../http/bodies/fields.ts";
 import { about, cursorField, fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { leaseIdOf, leaseIn } from "../../../http/routing/names.ts";
@@ -176,7 +176,6 @@ const renewRoute = route(
     about: "renew a lease, so that its `ttl` starts again",
     permission: needs("own"),
     headers: [...writeHeaders, "Synod-Renewal"],
-    body: noBody,
     responses: {
       200: {
         about: "The lease was renewed for its full time to live",
