@@ -2,6 +2,8 @@
  * The module `synod/worker`: Synod in a user's own Worker. The class names are part of every deployment's storage and
  * must never change. The types for users are in `scripts/package/worker.d.ts`.
  */
+import { checkArgument, is } from "../src/client/arguments/options.ts";
+import { refuseSurplus } from "../src/client/arguments/surplus.ts";
 import { withDeployment, withWaitUntil } from "../src/client/transport/binding.ts";
 import { noteHandlers, ownJobsAdvice } from "./adapters/handler-sources.ts";
 import type { Bindings } from "./bindings.ts";
@@ -80,6 +82,7 @@ export default {
 
 /** Serves Synod's API below a path, beside other routes. @returns null for all other paths. */
 export function under(prefix: string, request: Request, env: Given, ctx: Context): Promise<Response> | Response | null {
+  refuseSurplus("under", arguments, 4);
   const { origin, pathname } = new URL(request.url);
   const start = `/${prefix.replace(/^\/+|\/+$/g, "")}`;
   if (pathname !== start && !pathname.startsWith(`${start}/`)) return null;
@@ -103,14 +106,18 @@ export function local(
   env: Given,
   ctx: Context,
 ): { readonly fetch: (url: string, init?: RequestInit) => Promise<Response> } {
+  refuseSurplus("local", arguments, 2);
   const fetch = async (url: string, init?: RequestInit): Promise<Response> =>
     respond(new Request(url, init), env, ctx, withoutToken);
   return withWaitUntil((work) => ctx.waitUntil(work), withDeployment(env, { fetch }));
 }
 
 /** Like `jobs` of `synod/jobs`, but by default the handlers call the gateway in this Worker. */
-export const jobs: typeof jobsWithBinding = (handlers, options?) => {
-  if (options?.synod === undefined) noteHandlers();
-  const synod = options?.synod ?? ((env, ctx) => ({ binding: local(env as Given, ctx) }));
+export const jobs: typeof jobsWithBinding = (...args) => {
+  refuseSurplus("jobs", args, 2);
+  const [handlers, options = {}] = args;
+  checkArgument("jobs: the options", options, is.object);
+  if (options.synod === undefined) noteHandlers();
+  const synod = options.synod ?? ((env, ctx) => ({ binding: local(env as Given, ctx) }));
   return jobsWithBinding(handlers, { ...options, synod });
 };

@@ -5,4 +5,4 @@ import type { StatusJson } from "./json-types.ts";
 type Mutable<Json> = { -readonly [Name in keyof Json]: Mutable<Json[Name]> };
 
 /** The response of `GET /status`. The manual's page on metrics explains its fields. */
-export type StatusShown = Mutable<StatusJson> & Readonly<Record<string, unknown>>;
+export type StatusShown = Mutable<StatusJson>;

@@ -37,6 +37,8 @@ const habits: readonly Habit[] = [
   ["ns db database", "namespace"],
   ["apikey apitoken password auth authtoken secret", "token"],
   ["jobid id idempotencykey deduplication singletonkey", "key"],
+  ["opts options", "data", "put the options beside data, as in { data, key }"],
+  ["name", "data", "put it in data, or use one queue for each kind of job"],
   ["retries retry maxattempts maxretries", "attempts", "pass attempts, which also counts the first attempt"],
   ["delayms delayseconds runat", "delay", "pass delay, in seconds from now"],
   ["repeat cron every", "delay", "create a schedule with synod.schedule(name).put(settings)"],

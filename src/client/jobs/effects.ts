@@ -1,9 +1,9 @@
 /** Writes and follow-up jobs that Synod applies together with the result of a job (SPEC J2). Sends nothing. */
-import { withWholeDelay } from "./delay.ts";
+import { followUpJob } from "./new-job.ts";
 import { jsonOf } from "../arguments/json.ts";
 import type { NewJobJson } from "../json-types.ts";
 import type { Operation } from "../keys/operation.ts";
-import { is, knownOptions } from "../arguments/options.ts";
+import { checkArgument, is, knownOptions } from "../arguments/options.ts";
 
 /** The argument of `job.withResult`: the writes and new jobs that Synod applies together with a job's result. */
 export interface Effects {
@@ -27,11 +27,12 @@ export interface EffectsJson {
  * @throws {SynodError} `invalid-argument`
  */
 export function withEffects(earlier: EffectsJson, given: Effects): EffectsJson {
+  checkArgument("job.withResult: the effects", given, is.object);
   const effects = knownOptions("job.withResult", given, { writes: is.listOf(is.object), jobs: is.listOf(is.object) });
   const copy = (values: readonly unknown[] = []): readonly unknown[] => JSON.parse(jsonOf(values)) as unknown[];
   const writes = (earlier.writes ?? []).concat(
     copy(effects.writes?.map((one) => ("resultOf" in one ? (one as Operation<unknown>).body : one))),
   );
-  const jobs = (earlier.jobs ?? []).concat(copy(effects.jobs?.map(withWholeDelay)));
+  const jobs = (earlier.jobs ?? []).concat(copy(effects.jobs?.map(followUpJob)));
   return { ...(writes.length > 0 && { writes }), ...(jobs.length > 0 && { jobs }) };
 }

@@ -3,7 +3,7 @@
  * close to the time. Each stamp is greater than all stamps made or received here before. A received stamp too far ahead
  * is refused, so that one wrong clock does not affect the others. No safety rule of Synod depends on it.
  */
-import { is, knownOptions } from "../arguments/options.ts";
+import { checkArgument, is, knownOptions, type Rule } from "../arguments/options.ts";
 import { countArguments, refuseSurplus } from "../arguments/surplus.ts";
 
 /** A timestamp of a `HybridClock`. */
@@ -17,11 +17,23 @@ export interface HybridStamp {
   readonly logical: number;
 }
 
+const stampRule: Rule = [
+  "{ wall, logical }, both numbers",
+  (value) => {
+    const { wall, logical } = Object(value) as Partial<HybridStamp>;
+    return Number.isFinite(wall) && Number.isFinite(logical);
+  },
+];
+
 /**
  * Compares two timestamps, for example in `sort`.
  * @returns A negative number if `a` is earlier, a positive number if `a` is later, and 0 if both are equal.
  */
-export const compareStamps = (a: HybridStamp, b: HybridStamp): number => a.wall - b.wall || a.logical - b.logical;
+export function compareStamps(a: HybridStamp, b: HybridStamp): number {
+  refuseSurplus("compareStamps", arguments, 2);
+  for (const stamp of [a, b]) checkArgument("compareStamps: a timestamp", stamp, stampRule);
+  return a.wall - b.wall || a.logical - b.logical;
+}
 
 /**
  * The result of `hybridClock.update` if it refuses a timestamp, because the timestamp is more than `maxOffsetMs` ahead
@@ -97,6 +109,7 @@ export class HybridClock {
    * of the machine's clock, the result is a `TooFarAhead` instead.
    */
   update(received: HybridStamp): HybridStamp | TooFarAhead {
+    checkArgument("clock.update: the timestamp", received, stampRule);
     const wall = Math.floor(this.#physical());
     const aheadMs = received.wall - wall;
     if (aheadMs > this.#maxOffsetMs) return { refusal: "too-far-ahead", aheadMs };

@@ -1,4 +1,6 @@
 /** What the client's clock needs from its platform. An interface, so that tests and the simulator can replace it. */
+import { checkArgument, is } from "../arguments/options.ts";
+import { refuseSurplus } from "../arguments/surplus.ts";
 import type { Random } from "../../support/random.ts";
 import { measureBrowserTickMs } from "./browser-tick.ts";
 import { isInBrowser } from "../transport/runtime.ts";
@@ -38,6 +40,8 @@ const longestTimerMs = 2 ** 31 - 1;
  * which may round that clock, the default is measured.
  */
 export function usualPlatform(baseTickMs: number = isInBrowser() ? measureBrowserTickMs() : 1): ClockPlatform {
+  refuseSurplus("usualPlatform", arguments, 1);
+  checkArgument("usualPlatform: baseTickMs", baseTickMs, is.number(0));
   return {
     base: () => performance.now(),
     baseTickMs,

@@ -10,7 +10,8 @@ import { redirectAdvice } from "../errors/intermediaries.ts";
 import { routeAt } from "../transport/address.ts";
 import { Lifetime, limited } from "../lifetime/limited.ts";
 import { TimeNonce } from "./time-nonce.ts";
-import { is, knownOptions } from "../arguments/options.ts";
+import { checkArgument, is, knownOptions } from "../arguments/options.ts";
+import { refuseSurplus } from "../arguments/surplus.ts";
 
 /** The result of one request to a time source: the source's response, or the reason why the request failed. */
 export type PollResult = { readonly type: "answer"; readonly answer: Answer } | TimeFailure;
@@ -81,6 +82,7 @@ export interface HttpTimeSourceOptions {
 
 /** Creates a time source for a `SynodClock`. The source reads one of Synod's clocks with `GET /time`. */
 export function httpTimeSource(given: HttpTimeSourceOptions): TimeSource {
+  refuseSurplus("httpTimeSource", arguments, 1);
   const rules = { url: is.string, region: is.string, fetch: is.function, random: is.object };
   const { url, region, fetch, random } = knownOptions("httpTimeSource", given, rules, "url", "fetch", "random");
   const nonce = new TimeNonce(() => randomIdentity(random));
@@ -161,6 +163,10 @@ async function failureOf(response: Awaited<ReturnType<Fetch>>): Promise<TimeFail
  * has stated.
  */
 export async function regionsAt(url: string, fetch: Fetch, signal: AbortSignal): Promise<readonly string[]> {
+  refuseSurplus("regionsAt", arguments, 3);
+  checkArgument("regionsAt: the address", url, is.string);
+  checkArgument("regionsAt: fetch", fetch, is.function);
+  if (signal !== undefined) checkArgument("regionsAt: the signal", signal, is.signal);
   const response = await fetch(routeAt(url, "/time/regions").href, { signal });
   const json = await response.json().catch(() => signal.throwIfAborted());
   const reply = v.safeParse(regionsSchema, json);

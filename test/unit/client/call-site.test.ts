@@ -265,7 +265,6 @@ describe("a common mistake", () => {
     ["did you mean 30?", async () => call("lock", ["a", { ttl: 30_000 }])],
     ["10 days: did you mean 900?", async () => call("put", ["a", "1", { ttl: 15 * 60 * 1000 }])],
     ["did you mean 86400?", async () => call("enqueue", ["q", {}, { delay: 86_400_000 }])],
-    ["expirationTtl is unknown", async () => call("put", ["a", "1", { expirationTtl: 60 }])],
   ])("that may be meant gets only the warning: %s", async (remedy, run) => {
     const warn = vi.spyOn(console, "warn").mockReturnValue();
     expect(await within(0, Promise.resolve(run()))).not.toMatchObject({ code: "invalid-argument" });

@@ -174,7 +174,7 @@ export const settingsFields = {
   ordered: about(
     "If true, the later jobs of a group wait while an earlier job of that group pauses after a failed attempt. " +
       "This setting has an effect only if `perGroup` is 1",
-    v.optional(v.boolean()),
+    v.boolean(),
   ),
   rate: about(
     "In the whole queue, at most `jobs` attempts start in any period of `per` seconds. Null means no limit",
