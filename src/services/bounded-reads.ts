@@ -31,7 +31,8 @@ export interface RegistryReads {
   lastChange(range: KeyRange): Revision;
 }
 
-class LimitExceeded extends Error {}
+/** Ends a lookup, which is then refused. */
+export class LimitExceeded extends Error {}
 
 /** @returns null if the lookup exceeds a limit. */
 export function withinLimits<Found>(

@@ -7,7 +7,7 @@
 import type { LeaseId } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import type { Entry } from "../store/shared/entry.ts";
-import type { RegistryReads } from "./bounded-reads.ts";
+import { LimitExceeded, type RegistryReads } from "./bounded-reads.ts";
 import { checksWithStates, instanceStateIn, type InstanceState, type StoredCheck } from "./checks/stored-states.ts";
 import { revisionsOf, type Revisions } from "./health.ts";
 import * as keys from "./keys.ts";
@@ -36,7 +36,7 @@ export class InstanceDecoder {
     this.#scanner = scanner;
   }
 
-  /** The instances of a service in the order of their names, at most `limits.services.instancesPerService`. */
+  /** All instances of a service, in the order of their names. @throws {LimitExceeded} if they are too many. */
   allOf(service: ServiceName): readonly StoredInstance[] {
     const statesById = new Map<string, Map<string, InstanceState>>();
     const idsWithSuspectState = new Set<string>();
@@ -61,7 +61,7 @@ export class InstanceDecoder {
         const checks = checksWithStates(ref, stored, entry, statesById.get(id) ?? noStates);
         const suspect = idsWithSuspectState.has(id) || this.#isSuspect(keys.instanceLease(ref));
         instances.push({ ref, record: stored.record, revisions: revisionsOf(entry), checks, suspect });
-        if (instances.length === limits.services.instancesPerService) break;
+        if (instances.length > limits.services.lookupInstances) throw new LimitExceeded();
       }
     }
     return instances;

@@ -144,8 +144,10 @@ export const serviceLimits = {
   lookupPageBytes: 4 * MiB,
   /** A page of checks also ends after it has passed over this many keys, deleted ones included. */
   lookupPageKeys: 100_000,
-  /** The instances of a service that are read: limits the time of a lookup. */
+  /** A service with this many instances accepts no new one. That limits the time of a lookup. */
   instancesPerService: 20_000,
+  /** The instances that a lookup reads. Registrations that arrive together can exceed `instancesPerService`. */
+  lookupInstances: 30_000,
   /** The memory of an isolate's cache of decoded services. Locally, three replicas share it. */
   cachedServiceBytes: 32 * MiB,
   /** The memory that a small instance takes in that cache. */

@@ -34,3 +34,10 @@ it("the services of one answer for Prometheus are limited together", async () =>
   onTestFinished(lower({ consulListingBytes: 100 }));
   expect(await consul.refused("GET", path)).toEqual([400, expect.stringContaining("more than 100 bytes")]);
 });
+
+it("[S33] a lookup has every instance of a service that has passed its limit, or is refused", () => {
+  onTestFinished(lower({ instancesPerService: 3, lookupInstances: 5 }));
+  const query = { type: "instances", lookup: wholeService(serviceOf("many")) } as const;
+  expect(answer(withInstances(5).store, query, instant(0))).toHaveProperty("instances.length", 5);
+  expect(answer(withInstances(6).store, query, instant(0))).toMatchObject({ why: "too-many-keys" });
+});
