@@ -97,7 +97,7 @@ const native: Generators = {
       { deregister: [reference(d)] },
     ]),
   ],
-  watchServices: (d) => [`GET /services/events?prefix=${d.pick(["", "a", "a-", "b", "b-"])}`],
+  watchServices: (d) => [`GET /services/-/events?prefix=${d.pick(["", "a", "a-", "b", "b-"])}`],
   watchService: (d) => [`GET /services/${service(d)}/events`],
   lookUpService: (d) => [`GET /services/${service(d)}${lookupQuery(d)}`],
   getInstance: (d) => [`GET ${pathOf(reference(d))}${d.read()}`],

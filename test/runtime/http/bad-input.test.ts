@@ -76,7 +76,7 @@ describe("methods", () => {
     ["DELETE", "/kv", "GET, HEAD"],
     ["POST", "/decisions/a", "GET, HEAD, PUT"],
     ["PUT", "/services", "GET, HEAD, POST"],
-    ["POST", "/services/events", "GET, HEAD"],
+    ["POST", "/services/-/events", "GET, HEAD"],
     ["DELETE", "/services/web/i1/checks/c", "PUT"],
     ["GET", "/services/web/i1/maintenance", "PUT, DELETE"],
     ["PUT", "/services/web", "GET, HEAD"],

@@ -29,3 +29,9 @@ it("pick says that the option `not` has excluded the instances", async () => {
   const message: unknown = expect.stringContaining("the option `not` excludes every instance of the service web");
   await expect(service.pick({ not: instance })).rejects.toMatchObject({ code: "instance-not-found", message });
 });
+
+it("refuses to read an instance named events, instead of waiting for the end of a stream", async () => {
+  const server = scripted(() => ({}));
+  await expect(server.client.service("web").instance("events")).rejects.toMatchObject({ code: "invalid-argument" });
+  expect(server.lines).toEqual([]);
+});

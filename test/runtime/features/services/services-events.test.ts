@@ -70,13 +70,13 @@ describe("GET /services/{service}/events", () => {
   });
 });
 
-describe("GET /services/events?prefix=", () => {
+describe("GET /services/-/events?prefix=", () => {
   it("reports all services with a name prefix", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/w1`, instance);
     await putJson(`${ns}/services/web-2/x1`, instance);
     await putJson(`${ns}/services/api/a1`, instance);
-    const stream = await open(`${ns}/services/events?prefix=web`);
+    const stream = await open(`${ns}/services/-/events?prefix=web`);
     const states = [await next(stream), await next(stream), await next(stream)];
     expect(states).toMatchObject([
       { event: "state", data: { service: "web" } },
@@ -95,11 +95,11 @@ describe("GET /services/events?prefix=", () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/w1`, instance);
     await putJson(`${ns}/services/api/a1`, instance);
-    const first = await open(`${ns}/services/events`);
+    const first = await open(`${ns}/services/-/events`);
     const seen = [await next(first), await next(first), await next(first)].at(-1)?.id ?? null;
     await first.close();
     await send("DELETE", `${ns}/services/web/w1`);
-    const second = await open(`${ns}/services/events`, seen);
+    const second = await open(`${ns}/services/-/events`, seen);
     expect(await next(second)).toMatchObject({ event: "state", data: { service: "api" } });
     expect(await next(second)).toMatchObject({ event: "ready", data: { services: 1 } });
     await second.close();
@@ -107,7 +107,7 @@ describe("GET /services/events?prefix=", () => {
 });
 
 describe("[S5] a node's check", () => {
-  it.each(["/services/web/events", "/services/events?prefix=w"])("is reported by %s", async (path) => {
+  it.each(["/services/web/events", "/services/-/events?prefix=w"])("is reported by %s", async (path) => {
     const ns = freshNamespace();
     const register = async (more: object): Promise<void> => {
       const response = await putJson(`${ns}/v1/catalog/register`, { Node: "host", Address: "10.0.0.1", ...more });
@@ -138,12 +138,12 @@ describe("[S5] a node's check", () => {
 
 describe("an alias check", () => {
   it.each(["", "?prefix=w"])(
-    "is reported by /services/events%s when its target goes into maintenance",
+    "is reported by /services/-/events%s when its target goes into maintenance",
     async (query) => {
       const ns = freshNamespace();
       await putJson(`${ns}/services/db/db-1`, instance);
       await putJson(`${ns}/services/web/w1`, { ...instance, checks: [{ kind: "alias", instance: "db-1" }] });
-      const stream = await open(`${ns}/services/events${query}`);
+      const stream = await open(`${ns}/services/-/events${query}`);
       while ((await next(stream)).event !== "ready");
       await putJson(`${ns}/services/db/db-1/maintenance`, { reason: "new disk" });
       for (;;) {
@@ -155,4 +155,33 @@ describe("an alias check", () => {
       await stream.close();
     },
   );
+});
+
+describe("the name events", () => {
+  it("serves for a service, which is looked up and followed like any other", async () => {
+    const ns = freshNamespace();
+    await putJson(`${ns}/services/events/e1`, instance);
+    const found = { service: "events", instances: [{ instance: "e1" }] };
+    expect(await (await get(`${ns}/services/events`)).json()).toMatchObject(found);
+    for (const path of ["/services/events/events", "/services/-/events"]) {
+      const stream = await open(`${ns}${path}`);
+      expect(await next(stream)).toMatchObject({ event: "state", data: found });
+      await stream.close();
+    }
+  });
+
+  it("gives a client that expects a stream from a lookup an error, and no empty result", async () => {
+    const ns = freshNamespace();
+    const response = await get(`${ns}/services/events`, { accept: "text/event-stream" });
+    expect(await response.clone().text()).toContain("GET /services/-/events for all services");
+    await expectProblem(response, 400, "invalid-header");
+    await expectProblem(await get(`${ns}/services/events?prefix=w`), 400, "invalid-query");
+    expect((await get(`${ns}/services/events`, { accept: "application/json, text/event-stream" })).status).toBe(200);
+  });
+
+  it("is refused for an instance, which could not be read", async () => {
+    const ns = freshNamespace();
+    await expectProblem(await putJson(`${ns}/services/web/events`, instance), 400, "invalid-name", "not-applied");
+    expect((await putJson(`${ns}/services/web/events-1`, instance)).status).toBe(201);
+  });
 });

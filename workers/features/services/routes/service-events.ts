@@ -1,5 +1,5 @@
 /**
- * `GET /services/{service}/events` and `GET /services/events?prefix=`: the current state of services, then their
+ * `GET /services/{service}/events` and `GET /services/-/events?prefix=`: the current state of services, then their
  * changes, as Server-Sent Events. Each event is the difference between two reads. So a client gets the latest state,
  * not every change in between. The id of an event is the revision of the read.
  */
@@ -71,14 +71,15 @@ const allRoute = route(
   {
     id: "watchServices",
     method: "GET",
-    path: "/services/events",
+    // No service can be named `-`.
+    path: "/services/-/events",
     about: "watch all services, or those with a prefix, as Server-Sent Events",
     permission: needs("query", "services:read"),
     parameters: [servicePrefixParameter],
     responses,
     problems: codes,
     example: {
-      url: "/services/events?prefix=w",
+      url: "/services/-/events?prefix=w",
       status: 200,
       response: 'id: 1\nevent: ready\ndata: {"services":0,"revision":1}\n\n',
     },

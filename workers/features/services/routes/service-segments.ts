@@ -9,7 +9,8 @@ export const serviceSegment = {
   resource: (service: ServiceName) => service,
 };
 export const instanceSegment = {
-  about: "The instance's name. Two instances cannot have the same name, even in different services",
+  about:
+    "The instance's name. Two instances cannot have the same name, even in different services. The name `events` is reserved",
   read: instanceIn,
 };
 export const checkSegment = { about: "The check's id", read: checkIn };

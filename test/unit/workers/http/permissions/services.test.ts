@@ -44,7 +44,7 @@ const holes: readonly Hole[] = [
   ["a foreign instance", "GET /services/other/db-1"],
   ["foreign events", "GET /services/other/events"],
   ["the list of a wider prefix", "GET /services?prefix=web"],
-  ["the events of all services", "GET /services/events"],
+  ["the events of all services", "GET /services/-/events"],
   ["a foreign registration", "PUT /services/other/a", at],
   ["a foreign removal", "DELETE /services/other/db-1"],
   ["a foreign report", "PUT /services/other/db-1/checks/db-alive", { status: "critical" }],
