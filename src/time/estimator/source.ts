@@ -164,7 +164,8 @@ export class EstimatedSource {
 
   /** Ends a round. @param wasAsked what `begin` has returned. */
   end(wasAsked: boolean): void {
-    if (!wasAsked || this.#hasAnswered) return;
+    if (!wasAsked) return;
+    if (this.#hasAnswered) return this.pacing.noteAnsweredRound();
     this.pacing.noteMissedRound();
 
     // From the third silent round in a row, `miss` pushes a blank into the filter, and its oldest answer drops out.
