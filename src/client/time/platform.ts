@@ -24,8 +24,8 @@ export interface ClockPlatform {
   /** The source of random numbers. */
   readonly random: Random;
   /**
-   * In a Worker, lets a poll go on after the request that has started it. Pass `(work) => ctx.waitUntil(work)`. A Worker
-   * with Node.js compatibility does not need it.
+   * In a Worker, lets a poll go on after the request that has started it. Pass `(work) => ctx.waitUntil(work)`. You need
+   * this only if your bundler ignores the export condition `workerd`, and your Worker has no Node.js compatibility.
    */
   readonly waitUntil?: ((work: Promise<unknown>) => void) | undefined;
 }

@@ -16,7 +16,7 @@ it("[G14] [G21] other requests of a Worker take over from one that has ended dur
       modules: [{ type: "ESModule", path, contents: outputFiles[0]?.text ?? "" }],
       modulesRoot: import.meta.dirname,
       compatibilityDate: compatibilityDate(),
-      // With `waitUntil`, the request would end only after 30 s (G56).
+      // So the library uses the app's `waitUntil`.
       compatibilityFlags: ["no_nodejs_compat", "no_nodejs_compat_v2"],
       bindings: { SYNOD_URL: synod.url },
       host: "127.0.0.1",
