@@ -150,13 +150,13 @@ const locks = [
   ),
   callsOn(
     given.client,
-    { "synod.once": (synod, options, name) => synod.once(name, { ttl: 60, ...options }, () => 1) },
+    { "synod.once": (synod, options, name) => synod.once(name, { ttl: 60, ...options }, (_signal) => 1) },
     { isHeld: holdsOnce },
   ),
   callsOn(
     async ({ synod, name, options }) => {
       const [started, finished] = [Promise.withResolvers<void>(), Promise.withResolvers<number>()];
-      const result = synod.once(name, { ttl: 60, ...options }, async () => {
+      const result = synod.once(name, { ttl: 60, ...options }, async (_signal) => {
         started.resolve();
         return finished.promise;
       });

@@ -50,7 +50,7 @@ export function once(stage: Stage): Workload {
     const synod = rng.chance(0.6) ? clientOf(program, false) : usual;
     const [from, began] = [truth.revision, world.now];
     let own: string | undefined;
-    const work = async (): Promise<string> => {
+    const work = async (_signal: AbortSignal): Promise<string> => {
       if (own !== undefined) violated("G20", `one call has run its work again after ${own}`);
       const [mark, run] = [program.mark(), { holder: holder(), endedAt: Infinity }];
       own = mark;
