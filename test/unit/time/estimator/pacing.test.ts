@@ -1,7 +1,7 @@
 /** When a source may be asked again. */
 import { expect, it } from "vitest";
 import { Pacing } from "../../../../src/time/estimator/pacing.ts";
-import { Source } from "../../../../src/time/estimator/source.ts";
+import { EstimatedSource } from "../../../../src/time/estimator/source.ts";
 
 it("the pause doubles once for each round in which the source answers RATE", () => {
   const pacing = new Pacing();
@@ -18,7 +18,7 @@ it("the pause doubles once for each round in which the source answers RATE", () 
 
 /** Runs rounds with these responses. @returns after each round the pause in seconds, and the size of a burst. */
 function pausesAfter(rounds: readonly (readonly ("time" | "rate" | "lost")[])[]): readonly string[] {
-  const source = new Source("a", 1);
+  const source = new EstimatedSource("a", 1);
   const noDrift = { low: 0, high: 0 };
   return rounds.map((responses, round) => {
     const now = round * 1_000_000;

@@ -1,0 +1,116 @@
+/**
+ * Opens the WebSocket of a pipeline. The API token goes into the header `Authorization` wherever the runtime can send
+ * one, because Cloudflare's logs hide that header. They show a subprotocol, which is all that a browser can send.
+ */
+import { base64Of, utf8 } from "../../support/bytes.ts";
+import { isInBrowser, isInWorker } from "../transport/runtime.ts";
+import type { PipelineSocket } from "./connection.ts";
+
+type Fields = Readonly<Record<string, string>>;
+type Open = (url: string, protocols: readonly string[], headers: Fields) => PipelineSocket;
+
+const protocol = "synod";
+
+/** @param open the program's own function. It gets the token in `headers` only if it declares that parameter. */
+export function openSocket(url: string, token: string | undefined, open: Open | undefined): PipelineSocket {
+  if (token === undefined) return (open ?? openGlobal)(url, [protocol], {});
+
+  const fitsHeader = /^[!-~]+$/.test(token);
+  const socket = fitsHeader ? openWithHeaders(url, { authorization: `Bearer ${token}` }, open) : null;
+  return socket ?? (open ?? openGlobal)(url, [protocol, apiTokenProtocol(token)], {});
+}
+
+/** @returns null if headers cannot be sent. */
+function openWithHeaders(url: string, headers: Fields, open: Open | undefined): PipelineSocket | null {
+  if (open !== undefined) return open.length >= 3 ? open(url, [protocol], headers) : null;
+  if (isInWorker()) return openByFetch(url, headers);
+  if (isInBrowser()) return null;
+
+  // Node, Bun and Deno take an object in the place of the subprotocols. Other runtimes refuse it, or ignore it.
+  let isSupported = false as boolean;
+  const options = {
+    protocols: [protocol],
+    get headers(): Fields {
+      isSupported = true;
+      return headers;
+    },
+  };
+  try {
+    const socket = new (globalSocket())(url, options);
+    if (isSupported) return socket;
+    socket.close(1000);
+  } catch (error) {
+    if (isSupported) throw error;
+  }
+  return null;
+}
+
+const openGlobal = (url: string, protocols: readonly string[]): PipelineSocket =>
+  new (globalSocket())(url, [...protocols]);
+
+type SocketClass = new (url: string, protocols: object) => PipelineSocket;
+
+function globalSocket(): SocketClass {
+  const found = Reflect.get(globalThis, "WebSocket") as SocketClass | undefined;
+  if (found !== undefined) return found;
+  throw new Error("there is no global WebSocket. Use Node 22 or later, or pass the option open");
+}
+
+/** The socket in the response to a Worker's `fetch`. */
+interface UpgradedSocket extends Pick<PipelineSocket, "send" | "close"> {
+  accept(): void;
+  addEventListener(type: string, listener: (event: { readonly data: unknown }) => void): void;
+}
+
+/** A Worker's `WebSocket` takes no headers, but its `fetch` can open a socket. */
+function openByFetch(url: string, headers: Fields): PipelineSocket {
+  let upgraded: UpgradedSocket | null = null;
+  let [isClosed, isLost] = [false, false];
+  const socket: PipelineSocket = {
+    onopen: null,
+    onmessage: null,
+    onclose: null,
+    onerror: null,
+    send: (text) => upgraded?.send(text),
+    close(code) {
+      if (!isClosed) upgraded?.close(code);
+      isClosed = true;
+    },
+  };
+  // A broken socket may report an error, its close, or both.
+  const lose = (): void => {
+    if (isLost) return;
+    isLost = true;
+    socket.onclose?.(undefined as never);
+  };
+
+  const connect = async (): Promise<void> => {
+    const upgrade = { ...headers, upgrade: "websocket", "sec-websocket-protocol": protocol };
+    const response = await fetch(url.replace(/^ws/, "http"), { headers: upgrade, redirect: "manual" });
+    upgraded = (Reflect.get(response, "webSocket") ?? null) as UpgradedSocket | null;
+    if (upgraded === null) {
+      await response.body?.cancel();
+      throw new Error(`the response has the status ${response.status}`);
+    }
+    upgraded.accept();
+    upgraded.addEventListener("message", (event) => socket.onmessage?.(event));
+    for (const type of ["close", "error"]) upgraded.addEventListener(type, lose);
+    if (isClosed) upgraded.close(1000);
+    else socket.onopen?.(undefined as never);
+  };
+  connect().catch((error: unknown) => {
+    socket.onerror?.(error as never);
+    lose();
+  });
+  return socket;
+}
+
+/**
+ * The WebSocket subprotocol that carries the API token. A subprotocol allows fewer characters than a token may have
+ * (RFC 9110, section 5.6.2), so a token with other characters is encoded in base64url.
+ */
+function apiTokenProtocol(token: string): string {
+  if (/^[\w!#$%&'*+.^`|~-]+$/.test(token)) return `bearer.${token}`;
+  const encoded = base64Of(utf8(token)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  return `bearer-base64url.${encoded}`;
+}
