@@ -1,6 +1,6 @@
 /** Tests the Server-Sent Events of services through the real objects. */
 import { describe, expect, it } from "vitest";
-import { expectProblem, freshNamespace, get, putJson, send } from "../../api.ts";
+import { expectProblem, freshNamespace, get, postJson, putJson, send } from "../../api.ts";
 import { Stream, type ServerEvent } from "../../watching.ts";
 
 const instance = { address: "10.0.0.1", port: 8080, ttl: 600 };
@@ -181,7 +181,8 @@ describe("the name events", () => {
 
   it("is refused for an instance, which could not be read", async () => {
     const ns = freshNamespace();
-    await expectProblem(await putJson(`${ns}/services/web/events`, instance), 400, "invalid-name", "not-applied");
-    expect((await putJson(`${ns}/services/web/events-1`, instance)).status).toBe(201);
+    const register = ["events", "events-1"].map((name) => ({ service: "web", instance: name, ...instance }));
+    await expectProblem(await postJson(`${ns}/services`, { register }), 400, "invalid-name", "not-applied");
+    expect((await postJson(`${ns}/services`, { register: register.slice(1) })).status).toBe(200);
   });
 });
