@@ -90,7 +90,7 @@ export async function serviceEvents(client: Client): Promise<void> {
   await client.send("deregister", "DELETE /services/web/web-1");
   await one.until(5);
   one.close();
-  const all = await client.open("events of all services", "GET /services/events?prefix=w");
+  const all = await client.open("events of all services", "GET /services/-/events?prefix=w");
   await all.until(1);
   await client.send("register another", "PUT /services/worker/w-1", { ...web, ttl: 6000 });
   await all.until(2);
