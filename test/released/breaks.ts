@@ -29,6 +29,16 @@ export const breaks: readonly Break[] = [
       now: { "body.doors": gone },
     })),
   },
+  {
+    row: "`(await synod.delete(key)).deleted`",
+    edits: [
+      {
+        file: "docs/guides/keyv.md",
+        from: "(await synod.delete(path(key))).deleted",
+        to: "(await synod.delete(path(key))) !== null",
+      },
+    ],
+  },
 ];
 
 export const changedResponses: readonly Correction[] = breaks.flatMap(({ responses = [] }) => responses);

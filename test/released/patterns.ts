@@ -18,7 +18,6 @@ const unsteady: ReadonlySet<string> = new Set([
     "offset_ms",
     "delay_ms",
     "error_bound_ms",
-    "radius_ms",
     "low_ms",
     "high_ms",
     "leadMs",
