@@ -15,7 +15,7 @@ const { familiesOf } = (await import(familiesModule)) as {
 
 /** The series with their `HELP` lines. @param subjects selects series by the word after `synod_`. */
 export function seriesTable(subjects: readonly string[]): Table {
-  const withoutRegions = { acceptors: [], replicas: [], clocks: [], storage: null, backup: null };
+  const withoutRegions = { set: {}, acceptors: [], replicas: [], clocks: [], storage: null, backup: null };
   const rows = familiesOf(withoutRegions, null, 0)
     .filter(({ name }) => subjects.includes(name.split("_")[1] ?? ""))
     .map(({ name, type, help }) => [code(type === "counter" ? `${name}_total` : name), help]);
