@@ -58,7 +58,7 @@ it.each([
   expect(() => settingsOf([], values, 0)).toThrow(/--/);
 });
 
-it("sends `shared` only for --shared or --no-shared, because older servers refuse the field", () => {
+it("sends `shared` only for --shared or --no-shared", () => {
   const settingsWith = (...switches: string[]): object => settingsOf([], {}, 0, new Set(switches));
   expect(settingsWith()).toStrictEqual({});
   expect(settingsWith("shared")).toEqual({ shared: true });
