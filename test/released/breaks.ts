@@ -21,13 +21,14 @@ export interface Break {
   readonly edits?: readonly Edit[];
 }
 
+const inListsOfRoutes = (now: Correction["now"]): readonly Correction[] =>
+  ["without namespace: routes", "without namespace: namespace alone"].map((request) => ({ request, now }));
+
 export const breaks: readonly Break[] = [
+  { row: "`doors` in the response", responses: inListsOfRoutes({ "body.doors": gone }) },
   {
-    row: "`doors` in the response",
-    responses: ["without namespace: routes", "without namespace: namespace alone"].map((request) => ({
-      request,
-      now: { "body.doors": gone },
-    })),
+    row: "`GET /services/events`",
+    responses: inListsOfRoutes({ "body.routes.watchServices.path": "/services/-/events" }),
   },
   {
     row: "`(await synod.delete(key)).deleted`",
