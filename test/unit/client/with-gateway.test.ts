@@ -4,7 +4,6 @@ import type { Synod } from "../../../src/client/index.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { deployment, pause, type Network } from "./deployment.ts";
 import { problemOf, useVirtualTime, within } from "./scripted-server.ts";
-import { spyOnWarnings } from "./warnings.ts";
 
 useVirtualTime();
 afterAll(digestAtOnce());
@@ -172,38 +171,17 @@ it.each([
   expect(String(error)).toContain(advice);
 });
 
-it("a transaction warns of a write that comes after its function has returned, and of no other", async () => {
-  const warnings = spyOnWarnings();
+it("[G60] a transaction with a write after its function has returned stores nothing", async () => {
   const synod = deployment()();
-
-  const awaiting = synod.transact(async (transaction) => {
-    if ((await transaction.get("seats/1")) === null) transaction.put("seats/1", "order-1");
-  });
-  await within(1000, awaiting);
-  expect(warnings()).toEqual([]);
-
   const forgetting = synod.transact((transaction) => {
     transaction.put("orders/2", "booked");
     void transaction.get("seats/2").then(() => transaction.put("seats/2", "order-2"));
   });
-  await within(1000, forgetting);
-  expect(warnings()).toEqual([expect.stringMatching(/It is lost, .* Add the missing await/)]);
-  expect([(await synod.get("orders/2"))?.text(), await synod.get("seats/2")]).toEqual(["booked", null]);
+  expect(await within(1000, forgetting)).toMatchObject({ code: "invalid-argument", outcome: "not-applied" });
+  expect([await synod.get("orders/2"), await synod.get("seats/2")]).toEqual([null, null]);
 });
 
-it("a transaction warns of a late write even if it has nothing to commit", async () => {
-  const warnings = spyOnWarnings();
-  const synod = deployment()();
-
-  const forgetting = synod.transact((transaction) => {
-    void transaction.get("seats/1").then(() => transaction.put("seats/1", "order-1"));
-  });
-  await within(1000, forgetting);
-  expect(warnings()).toEqual([expect.stringContaining("It is lost")]);
-});
-
-it("a transaction that runs again after a conflict gives no warning", async () => {
-  const warnings = spyOnWarnings();
+it("[G60] a transaction that runs again after a conflict has no late write", async () => {
   const synod = deployment()();
   let runs = 0;
 
@@ -214,6 +192,5 @@ it("a transaction that runs again after a conflict gives no warning", async () =
     transaction.put("seats/1", "order-1");
   });
   await within(5000, conflicting);
-  expect(runs).toBe(2);
-  expect(warnings()).toEqual([]);
+  expect([runs, (await synod.get("seats/1"))?.text()]).toEqual([2, "order-1"]);
 });
