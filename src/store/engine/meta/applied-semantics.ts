@@ -14,10 +14,12 @@ const formats = [
   { name: "store", format: 9, from: logSemantics.rulesOf050 },
   { name: "store", format: 10, from: logSemantics.rulesOf060 },
   { name: "store", format: 11, from: logSemantics.rulesOf080 },
+  // Code for semantics 10 would free kept keys, and ignore `undo`.
+  { name: "store", format: 12, from: logSemantics.rulesOf0150 },
 ] as const;
 
 /** @throws {NewerFormat} when a newer version wrote the store. */
-export const storeFormatOf = (sql: Sql): number => readableFormat(sql, formats[3]);
+export const storeFormatOf = (sql: Sql): number => readableFormat(sql, formats[4]);
 
 export class AppliedSemantics {
   readonly #sql: Sql;

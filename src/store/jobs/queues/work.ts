@@ -57,11 +57,12 @@ export class JobWork {
   readonly now: number;
   /** True once the log has semantics 4, with jobs as rows. Stored batches from before must replay identically (L3). */
   readonly hasJobRows: boolean;
-  /** The same for the semantics 7, 8, 9 and 10. `semantics.ts` lists the rules of each. */
+  /** The same for the semantics 7 to 11. `semantics.ts` lists the rules of each. */
   readonly hasRulesOf040: boolean;
   readonly hasRulesOf050: boolean;
   readonly hasRulesOf060: boolean;
   readonly hasRulesOf080: boolean;
+  readonly hasRulesOf0150: boolean;
   readonly order: JobOrder;
   readonly limits: StoreLimits;
   readonly #tables: JobTables;
@@ -83,6 +84,7 @@ export class JobWork {
     this.hasRulesOf050 = tables.semantics.newest >= logSemantics.rulesOf050;
     this.hasRulesOf060 = tables.semantics.newest >= logSemantics.rulesOf060;
     this.hasRulesOf080 = tables.semantics.newest >= logSemantics.rulesOf080;
+    this.hasRulesOf0150 = tables.semantics.newest >= logSemantics.rulesOf0150;
     this.order = tables.jobOrder;
     this.limits = tables.limits;
     this.#budget = budget;
