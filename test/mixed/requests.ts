@@ -24,7 +24,12 @@ export const furtherRequests: Readonly<Record<string, Requests>> = {
  * By part: requests that need newer semantics than the last release has. Over its objects, the last response must be
  * 503 `unknown-semantics`. An entry also covers the parts below its own. After a release, move it to `furtherRequests`.
  */
-export const newerRequests: Readonly<Record<string, Requests>> = {};
+export const newerRequests: Readonly<Record<string, Requests>> = {
+  async "write.jobs.run.defineWithUndo"(client) {
+    const steps = { book: { queue: "book" }, cancel: { queue: "cancel", undo: "book" } };
+    await client.send("store a workflow with undo", "PUT /workflows/trip", { steps });
+  },
+};
 
 /** By part: why no request sends it. An entry also covers the parts below its own. */
 export const notSent: Readonly<Record<string, string>> = {

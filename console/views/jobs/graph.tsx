@@ -6,7 +6,7 @@ import { Icon } from "../../parts/icon.tsx";
 import { toneOf } from "../../parts/inline.tsx";
 import { shortened } from "../../parts/value.tsx";
 import { layOut, type Place } from "./layout.ts";
-import { kindOf, needsOf, progressOf } from "./steps.ts";
+import { cleanUpKindOf, kindOf, needsOf, progressOf } from "./steps.ts";
 
 interface Props {
   readonly steps: Readonly<Record<string, StepJson>>;
@@ -76,7 +76,7 @@ export function Graph({ steps, run, chosen, linkOf }: Props): VNode {
   const nodeOf = (name: string, place: Place): VNode => {
     const step = steps[name] ?? {};
     const progress = run && progressOf(run, name);
-    const kind = step.onFailure === true ? "only after a failure" : kindOf(step);
+    const kind = step.onFailure === true ? cleanUpKindOf(step) : kindOf(step);
     const needs = needsOf(step);
     const label = [name, kind, progress?.state, progress?.text, needs.length > 0 && `after ${needs.join(", ")}`];
     const title = [...new Set(label.filter(Boolean))].join(", ");

@@ -17,6 +17,9 @@ export function kindOf({ queue, each, event, sleep, until }: StepJson): string {
   return sleep === undefined ? `until ${until}` : `sleep ${exactDurationText(sleep)}`;
 }
 
+export const cleanUpKindOf = ({ undo }: StepJson): string =>
+  undo === undefined ? "only after a failure" : `undoes ${undo}`;
+
 type Run = Pick<RunJson, "input" | "steps" | "definition">;
 
 /** One sentence for each step whose condition reads the result of `source`, with a result that meets the condition. */

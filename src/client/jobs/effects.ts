@@ -12,7 +12,10 @@ export interface Effects {
    * format of `POST /txn` also work.
    */
   readonly writes?: readonly object[] | undefined;
-  /** The jobs to add. Each job has a `queue`, its `data`, and any options of `enqueue`. */
+  /**
+   * The jobs to add. Each job has a `queue`, its `data`, and any options of `enqueue`. Where `enqueue` would throw
+   * `job-key-reused`, Synod adds the job as a dead job without a key.
+   */
   readonly jobs?: readonly (NewJobJson & { readonly queue: string })[] | undefined;
 }
 

@@ -155,6 +155,7 @@ function isDefined(store: View, command: RunCommand): boolean {
 const runGrowths = {
   define: "data",
   defineWithOtherwise: "data",
+  defineWithUndo: "data",
   start: "data",
   event: "progress",
   retry: "progress",

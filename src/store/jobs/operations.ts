@@ -19,11 +19,12 @@ import { JobBudget } from "./storage/budget.ts";
 import type { JobResult, JobCommand } from "./commands.ts";
 import { applyToQueue, configure } from "./queues/queue-operations.ts";
 import { addJobs, claimJobs, hasRoomFor } from "./queues/queues.ts";
+import { addFollowUps, withKeyPassedOn } from "./queues/follow-ups.ts";
 import { promote } from "./queues/promote.ts";
 import { retry } from "./queues/retry.ts";
 import { readJob, type JobRecord } from "./storage/record.ts";
 import { JobWork } from "./queues/work.ts";
-import type { ExchangeResult, AttemptReport } from "./queues/job-commands.ts";
+import type { ExchangeResult } from "./queues/job-commands.ts";
 
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
 type Single = Exclude<JobCommand, { readonly type: "exchange" }>;
@@ -39,13 +40,6 @@ export interface Transactions {
 
 /** J5: true for a job that its run has cancelled. It must not write, as a retry of the run would repeat its writes. */
 const isCancelledPart = (record: JobRecord | null): boolean => record?.cancelling === true && record.part !== null;
-
-/** J42: a follow-up job with the same key as the job that adds it takes that key, or it would count as a duplicate. */
-function withKeyPassedOn(work: JobWork, { queue, job }: AttemptReport, add: Of<"add">): Of<"add"> {
-  const key = work.hasRulesOf040 && add.queue === queue ? (work.job(queue, job)?.key ?? null) : null;
-  const heir = key === null ? undefined : add.jobs.find((one) => one.key === key);
-  return { ...add, jobs: add.jobs.map((one) => (one === heir ? { ...one, replaces: true } : one)) };
-}
 
 /** Who follows the changes of queues: the claims that a replica holds, or its pushes to handlers. */
 export type QueueFollower = "claims" | "handlers" | "unsent";
@@ -145,11 +139,7 @@ export class JobOperations {
     if (adds?.every((add) => hasRoomFor(work, add)) === false) return "queue-full";
     const chosen = writes === undefined ? null : this.#transactions.choose(writes, context);
     if (chosen !== null && "type" in chosen) return chosen;
-    const added = adds?.flatMap((add) => {
-      const answer = addJobs(work, add);
-      assert(answer !== "queue-full" && answer.type === "added", "J2 follow-up jobs that have room are added");
-      return answer.jobs;
-    });
+    const added = adds?.flatMap((add) => addFollowUps(work, add));
     const answer = report(work, command, leases, context);
     if (chosen !== null) this.#transactions.apply(chosen, work.at, context);
     return added === undefined || answer.type !== "reported" ? answer : { ...answer, added };

@@ -9,11 +9,12 @@ import { rowsOfSchedule, scheduleCodec } from "./schedules/record.ts";
 import { partIn } from "./workflows/keys.ts";
 import { partForm, rowsOfPart, rowsOfRun, runForm } from "./workflows/record.ts";
 import { isRowKey, type JobSpace } from "../shared/key-space.ts";
+import { listKeptKey, readKeptKey, unlistKeptKey, type KeptKey } from "./storage/kept-key.ts";
 import { partsOf, stateKey } from "./storage/keys.ts";
 import { positionOf, type JobOrder, type OrderRow } from "./storage/order.ts";
 import { rowsOfQueue } from "./queues/push-timer.ts";
 import { timerRowsOfQueue } from "./queues/queue-timer.ts";
-import { newQueue, readGroup, readJob, readQueue, type QueueState } from "./storage/record.ts";
+import { newQueue, readGroup, readJob, readQueue, storedText, type QueueState } from "./storage/record.ts";
 import type { JobRow, JobRows } from "./storage/rows.ts";
 import { runningRow } from "./storage/running.ts";
 
@@ -43,6 +44,8 @@ export class JobsRestored {
     if (parts === null) return;
     const { kind, queue, rest } = parts;
     this.#order.replace([], rowsOf(kind, queue, rest, value));
+    const kept = keptKeyIn(kind, value);
+    if (kept !== null) listKeptKey(this.#order, key, kept.until);
     if (kind === "queue-state") {
       const state = readQueue(value);
       // If the state has already arrived as a row, this key is its outdated form: see `remove`.
@@ -77,6 +80,8 @@ export class JobsRestored {
     if (parts === null) return;
     const { kind, queue, rest } = parts;
     this.#order.replace(rowsOf(kind, queue, rest, value), []);
+    const kept = keptKeyIn(kind, value);
+    if (kept !== null) unlistKeptKey(this.#order, key, kept.until);
     if (kind === "queue-state") this.#order.removeGroup(queue, "", readQueue(value).ungrouped);
     if (kind === "group") this.#order.removeGroup(queue, rest, readGroup(value));
     if (kind !== "job") return;
@@ -84,6 +89,9 @@ export class JobsRestored {
     if (position !== null) this.#order.remove(queue, position, rest);
   }
 }
+
+const keptKeyIn = (kind: JobSpace, value: Uint8Array): KeptKey | null =>
+  kind === "unique-job" || kind === "unique-run" ? readKeptKey(storedText(value)) : null;
 
 /** The entries of the order that can be derived from one record alone. */
 function rowsOf(kind: JobSpace, owner: string, rest: string, value: Uint8Array): readonly OrderRow[] {

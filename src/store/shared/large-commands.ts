@@ -2,10 +2,12 @@
  * Which commands are so large that they need the log version `logSemantics.largeValues` (SPEC L16). A batch of lower
  * semantics has no larger value, and refuses a larger result of a transaction.
  */
-import { utf8Length } from "../../support/bytes.ts";
+import { textOf, unpackBytes, utf8Length } from "../../support/bytes.ts";
 import { isList } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
+import { semanticsOfRecord } from "./record-semantics.ts";
 import { logSemantics, oldestSemantics } from "./semantics.ts";
+import { isStoredKey } from "./stored-names.ts";
 import type { Transaction } from "./transaction.ts";
 
 const semanticsOfSize = (bytes: number): number =>
@@ -33,8 +35,16 @@ export const semanticsOfRows = (rows: readonly unknown[]): number =>
   rows.reduce<number>((needed, row) => {
     if (isList(row) && row[0] === "m") return Math.max(needed, logSemantics.jobRulesOf040);
     if (isList(row) && row[0] === "l" && row[5] === keyLeaseMark) return Math.max(needed, logSemantics.rulesOf050);
-    const packed = isList(row) && row[0] === "k" ? row.at(-1) : null;
-    return typeof packed === "string" ? Math.max(needed, semanticsOfSize(unpackedBytes(packed))) : needed;
+    const [kind, key, value] = isList(row) ? [row[0], row[1], row.at(-1)] : [];
+    if (!isStoredKey(key) || typeof value !== "string") return needed;
+    if (kind === "j")
+      return Math.max(
+        needed,
+        semanticsOfRecord(key, () => value),
+      );
+    if (kind !== "k") return needed;
+    const ofRecord = semanticsOfRecord(key, () => textOf(unpackBytes(value) ?? new Uint8Array()) ?? "");
+    return Math.max(needed, ofRecord, semanticsOfSize(unpackedBytes(value)));
   }, oldestSemantics);
 
 function unpackedBytes(packed: string): number {

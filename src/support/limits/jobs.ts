@@ -128,6 +128,12 @@ export const jobLimits = {
   endedJobs: 10_000,
   endedJobsMs: 7 * day,
   deadJobsMs: 30 * day,
+  /** How long the key of a done job or run stays taken after `endedJobs` has deleted it, in ms. Covers most retries. */
+  keptKeysMs: day,
+  /** A timer deletes such keys at the end of the period in which they end, in ms. Long, so that it rarely wakes a replica. */
+  keptKeysPeriodMs: 3_600_000,
+  /** The kept keys of one queue or workflow that one command deletes: limits the time of applying it. */
+  keptKeysAtOnce: 1000,
   /** How long a claim may wait for a job, in seconds. Proxies close silent connections soon after. */
   claimWaitSeconds: 60,
 

@@ -9,9 +9,12 @@ import { backupFormat } from "../../../src/backup/manifest.ts";
 import { finishedManifest, pagesOf } from "../../../src/backup/read.ts";
 import { openDirectory } from "../../../src/cli/backup/directory.ts";
 import { findServices } from "../../../src/services/lookup.ts";
+import { readSteps } from "../../../src/store/jobs/workflows/definition.ts";
+import { workflowKey } from "../../../src/store/jobs/workflows/keys.ts";
 import { userKey } from "../../../src/store/shared/key-space.ts";
 import { requestId, revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
+import { newJob } from "../../support/store/job-driver.ts";
 import { newStore, restore } from "../store/restore/driver.ts";
 
 const formats = Array.from({ length: backupFormat }, (_, at) => at + 1);
@@ -43,4 +46,11 @@ test.each(formats)("a backup of format %i is restored", async (format) => {
   const { jobs, token } = target.claim();
   target.report(jobs[0] ?? "", token, { type: "done", result: "7" });
   expect(target.taken()).toMatchObject([{ step: "second", results: { first: 7 } }]);
+  if (format < 3) return;
+
+  const repeated = { type: "add", queue: "pay", jobs: [newJob({ key: "order-7", data: { cents: 1200 } })] } as const;
+  expect(target.answer(repeated, "added").jobs).toMatchObject([{ created: false, conflict: false }]);
+  const start = { type: "start", workflow: "trip", input: '"Rome"', key: "trip-7", group: "", priority: 5 } as const;
+  expect(target.answer({ type: "run", command: start }, "run").found).toMatchObject({ verdict: "unchanged" });
+  expect(readSteps(store.get(workflowKey("trip"))?.value ?? utf8("[]"))).toMatchObject([{}, { undo: "book" }]);
 });

@@ -2,6 +2,7 @@
 import { limits } from "../../../src/support/limits.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import type { JobsWanted } from "../../../src/store/jobs/listing.ts";
+import { holderIn } from "../../../src/store/jobs/storage/kept-key.ts";
 import { partsOf } from "../../../src/store/jobs/storage/keys.ts";
 import { storedText } from "../../../src/store/jobs/storage/record.ts";
 import { prefixRange } from "../../../src/store/shared/transaction.ts";
@@ -117,7 +118,7 @@ export async function runWithKey(
   key: string,
 ): Promise<ListedRuns> {
   const { entries, ...at } = await readJobRecords(context, consistency, [uniqueRunKey(workflow, key)]);
-  const [run] = [...entries.values()].map(({ value }) => storedText(value));
+  const [run] = [...entries.values()].map(({ value }) => holderIn(storedText(value)));
   if (run === undefined) return { runs: [], next: null, ...at };
   const found = await readJobRecords(context, at.revision, [runKey({ workflow, run })]);
   const runs = [...found.entries.values()].map(({ value }) => ({ run, record: runForm.read(value) }));

@@ -5,7 +5,9 @@
 import { limits } from "../../../support/limits.ts";
 import { abort, mayRetry, retryJob, tellToStop } from "./attempts.ts";
 import { forgetQueueIfEmpty } from "./forget-queue.ts";
-import { jobName, type JobName } from "../storage/keys.ts";
+import { freeKeys, freesKeptKeys } from "./kept-keys.ts";
+import { ownerOfKept } from "../storage/kept-key.ts";
+import { jobName, uniqueKey, type JobName } from "../storage/keys.ts";
 import type { Placed } from "../storage/order.ts";
 import { isEnded, type BulkChange, type JobRecord, type QueueState } from "../storage/record.ts";
 import { noCounts } from "./throughput.ts";
@@ -54,7 +56,9 @@ export function continueBulk(work: JobWork, queue: OpenQueue): void {
       retried += 1;
     }
   }
-  const isFinished = seen === page.length && seen < limits.jobs.bulkJobsPerStep;
+  const hasSeenAll = seen === page.length && seen < limits.jobs.bulkJobsPerStep;
+  const isFinished =
+    hasSeenAll && (!freesKeptKeys(change) || freeKeys(work, ownerOfKept(uniqueKey(queue.name, "")), Infinity));
   const after = page[seen - 1] ?? change.after;
   const isCounted = change.retried !== undefined;
   const next = { ...change, after, ...(isCounted && { retried }) };

@@ -1,15 +1,18 @@
-/** Decides what happens if a job is added under another job's deduplication key (SPEC J14). Deterministic (SPEC L3). */
+/** Decides what happens if a job is added under another job's deduplication key (SPEC J14, J98). Deterministic (L3). */
 import { utf8Length } from "../../../support/bytes.ts";
 import { sameJson } from "../../../support/json/json-equal.ts";
 import { isDoomed } from "./bulk.ts";
+import { digestOf, isFreeingKeys } from "./kept-keys.ts";
+import type { KeptKey } from "../storage/kept-key.ts";
 import type { JobName } from "../storage/keys.ts";
 import { hasStarted, isEnded, keptMs, type JobRecord } from "../storage/record.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 import type { AddedJob, IgnoredField, NewJob } from "./job-commands.ts";
 
 /** True if `job` is not added, because the job `known` keeps the key. */
-export function keepsKey(work: JobWork, queue: OpenQueue, known: JobName, job: NewJob): boolean {
+export function keepsKey(work: JobWork, queue: OpenQueue, known: JobName | KeptKey, job: NewJob): boolean {
   if (!work.hasJobRows) return true;
+  if (typeof known !== "string") return job.replaces !== true && known.until > work.now && !isFreeingKeys(queue.state);
   const record = job.replaces === true ? null : work.job(queue.name, known);
   if (record === null || record.cancelling || record.lostKey !== null || isDoomed(queue, known, record)) return false;
   if (record.state === "cancelled") return false;
@@ -18,13 +21,19 @@ export function keepsKey(work: JobWork, queue: OpenQueue, known: JobName, job: N
 }
 
 /** The result for a job that was not added. Other data under the same key is a mistake of the client. */
-export function notAdded(work: JobWork, queue: OpenQueue, known: JobName, job: NewJob): AddedJob {
+export function notAdded(work: JobWork, queue: OpenQueue, known: JobName | KeptKey, job: NewJob): AddedJob {
+  if (typeof known !== "string") return notAddedForKept(work, known, job);
   const record = work.job(queue.name, known);
   const isSame = record !== null && isSameJob(work, queue, known, record, job);
   const added = { job: known, created: false, conflict: !isSame };
   return isSame && work.hasJobRows
-    ? { ...added, existing: { state: record.state, ignored: ignoredOf(record, job) } }
+    ? { ...added, existing: { state: record.state, ignored: ignoredOf(delayOf(record), record.attemptsMax, job) } }
     : added;
+}
+
+function notAddedForKept(work: JobWork, { name, digest, limit }: KeptKey, job: NewJob): AddedJob {
+  if (digest !== digestOf(work, job.data, job)) return { job: name, created: false, conflict: true };
+  return { job: name, created: false, conflict: false, existing: { state: "done", ignored: ignoredOf(0, limit, job) } };
 }
 
 function isSameJob(work: JobWork, queue: OpenQueue, known: JobName, record: JobRecord, job: NewJob): boolean {
@@ -34,11 +43,17 @@ function isSameJob(work: JobWork, queue: OpenQueue, known: JobName, record: JobR
   return data === job.data || (work.hasJobRows && sameJson(data, job.data, work.comparable));
 }
 
+const delayOf = (record: JobRecord): number =>
+  hasStarted(record) || record.readyAt === 0 ? 0 : record.readyAt - record.createdAt;
+
 /** The fields that differ from the existing job's without a conflict: a repeated request may compute a new delay. */
-function ignoredOf(record: JobRecord, { delayMs, attemptsMax }: NewJob): readonly IgnoredField[] {
-  const knownDelayMs = hasStarted(record) || record.readyAt === 0 ? 0 : record.readyAt - record.createdAt;
+function ignoredOf(
+  knownDelayMs: number,
+  knownAttempts: number,
+  { delayMs, attemptsMax }: NewJob,
+): readonly IgnoredField[] {
   return [
     ...(delayMs === knownDelayMs ? [] : (["delay"] as const)),
-    ...(attemptsMax === record.attemptsMax ? [] : (["attempts"] as const)),
+    ...(attemptsMax === knownAttempts ? [] : (["attempts"] as const)),
   ];
 }

@@ -14,6 +14,7 @@ import { deleteJob, isDoomed } from "./bulk.ts";
 import { leftLastAttempt } from "./exchange.ts";
 import { countStart, endHold, freeGroups, isBlocked, isTurnOfOldest, oldestOf } from "./groups.ts";
 import { keepsKey, notAdded } from "./job-keys.ts";
+import { freeKey } from "./kept-keys.ts";
 import { dataKey, leaseOfClaim, uniqueKey, type JobName } from "../storage/keys.ts";
 import { sizeOfJob } from "../storage/large-fields.ts";
 import { queueAllowsAt } from "./next-start.ts";
@@ -56,8 +57,11 @@ export function addJob(
 ): AddedJob {
   const name = work.nextName();
   const { data, key, group, priority, delayMs, attemptsMax } = job;
-  const known = key === null ? null : work.named(queue.name, key);
-  if (known !== null && keepsKey(work, queue, known, job)) return notAdded(work, queue, known, job);
+  const holder = key === null ? null : work.named(queue.name, key);
+  if (holder !== null && keepsKey(work, queue, holder, job)) return notAdded(work, queue, holder, job);
+  const isKept = key !== null && holder !== null && typeof holder !== "string";
+  if (isKept) freeKey(work, uniqueKey(queue.name, key), holder.until);
+  const known = typeof holder === "string" ? holder : null;
   const waitsFor = known === null ? null : predecessorOf(work, queue, known);
   const isReplaced = known !== null && giveUpKey(work, queue, known, job.replaces === true ? name : null);
   const isInline = dataBytes <= limits.jobs.jobInlineBytes;

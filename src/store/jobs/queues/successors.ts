@@ -15,8 +15,9 @@ export function predecessorOf(work: JobWork, queue: OpenQueue, holder: JobName):
 export function freeSuccessor(work: JobWork, queue: OpenQueue, ended: JobName, key: string): void {
   const holder = work.named(queue.name, key);
   if (holder === ended) return work.delete(uniqueKey(queue.name, key));
-  const record = holder === null ? null : work.job(queue.name, holder);
-  if (holder === null || record?.waitsFor !== ended) return;
+  if (typeof holder !== "string") return;
+  const record = work.job(queue.name, holder);
+  if (record?.waitsFor !== ended) return;
   work.write(queue, holder, record, { ...record, waitsFor: null });
   work.list(queue, record.group);
 }

@@ -1,11 +1,14 @@
 /**
  * What a queue does without a client (SPEC J12): it stops overdue attempts, continues bulk retries and deletions,
- * unblocks groups, and deletes old jobs and idle groups. A replica proposes the command when a timer is due (SPEC L3).
+ * unblocks groups, and deletes old jobs and idle groups. The same command deletes the kept keys of jobs and runs that
+ * have ended (J98). A replica proposes it when a timer is due (SPEC L3).
  */
 import { limits } from "../../../support/limits.ts";
 import { passDeadlines } from "./attempts.ts";
 import { continueBulk, countIn } from "./bulk.ts";
 import { forgetIdleGroups, releaseHeldGroups } from "./groups.ts";
+import { freeKeys } from "./kept-keys.ts";
+import { isOwnerOfKept } from "../storage/kept-key.ts";
 import { restsUntil } from "./next-start.ts";
 import { wholeNamespace } from "../storage/order.ts";
 import { setTimer } from "./queue-timer.ts";
@@ -14,10 +17,10 @@ import type { JobWork, OpenQueue } from "./work.ts";
 
 export function tendQueues(work: JobWork): void {
   const timers = work.order.page(wholeNamespace, "queueTimers", { after: null, limit: limits.jobs.tendedQueues });
-  for (const { rank, name } of timers) {
-    if (rank > work.now || work.isSpent) return;
-    tendQueue(work, work.queue(name));
-  }
+  const due = timers.filter(({ rank }) => rank <= work.now).map(({ name }) => name);
+  for (const name of due) if (!isOwnerOfKept(name) && !work.isSpent) tendQueue(work, work.queue(name));
+  // Kept keys come last, because deleting them can take many commands, and a timeout must not wait for that.
+  for (const owner of due.filter(isOwnerOfKept)) if (!freeKeys(work, owner, work.now)) return;
 }
 
 export function tendQueue(work: JobWork, queue: OpenQueue): void {

@@ -27,6 +27,8 @@ import {
   wakeKey,
   type JobName,
 } from "../storage/keys.ts";
+import { digestOf, endOfKeptKey, isFreeingKeys, keepKey } from "./kept-keys.ts";
+import { readKeptKey, type KeptKey } from "../storage/kept-key.ts";
 import { dataOf, withLargeFields } from "../storage/large-fields.ts";
 import { nextStartAt, type QueueView } from "./next-start.ts";
 import type { OpenQueue } from "./open-queue.ts";
@@ -165,9 +167,10 @@ export class JobWork {
     return { ...withLargeFields((key) => this.#records.read(key), queue, job, record), data };
   }
 
-  /** The job that has this client-chosen key, or null. */
-  named(queue: string, key: string): JobName | null {
-    return this.#parsed(uniqueKey(queue, key), storedText);
+  /** The job that has this client-chosen key, or what is kept of a deleted one (J98). Null: there is neither. */
+  named(queue: string, key: string): JobName | KeptKey | null {
+    const text = this.#parsed(uniqueKey(queue, key), storedText);
+    return text === null ? null : (readKeptKey(text) ?? text);
   }
 
   /** The jobs that run under the lease of a claim. */
@@ -306,7 +309,15 @@ export class JobWork {
       if (index > 0 && this.isSpent && this.#records.isUnconverted(key)) return;
       const record = this.hasChanged(key) ? null : this.job(queue.name, name);
       if (record === null) return;
-      this.forget(queue, name, record);
+      const until = list === "done" ? endOfKeptKey(this, rank + keptMs) : null;
+      if (until === null || record.key === null) this.forget(queue, name, record);
+      // The digest needs the job's data, which may be large.
+      else if ((index > 0 && this.isSpent) || isFreeingKeys(queue.state)) return;
+      else {
+        const digest = digestOf(this, this.dataOf(queue.name, name, record), record);
+        this.forget(queue, name, record);
+        keepKey(this, uniqueKey(queue.name, record.key), { name, until, digest, limit: record.attemptsMax });
+      }
     }
   }
 

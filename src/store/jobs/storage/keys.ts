@@ -20,7 +20,7 @@ export const groupKey = (queue: string, group: string): ByteString => within("gr
 export const signals = (queue: string): ByteString => within("signal", queue, "");
 export const settingsKey = (queue: string): ByteString => within("signal", queue, "s");
 export const wakeKey = (queue: string): ByteString => within("signal", queue, "w");
-/** Its value is the name of the job that has this client-chosen key. */
+/** Its value is the name of the job that has this client-chosen key, or a kept key (`kept-key.ts`). */
 export const uniqueKey = (queue: string, key: string): ByteString => within("unique-job", queue, key);
 /** The data of a job, if it is too large for its record. */
 export const dataKey = (queue: string, job: JobName): ByteString => within("job-data", queue, job);

@@ -6,6 +6,7 @@ import type { ByteString } from "../../../support/brand.ts";
 import { utf8Length, type BytesOrText } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
 import { jobSpaceOf } from "../../shared/key-space.ts";
+import { holderIn } from "./kept-key.ts";
 import { dataKey, partsOf, within, type JobName } from "./keys.ts";
 import { jobText, readJob, storedText, type JobError, type JobRecord } from "./record.ts";
 import { withSharedTexts } from "./shared-texts.ts";
@@ -77,8 +78,9 @@ export function withLargeFields(read: ReadValue, queue: string, job: JobName, re
   return whole;
 }
 
-/** The value of a row as gateways read it. A job's record gets its large fields back inline. */
+/** The value of a row as gateways read it. A job's record gets its large fields back, and a key names its job. */
 export function wholeEntry(read: ReadValue, key: ByteString, value: string): string {
+  if (jobSpaceOf(key) === "unique-job") return holderIn(value);
   // The text is searched first, because most records have no large fields and need not be parsed.
   const parts = jobSpaceOf(key) === "job" && /"(?:checkpointBytes|resultBytes|apart)":/.test(value) && partsOf(key);
   return parts ? jobText(withLargeFields(read, parts.queue, parts.rest, readJob(value))) : value;

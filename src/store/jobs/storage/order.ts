@@ -22,6 +22,8 @@ export const lists = {
   // The runs of each workflow, by state, and the unfinished jobs of each run, by step.
   runs: 7,
   openParts: 8,
+  // For each queue and each workflow: the keys of deleted jobs and runs, by their end (`kept-key.ts`).
+  keptKeys: 21,
   // For each run: the runs that wait until its attempts have stopped.
   followers: 30,
   // The lists of the whole namespace, ordered by time.

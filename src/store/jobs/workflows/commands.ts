@@ -30,6 +30,8 @@ export type RunCommand =
   | { readonly type: "define"; readonly workflow: string; readonly text: string }
   /** Like `define`, for a workflow with `otherwise`, which needs semantics 8. */
   | { readonly type: "defineWithOtherwise"; readonly workflow: string; readonly text: string }
+  /** Like `define`, for a workflow with `undo`, which needs semantics 11. */
+  | { readonly type: "defineWithUndo"; readonly workflow: string; readonly text: string }
   | ({ readonly type: "start" } & NewRun)
   /** `data` is JSON text. */
   | ({ readonly type: "event"; readonly event: string; readonly data: string } & RunName)
@@ -63,6 +65,7 @@ const definition = { workflow: isQueueName, text: textUpTo(limits.requests.small
 export const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand> = {
   define: variant("define", "d", logSemantics.jobRows, definition),
   defineWithOtherwise: variant("defineWithOtherwise", "o", logSemantics.rulesOf050, definition),
+  defineWithUndo: variant("defineWithUndo", "u", logSemantics.rulesOf0150, definition),
   start: {
     tag: "s",
     since: logSemantics.jobsAndAtomic,
@@ -95,11 +98,12 @@ export const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand
 export const runCommandCodec = codecOf<RunCommand, null>(runCommands, null);
 export const semanticsOfRunCommand = (command: RunCommand): number => semanticsIn<RunCommand>(runCommands, command);
 
-export const defineCommand = (workflow: string, plan: Workflow): RunCommand => ({
-  type: plan.steps.some(hasOtherwise) ? "defineWithOtherwise" : "define",
-  workflow,
-  text: workflowText(plan),
-});
+/** L10: a replica does not check the text, so the command's type says which semantics the text needs. */
+export function defineCommand(workflow: string, plan: Workflow): RunCommand {
+  const text = workflowText(plan);
+  if (plan.steps.some((step) => step.undo !== undefined)) return { type: "defineWithUndo", workflow, text };
+  return { type: plan.steps.some(hasOtherwise) ? "defineWithOtherwise" : "define", workflow, text };
+}
 
 function readStart(parts: readonly unknown[]): OfType<RunCommand, "start"> | null {
   const queues = parts.at(-1);

@@ -21,6 +21,8 @@ interface Named {
   readonly condition?: StepCondition;
   /** J31: the step runs only when the run fails. */
   readonly onFailure?: true;
+  /** J99: the step runs only if this other step has done something. With it, `onFailure` is set and `after` has it. */
+  readonly undo?: string;
 }
 
 export interface Each {

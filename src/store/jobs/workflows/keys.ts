@@ -21,7 +21,7 @@ export interface StepRound {
 export const workflowsPrefix = jobPrefixes.workflow;
 export const workflowKey = (workflow: string): ByteString => `${workflowsPrefix}${workflow}` as ByteString;
 export const runCountsKey = (workflow: string): ByteString => `${jobPrefixes["run-counts"]}${workflow}` as ByteString;
-/** Its value is the name of the run that has this client-chosen key. */
+/** Its value is the name of the run that has this client-chosen key, or a kept key (`storage/kept-key.ts`). */
 export const uniqueRunKey = (workflow: string, key: string): ByteString => within("unique-run", workflow, key);
 export const runKey = ({ workflow, run }: RunName): ByteString => within("run", workflow, run);
 

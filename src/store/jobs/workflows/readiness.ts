@@ -1,5 +1,6 @@
-/** Decides which steps of a workflow run may start, and which of them are skipped (SPEC J5, J30, J31). */
+/** Decides which steps of a workflow run may start, and which of them are skipped (SPEC J5, J30, J31, J99). */
 import { sameValue } from "../../../support/json/json-equal.ts";
+import { limits } from "../../../support/limits.ts";
 import { inputName, needsOf, pathOf, valueAt, type StepCondition, type StepDefinition } from "./definition.ts";
 import type { OpenRun } from "./open-run.ts";
 
@@ -22,8 +23,12 @@ export function isActive(run: OpenRun, step: StepDefinition): boolean {
   return state === "running" || (state === "pending" && needsOf(step).every(isSettled));
 }
 
-/** True if a ready step is skipped: all its predecessors were, its source has no result, or its condition fails. */
+/**
+ * True if a ready step is skipped: it has nothing to undo, all its predecessors were skipped, its source has no result, or
+ * its condition fails.
+ */
 export function isSkipped(run: OpenRun, step: StepDefinition): boolean {
+  if (step.undo !== undefined && !hasResult(run, step.undo) && !hasDoneJob(run, step.undo)) return true;
   if (step.after.length > 0 && step.after.every((name) => run.step(name).skipped)) return true;
   if (!hasResult(run, pathOf(step)?.[0] ?? inputName)) return true;
   return step.condition !== undefined && !holds(run, step.condition);
@@ -33,6 +38,20 @@ function hasResult(run: OpenRun, source: string): boolean {
   if (source === inputName) return true;
   const { state, skipped } = run.step(source);
   return state === "done" && !skipped;
+}
+
+/** J99: true if the step has done a part of its work, such as two of five reservations. */
+function hasDoneJob(run: OpenRun, step: string): boolean {
+  const { done, parts } = run.step(step);
+  if (done > 0) return true;
+  // J95: `done` lacks the results from before a retry that the step has not reached again.
+  for (let index = parts; index < parts + limits.jobs.joinedParts; index += 1) {
+    const part = run.part(step, index);
+    if (part === null) return false;
+    if (part.state === "done" && part.sameAs === null) return true;
+  }
+  // There are too many to examine. A needless clean-up does less harm than a missing one.
+  return true;
 }
 
 function holds(run: OpenRun, { path: [source, ...fields], equals, isNegated }: StepCondition): boolean {

@@ -4,7 +4,9 @@
  */
 import type { ByteString } from "../../../support/brand.ts";
 import { wholeNamespace } from "../storage/order.ts";
+import { digestOf, endOfKeptKey, keepKey } from "../queues/kept-keys.ts";
 import type { JobWork } from "../queues/work.ts";
+import { inputName } from "./definition.ts";
 import { contentsOf, runCountsKey, runKey, runOfId, uniqueRunKey, type RunName } from "./keys.ts";
 import { OpenRun } from "./open-run.ts";
 import { countsForm, keptUntil, type RunState } from "./record.ts";
@@ -33,8 +35,17 @@ function retire(work: JobWork, name: RunName | null): void {
   const run = name === null || work.hasChanged(runKey(name)) ? null : OpenRun.find(work, name);
   // J39: a run stays while its cancelled jobs still run, because other runs may wait for them.
   if (run === null || run.record.stopping > 0) return;
-  if (run.record.key !== null) work.delete(uniqueRunKey(run.name.workflow, run.record.key));
+  if (run.record.key !== null) giveUpKey(run, uniqueRunKey(run.name.workflow, run.record.key));
   deleteSome(run);
+}
+
+/** J98: the key of a done run stays taken if the run is deleted before its retention has passed. */
+function giveUpKey(run: OpenRun, key: ByteString): void {
+  const { work, record } = run;
+  const until = record.state === "done" ? endOfKeptKey(work, keptUntil(record)) : null;
+  if (until === null) return work.delete(key);
+  const digest = digestOf(work, run.resultOf(inputName), record);
+  keepKey(work, key, { name: run.name.run, until, digest, limit: record.deadline?.ms ?? 0 });
 }
 
 /** Deletes keys of the run until the command has done as much work as it may. A timer deletes the rest. */

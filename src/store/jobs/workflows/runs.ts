@@ -4,6 +4,8 @@ import { utf8 } from "../../../support/bytes.ts";
 import { sameJson } from "../../../support/json/json-equal.ts";
 import { wholeNamespace } from "../storage/order.ts";
 import { storedText } from "../storage/record.ts";
+import { readKeptKey, type KeptKey } from "../storage/kept-key.ts";
+import { digestOf, freeKey } from "../queues/kept-keys.ts";
 import type { JobWork } from "../queues/work.ts";
 import type { NewRun, RunResult, RunCommand, RunVerdict } from "./commands.ts";
 import { inputName, needsOf, readWorkflow, type StepDefinition } from "./definition.ts";
@@ -25,7 +27,7 @@ const result = (run: OpenRun, verdict: RunVerdict): RunResult => ({
 });
 
 export function applyToRun(work: JobWork, command: RunCommand): RunResult | "queue-full" {
-  if (command.type === "define" || command.type === "defineWithOtherwise")
+  if (command.type === "define" || command.type === "defineWithOtherwise" || command.type === "defineWithUndo")
     return define(work, command.workflow, command.text);
   if (command.type === "start") return startRun(work, command);
   if (command.type === "wake") return wake(work);
@@ -55,7 +57,9 @@ function define(work: JobWork, workflow: string, text: string): RunResult {
 export function startRun(work: JobWork, wanted: NewRun, previous: OpenRun | null = null): RunResult | "queue-full" {
   const { workflow, input, key, group, priority } = wanted;
   const named = key === null ? null : work.read(uniqueRunKey(workflow, key), storedText);
-  const known = named === null ? null : OpenRun.find(work, { workflow, run: named });
+  const kept = named === null ? null : readKeptKey(named);
+  if (kept !== null && kept.until > work.now) return resultOfKept(work, kept, wanted);
+  const known = named === null || kept !== null ? null : OpenRun.find(work, { workflow, run: named });
   if (known !== null && !isKeyFree(known)) return result(known, isSame(known, wanted) ? "unchanged" : "conflict");
   const stored = work.stored(workflowKey(workflow));
   if (stored === null) return nothing;
@@ -63,6 +67,7 @@ export function startRun(work: JobWork, wanted: NewRun, previous: OpenRun | null
   const forbidden = queueBeyond(wanted.queues, steps);
   if (forbidden !== null) return { ...nothing, forbidden };
   if (steps.some((step) => step.type === "jobs" && work.roomIn(step.queue) < 1)) return "queue-full";
+  if (key !== null && kept !== null) freeKey(work, uniqueRunKey(workflow, key), kept.until);
   known?.change({ key: null, lostKey: work.hasRulesOf040 });
   if (previous !== null) cancelRun(previous);
   const follows = runsToFollow(work, [known ?? [], previous ?? []].flat());
@@ -87,6 +92,12 @@ function isSame(run: OpenRun, { input, group, priority, deadlineMs }: NewRun): b
   if (run.record.group !== group || run.record.priority !== priority) return false;
   if (deadlineMs !== undefined && deadlineMs !== run.record.deadline?.ms) return false;
   return isSameText(run.work, run.resultOf(inputName), input);
+}
+
+/** J98: the result of a start whose key belongs to a deleted run. It compares what `isSame` does. */
+function resultOfKept(work: JobWork, { name, digest, limit }: KeptKey, wanted: NewRun): RunResult {
+  const isRepeated = (wanted.deadlineMs ?? limit) === limit && digestOf(work, wanted.input, wanted) === digest;
+  return { type: "run", found: { run: name, state: "done", verdict: isRepeated ? "unchanged" : "conflict" } };
 }
 
 /** Delivers an event to the run. The event is stored, so it may arrive before its step waits for it. */

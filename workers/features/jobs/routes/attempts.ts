@@ -140,7 +140,8 @@ const reportedSchema = named(
     ),
     jobs: about(
       "The result of adding each follow-up job, in the order of the report's `jobs`. Absent if you sent the same " +
-        "report before, and Synod has already applied it",
+        "report before, and Synod has already applied it. With the status 422, `id` is the job that has the `key`, " +
+        "and Synod adds the follow-up job as a dead job without a key",
       v.optional(v.array(addResultSchema)),
     ),
   }),

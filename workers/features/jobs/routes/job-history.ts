@@ -67,10 +67,12 @@ const uncountedField = about(
 
 export const historyFields = { history: historyField, uncounted: uncountedField };
 
-/** Synod also records an error when it replaces or expires a job. No worker had the job then. */
+/** Synod also records an error when it replaces or expires a job, or if its key was taken. No worker had the job then. */
 const isOfAttempt = ({ startedAt, message }: JobError): boolean =>
   startedAt !== undefined ||
-  ![jobErrorPhrases.replaced, jobErrorPhrases.expired].some((start) => message.startsWith(start));
+  ![jobErrorPhrases.replaced, jobErrorPhrases.expired, jobErrorPhrases.keyReused].some((start) =>
+    message.startsWith(start),
+  );
 
 /** @param revision at which the job was read. @returns no member if no attempt has begun. */
 export async function historyOf(

@@ -44,7 +44,8 @@ export const shortText = (what: string, bytes: number): v.GenericSchema<string> 
 
 export const keySchema = about(
   "A name that prevents duplicates, such as `invoice-7`. Two jobs of one queue cannot have the same key at " +
-    "the same time, and neither can two runs of one workflow",
+    "the same time, and neither can two runs of one workflow. The key of a done job or run stays taken for at " +
+    "least a day, and for at most 7 days",
   v.optional(shortText("a key", limits.jobs.jobKeyBytes)),
 );
 export const attemptsSchema = about(

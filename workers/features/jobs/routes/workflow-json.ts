@@ -4,7 +4,7 @@ import { utf8Length } from "../../../../src/support/bytes.ts";
 import { parseWithDigits } from "../../../../src/support/json/json-numbers.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { orderSteps } from "../../../../src/planning/graph.ts";
-import { hasEach, inputName, needsOf } from "../../../../src/store/jobs/workflows/definition.ts";
+import { hasEach, inputName, needsOf, pathOf } from "../../../../src/store/jobs/workflows/definition.ts";
 import type {
   StepCondition,
   Each,
@@ -90,8 +90,15 @@ export const stepSchema = named(
         "only if the two values are equal. With `unless`, it runs only if they differ",
       v.optional(anyJson),
     ),
+    undo: about(
+      "The name of the step whose work this step undoes. This step then runs only when the run fails, and only if " +
+        "that step is done, whatever it has returned. If that step has `each`, one done job is enough. `undo` " +
+        "implies `onFailure`, and adds that step to `after`",
+      v.optional(stepNameSchema),
+    ),
     onFailure: about(
-      "If true, the step runs only when the run fails, for example to clean up. By default `false`",
+      "If true, the step runs only when the run fails, for example to send an alert. To undo another step, use " +
+        "`undo`. By default `false`",
       v.optional(v.boolean()),
     ),
   }),
@@ -127,9 +134,10 @@ const companions = [
 export function workflowIn({ steps: sent, deadline }: v.InferOutput<typeof workflowSchema>): Workflow {
   const steps = stepsIn(sent);
   if (steps.every((step) => step.onFailure === true))
-    throw invalid("steps", "a workflow needs a step without onFailure");
+    throw invalid("steps", "a workflow needs a step without onFailure or undo");
   for (const step of steps) {
     const at = `steps.${step.name}`;
+    checkUndo(at, step, steps);
     const handler = steps.find((one) => one.onFailure === true && needsOf(step).includes(one.name));
     if (handler !== undefined && step.onFailure !== true) {
       throw invalid(at, `only a step with onFailure can need ${handler.name}, which runs only when the run fails`);
@@ -140,6 +148,18 @@ export function workflowIn({ steps: sent, deadline }: v.InferOutput<typeof workf
       throw invalid(at, `a condition cannot read ${list.name}, which has each: add a step that merges its results`);
   }
   return { steps, deadlineMs: deadline === undefined ? null : deadline * 1000 };
+}
+
+function checkUndo(at: string, step: StepDefinition, steps: readonly StepDefinition[]): void {
+  const undone = steps.find(({ name }) => name === step.undo);
+  if (undone === undefined) return;
+  if (undone.onFailure === true)
+    throw invalid(`${at}.undo`, `${undone.name} is a clean-up step itself: to wait for it, name it in after`);
+  // J30 would skip the step if the other one has failed halfway, and leave its finished jobs as they are.
+  if (hasEach(undone) && hasEach(step) && pathOf(step)?.[0] === undone.name) {
+    const remedy = `remove each, and read its jobs with run.parts("${undone.name}")`;
+    throw invalid(`${at}.each`, `${undone.name} has no list of results if it fails halfway: ${remedy}`);
+  }
 }
 
 /** @returns the steps in their stored order. */
@@ -171,12 +191,15 @@ function stepIn(name: string, sent: SentStep): StepDefinition {
     if (sent[field] !== undefined && sent[other] === undefined)
       throw invalid(`${at}.${field}`, `needs the field ${other}`);
   }
-  const { queue, attempts = 0, event, within, otherwise, sleep, until } = sent;
+  const { queue, attempts = 0, event, within, otherwise, sleep, until, undo } = sent;
+  if (undo !== undefined && sent.onFailure === false)
+    throw invalid(`${at}.onFailure`, "cannot be false, because a step with undo runs only when the run fails");
   const condition = conditionIn(at, sent);
   const named = {
-    ...{ name, after: [...new Set(sent.after)] },
+    ...{ name, after: [...new Set(sent.after.concat(undo ?? []))] },
     ...(condition === null ? {} : { condition }),
-    ...(sent.onFailure === true ? { onFailure: true as const } : {}),
+    ...(sent.onFailure === true || undo !== undefined ? { onFailure: true as const } : {}),
+    ...(undo === undefined ? {} : { undo }),
   };
   if (queue !== undefined) return { ...named, type: "jobs", queue, attemptsMax: attempts, each: eachIn(sent) };
   if (event !== undefined) {
@@ -233,9 +256,9 @@ function kindToJson(step: StepDefinition): Omit<SentStep, "after"> {
   }
 }
 
-function conditionToJson({ condition, onFailure }: StepDefinition): Omit<SentStep, "after"> {
-  if (condition === undefined) return { onFailure };
+function conditionToJson({ condition, onFailure, undo }: StepDefinition): Omit<SentStep, "after"> {
+  if (condition === undefined) return { onFailure, undo };
   const { path, equals, isNegated } = condition;
   const value: unknown = equals === null ? undefined : parseWithDigits(equals);
-  return { [isNegated ? "unless" : "if"]: path.join("."), equals: value, onFailure };
+  return { [isNegated ? "unless" : "if"]: path.join("."), equals: value, onFailure, undo };
 }

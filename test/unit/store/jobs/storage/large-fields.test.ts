@@ -174,6 +174,9 @@ it.for(["always", "never", "after the first job"])(
     jobs.now += 1;
     const next = claimed(jobs);
     jobs.report(next.job, next.token, done());
+    // J98: its key stays for a day.
+    jobs.now += 2 * limits.jobs.keptKeysMs;
+    jobs.tend();
     const spaces = ["job", "job-data", "unique-job", "group"] as const;
     expect(spaces.map((space) => keysIn(jobs, space) + rowsIn(jobs, space))).toEqual([1, 0, 0, 0]);
     expect([jobs.find(job), jobs.store.leases("", 1)]).toEqual([null, []]);

@@ -276,6 +276,9 @@ describe("a run", () => {
     const next = flows.start(0);
     flows.work();
     expect([flows.run(old), flows.contents(old).length, flows.run(next)?.state]).toEqual([null, 0, "done"]);
+    // J98: the key of a run that is deleted early stays for a day.
+    if (ms < limits.jobs.endedJobsMs) flows.now += 2 * limits.jobs.keptKeysMs;
+    flows.tend();
     expect(flows.store.get(uniqueRunKey(workflow, "a"))).toBeNull();
     expect(flows.run(flows.start(1, "a"))?.state).toBe("running");
   });
