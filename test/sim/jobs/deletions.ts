@@ -3,7 +3,7 @@ import type { ApiDriver } from "../actors/api/driver.ts";
 import { violated } from "../violated.ts";
 import type { JobHistory } from "./job-history.ts";
 
-export function checkDeletions(history: JobHistory, api: ApiDriver): void {
+export function checkDeletions(history: JobHistory, api: ApiDriver, keepsFewJobs: boolean): void {
   const deletions = api.calls.flatMap(({ sent, status, headers }) => {
     const state = /^\/queues\/limited\/jobs\?state=(\w+)/.exec(sent.path)?.[1];
     // A request without a confirmation may have been applied at any time.
@@ -13,12 +13,13 @@ export function checkDeletions(history: JobHistory, api: ApiDriver): void {
   for (const [id, versions] of history.jobs) {
     const [first, last] = [versions[0], versions.at(-1)];
     if (first?.queue !== "limited" || last === undefined) continue;
-    const isDeleted = history.deletedAt.has(id);
-    if (isDeleted) api.driver.world.count("job-deleted-in-bulk");
+    const isDeleted = history.deletions.has(id);
+    const isSurplus = keepsFewJobs && (last.state === "done" || last.state === "cancelled");
+    if (isDeleted && !isSurplus) api.driver.world.count("job-deleted-in-bulk");
     const isCovered = deletions.some(
       ({ state, revision }) => state === last.state && history.at(id, revision - 1)?.state === state,
     );
-    if (isDeleted && !isCovered)
+    if (isDeleted && !isSurplus && !isCovered)
       violated("J13", `${id} was deleted while it was ${last.state}, and no request covered it`);
     for (const { state, revision } of deletions) {
       if (revision === Infinity || history.at(id, revision - 1)?.state !== state) continue;

@@ -21,7 +21,9 @@ function definition(version: number): Sent {
     review: { event: "approved", within: 30 },
     [mergeOf(version)]: { queue, after: ["encode", "rest", "review"] },
     extra: { queue, if: "split.wrote" },
-    clean: { queue, onFailure: true },
+    discard: { queue, undo: "encode" },
+    // `split` is never skipped, so neither is this step.
+    clean: { queue, onFailure: true, after: ["split", "discard"] },
   };
   return { method: "PUT", path: "/workflows/film", body: { steps, deadline: deadlineSeconds } };
 }

@@ -1,4 +1,4 @@
-/** Checks J5 to J8, J30 to J35, J95 and J96 against the jobs that runs and schedules added, and the data that workers received. */
+/** Checks J5 to J8, J30 to J35, J95, J96 and J99 against the jobs that runs and schedules added, and the data that workers received. */
 import { isDeepStrictEqual } from "node:util";
 import { isEnded } from "../../../src/store/jobs/storage/record.ts";
 import { json, listOf } from "../actors/api/answers.ts";
@@ -71,7 +71,7 @@ function checkReplacements(history: JobHistory, jobs: readonly Version[], api: A
     const next = jobs.slice(at + 1).find((later) => isDeepStrictEqual(later.part, part));
     if (next === undefined) continue;
     const replaced = history.at(id, next.revision);
-    if (replaced?.state === "done" && part?.step !== "clean")
+    if (replaced?.state === "done" && part?.step !== "clean" && part?.step !== "discard")
       violated("J95", `${next.id} repeats ${id}, which is done`);
     const dead = history.jobs.get(id)?.find(({ state }) => state === "dead");
     if (dead === undefined) continue;
@@ -94,6 +94,10 @@ function checkBranches(history: JobHistory, id: string, jobs: readonly Version[]
   if (state === "done" && !(endedAt < Number(deadline?.at))) violated("J32", `${id} is done after its deadline`);
   if (clean === undefined || state !== "failed") return;
   api.driver.world.count("run-failure-checked");
+  const isUndone = of("discard").some(({ revision }) => revision >= (starts.at(-1) ?? 0));
+  const ended = jobs.flatMap((one) => history.at(one.id, clean.revision) ?? []);
+  checkUndo(id, ended, isUndone);
+  api.driver.world.count(isUndone ? "run-undone" : "run-had-nothing-to-undo");
   if (
     jobs.at(-1) !== clean ||
     jobs.some((one) => one !== clean && !isEnded(history.at(one.id, clean.revision)?.state ?? "waiting"))
@@ -105,6 +109,17 @@ function checkBranches(history: JobHistory, id: string, jobs: readonly Version[]
     (clean.logTime < Number(deadline?.at) || deadline?.ms !== deadlineSeconds * 1000)
   )
     violated("J32", `${id} has failed before its deadline`);
+}
+
+/** @param jobs of a failed run, as they were when its last step was added. */
+function checkUndo(id: string, jobs: readonly Version[], isUndone: boolean): void {
+  const split = jobs.findLast(({ part, state }) => part?.step === "split" && state === "done");
+  const encodes = jobs.filter(({ part }) => part?.step === "encode");
+  // A step can be done without a done job, if it tolerates all of its few jobs. A cancelled job can have a result (J40).
+  const mayBeDone = split !== undefined && listOf(json(resultOf(split))["parts"]).length <= tolerated;
+  const isAllowed = mayBeDone || encodes.some(({ result }) => result !== null);
+  if (isUndone ? !isAllowed : encodes.some(({ state }) => state === "done"))
+    violated("J99", `the undone steps of ${id} are wrong: its parts are ${encodes.map(({ state }) => state).join()}`);
 }
 
 /** A time that is due when a pause begins may be dropped, so all times must start only after the last pause. */

@@ -15,6 +15,7 @@ import {
 } from "../../../src/store/jobs/storage/record.ts";
 import { JobRows, type JobRow } from "../../../src/store/jobs/storage/rows.ts";
 import { scheduleCodec, scheduleKey } from "../../../src/store/jobs/schedules/record.ts";
+import { logSemantics } from "../../../src/store/shared/semantics.ts";
 import type { StoreLimits } from "../../../src/store/shared/store-limits.ts";
 import { Store } from "../../../src/store/store.ts";
 import { runKey } from "../../../src/store/jobs/workflows/keys.ts";
@@ -36,6 +37,14 @@ export interface Version extends JobRecord {
   readonly hasLaterLimits: boolean;
   /** The end of the pause that the queue `pushed` had before the batch of this change, or 0. */
   readonly backoffUntil: number;
+  /** The batch of this change had semantics 11. */
+  readonly hasRulesOf0150: boolean;
+}
+
+interface Deletion extends Pick<Version, "logTime" | "hasRulesOf0150"> {
+  /** The revisions before and after the batch. */
+  readonly after: number;
+  readonly revision: number;
 }
 
 const everyKey = {
@@ -47,11 +56,12 @@ const everyKey = {
 const unbounded = { events: 1e6, bytes: 1e9, changes: 1e6 };
 
 /** Rows have no history, and one batch may change a job several times. So each change is taken as it is made. */
-function rowsWrittenBy(apply: () => unknown): JobRow[] {
+function rowsWrittenBy(apply: () => unknown, onDelete: (key: ByteString) => void): JobRow[] {
   const written: JobRow[] = [];
   const set = Reflect.get(JobRows.prototype, "set");
   JobRows.prototype.set = function (key, before, after) {
-    if (after !== null) written.push(after);
+    if (after === null) onDelete(key);
+    else written.push(after);
     set.call(this, key, before, after);
   };
   try {
@@ -66,11 +76,9 @@ export class JobHistory {
   /** In the order of the log. */
   readonly versions: Version[] = [];
   readonly jobs: ReadonlyMap<string, readonly Version[]>;
-  /** The log time at which each job of the queue `limited` was deleted. Its last version is the one before. */
-  readonly deletedAt = new Map<string, number>();
-  /** The last revision of the batch that deleted it. */
-  readonly #deletedBy = new Map<string, number>();
-  /** The revisions at which the settings of that queue were written, and whether they pause it. */
+  /** For each deleted job: the batch that deleted it. The job's last version is the one before. */
+  readonly deletions = new Map<string, Deletion>();
+  /** The revisions at which the settings of the queue `limited` were written, and whether they pause it. */
   readonly settings: { readonly revision: number; readonly paused: boolean }[] = [];
   /** Writes of clients' keys. */
   readonly writes: { readonly key: string; readonly value: string; readonly revision: number }[] = [];
@@ -87,16 +95,21 @@ export class JobHistory {
   constructor(chosen: ChosenLog, limits: Partial<StoreLimits>) {
     const sql = new NodeSql();
     const store = new Store(sql, { limits });
-    const limited = new Set<string>();
     for (let at = 1; at <= chosen.slots; at += 1) {
       const encoded = chosen.at(at) ?? violated("L1", `slot ${at} was never chosen, but a later one was`);
       const batch = decodeBatch(encoded);
       if ("type" in batch) violated("L4", `slot ${at} cannot be read: ${batch.type}`);
-      const from = startOf(store.revision + 1);
+      const after = store.revision;
+      const from = startOf(after + 1);
       const settings = store.get(settingsKey("limited"));
       const hasLaterLimits = settings !== null && readSettings(settings.value).rate !== null;
       const backoffUntil = store.queue("pushed").state.pushBackoff?.until ?? 0;
-      const records = rowsWrittenBy(() => store.apply(slot(at), encoded, batch));
+      const deleted: ByteString[] = [];
+      const records = rowsWrittenBy(
+        () => store.apply(slot(at), encoded, batch),
+        (key) => deleted.push(key),
+      );
+      const ofBatch = { logTime: store.logTime, hasRulesOf0150: store.provenSemantics >= logSemantics.rulesOf0150 };
       const found = store.events({ ...everyKey, from }, unbounded);
       if (found.type !== "events") violated("N1", `the changes of slot ${at} cannot be read`);
       for (const { entry } of found.events) {
@@ -111,15 +124,12 @@ export class JobHistory {
         if (key === scheduleKey("tick")) this.#addPause(scheduleCodec.read(utf8(value)).paused, store.logTime);
         if (key === settingsKey("limited")) this.settings.push({ revision, paused: readSettings(value).paused });
         if (key !== recordKey(queue, rest)) continue;
-        if (queue === "limited") limited.add(rest);
-        const when = { revision, logTime: store.logTime, chosenAt: chosen.chosenAt(at), hasLaterLimits };
+        const when = { ...ofBatch, revision, chosenAt: chosen.chosenAt(at), hasLaterLimits };
         this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when, backoffUntil });
       }
-      for (const job of limited) {
-        if (store.get(recordKey("limited", job)) !== null) continue;
-        limited.delete(job);
-        this.deletedAt.set(jobId("limited", job), store.logTime);
-        this.#deletedBy.set(jobId("limited", job), store.revision);
+      for (const parts of deleted.map(partsOf)) {
+        if (parts?.kind === "job")
+          this.deletions.set(jobId(parts.queue, parts.rest), { ...ofBatch, after, revision: store.revision });
       }
     }
     this.jobs = Map.groupBy(this.versions, ({ id }) => id);
@@ -153,7 +163,8 @@ export class JobHistory {
     const job = this.at(id, revision);
     if (job?.state !== "running" || job.token !== token) return false;
     // One command can end an overdue attempt and delete its job, which leaves no version.
-    const isOverdue = job.deadline > 0 && job.deadline <= (this.deletedAt.get(id) ?? 0);
-    return !(isOverdue && job === this.at(id) && revision >= (this.#deletedBy.get(id) ?? Infinity));
+    const { logTime = 0, revision: deletedBy = Infinity } = this.deletions.get(id) ?? {};
+    const isOverdue = job.deadline > 0 && job.deadline <= logTime;
+    return !(isOverdue && job === this.at(id) && revision >= deletedBy);
   }
 }

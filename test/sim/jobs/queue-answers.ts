@@ -53,7 +53,7 @@ export class QueueAnswers {
     this.#api.driver.world.count("jobs-retried-in-bulk");
     for (const versions of this.#history.jobs.values()) {
       const since = versions[versions.findLastIndex(({ state }) => state !== "dead") + 1];
-      if (since === undefined || this.#history.deletedAt.has(since.id)) continue;
+      if (since === undefined || this.#history.deletions.has(since.id)) continue;
       // J38: a job that has lost its key before its turn stays dead.
       const lostKeyAt = versions.find(({ lostKey }) => lostKey !== null)?.chosenAt ?? Infinity;
       if (lostKeyAt < Infinity && (status === 202 || lostKeyAt <= Number(returnedAt))) continue;
@@ -112,7 +112,9 @@ export class QueueAnswers {
       this.#api.driver.world.count(isTaken ? "job-report-taken" : "job-report-lost");
       if (isTaken ? job?.token !== token : isValid) violated("J1", told);
       const isResult = job?.state === "done" && job.result === JSON.stringify(report["done"]);
-      if ("done" in report && isTaken !== isResult) violated("J2", told);
+      // A repeated result is refused once the queue has deleted its job.
+      const isGone = !isTaken && (this.#history.deletions.get(id)?.after ?? Infinity) < revision;
+      if ("done" in report && isTaken !== isResult && !isGone) violated("J2", told);
       if (isTaken && isValid !== "checkpoint" in report) violated("J1", told);
       if (!isTaken || !("checkpoint" in report) || job === undefined) continue;
       if (isStopping(job) !== (results[at]?.["cancel"] === true)) violated("J37", told);

@@ -50,9 +50,11 @@ export async function retryUntilDone(api: ApiDriver, client: string, sent: Sent)
   }
 }
 
-export async function produce(api: ApiDriver, client: string): Promise<void> {
+/** @param repeats also sends earlier requests again, whose jobs may be deleted by then. */
+export async function produce(api: ApiDriver, client: string, repeats: boolean): Promise<void> {
   const { rng } = api;
   const ids: string[] = [];
+  const earlier: Sent[] = [];
   while (api.running) {
     const path = `/queues/${rng.pick(["open", "limited", pushQueue])}/jobs`;
     const jobs = Array.from({ length: rng.whole(1, 4) }, () => {
@@ -66,6 +68,8 @@ export async function produce(api: ApiDriver, client: string): Promise<void> {
       const { body } = await api.call(client, { method: "POST", path, body: { jobs: sent }, ...api.named(client) });
       ids.push(...listOf(json(body)["results"]).map((one) => String(json(one)["id"])));
     }
+    earlier.push({ method: "POST", path, body: { jobs } });
+    if (repeats) for (const sent of [rng.pick(earlier), rng.pick(earlier)]) await api.call(client, sent);
     if (ids.length > 0 && rng.chance(0.3))
       await api.call(client, { method: "DELETE", path: `/jobs/${rng.pick(ids.slice(-6))}?force=${rng.chance(0.5)}` });
     if (rng.chance(0.2)) await api.call(client, { method: "POST", path: path.replace(/jobs$/, "retry") });
@@ -146,7 +150,10 @@ function endOf({ rng, running }: ApiDriver, job: Claimed): object {
   const by = attemptName(job);
   const parts = Array.from({ length: rng.whole(0, 5) }, (_, at) => `${job.token}.${at}`);
   const wrote = rng.chance(0.3);
-  const done = { by, parts, wrote, followed: wrote && running && rng.chance(0.4) };
-  const jobs = done.followed ? { jobs: [{ queue: "open", group: `after ${job.id}` }] } : {};
+  const followed = wrote && running && rng.chance(0.4);
+  const done = { by, parts, wrote, followed, keyed: followed && job.token % 3 > 0 };
+  // Each follow-up job has another group, so only one of them can get the key.
+  const followUp = { queue: "open", group: `after ${job.id}`, key: done.keyed ? "follow-up" : undefined };
+  const jobs = followed ? { jobs: [followUp] } : {};
   return wrote ? { done, writes: [{ put: { key: `results/${job.id}`, value: by } }], ...jobs } : { done };
 }

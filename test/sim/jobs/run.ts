@@ -21,6 +21,7 @@ import { checkDeletions } from "./deletions.ts";
 import { defineFlows, deleteSchedules, repairRuns, startRuns } from "./flow-clients.ts";
 import { checkRuns, checkSchedules } from "./flow-rules.ts";
 import { JobHistory } from "./job-history.ts";
+import { checkKeptKeys, fewJobs, keepsFewJobs } from "./kept-keys.ts";
 import { setPushUrl, SimulatedTarget } from "./push-target.ts";
 import { QueueAnswers } from "./queue-answers.ts";
 import { laterLimits, operate, resume, retryUntilDone, produce, pushQueue, queues, work } from "./queue-clients.ts";
@@ -36,8 +37,9 @@ const workersPerQueue = 2;
 
 export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<RunResult> {
   // With odd seeds, commands leave most of the work on runs to timers.
-  const tuning =
-    options.seed % 2 === 0 ? usual : { ...usual, limits: { ...usual.limits, jobCommandKeys: 15, openParts: 3 } };
+  const budget = options.seed % 2 === 1 && { jobCommandKeys: 15, openParts: 3 };
+  const isBusy = keepsFewJobs(options.seed);
+  const tuning = { ...usual, limits: { ...usual.limits, ...budget, ...(isBusy && { endedJobs: fewJobs }) } };
   const world = new World(options.seed, options.trace ?? null);
   const drawn = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
   const isChanging = changesRegions(options);
@@ -88,7 +90,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
       for (let at = 0; at < workersPerQueue; at += 1)
         driver.begin(async () => work(api, `${queue}${at}`, queue, () => isOver));
     }
-    for (const client of ["producer0", "producer1"]) driver.begin(async () => produce(api, client));
+    for (const client of ["producer0", "producer1"]) driver.begin(async () => produce(api, client, isBusy));
   };
   const failUntil = async (end: number): Promise<void> => {
     enableFaults(cluster);
@@ -153,14 +155,15 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   await pass(restMs);
 
   changes?.end();
-  const history = new JobHistory(chosen, tuning.limits ?? {});
+  const history = new JobHistory(chosen, tuning.limits);
   checkQueueRules(history, world);
   target.check(history);
   checkRuns(history, api);
   checkSchedules(history, scheduled, api);
   const answers = new QueueAnswers(history, api, healthyFrom);
   for (const call of api.calls) answers.check(call);
-  checkDeletions(history, api);
+  checkDeletions(history, api, isBusy);
+  checkKeptKeys(history, api);
   for (const { client, sent, status, body, calledAt } of api.calls) {
     const told = `${client}'s ${sent.method} ${sent.path}: ${JSON.stringify(body)}`;
     if (json(body)["code"] === "internal") violated("U1", told);
