@@ -6,6 +6,7 @@
  * `npm run cost -- app seconds waiting` counts a job whose handler waits for 0.3 s.
  * `npm run cost -- fleet [CASE]` counts only the bill of 50 instances, for each kind of client.
  * `npm run cost -- standing [USE...]` prices only what stays on, in the simulator. Without a use, it writes the manual's table.
+ * `npm run cost -- keys` counts only what the keys of jobs add, at 100 jobs a second.
  * `npm run cost -- limits` counts only the calls of rate limits, and `npm run cost -- decisions` only decisions.
  */
 import { mkdtempSync, rmSync } from "node:fs";
@@ -35,6 +36,7 @@ import {
 import { printApp } from "./cost/app.ts";
 import { decisions } from "./cost/decisions.ts";
 import { printFleet } from "./cost/fleet.ts";
+import { bytesOfKeptKey, countKeyedJobs, jobsPerSecond } from "./cost/job-keys.ts";
 import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
 import { reads, renewals, writes, type Operation } from "./cost/operations.ts";
 import { rateLimits } from "./cost/rate-limits.ts";
@@ -140,7 +142,7 @@ Prices as listed in ${prices.listed}, of what exceeds the plan: $${prices.perMil
 );
 if (part === undefined || part === "app") await printApp(process.argv.slice(3));
 if (part === "app") process.exit(0);
-const isOnePart = part === "limits" || part === "decisions";
+const isOnePart = part === "limits" || part === "decisions" || part === "keys";
 if (!isOnePart) await printFleet(part === "fleet" ? only : "library asked");
 if (part === "fleet") process.exit(0);
 const directory = mkdtempSync(join(tmpdir(), "synod-cost-"));
@@ -160,6 +162,16 @@ async function printRateLimits(): Promise<void> {
   const counted = await countAll(synod, rateLimits, 300);
   printCounted(counted);
   printParts(counted);
+}
+
+async function printJobKeys(): Promise<void> {
+  print("The life of a job at 100 jobs a second, in requests of 10, until its key is free. A key is a UUID:\n");
+  const counted = await countKeyedJobs(synod);
+  printCounted(counted);
+  printParts(counted);
+  const bytes = bytesOfKeptKey();
+  const dayGb = (bytes * jobsPerSecond * 86_400) / 1e9;
+  print(`A kept key takes ${bytes.toFixed(0)} bytes in each region. Those of a day take ${dayGb.toFixed(2)} GB.`);
 }
 
 async function printOthers(): Promise<void> {
@@ -235,8 +247,9 @@ async function printOthers(): Promise<void> {
 }
 
 try {
-  if (part !== "limits") await printDecisions();
-  if (part !== "decisions") await printRateLimits();
+  if (!isOnePart || part === "decisions") await printDecisions();
+  if (!isOnePart || part === "limits") await printRateLimits();
+  if (part === "keys") await printJobKeys();
   if (!isOnePart) await printOthers();
 } finally {
   process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
