@@ -190,7 +190,10 @@ export const twins: readonly TimeTwin[] = [
     "measurements count for longer than the assumption about the rate covers",
     ["limited once", "promise"],
     ["estimator/source", "if (now - measurement.at > this.#maxAgeMs) break;", ""],
-    [{ file: "src/time/estimator/pacing.ts", find: "128_000", replace: "1_024_000" }],
+    [
+      { file: "src/time/estimator/pacing.ts", find: "128_000", replace: "1_024_000" },
+      { file: "src/time/estimator/pacing.ts", find: "if (this.#hasBackedOffInRound) return;", replace: "return;" },
+    ],
   ),
   twin(
     "leap-unheard",

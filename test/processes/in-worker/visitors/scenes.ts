@@ -11,13 +11,19 @@ export const visitOf = async (site: Site, path: string): Promise<Visit | undefin
   ((await site.visit("/visits")) as Visits)[path];
 
 /**
- * The test takes the lock `key`. A visitor of the route waits for that lock, and leaves.
+ * The test takes the lock `name`. A visitor of the route waits for that lock, and leaves.
  * @returns a function that releases the test's lock.
  */
-export async function leaveWhileWaiting(site: Site, synod: Synod, route: string, key: string): Promise<() => unknown> {
-  const lock = await synod.lock(key, { ttl: 60 });
+export async function leaveWhileWaiting(
+  site: Site,
+  synod: Synod,
+  route: string,
+  key: string,
+  name = key,
+): Promise<() => unknown> {
+  const lock = await synod.lock(name, { ttl: 60 });
   const { leave } = await site.request(`/${route}/${key}`);
-  await expect.poll(async () => (await synod.lockInfo(key)).waiting).toHaveLength(1);
+  await expect.poll(async () => (await synod.lockInfo(name)).waiting).toHaveLength(1);
 
   leave();
   await expect.poll(async () => visitOf(site, `/${route}/${key}`)).toMatchObject({ hasLeft: true });

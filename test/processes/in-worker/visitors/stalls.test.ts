@@ -26,6 +26,17 @@ describe.concurrent.each(arrangements)("[G56] %s", (arrangement) => {
     await expect.poll(async () => (await synod.get(route))?.text()).toBe("written");
   });
 
+  it("once begins no work 24 s after its visitor has left, which would be cut off", async ({ expect }) => {
+    await using synod = clientOf(site);
+    const failFirstRun = await leaveWhileWaiting(site, synod, "spend-token", "token", "token:once");
+    await pause(24_000);
+    await failFirstRun();
+    // The call of the visitor who has left would ask for the lock in this time.
+    await pause(4_000);
+    expect(await site.visit("/spend-token/token")).toBe("token");
+    expect((await synod.get("token/spent"))?.text()).toBe("1");
+  });
+
   it("work that hangs loses its lock after its visitor has left", async ({ expect }) => {
     await using synod = clientOf(site);
     const { leave } = await site.request("/hang/hung");

@@ -43,3 +43,8 @@ it("each good round halves the pause after RATE, until the source is asked as be
 it("the pause does not shrink in a silent round, or while the source refuses a part of each burst", () => {
   expect(pausesAfter([["time", "rate"], ["lost"], ["rate", "time"]])).toEqual(["32 s, 1", "32 s, 1", "64 s, 1"]);
 });
+
+it("a source that refuses the shorter pause again keeps the longer one for 16 rounds", () => {
+  const pauses = pausesAfter([["rate"], ["time"], ["rate"], ...Array.from({ length: 17 }, () => ["time"] as const)]);
+  expect([pauses[1], pauses[2], ...pauses.slice(-2)]).toEqual(["16 s, 1", "32 s, 1", "32 s, 1", "16 s, 1"]);
+});

@@ -58,6 +58,12 @@ const routes: Readonly<Record<string, (context: Context) => Promise<unknown>>> =
     clientOfFirstRequest ??= synod;
     return writeUnderLock(clientOfFirstRequest, key);
   },
+  "spend-token": async ({ synod, key }) =>
+    synod.once(key, { ttl: 600 }, async () => {
+      await synod.add(`${key}/spent`, 1);
+      await scheduler.wait(8_000);
+      return "token";
+    }),
   async hang({ synod, key }) {
     await using _lock = await synod.lock(key, { wait: 10 });
     await scheduler.wait(3_600_000);
