@@ -91,7 +91,7 @@ async function order(actor: Actor, how: "failure" | "deadline" | "cancel"): Prom
     const successor = await orNull(synod.workflow(workflow).start({ key, charge, reserve }, { key }));
     noteIf(actor, "run-replaced", (successor ?? run).id !== run.id);
   }
-  if (rng.chance(0.6)) noteIf(actor, "run-retried", (await orNull(run.retry())) !== null);
+  if (rng.chance(0.6)) noteIf(actor, "run-retried", (await orNull(run.retry({ force: true }))) !== null);
   await actor.sleep(rng.between(500, 2_000));
 }
 

@@ -150,7 +150,7 @@ export class Player {
   }
 
   #retry(from: string | null): void {
-    const found = this.#flows.send({ type: "retry", ...this.run, from });
+    const found = this.#flows.forceRetry(this.run, from);
     if (from !== null && found?.verdict === "changed") this.#observer?.restarted(from);
   }
 }

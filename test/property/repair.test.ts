@@ -120,11 +120,11 @@ test.for([
   const run = source.define({ pay: { queue, each: "input", tolerate: 19 } }).start(20);
   source.wake();
   for (const task of source.tasks(backedUp.deadJobs)) source.end(task, dead);
-  if (backedUp.isRetried) source.send({ type: "retry", ...run, from: null });
+  if (backedUp.isRetried) source.forceRetry(run);
 
   const flows = restore(new BesideRelease(new Released(source.options)), backUp(source));
   flows.work(() => dead);
-  flows.send({ type: "retry", ...run, from: null });
+  flows.forceRetry(run);
   flows.work();
   expect(flows.run(run)?.state).toBe("done");
 });
@@ -141,6 +141,6 @@ test("[L3] under semantics 9, a clean-up after a retry gets the data that it get
   flows.work();
   flows.end(second, dead);
   flows.work();
-  flows.send({ type: "retry", ...run, from: null });
+  flows.forceRetry(run);
   expect(flows.work(() => dead)?.step).toBe("undo");
 });

@@ -104,7 +104,7 @@ test("[J5] [J7] [J30] [J31] [J32] [J39] every job gets all results before it, an
       if (kind === "wake") flows.send({ type: "wake" });
       if (kind === "cancel") flows.send({ type: "cancel", ...run });
       if (kind === "retry") flows.send({ type: "retry", ...run, from: null });
-      if (kind === "repeat") flows.send({ type: "retry", ...run, from: String(n % steps.length) });
+      if (kind === "repeat") flows.forceRetry(run, String(n % steps.length));
       if (kind === "snapshot") {
         const copy = Object.assign(new Flows(flows.options, loadFrom(flows).sql), { now: flows.now });
         expect(copy.store.digest()).toBe(flows.store.digest());
@@ -119,7 +119,7 @@ test("[J5] [J7] [J30] [J31] [J32] [J39] every job gets all results before it, an
     silence();
     flows.work((task) => finish(checked(task)));
     expect(flows.run(run)?.state).not.toBe("running");
-    flows.send({ type: "retry", ...run, from: null });
+    flows.forceRetry(run);
     flows.work((task) => finish(checked(task)));
     expect([flows.run(run)?.state, flows.store.firstTimer("runTimers")]).toEqual(["done", Infinity]);
     const { endedAt = 0, deadline: own } = flows.run(run) ?? {};

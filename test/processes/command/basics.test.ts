@@ -77,6 +77,18 @@ describe("synod workflow, run and schedule", () => {
     return stderr === "" ? JSON.parse(stdout) : stderr;
   };
 
+  it("[J104] retries a run after its clean-up only with --force", async () => {
+    const synod = client();
+    const trip = synod.workflow("trip");
+    const [queue, wait] = ["trip", { event: "never", within: 1, after: ["flight"] }];
+    await trip.put({ flight: { queue }, wait, cancel: { queue, onFailure: true, after: ["flight"] } });
+    const worker = synod.work(queue, { sigterm: false }, () => "done");
+    const { id } = await (await trip.start()).ended();
+    await worker.stop();
+    expect(await answer(["run", "retry", id])).toContain("Name the earliest undone step");
+    expect(await answer(["run", "retry", id, "--force"])).toMatchObject({ state: "running" });
+  });
+
   it("starts a run, which is cancelled, retried and approved", async () => {
     const steps = JSON.stringify({ steps: { review: { event: "approved" } } });
     expect(await answer(["workflow", "put", "release"], steps)).toMatchObject({ version: 1 });

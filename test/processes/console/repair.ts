@@ -109,6 +109,30 @@ it("demands a step for the retry after a clean-up, and says what each choice doe
   expect((await synod.run(id).get()).steps).toMatchObject({ charge: { state: "running" }, ship: { state: "pending" } });
 });
 
+it("[J104] retries without the undone step only if the box is ticked", async () => {
+  const fixture = await createFixture();
+  const { page, show, button } = fixture;
+  const id = await startRun(fixture, {
+    charge: { queue: "charge" },
+    ship: { queue: "ship", after: ["charge"], attempts: 1 },
+    alert: { queue: "alert", onFailure: true },
+  });
+  await finish(fixture, "charge", { done: "R-1" });
+  await finish(fixture, "ship", { failed: { message: "no stock" } });
+  await finish(fixture, "alert", { done: true });
+  await show(`runs/${id}`);
+  await button("Retry run").click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Retry from").selectOption({ label: "Where the run stopped" });
+  await button("Retry run", dialog).click();
+  await dialog.getByText("Name the earliest undone step").waitFor();
+
+  await dialog.getByLabel("Retry anyway").check();
+  await button("Retry run", dialog).click();
+  await dialog.waitFor({ state: "detached" });
+  expect(writesOf(fixture)).toEqual(["{}", '{"force":true}']);
+});
+
 it("repeats the review of a run that is done", async () => {
   const fixture = await createFixture();
   const { synod, page, show, button } = fixture;

@@ -91,7 +91,7 @@ export async function repairRuns(api: ApiDriver, client: string): Promise<void> 
       if (typeof id !== "string") break;
       await send("POST", `/runs/${id}/events/approved`, {});
       if (rng.chance(0.4) && (await send("DELETE", `/runs/${id}`))["state"] === "done") break;
-      await send("POST", `/runs/${id}/retry`, {});
+      await send("POST", `/runs/${id}/retry`, { force: true });
     }
   }
 }

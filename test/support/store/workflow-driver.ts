@@ -52,6 +52,16 @@ export class Flows extends Jobs {
     return this.answer({ type: "run", command }, "run").found;
   }
 
+  /** Retries the run, also after a clean-up. */
+  forceRetry(run: RunName, from: string | null = null): RunResult["found"] {
+    return this.send({
+      type: "retry",
+      ...run,
+      from,
+      ...(this.semantics >= logSemantics.rulesOf0150 && { force: true }),
+    });
+  }
+
   start(input: unknown = null, key: string | null = null, fields: Partial<NewRun> = {}): RunName {
     const found = this.send({
       type: "start",

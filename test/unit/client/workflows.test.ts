@@ -20,6 +20,7 @@ test.each<[string, (synod: Synod) => Promise<unknown>, unknown]>([
   ["DELETE /workflows/w", async (synod) => synod.workflow("w").delete(), undefined],
   ["POST /runs/w:1-0/events/ok", async (synod) => synod.run("w:1-0").send("ok", 2), { data: 2 }],
   ["POST /runs/w:1-0/retry", async (synod) => synod.run("w:1-0").retry({ from: "only" }), { from: "only" }],
+  ["POST /runs/w:1-0/retry", async (synod) => synod.run("w:1-0").retry({ force: true }), { force: true }],
   ["DELETE /runs/w:1-0", async (synod) => synod.run("w:1-0").cancel(), undefined],
   ["PUT /schedules/s", async (synod) => synod.schedule("s").put(every), every],
   ["POST /schedules/s/pause", async (synod) => synod.schedule("s").pause(), undefined],

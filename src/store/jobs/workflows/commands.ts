@@ -36,15 +36,15 @@ export type RunCommand =
   /** `data` is JSON text. */
   | ({ readonly type: "event"; readonly event: string; readonly data: string } & RunName)
   | ({ readonly type: "cancel" } & RunName)
-  /** `from`: this step and those that depend on it start from their beginning. */
-  | ({ readonly type: "retry"; readonly from: string | null } & RunName)
+  /** `from`: this step and those that depend on it start from their beginning. `force` skips the check of J104. */
+  | ({ readonly type: "retry"; readonly from: string | null; readonly force?: true } & RunName)
   /** Continues the runs whose timers are due. Any replica may propose it at any time. */
   | { readonly type: "wake" };
 
 /**
  * Only `changed` has an effect. `unchanged`: the same was done before. `conflict`: the key or event was used with other
  * contents, or a newer run has taken the key of the run to retry. `wrong-state`: the run's state does not allow the
- * command. `unknown`: the run has no such step or event.
+ * command, or a retry would keep an undone step (J104). `unknown`: the run has no such step or event.
  */
 const verdicts = ["changed", "unchanged", "conflict", "wrong-state", "unknown"] as const;
 export type RunVerdict = (typeof verdicts)[number];
@@ -61,6 +61,7 @@ export interface RunResult {
 
 const runName = { workflow: isQueueName, run: isJobName };
 const definition = { workflow: isQueueName, text: textUpTo(limits.requests.smallValueBytes) };
+const plainRetry = variant("retry", "y", logSemantics.jobsAndAtomic, { ...runName, from: orNull(isQueueName) });
 
 export const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand> = {
   define: variant("define", "d", logSemantics.jobRows, definition),
@@ -91,7 +92,16 @@ export const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand
   },
   event: variant("event", "e", logSemantics.jobsAndAtomic, { ...runName, event: isQueueName, data: isJson }),
   cancel: variant("cancel", "x", logSemantics.jobsAndAtomic, runName),
-  retry: variant("retry", "y", logSemantics.jobsAndAtomic, { ...runName, from: orNull(isQueueName) }),
+  retry: {
+    ...plainRetry,
+    fields: { ...plainRetry.fields, force: logSemantics.rulesOf0150 },
+    pack: (command) => [...plainRetry.pack(command), ...(command.force === true ? [true] : [])],
+    read: (parts) => {
+      if (parts.at(-1) !== true) return plainRetry.read(parts);
+      const retry = plainRetry.read(parts.slice(0, -1));
+      return retry === null ? null : { ...retry, force: true };
+    },
+  },
   wake: variant("wake", "w", logSemantics.jobsAndAtomic, {}),
 };
 

@@ -17,6 +17,7 @@ import { noteReplacedJobs } from "./replaced-jobs.ts";
 import { deleteSome, isKeyFree } from "./retention.ts";
 import { queueBeyond } from "./queue-scope.ts";
 import { runsToFollow } from "./stopping.ts";
+import { keepsUndoneStep } from "./undone-steps.ts";
 import { isTooLate } from "./waiting-steps.ts";
 
 const nothing: RunResult = { type: "run", found: null };
@@ -39,7 +40,7 @@ export function applyToRun(work: JobWork, command: RunCommand): RunResult | "que
     case "cancel":
       return result(run, cancelRun(run));
     case "retry":
-      return result(run, retry(run, command.from));
+      return result(run, retry(run, command.from, command.force === true));
   }
 }
 
@@ -117,7 +118,7 @@ export function cancelRun(run: OpenRun): RunVerdict {
   return "changed";
 }
 
-function retry(run: OpenRun, from: string | null): RunVerdict {
+function retry(run: OpenRun, from: string | null, isForced: boolean): RunVerdict {
   const first = run.definitions.find(({ name }) => name === from);
   if (from !== null && first === undefined) return "unknown";
   if (run.record.state === "running" || (run.record.state === "done" && from === null)) return "wrong-state";
@@ -127,6 +128,7 @@ function retry(run: OpenRun, from: string | null): RunVerdict {
     // A run that was cancelled before any failure has no `onFailure` steps to repeat, and gets an ordinary retry.
     if (error !== null) return repeatCleanUp(run, first, error);
   }
+  if (run.work.hasRulesOf0150 && !isForced && keepsUndoneStep(run, from)) return "wrong-state";
   // J31: the steps with `onFailure` are reset, too, so that the next failure runs them again.
   resetSteps(run, run.definitions, (step) => step === first || step.onFailure === true);
   const deadline = deadlineIn(run.work, run.record.deadline?.ms ?? null);

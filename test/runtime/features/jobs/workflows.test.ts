@@ -123,6 +123,23 @@ describe("the clean-up of a run", () => {
     expect(await shown(run)).toMatchObject({ state: "failed", error: "step book: sold out" });
   });
 
+  it("[J104] lets a retry continue only from the undone step, or by force", async () => {
+    const trip = {
+      flight: { queue: "q" },
+      hotel: { queue: "q", after: ["flight"] },
+      cancelFlight: { queue: "q", onFailure: true, if: "flight" },
+    };
+    const { run, work } = await started(trip, {});
+    const booked = () => ({ done: "booked" });
+    for (const retry of [{ from: "flight" }, { force: true }]) {
+      for (const handler of [booked, broken, booked]) await work(handler);
+      for (const body of [{}, { from: "hotel" }, { force: false }])
+        await expectProblem(await postJson(`${run}/retry`, body), 409, "run-conflict", "not-applied");
+      expect((await postJson(`${run}/retry`, retry)).status).toBe(200);
+    }
+    expect(await work(booked)).toMatchObject([{ data: { step: "hotel" } }]);
+  });
+
   it("[J5] [J40] gets a result whose follow-up jobs are refused", async () => {
     const { ns, work } = await started(order, {});
     await putJson(`${ns}/queues/pay`, { lease: 600 });

@@ -18,6 +18,17 @@ export const repair: readonly Twin[] = [
     expected: /a job that is done runs again/,
   },
   {
+    name: "accepts-any-step-after-a-clean-up",
+    area,
+    rule: "J104",
+    wrong: "A retry from the failed step keeps a payment that the clean-up has refunded.",
+    file: "src/store/jobs/workflows/runs.ts",
+    find: "!isForced && keepsUndoneStep(run, from)",
+    replace: "!isForced && from === null && keepsUndoneStep(run, from)",
+    check: "test/unit/store/jobs/workflows/undone-steps.test.ts",
+    expected: /a refunded order is shipped/,
+  },
+  {
     name: "counts-a-late-result-twice",
     area,
     rule: "J95",

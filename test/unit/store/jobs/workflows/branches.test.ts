@@ -97,11 +97,11 @@ describe("a step with onFailure", () => {
     const run = flows.start();
     worked(flows);
     for (const from of ["ship", null]) {
-      flows.send({ type: "retry", ...run, from });
+      flows.forceRetry(run, from);
       const tasks = worked(flows, "ship");
       expect([stepsOf(tasks), tasks[1]?.results]).toEqual(["ship refund tell", { charge: "charge", ship: null }]);
     }
-    flows.send({ type: "retry", ...run, from: null });
+    flows.forceRetry(run);
     expect([stepsOf(worked(flows)), flows.run(run)]).toMatchObject(["ship", { state: "done", error: null }]);
   });
 

@@ -168,7 +168,7 @@ describe("a step with onFailure", () => {
     const { flows, run, others } = failing({ ...order, charge: { queue, each: "input" } }, 3);
     for (const task of others) flows.end(task, task.index === 0 ? done(large("a")) : released);
     flows.work();
-    flows.send({ type: "retry", ...run, from: null });
+    flows.forceRetry(run);
     const [book, second, third] = flows.tasks();
     flows.end(book, dead);
     flows.end(second, done(large("b")));
@@ -180,7 +180,7 @@ describe("a step with onFailure", () => {
     const { flows, run, others } = failing();
     flows.end(others[0], done("ch_1"));
     flows.work();
-    flows.send({ type: "retry", ...run, from: null });
+    flows.forceRetry(run);
     const refund = flows.work(({ step }) => (step === "book" ? dead : done()));
     expect([refund?.results, refund?.finished]).toEqual([{ charge: "ch_1" }, undefined]);
   });
@@ -237,7 +237,7 @@ describe("a late result with writes", () => {
     flows.end(others[0], done("kept"));
     endWithWrite(flows, others[1], large("a"));
     expect(flows.work()?.results).toEqual({ charge: ["kept", large("a")] });
-    flows.send({ type: "retry", ...run, from: null });
+    flows.forceRetry(run);
     const tasks = flows.tasks();
     expect(tasks).toMatchObject([{ step: "book" }, { step: "charge", index: 1 }]);
     flows.end(tasks[0]);
