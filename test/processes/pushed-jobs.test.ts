@@ -109,6 +109,18 @@ describe("a pushed job", { timeout: 120_000 }, () => {
     expect(await ended("mail", null)).toMatchObject({ state: "done", result: "sent" });
   });
 
+  it("[J75] makes its queue strict, if serve has not answered the probe", async () => {
+    const { synod, url, pages, ended } = await app({ mail: () => "sent" });
+    const queue = synod.queue("mail");
+    pages.push(new Response(null, { status: 204 }));
+    expect((await queue.put({ push: { url: `${url}/cors`, secret } })).push).not.toHaveProperty("strict");
+
+    await ended("mail", null);
+    await expect.poll(async () => queue.get(), patiently).toMatchObject({ push: { strict: true, secrets: 1 } });
+    pages.push(new Response("maintenance"));
+    expect(await ended("mail", null)).toMatchObject({ state: "done", result: "sent" });
+  });
+
   it("[J75] of a strict queue waits for a missing handler, and gets 503 instead of 401", async () => {
     const { synod, deploy, refusal } = await app({ mail: { attempts: 1, handler: () => "sent" } });
     deploy({});

@@ -10,9 +10,10 @@ import { mostAttempts } from "../../../src/store/jobs/queues/attempts.ts";
 import type { AttemptReport, AttemptUpdate } from "../../../src/store/jobs/queues/job-commands.ts";
 import { recordKey } from "../../../src/store/jobs/storage/keys.ts";
 import { isStopping, readJob } from "../../../src/store/jobs/storage/record.ts";
+import { logSemantics } from "../../../src/store/shared/semantics.ts";
 import { HandlerCaller, type HandlerParts } from "./handler-caller.ts";
 import { LeaseRenewer } from "./lease-renewer.ts";
-import type { PushPlatform } from "./push-platform.ts";
+import { writeToLog, type PushPlatform } from "./push-platform.ts";
 import { PushStop, type ClaimTimes } from "./push-stop.ts";
 import { unstarted, type Attempt } from "./sent-attempts.ts";
 import { Turns } from "./turns.ts";
@@ -33,6 +34,8 @@ export class AttemptRunner {
 
   readonly #delivering = new Set<Attempt>();
   readonly #pendingReports: PendingReport[] = [];
+  /** The queues whose command `makeStrict` has no answer yet. */
+  readonly #becomingStrict = new Set<string>();
   #heldBytes = 0;
 
   /** @param sendReports must call `takeReports` before it returns, and send those reports. */
@@ -112,10 +115,26 @@ export class AttemptRunner {
     this.#addMemory(bytes);
     try {
       if (push === null) return await (this.#handlerCaller?.call(pushed, signal) ?? unstarted);
-      return stop.reportOf(await this.#platform.deliver(push, pushed, signal));
+      const onMarked = (): void => this.#makeStrict(queue, push.url);
+      return stop.reportOf(await this.#platform.deliver(push, { ...pushed, onMarked }, signal));
     } finally {
       this.#addMemory(-bytes);
     }
+  }
+
+  /**
+   * J75: makes a queue strict whose URL has marked a response. Its probe may not have shown that, for example because a
+   * middleware answers `OPTIONS`. If the write fails, the next marked response causes another.
+   */
+  #makeStrict(queue: string, url: string): void {
+    const platform = this.#platform;
+    const { push } = platform.store.queue(queue).settings;
+    if (push?.url !== url || push.strict !== undefined || this.#becomingStrict.has(queue)) return;
+    if (platform.store.provenSemantics < logSemantics.rulesOf0150) return;
+
+    this.#becomingStrict.add(queue);
+    const written = writeToLog(platform, { type: "queue", command: { type: "makeStrict", queue, url } }, 1);
+    platform.afterwards(written.finally(() => this.#becomingStrict.delete(queue)));
   }
 
   /** Adds the attempt's report to the pending ones, and decides when they are sent. */

@@ -25,7 +25,7 @@ export interface PushPlatform extends Omit<HandlersPlatform, keyof Handlers> {
   readonly region: string;
   /** Absent if no Worker has handlers. */
   readonly handlers?: Handlers | undefined;
-  readonly store: NotePlatform["store"] & Pick<Store, "firstTimer" | "dueTimers" | "claimedJobs">;
+  readonly store: NotePlatform["store"] & Pick<Store, "firstTimer" | "dueTimers" | "claimedJobs" | "provenSemantics">;
   readonly random: Random;
   /** Absent if the replica shares its memory with no other. */
   readonly memory?: MemoryShare;

@@ -1,5 +1,6 @@
 /** The commands that change a whole queue, and their encoding. `queue-operations.ts` applies them. */
-import { isTuple } from "../../../support/json/json-shape.ts";
+import { isTuple, textUpTo } from "../../../support/json/json-shape.ts";
+import { limits } from "../../../support/limits.ts";
 import { logSemantics } from "../../shared/semantics.ts";
 import { codecOf, fromStart, semanticsIn, variant, type CodecTable, type VersionTable } from "../../shared/variants.ts";
 import { isJobName, isQueueName, type JobName } from "../storage/keys.ts";
@@ -9,6 +10,8 @@ import { isChanges, semanticsOfChanges } from "./settings-codec.ts";
 export type QueueCommand =
   /** Changes these settings, and keeps the others. */
   | { readonly type: "update"; readonly queue: string; readonly changes: Partial<QueueSettings> }
+  /** J75: this URL has marked a response. Changes nothing if the queue has another URL, or has a value for `strict`. */
+  | { readonly type: "makeStrict"; readonly queue: string; readonly url: string }
   /** Deleting `all` jobs deletes the settings, too. Only dead and cancelled jobs can be retried. */
   | ({ readonly type: "bulk"; readonly queue: string } & Pick<BulkChange, "action" | "state">)
   /** Cancels a job without waiting for its worker. */
@@ -23,6 +26,10 @@ export const queueCommands: CodecTable<QueueCommand, null> & VersionTable<QueueC
     ...variant("update", "u", logSemantics.jobRows, { queue: isQueueName, changes: isChanges }),
     fields: { queue: fromStart, changes: semanticsOfChanges },
   },
+  makeStrict: variant("makeStrict", "s", logSemantics.rulesOf0150, {
+    queue: isQueueName,
+    url: textUpTo(limits.services.checkUrlCharacters),
+  }),
   bulk: {
     tag: "b",
     since: logSemantics.jobRows,

@@ -18,6 +18,9 @@ export function applyToQueue(work: JobWork, command: QueueCommand): QueueResult 
   switch (command.type) {
     case "update":
       return update(work, work.queue(command.queue), command.changes);
+    case "makeStrict":
+      makeStrict(work, work.queue(command.queue), command.url);
+      return { type: "changed", state: null };
     case "bulk":
       return beginBulk(work, work.queue(command.queue), command);
     case "abort": {
@@ -60,6 +63,14 @@ function update(work: JobWork, queue: OpenQueue, changes: Partial<QueueSettings>
     releaseHeldGroups(work, queue);
   }
   return { type: "configured", settings };
+}
+
+/** The condition is part of the command, because an operator may have changed the settings since the push began. */
+function makeStrict(work: JobWork, queue: OpenQueue, url: string): void {
+  const { push } = queue.settings;
+  if (push === null || push.url !== url || push.strict !== undefined) return;
+  queue.settings = { ...queue.settings, push: { ...push, strict: true } };
+  work.put(settingsKey(queue.name), packSettings(queue.settings));
 }
 
 function beginBulk(work: JobWork, queue: OpenQueue, { action, state }: Of<"bulk">): QueueResult | "busy" {

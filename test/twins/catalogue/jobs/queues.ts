@@ -16,6 +16,18 @@ export const queues: readonly Twin[] = [
     expected: /\[J1\] \[J2\] \[J3\] \[J4\]/,
   },
   {
+    name: "makes-another-url-strict",
+    area,
+    rule: "J75",
+    wrong:
+      "A late response of serve makes a queue strict that has moved to a plain receiver, which then repeats its jobs.",
+    file: "src/store/jobs/queues/queue-operations.ts",
+    find: " || push.url !== url || ",
+    replace: " || ",
+    check: "test/unit/workers/features/jobs/pusher.test.ts",
+    expected: /the replica has overruled an operator/,
+  },
+  {
     name: "leaves-no-trace-of-a-released-attempt",
     area,
     rule: "J93",

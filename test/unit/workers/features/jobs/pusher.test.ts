@@ -409,3 +409,56 @@ test.each([true, false])("[J72] a handler learns whether the log has its result:
   await pass(300_000);
   expect(confirmations).toEqual([isStored]);
 });
+
+const isMakeStrict = (operation: Operation): boolean =>
+  operation.type === "jobs" && operation.command.type === "queue" && operation.command.command.type === "makeStrict";
+
+/** A replica with two open requests. `strictWrites` are its writes of the queue's settings. */
+async function pushingTwo(strict?: boolean, jobs = new Jobs()) {
+  jobs.update({ push: { ...push, ...(strict !== undefined && { strict }) } });
+  jobs.add({}, {});
+  const replica = replicaOf(jobs);
+  await replica.pass(0);
+  const mark = async (): Promise<void> => {
+    for (const { onMarked } of replica.open) onMarked?.();
+    await replica.pass(0);
+  };
+  const strictWrites = () => replica.writes.filter(isMakeStrict);
+  return { ...replica, jobs, mark, strictWrites, settings: () => jobs.store.queue(jobs.queue).settings };
+}
+
+test("[J75] marked responses make the queue strict with one write, which is repeated if it has failed", async () => {
+  const { faults, mark, strictWrites, settings } = await pushingTwo();
+  const before = settings();
+  faults.isCutOff = true;
+  await mark();
+  faults.isCutOff = false;
+  await mark();
+  await mark();
+  expect([settings(), strictWrites().length]).toEqual([{ ...before, push: { ...push, strict: true } }, 1]);
+});
+
+test("[J75] a marked response causes no write with strict: false, with another URL, or below semantics 11", async () => {
+  const [lenient, moved] = [await pushingTwo(false), await pushingTwo()];
+  moved.jobs.update({ push: { ...push, url: "http://127.0.0.1/plain" } });
+  const early = await pushingTwo(undefined, new Jobs().upgrade(10));
+  for (const { mark, strictWrites } of [lenient, moved, early]) {
+    await mark();
+    expect(strictWrites()).toEqual([]);
+  }
+});
+
+test.each([{ ...push, url: "http://127.0.0.1/plain" }, { ...push, strict: false }, null])(
+  "[J75] the write that makes a queue strict is void after an operator has set %j",
+  async (changed) => {
+    const { jobs, mark, strictWrites, settings } = await pushingTwo();
+    const apply = jobs.one.bind(jobs);
+    // The operator's command reaches the log first.
+    vi.spyOn(jobs, "one").mockImplementation((operation, ...more) => {
+      if (isMakeStrict(operation)) jobs.update({ push: changed });
+      return apply(operation, ...more);
+    });
+    await mark();
+    expect([settings().push, strictWrites().length], "the replica has overruled an operator").toEqual([changed, 1]);
+  },
+);
