@@ -29,6 +29,12 @@ export const newerRequests: Readonly<Record<string, Requests>> = {
     const steps = { book: { queue: "book" }, cancel: { queue: "cancel", undo: "book" } };
     await client.send("store a workflow with undo", "PUT /workflows/trip", { steps });
   },
+  async "write.jobs.run.retry.force"(client) {
+    await client.send("store a workflow", "PUT /workflows/trip", { steps: { book: { queue: "book" } } });
+    const run = `/runs/${textIn((await client.send("start", "POST /workflows/trip/runs", {})).body, "id")}`;
+    await client.send("cancel", `DELETE ${run}`);
+    await client.send("retry by force", `POST ${run}/retry`, { force: true });
+  },
 };
 
 /** By part: why no request sends it. An entry also covers the parts below its own. */
@@ -39,6 +45,7 @@ export const notSent: Readonly<Record<string, string>> = {
   "write.restore.close": "it reaches only acceptors, as the first batch after a lost majority",
   "write.jobs.claim": "only a replica sends it, to push jobs. A gateway sends its claims inside `exchange`",
   "write.jobs.configure": "only old logs have it. Gateways send the commands of `write.jobs.queue` instead",
+  "write.jobs.queue.makeStrict": "only a replica sends it, after a push",
   "write.jobs.queue.tend": "only a replica's timer sends it",
   "write.jobs.run.wake": "only a replica's timer sends it",
   "write.jobs.schedule.fire": "only a replica's timer sends it",

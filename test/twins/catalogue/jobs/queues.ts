@@ -24,8 +24,8 @@ export const queues: readonly Twin[] = [
     file: "src/store/jobs/queues/queue-operations.ts",
     find: " || push.url !== url || ",
     replace: " || ",
-    check: "test/unit/workers/features/jobs/pusher.test.ts",
-    expected: /the replica has overruled an operator/,
+    check: "test/property/strict-queues.test.ts",
+    expected: /\[J75\]/,
   },
   {
     name: "leaves-no-trace-of-a-released-attempt",

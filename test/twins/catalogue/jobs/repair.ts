@@ -25,8 +25,8 @@ export const repair: readonly Twin[] = [
     file: "src/store/jobs/workflows/runs.ts",
     find: "!isForced && keepsUndoneStep(run, from)",
     replace: "!isForced && from === null && keepsUndoneStep(run, from)",
-    check: "test/unit/store/jobs/workflows/undone-steps.test.ts",
-    expected: /a refunded order is shipped/,
+    check: "test/property/sagas.test.ts",
+    expected: /\[J104\]/,
   },
   {
     name: "counts-a-late-result-twice",
