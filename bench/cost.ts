@@ -165,7 +165,8 @@ async function printRateLimits(): Promise<void> {
 }
 
 async function printJobKeys(): Promise<void> {
-  print("The life of a job at 100 jobs a second, in requests of 10, until its key is free. A key is a UUID:\n");
+  print("The life of a job at 100 jobs a second, in requests of 10, until its key is free. A key is a UUID.");
+  print("The read rows include those of two digests, which the measurement needs:\n");
   const counted = await countKeyedJobs(synod);
   printCounted(counted);
   printParts(counted);
