@@ -169,6 +169,7 @@ export class Synchroniser {
         if (failure !== null) state.round.dropUnsentTo(question.source);
       }
     } else if (id === state.spotCheck?.id) {
+      state.spotCheck.source.pacing.noteAnsweredRound();
       state.spotCheck = null;
       if (this.#estimator.isContradictedBy(answer)) this.#requestEarlyRound(now);
     }
@@ -274,9 +275,7 @@ export class Synchroniser {
     if (source === undefined) return [];
     this.#sourcesToCheck = [...others, source];
 
-    const isUrgent = false;
-    if (!source.pacing.mayAsk(now, isUrgent)) return [];
-    source.pacing.noteAsked(now);
+    if (!source.pacing.beginSpotCheck(now, state.nextRoundAt)) return [];
     state.spotCheck = { id: this.#newQuestionId(), source };
     return [{ id: state.spotCheck.id, source: source.name }];
   }

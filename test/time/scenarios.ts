@@ -270,6 +270,13 @@ export const scenarios: readonly Scenario[] = [
       ...becomesUnknown(result),
     ],
   }),
+  scenario("rate limit for 300 s, then world's time +1e8 s", "noticed as quickly as without the earlier limit", {
+    sources: sources(3, () => ({ refuses: (elapsed) => (during(3000, 3300)(elapsed) ? "rate" : null) })),
+    civil: stepAt(4500, 1e11),
+    excused: during(4500, 4560),
+    limits: { ...defaultLimits, syncS: 4560, knownS: 4560 },
+    judge: becomesUnknown,
+  }),
   scenario("era 1 begins (2036-02-07)", "chrony's start, 06:19:56; default limits", {
     startUnixMs: Date.UTC(2036, 1, 7, 6, 19, 56),
     ntpStamps: true,
@@ -299,7 +306,10 @@ export const scenarios: readonly Scenario[] = [
   scenario("rate limit of 30 s", "must synchronise; once told, few questions are refused", {
     sources: sources(3, () => ({ minIntervalMs: 30_000 })),
     limits: { syncS: 600, maxMs: 2, rmsMs: 0.5 },
-    judge: ({ asked, limited }) => named("keeps to the limit", limited < asked / 10, `${limited} of ${asked} refused`),
+    judge: ({ asked, limited, statuses }) => [
+      ...named("keeps to the limit", limited < asked / 10, `${limited} of ${asked} refused`),
+      ...named("rounds go on", statuses["free-running"] < statuses.synchronised / 100, JSON.stringify(statuses)),
+    ],
   }),
   scenario("ways of 60 and 20 ms", "20 ms of undetectable asymmetry: only the promise is judged, and 21 ms", {
     sources: sources(3, () => fixedWays(60, 20)),

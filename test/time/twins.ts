@@ -193,7 +193,20 @@ export const twins: readonly TimeTwin[] = [
     [
       { file: "src/time/estimator/pacing.ts", find: "128_000", replace: "1_024_000" },
       { file: "src/time/estimator/pacing.ts", find: "if (this.#hasBackedOffInRound) return;", replace: "return;" },
+      { file: "src/time/estimator/pacing.ts", find: " || now + this.#usualPauseMs > nextRoundAt", replace: "" },
     ],
+  ),
+  twin(
+    "back-off-for-ever",
+    "the back-off after RATE never ends",
+    ["rate limit for 300 s", "promise"],
+    ["estimator/pacing", "if (this.#hasBackedOffInRound) return;", "return;"],
+  ),
+  twin(
+    "checks-before-rounds",
+    "spot checks use up the questions that a back-off allows",
+    ["rate limit of 30 s", "rounds go on"],
+    ["estimator/pacing", " || now + this.#usualPauseMs > nextRoundAt", ""],
   ),
   twin(
     "leap-unheard",
