@@ -45,12 +45,16 @@ export const notSent: Readonly<Record<string, string>> = {
   "write.restore.close": "it reaches only acceptors, as the first batch after a lost majority",
   "write.jobs.claim": "only a replica sends it, to push jobs. A gateway sends its claims inside `exchange`",
   "write.jobs.configure": "only old logs have it. Gateways send the commands of `write.jobs.queue` instead",
-  "write.jobs.schedule.set.extended": "it has no effect, and is decoded only for stored logs",
-  "batch.boundsLookups": "a gateway of 0.14.0 sends it only after an announcement that no current replica makes",
   "write.jobs.queue.makeStrict": "only a replica sends it, after a push",
   "write.jobs.queue.tend": "only a replica's timer sends it",
   "write.jobs.run.wake": "only a replica's timer sends it",
   "write.jobs.schedule.fire": "only a replica's timer sends it",
+};
+
+/** By part: why it is still decoded, although only a gateway of the last release may send it. */
+export const noLongerSent: Readonly<Record<string, string>> = {
+  "batch.boundsLookups": "that gateway sends it after an announcement that it remembers",
+  "write.jobs.schedule.set.extended": "stored logs have it too",
 };
 
 export const holderRules = (ns: string): readonly object[] => [

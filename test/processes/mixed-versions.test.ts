@@ -8,7 +8,14 @@ import { describe, expect, it } from "vitest";
 import { SEMANTICS } from "../../src/store/shared/semantics.ts";
 import { startMixed, type Mixed } from "../mixed/launch.ts";
 import { allParts, partsOfMessage } from "../mixed/parts.ts";
-import { furtherRequests, holderRules, newerRequests, notSent, type Requests } from "../mixed/requests.ts";
+import {
+  furtherRequests,
+  holderRules,
+  newerRequests,
+  noLongerSent,
+  notSent,
+  type Requests,
+} from "../mixed/requests.ts";
 import { changedResponses } from "../released/breaks.ts";
 import { checkoutOf, isMissingRelease } from "../released/checkout.ts";
 import { Busy, Client, type Answer } from "../released/client.ts";
@@ -27,6 +34,9 @@ const older = await checkoutOf(lastRelease).catch((error: unknown) => {
 
 /** A busy machine can fail a request, and some parts are sent only if requests overlap. */
 const attempts = 5;
+
+/** The parts that need not reach a replica. */
+const excepted = Object.keys({ ...notSent, ...noLongerSent, ...newerRequests });
 
 const isWithin = (part: string, outer: string): boolean => `${part}.`.startsWith(`${outer}.`);
 
@@ -56,7 +66,7 @@ describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, 
   });
 
   it("the lists of exceptions name only parts that exist", () => {
-    expect(allParts()).toEqual(expect.arrayContaining([...Object.keys(notSent), ...Object.keys(newerRequests)]));
+    expect(allParts()).toEqual(expect.arrayContaining(excepted));
   });
 });
 
@@ -102,7 +112,6 @@ async function problemsOfFurtherRequests(synod: Mixed): Promise<readonly string[
   const failed = (await Promise.all(failures)).flat();
 
   const sent = new Set((await synod.messages()).flatMap(partsOfMessage));
-  const excepted = [...Object.keys(notSent), ...Object.keys(newerRequests)];
   const missing = allParts().filter((part) => !sent.has(part) && !excepted.some((outer) => isWithin(part, outer)));
   // An outdated reason would also excuse each new field of its part.
   const outdated = Object.keys(notSent).filter((part) => sent.has(part));
