@@ -28,6 +28,15 @@ describe("values", () => {
     expect(() => cut([bytes(text)])).toThrow(`invalid character '${text.charAt(0)}' looking for beginning of value`);
   });
 
+  it.each([
+    ["UTF-8 with a mark", [0xef, 0xbb, 0xbf, 0x7b, 0x7d], "must not begin with a byte-order mark"],
+    ["UTF-16 with a mark", [0xff, 0xfe, 0x7b, 0, 0x7d, 0], "JSON in UTF-8"],
+    ["UTF-16 without a mark", [0, 0x7b, 0, 0x7d], "JSON in UTF-8"],
+    ["gzip", [0x1f, 0x8b, 8], "uncompressed"],
+  ])("in %s are refused with the cause", (_, body, cause) => {
+    expect(() => cut([Uint8Array.from(body)])).toThrow(cause);
+  });
+
   it.each(["{", '{"a":1', '"x', "[[]"])("are not over after %s", (text) => {
     expect(() => cut([bytes(text)])).toThrow("unexpected EOF");
   });
