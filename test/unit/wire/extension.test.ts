@@ -1,8 +1,15 @@
 /** The fields that travel in the envelope arrive, and leave the body as it is. */
 import { expect, it } from "vitest";
 import type { ClientReply, DigestRound, PeerReply, PeerRequest } from "../../../src/replica/messages.ts";
+import { byteString, utf8 } from "../../../src/support/bytes.ts";
 import { revision, slot } from "../../../src/support/brand.ts";
-import { decodeClientReply, encodeClientReply } from "../../../src/wire/client-codec.ts";
+import {
+  decodeClientReply,
+  decodeClientRequest,
+  encodeClientBody,
+  encodeClientReply,
+} from "../../../src/wire/client-codec.ts";
+import { envelope } from "../../../src/wire/envelope.ts";
 import {
   decodePeerReply,
   decodePeerRequest,
@@ -53,4 +60,11 @@ it("[W1] a round that does not fit this version's tables is left out, and the me
   const plain = { type: "progress", applied: slot(1), knows: 3 } as const;
   const decoded = decodePeerReply(encodePeerReply({ ...plain, round: { ...round, ranges: [whole] } }));
   expect(decoded.ok && decoded.body).toEqual(plain);
+});
+
+it("[W1] a batch may have the field boundsLookups, which a gateway of the last release sends", () => {
+  const query = { type: "get", key: byteString(utf8("a")) } as const;
+  const read = { type: "read", consistency: { type: "linearizable" }, query } as const;
+  const batch = `{"type":"batch","boundsLookups":true,"requests":[${encodeClientBody(read)}]}`;
+  expect(decodeClientRequest(envelope(batch))).toMatchObject({ ok: true, body: { type: "batch", requests: [read] } });
 });

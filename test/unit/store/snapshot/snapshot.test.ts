@@ -213,6 +213,14 @@ describe("[L7] a snapshot is the state after one slot", () => {
     },
   );
 
+  test("[L15] a store whose first snapshot is given up loses the stored view `outcomes`", () => {
+    const target = new Driver();
+    target.store.beginLoad();
+    target.sql.all("CREATE VIEW outcomes AS SELECT 1");
+    target.store.abandonLoad();
+    expect(target.sql.all("SELECT name FROM sqlite_master WHERE type = 'view'")).toEqual([]);
+  });
+
   test("[L14] a reload that gives a snapshot up keeps none of its rows", () => {
     const [target, given, whole] = [rich(), rich(), rich()];
     given.one(put("a", "only in the snapshot that is given up"));
