@@ -6,7 +6,7 @@ import { Icon } from "./parts/icon.tsx";
 import { shortcuts } from "./shortcuts.ts";
 import { useRules } from "./state/access.ts";
 import { refresh } from "./state/activity.ts";
-import { address, go, linkTo, serverUrl } from "./state/address.ts";
+import { address, go, linkTo, serverUrl, sharesOrigin } from "./state/address.ts";
 import { capitalized } from "./state/format.ts";
 import { useJson } from "./state/resource.ts";
 import { choose, session, setToken, settings } from "./state/settings.ts";
@@ -36,10 +36,14 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
           API token
           <input ref={field} name="token" type="password" required pattern="\s*[!-~]+\s*" autocomplete="off" />
         </label>
-        <label class="check">
-          <input name="remember" type="checkbox" />
-          Remember it after this tab is closed
-        </label>
+        {sharesOrigin ? (
+          <p class="muted">A reload signs you out, because the other pages of this site could read a stored token.</p>
+        ) : (
+          <label class="check">
+            <input name="remember" type="checkbox" />
+            Remember it after this tab is closed
+          </label>
+        )}
         <button class="primary">Sign in</button>
       </Form>
     </main>

@@ -27,7 +27,6 @@ const miniflare = new Miniflare(
     bindings: {
       SYNOD_TOKEN: token,
       SYNOD_OPEN: String(token === ""),
-      SYNOD_HOSTS: "", // Without a token, Synod then accepts only local host names.
       // These four are as under `npm start`.
       SYNOD_HOME: "wnam",
       SYNOD_DATACENTER: "local",

@@ -93,7 +93,7 @@ const gate = [
   ...slowInGate,
   // `npm test` runs the other tests of these files.
   ...filesOf("unit/workers/features", ["decisions/groups", "status/monitor"]),
-  ...filesOf("runtime", ["features/tokens/shared"]),
+  ...filesOf("runtime", ["features/tokens/readers"]),
   ...filesOf("processes", ["readme"]),
   ...filesOf("{linearizability,model,property,time}", ["*"]),
   ...filesOf("sim", [

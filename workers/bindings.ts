@@ -8,9 +8,9 @@ export interface Bindings extends Variables {
   readonly REPLICA: DurableObjectNamespace;
   readonly CLOCK: DurableObjectNamespace;
   readonly CHECKER: DurableObjectNamespace;
-  /** "true" if requests need no token. A local server sets it only if it listens on loopback. */
+  /** "true" if requests need no token. Public host names are then refused. */
   readonly SYNOD_OPEN?: string;
-  /** The host names that a server without a token accepts, besides local ones. Absent: it accepts all. */
+  /** The host names that a server without a token accepts, besides local ones. */
   readonly SYNOD_HOSTS?: string;
   /** Origins whose pages may read and write, separated by commas. `*`: all. */
   readonly SYNOD_ORIGINS?: string;

@@ -96,7 +96,7 @@ export function under(prefix: string, request: Request, env: Given, ctx: Context
 const inside = new WeakMap<Bindings, Bindings>();
 
 function withoutToken(bindings: Bindings): Bindings {
-  const open = inside.get(bindings) ?? ({ ...bindings, SYNOD_OPEN: "true", SYNOD_HOSTS: "" } satisfies Bindings);
+  const open = inside.get(bindings) ?? ({ ...bindings, SYNOD_OPEN: "true" } satisfies Bindings);
   inside.set(bindings, open);
   return open;
 }

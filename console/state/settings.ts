@@ -1,5 +1,5 @@
 /** The preferences and the API token, in the browser's storage. If that is blocked, they last until the page closes. */
-import { serverUrl } from "./address.ts";
+import { serverUrl, sharesOrigin } from "./address.ts";
 import { Shared } from "./shared.ts";
 
 type Place = "localStorage" | "sessionStorage";
@@ -41,6 +41,16 @@ interface Session {
   readonly refusal: string | null;
 }
 
+/** Every page of an origin can read its storage. So beside other pages, the token stays in memory. */
+function storeToken(token: string | null, remember: boolean): void {
+  const stored = sharesOrigin ? null : token;
+  save("sessionStorage", "token", stored);
+  save("localStorage", "token", remember ? stored : null);
+}
+
+// The browser's storage may still have a token for this address.
+if (sharesOrigin) storeToken(null, false);
+
 export const session = new Shared<Session>({
   token: load("sessionStorage", "token") ?? load("localStorage", "token"),
   refusal: null,
@@ -48,7 +58,6 @@ export const session = new Shared<Session>({
 
 /** @param remember keeps the token after the tab is closed. */
 export function setToken(token: string | null, remember = false): void {
-  save("sessionStorage", "token", token);
-  save("localStorage", "token", remember ? token : null);
+  storeToken(token, remember);
   session.update({ token, refusal: null });
 }

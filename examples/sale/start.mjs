@@ -60,7 +60,7 @@ await startWorker({
   serviceBindings: { ASSETS: serveFile },
   bindings: {
     SYNOD_URL: synodUrl,
-    PAGE_TOKEN: await createToken({ name: "sale-page", rules: [onTicket("read")], shared: true }),
+    PAGE_TOKEN: await createToken({ name: "sale-page", rules: [onTicket("read")] }),
     WORKER_TOKEN: await createToken({ name: "sale-worker", rules: [onTicket("write")] }),
     CLOSES_AT: Date.now() + 1000 * Number(seconds),
   },

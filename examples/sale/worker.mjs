@@ -4,7 +4,7 @@ import { Synod } from "synod";
 /**
  * @typedef {object} Env
  * @property {string} SYNOD_URL
- * @property {string} PAGE_TOKEN The shared token, which may only read.
+ * @property {string} PAGE_TOKEN The public token, which may only read.
  * @property {string} WORKER_TOKEN The secret token, which may propose.
  * @property {number} CLOSES_AT The end of the sale, in milliseconds since 1970.
  * @property {{ fetch: typeof fetch }} ASSETS The page and the library.

@@ -3,6 +3,7 @@
  * the root token, are read from environment variables with the same names.
  */
 import { UsageError } from "../program/errors.ts";
+import { limits } from "../support/limits.ts";
 import { tuningIn } from "../support/tuning.ts";
 
 export interface LauncherSettings {
@@ -43,6 +44,11 @@ export function settingsBindings({
   const rootTokens = given.filter(([name]) => name.startsWith("SYNOD_TOKEN"));
   const [unsendable] = rootTokens.find(([, text]) => !/^[!-~]+$/.test(text)) ?? [];
   if (unsendable !== undefined) throw new UsageError(`${unsendable} must have only visible ASCII characters`);
+  const least = limits.tokens.rootTokenCharacters;
+  const [short] = rootTokens.find(([, text]) => text.length < least) ?? [];
+  if (short !== undefined) {
+    throw new UsageError(`${short} must have at least ${least} characters: use the output of openssl rand -hex 32`);
+  }
   if (rootTokens[0]?.[0] === "SYNOD_TOKEN_NEXT") throw new UsageError("SYNOD_TOKEN_NEXT needs SYNOD_TOKEN too");
   const bindings = {
     ...(rootTokens.length > 0 ? { SYNOD_OPEN: "false" } : {}),

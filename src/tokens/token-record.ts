@@ -33,8 +33,8 @@ export interface TokenSettings {
   /** The JWTs that may be exchanged for this token. A token with a trust has no secrets of its own. */
   readonly trust: Trust | null;
   /**
-   * True if many holders have the same secret, such as the visitors of a web page. They cannot change any token (SPEC
-   * Z34).
+   * A stored record may have this mark, which no request sets or removes. Many holders have the token's secret, so they
+   * cannot change any token, even with `tokens:write` (SPEC Z34).
    */
   readonly shared?: true | undefined;
 }

@@ -10,7 +10,7 @@ import { Synod } from "../../src/client/index.ts";
 import { served, servedSynod } from "../support/served.ts";
 import { blocksOf } from "./support/manual-page.ts";
 
-const token = "root-token";
+const token = "the-root-token-of-this-test";
 const server = await servedSynod({ environment: { SYNOD_TOKEN: token } });
 afterAll(server.stop);
 

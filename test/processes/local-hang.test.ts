@@ -109,8 +109,8 @@ describe("[G51] a hang on a local server", { tags: "long" }, () => {
   });
 
   it("needs the root token if the server has one", async () => {
-    const { url } = await start({ environment: { SYNOD_TOKEN: "root-token" } });
-    const headers = { authorization: "Bearer root-token", "content-type": "application/json" };
+    const { url } = await start({ environment: { SYNOD_TOKEN: "the-root-token-of-this-test" } });
+    const headers = { authorization: "Bearer the-root-token-of-this-test", "content-type": "application/json" };
     expect((await post(url, "wnam/hang")).status).toBe(401);
     expect(await list(url)).toMatchObject({ code: "unauthorized" });
     expect(await (await post(url, "enam/hang", headers)).json()).toEqual(states("enam"));

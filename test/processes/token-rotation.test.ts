@@ -96,19 +96,19 @@ async function onTerminal(line: string): Promise<string> {
 
 itOnTerminal("rotate prints the expiry on a terminal, apart from the secret", async () => {
   await synod(`token create mortal ${rules} --expires 2999-01-01T00:00:00Z`);
-  const shown = await onTerminal("token rotate mortal > /dev/null");
+  const shown = await onTerminal("token rotate mortal --overlap 1d > /dev/null");
   expect(shown).toContain("expires at 2999-01-01T00:00:00.000Z");
   expect(shown).toContain("synod token change mortal --expires");
 });
 
 it("rotate prints only the secret in a script", async () => {
   await synod(`token create scripted ${rules} --expires 2999-01-01T00:00:00Z`);
-  const { stdout, stderr } = await synod("token rotate scripted");
+  const { stdout, stderr } = await synod("token rotate scripted --overlap 1d");
   expect(stdout).toMatch(/^synod_\w+\n$/);
   expect(stderr).toBe("");
 });
 
 itOnTerminal("rotate prints only the secret of a token without an expiry", async () => {
   await synod(`token create lasting ${rules}`);
-  expect(await onTerminal("token rotate lasting")).toMatch(/^synod_\w+\s*$/);
+  expect(await onTerminal("token rotate lasting --overlap 1d")).toMatch(/^synod_\w+\s*$/);
 });

@@ -83,9 +83,10 @@ describe.concurrent("a server with SYNOD_TOKEN", () => {
     const [leaked, bystander] = [await create("leaked"), await create("bystander"), await create("peer")];
     const between = await create("between", leaked);
     await create("hidden", between);
-    await post("/tokens/peer/rotate", between, {});
+    await post("/tokens/peer/rotate", between, { overlap: 600 });
     await ask(`${server.url}/tokens/self`, between, { method: "DELETE" });
-    const { stderr } = await synod("token revoke leaked");
+    const { code, stderr } = await synod("token revoke leaked");
+    expect([code, (await ask(`${server.url}/tokens/leaked`, root)).status]).toEqual([1, 404]);
     expect(stderr).toMatch(/go on working: (hidden, peer|peer, hidden)\n/);
     const advice = /run: synod (.*)/.exec(stderr)?.[1] ?? "";
     const names = ({ stdout }: { stdout: string }) => stdout.match(/(?<="name":")\w+/g)?.toSorted();
@@ -98,6 +99,20 @@ describe.concurrent("a server with SYNOD_TOKEN", () => {
       ["last"],
       404,
     ]);
+  });
+
+  it("revoke exits with 0 if no secret from the token works, or if the caller may see no tokens", async ({
+    expect,
+  }) => {
+    const rules = [{ ns: "quiet", on: "tokens", may: ["write"] }];
+    const [, blind] = [
+      await createToken(server.url, "issuer", { rules }),
+      await createToken(server.url, "blind", { rules }),
+    ];
+    expect(await synod("token revoke issuer", { SYNOD_TOKEN: blind })).toMatchObject({ code: 0, stderr: "" });
+    await ask(`${server.url}/tokens`, blind, { method: "POST", body: JSON.stringify({ name: "spared", rules }) });
+    await ask(`${server.url}/tokens/spared/rotate`, root, { method: "POST", body: '{"overlap":0}' });
+    expect(await synod("token revoke blind")).toMatchObject({ code: 0, stderr: "" });
   });
 
   it("[Z19] ends a pipeline before its audit lines exceed what Cloudflare keeps", async ({ expect }) => {

@@ -35,8 +35,8 @@ async function shell(script: string, env: NodeJS.ProcessEnv = { SYNOD_TOKEN: roo
   return startProgram(["bash", "-eo", "pipefail", "-c", text], { url, env: { NO_PROXY: "*", ...env } }).ended;
 }
 
-async function createTrust(command: string): Promise<void> {
-  expect(await shell(`${command.trim()} --jwks-url ${issuer.url}/keys`)).toMatchObject({ code: 0, stderr: "" });
+async function createTrust(command: string, { url }: Issuer = issuer): Promise<void> {
+  expect(await shell(`${command.trim()} --jwks-url ${url}/keys`)).toMatchObject({ code: 0, stderr: "" });
 }
 
 const jobClaims = (repository: string, id: string, ref: string): object => ({
@@ -86,6 +86,22 @@ it("[Z17] both jobs for GitHub Actions write the key, but only from the trusted 
   }
 });
 
+it("the job with curl survives one 502 of the issuer", { tags: "long" }, async () => {
+  const unsteady = await Issuer.start();
+  onTestFinished(unsteady.stop);
+  await createTrust(blockWith("token create deploy").replace("deploy", "unsteady").replace("456789", "7"), unsteady);
+  unsteady.jobClaims = jobClaims("acme/unsteady", "7", "refs/heads/main");
+  // The job asks for its JWT twice, and then Synod asks for the keys.
+  unsteady.nextStatuses = [502, 200, 502];
+  const { code, stderr } = await shell(blockWith("id-token: write").split("run: |\n")[1] ?? "", {
+    GITHUB_SHA: "after-a-502",
+    ACTIONS_ID_TOKEN_REQUEST_URL: `${unsteady.url}/actions?api-version=2.0`,
+    ACTIONS_ID_TOKEN_REQUEST_TOKEN: "of-the-runner",
+  });
+  expect(code, stderr).toBe(0);
+  expect(unsteady.requests).toEqual(["/actions", "/actions", "/keys", "/keys"]);
+});
+
 it("[Z17] a service token and a person get a secret through Cloudflare Access", async () => {
   await createTrust(blockWith("token create staff"));
   const common = {
@@ -128,14 +144,16 @@ it("synod token joins repeated claims, keeps the owner, and reports a wider trus
   await createTrust(
     `synod token create ci shop:keys:read --issuer ${github} --audience a --claims repository_id=1 --claims ref=main`,
   );
-  const refused = await shell("synod token change ci --claims ref=main");
+  const lacking = await shell("synod token change ci --claims repository_id=2");
+  expect([lacking.code, lacking.stderr]).toEqual([2, expect.stringContaining("--drop-claims ref")]);
+  const refused = await shell("synod token change ci --drop-claims repository_id");
   expect([refused.code === 0, refused.stderr]).toEqual([false, expect.stringContaining("--any-owner")]);
   const rotated = await shell("synod token rotate ci --json");
   expect(JSON.parse(rotated.stdout)).toMatchObject({
     secret: null,
     trust: { claims: { repository_id: ["1"], ref: ["main"] } },
   });
-  expect(await shell("synod token change ci --claims ref=main --any-owner")).toMatchObject({
+  expect(await shell("synod token change ci --drop-claims repository_id --any-owner")).toMatchObject({
     code: 0,
     stderr: "synod: the trust accepts JWTs that it refused before: it no longer checks the claim repository_id\n",
   });

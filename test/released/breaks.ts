@@ -2,7 +2,7 @@
  * The intended breaks that the checks of the last release meet. Each belongs to a row of the changelog's table of breaks,
  * which `test/unit/released/breaks.test.ts` checks. A row that no check meets needs no entry. A new release empties this list.
  */
-import { gone, type Correction } from "./correct.ts";
+import { gone, invalidBody, type Correction } from "./correct.ts";
 
 /** A step that a user of the last release must take. `test:compatibility` takes it in that release's file, which must then work. */
 export interface Edit {
@@ -19,6 +19,8 @@ export interface Break {
   /** The recorded responses that change. `released-api.test.ts` prints a ready entry for each difference. */
   readonly responses?: readonly Correction[];
   readonly edits?: readonly Edit[];
+  /** The flags that are gone, each after its command, such as `token --shared`. */
+  readonly flags?: readonly string[];
 }
 
 const inListsOfRoutes = (now: Correction["now"]): readonly Correction[] =>
@@ -29,6 +31,18 @@ export const breaks: readonly Break[] = [
   {
     row: "`GET /services/events`",
     responses: inListsOfRoutes({ "body.routes.watchServices.path": "/services/-/events" }),
+  },
+  {
+    row: "`--shared` or `--no-shared`",
+    flags: ["token --shared", "token --no-shared"],
+    edits: [{ file: "examples/sale/start.mjs", from: ", shared: true", to: "" }],
+    responses: [
+      ...["create", "remove the mark"].map((name) => ({ request: `shared token: ${name}`, now: invalidBody })),
+      ...["read", "a holder reads it", "change without the mark"].map((name) => ({
+        request: `shared token: ${name}`,
+        now: { "body.shared": gone } as const,
+      })),
+    ],
   },
   {
     row: "`(await synod.delete(key)).deleted`",
@@ -43,3 +57,5 @@ export const breaks: readonly Break[] = [
 ];
 
 export const changedResponses: readonly Correction[] = breaks.flatMap(({ responses = [] }) => responses);
+
+export const removedFlags: readonly string[] = breaks.flatMap(({ flags = [] }) => flags);

@@ -18,6 +18,16 @@ export interface Correction {
   readonly now: Readonly<Record<string, Json | typeof gone>>;
 }
 
+/** In a correction: the request is now refused for its body. */
+export const invalidBody: Correction["now"] = {
+  status: 400,
+  headers: "~object",
+  body: {
+    ...{ type: "urn:synod:problem:invalid-body", title: "~string", status: 400, detail: "~string" },
+    ...{ code: "invalid-body", retryable: false, outcome: "not-applied" },
+  },
+};
+
 export const correctionsOf = (release: Release, all: readonly Correction[]): readonly Correction[] =>
   all.filter(({ version = release }) => version === release);
 

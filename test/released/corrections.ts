@@ -2,7 +2,7 @@
  * Responses about the stored data of a release that differ from what that release answered. They last as long as its
  * data. `released-data.test.ts` prints a ready entry for each difference. `breaks.ts` has the responses of the API.
  */
-import type { Correction } from "./correct.ts";
+import { invalidBody, type Correction } from "./correct.ts";
 
 export const corrections: readonly (Correction & { readonly reason: string })[] = [
   ...[
@@ -20,6 +20,11 @@ export const corrections: readonly (Correction & { readonly reason: string })[] 
     request,
     now: { "headers.synod-consistency": "~string" },
     reason: "the header says whether the request had to wait, and the push may be over before it arrives",
+  })),
+  ...["all-killed", "all-backup"].map((set) => ({
+    request: `${set}: sharedToken, remove the mark`,
+    now: invalidBody,
+    reason: "no request sets or removes the mark `shared`, which goes on protecting its token",
   })),
   ...["kinds: status", "kinds: status of a trimmed log"].map((request) => ({
     version: "0.3.0" as const,

@@ -7,7 +7,12 @@ const rules = [{ ns: "default", on: "keys", prefix: "page/", may: ["read"] }];
 
 /** @param client has no namespace. @returns the token's secret. */
 export async function writeSharedToken(client: Client): Promise<Json> {
-  const { body } = await client.send("create", "POST /tokens", { name: "page", rules, shared: true });
+  const marked = await client.send("create", "POST /tokens", { name: "page", rules, shared: true });
+  // A server that refuses the mark protects the token without it.
+  const { body } =
+    marked.status === 400
+      ? await client.send("create without the mark", "POST /tokens", { name: "page", rules })
+      : marked;
   return { secret: textIn(body, "secret") };
 }
 

@@ -6,7 +6,7 @@ import gateway from "../../workers/gateway.ts";
 import { under } from "../../workers/package.ts";
 
 const browser = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
-const guarded = { ...env, SYNOD_OPEN: "false", SYNOD_TOKEN: "secret" };
+const guarded = { ...env, SYNOD_OPEN: "false", SYNOD_TOKEN: "the-root-token-of-this-test" };
 const policy =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
@@ -53,7 +53,7 @@ it.each([
   "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2",
 ])("leaves Accept: %s to the list of routes, which needs a token", async (accept) => {
   expect((await ask("/", { accept })).status).toBe(401);
-  const response = await ask("/", { accept, authorization: "Bearer secret" });
+  const response = await ask("/", { accept, authorization: "Bearer the-root-token-of-this-test" });
   expect(await response.json()).toMatchObject({ name: "synod" });
   expect(response.headers.get("vary")).toBe("Accept");
 });

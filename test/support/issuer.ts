@@ -12,6 +12,8 @@ export class Issuer {
   readonly #privateKey: CryptoKey;
   keyId = "first";
   status = 200;
+  /** The statuses of the next responses, before `status` applies again. */
+  nextStatuses: number[] = [];
   /** Replaces fields of the discovery document. */
   discovery: object = {};
   /** The claims of the JWT that `/actions` hands out. */
@@ -29,7 +31,9 @@ export class Issuer {
     const { publicKey, privateKey } = await generateKeyPair("RS256");
     const issuer = new Issuer(publicKey, privateKey);
     const listener: RequestListener = (request, response) => {
-      void issuer.#answer(request).then((json) => response.writeHead(issuer.status).end(JSON.stringify(json)));
+      // As behind a firewall that refuses clients without a name.
+      const status = request.headers["user-agent"] === undefined ? 403 : (issuer.nextStatuses.shift() ?? issuer.status);
+      void issuer.#answer(request).then((json) => response.writeHead(status).end(JSON.stringify(json)));
     };
     const server = certificate === undefined ? createServer(listener) : createHttpsServer(certificate, listener);
     return Object.assign(issuer, await served(server));

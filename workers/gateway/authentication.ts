@@ -15,7 +15,7 @@ import { isEtcdPath } from "../compat/etcd/routes.ts";
 import type { RequestContext } from "../context.ts";
 import { checksDeletionOnArrival, refuseDeleted } from "../features/namespaces/deleted.ts";
 import { audit, auditRefusal, auditRoot } from "../http/permissions/audit.ts";
-import { isRootSecret, secretIn, tokenNotSet, unauthorized } from "../http/permissions/auth.ts";
+import { isRootSecret, secretIn, tokenNotSet, unauthorized, wrongTokenDetail } from "../http/permissions/auth.ts";
 import { refuseForeignPages } from "../http/permissions/cors.ts";
 import { actingAs } from "../http/permissions/permit.ts";
 import { anonymous } from "../http/permissions/principal.ts";
@@ -45,7 +45,7 @@ type Presented =
   | { readonly kind: "uuid"; readonly secret: string }
   /** It begins like an API token, but its length or its checksum is wrong. */
   | { readonly kind: "mistyped" }
-  | { readonly kind: "other" };
+  | { readonly kind: "other"; readonly secret: string };
 
 function classify(secret: string | null, env: Bindings): Presented {
   if (secret === null) return { kind: "none" };
@@ -53,11 +53,10 @@ function classify(secret: string | null, env: Bindings): Presented {
   return { kind: formOf(secret).type, secret };
 }
 
-/** What the client is told about each kind of secret that is refused without a lookup. */
+/** What the client is told about a missing or a mistyped secret. */
 const refusals = {
   none: "send the header Authorization: Bearer <token>",
   mistyped: "the token is incomplete or mistyped",
-  other: "the token is wrong",
 } as const;
 
 /** A login carries its proof in the body, and gets an API token for it. */
@@ -116,7 +115,7 @@ export function authenticate(request: Request, env: Bindings, execution: Executi
 
   if (kind === "none" && isPublicTime(path, env)) return actingAs(contextOf(request, env, execution), anonymous);
 
-  const problem = unauthorized(refusals[kind]);
+  const problem = unauthorized(kind === "other" ? wrongTokenDetail(presented.secret, env) : refusals[kind]);
   auditStranger(problem, () => contextOf(request, env, execution, unvalidatedNamespace));
   throw problem;
 }

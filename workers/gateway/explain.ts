@@ -81,9 +81,10 @@ function appOf(routes: readonly Served[], contexts: WeakMap<Request, RequestCont
 
 /** Skips the handler if the route's declaration alone determines all permissions. */
 function withoutNeedlessHandler(one: Served): Served {
-  const { permission, method } = one.route;
+  const { id, permission, method } = one.route;
   if (permission === "root-token") return { ...one, handler: () => answerProblem(needsRoot(), method) };
-  const isDeclared = typeof permission === "string" || permission.scope === "namespace";
+  // The handler of `revokeOwnToken` needs the caller's stored token, which a dry run lacks.
+  const isDeclared = typeof permission === "string" || permission.scope === "namespace" || id === "revokeOwnToken";
   return isDeclared ? { ...one, handler: () => new Response(null) } : one;
 }
 

@@ -44,14 +44,14 @@ export function NewToken(): VNode {
   const [created, setCreated] = useState<WithSecret | null>(null);
   const [isSending, setSending] = useState(false);
 
-  async function create(name: string, days: string, isShared: boolean): Promise<void> {
+  async function create(name: string, days: string): Promise<void> {
     if (isSending) return;
     setSending(true);
     const rules = drafts.map(({ prefix, ...rule }) =>
       prefix === "" || isUnnamed(rule.on) ? rule : { ...rule, prefix },
     );
     const expiry = days !== "" && { expires: Date.now() + Number(days) * dayMs };
-    const body = jsonBody({ name, rules, ...expiry, ...(isShared && { shared: true }) });
+    const body = jsonBody({ name, rules, ...expiry });
     await write<WithSecret>({ method: "POST", path: "/tokens", ...body, isUnkeyed: true }).then(
       setCreated,
       (thrown: unknown) => setError(failureOf(thrown)),
@@ -68,7 +68,7 @@ export function NewToken(): VNode {
     >
       {created !== null && <SecretDialog secret={created.secret} close={() => go(linkTo("tokens", created.name))} />}
       <Panel title="Name and rules">
-        <Form class="form" submit={(field) => void create(field("name"), field("days"), field("shared") !== "")}>
+        <Form class="form" submit={(field) => void create(field("name"), field("days"))}>
           <div class="inputs">
             <label>
               Name
@@ -79,10 +79,6 @@ export function NewToken(): VNode {
               <input name="days" type="number" min="1" placeholder="as your token" />
             </label>
           </div>
-          <label class="check">
-            <input name="shared" type="checkbox" />
-            Shared, as in a web page: its holders cannot revoke, rotate or change it
-          </label>
           {drafts.map((draft, at) => (
             <fieldset class="inputs">
               <legend>Rule {at + 1}</legend>

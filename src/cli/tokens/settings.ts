@@ -30,8 +30,6 @@ export const settingFlags = {
   },
   rate: { value: "NUMBER", about: "requests per second at each gateway (a running Worker), or none" },
   "max-bytes": { value: "NUMBER", about: "the largest body of a request, or none" },
-  shared: { about: "for a secret that many hold, as in a web page: they cannot revoke, rotate or change the token" },
-  "no-shared": { about: "the token is not shared, so a holder can revoke it" },
   issuer: { value: "URL", about: "makes it a trust: JWTs of this issuer can be exchanged for it" },
   audience: {
     value: "TEXT",
@@ -111,8 +109,10 @@ function expiryIn(text: string, now: number): number | string | null {
   throw new UsageError(`--expires must be a duration such as 90d, a time such as 2027-06-01T00:00:00Z, or never`);
 }
 
+type Claims = Readonly<Record<string, readonly string[]>>;
+
 /** Parses `--claims`, what a JWT must contain. A claim that is named several times accepts each of its values. */
-function claimsIn(text: string): Readonly<Record<string, readonly string[]>> {
+function claimsIn(text: string): Claims {
   const claims = new Map<string, string[]>();
   for (const pair of readList("--claims", text) ?? []) {
     const [, claim, value] = /^([^=]+)=(.+)$/s.exec(pair) ?? [];
@@ -122,18 +122,32 @@ function claimsIn(text: string): Readonly<Record<string, readonly string[]>> {
   return Object.fromEntries(claims);
 }
 
+/**
+ * The claims of a trust after `synod token change`. A claim that vanished would let in more JWTs, such as those of every
+ * branch, so the command line must name it.
+ * @param given from `--claims`. @param dropText the value of `--drop-claims`. @throws {UsageError}
+ */
+export function changedClaims(stored: Claims, given: Claims | undefined, dropText: string | undefined): Claims {
+  const dropped = readList("--drop-claims", dropText) ?? [];
+  const unknown = dropped.find((claim) => !Object.hasOwn(stored, claim));
+  if (unknown !== undefined) throw new UsageError(`--drop-claims names ${unknown}, but the token has no such claim`);
+  const kept = Object.entries(stored).filter(([claim]) => !dropped.includes(claim));
+  if (given === undefined) return Object.fromEntries(kept);
+
+  const both = dropped.find((claim) => Object.hasOwn(given, claim));
+  if (both !== undefined) throw new UsageError(`--claims and --drop-claims both name ${both}`);
+  const lacking = kept.map(([claim]) => claim).filter((claim) => !Object.hasOwn(given, claim));
+  if (lacking.length === 0) return given;
+  const names = lacking.join(",");
+  throw new UsageError(`--claims lacks ${names}: repeat each claim that stays, or pass --drop-claims ${names}`);
+}
+
 const defined = <T extends object>(fields: T): Partial<T> =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Partial<T>;
 
-function readShared(switches: ReadonlySet<string>): boolean | undefined {
-  if (!switches.has("no-shared")) return switches.has("shared") ? true : undefined;
-  if (switches.has("shared")) throw new UsageError("give either --shared or --no-shared");
-  return false;
-}
-
 export interface GivenSettings {
   readonly rules?: readonly Rule[];
-  readonly trust?: object;
+  readonly trust?: { readonly claims?: Claims | undefined };
 }
 
 /** @returns the fields of `POST /tokens` that the command line gives. @throws {UsageError} */
@@ -157,7 +171,6 @@ export function settingsOf(
     addresses: addresses === "any" ? [] : readList("--addresses", addresses),
     rate: rate === "none" ? null : readInteger("--rate", rate, 1),
     maxBytes: maxBytes === "none" ? null : readInteger("--max-bytes", maxBytes, 1),
-    shared: readShared(switches),
   });
   return { ...limits, ...(rules.length > 0 && { rules }), ...(Object.keys(trust).length > 0 && { trust }) };
 }

@@ -7,16 +7,15 @@ export const tokenLimits = {
   tokenRules: 100,
   tokenAddresses: 50,
   tokenBodyBytes: 32 * KiB,
-  /** How long a rotated secret stays valid by default and at most, in seconds. */
-  overlapSeconds: 86_400,
+  /** How long a rotated secret stays valid at most, in seconds. */
   overlapSecondsMax: 366 * 86_400,
   /** A token's largest `rate`, per second, and `maxBytes`. A body of unknown length is buffered up to `maxBytes`. */
   tokenRateMax: 1_000_000,
   tokenBytesMax: 16 * MiB,
   /** The longest chain of API tokens in which each token was used to create or rotate a secret of the next. */
   tokenIssuers: 16,
-  /** The root token should have at least this many characters, because guesses are not limited. */
-  rootTokenCharacters: 20,
+  /** The root token must have at least this many characters, because guesses are not limited. */
+  rootTokenCharacters: 16,
   /** How often a change of a token is tried if other changes come between its read and its write. */
   tokenChangeAttempts: 8,
 

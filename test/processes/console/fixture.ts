@@ -12,9 +12,9 @@ import { isMissing } from "../../support/missing.ts";
 
 export const it = anyTest.skipIf(isMissing(chromiumPath === undefined ? noChromium : null));
 
-/** Below this path, the same Synod demands an API token. */
+/** Below this path, and for a request with the header `x-guarded`, the same Synod demands an API token. */
 export const guardedPrefix = "/tools/synod";
-export const rootToken = "root-secret";
+export const rootToken = "the-root-token-of-the-console";
 
 const packaged = JSON.stringify(resolve(import.meta.dirname, "../../../workers/package.ts"));
 const worker = `import synod, { under } from ${packaged};
@@ -23,6 +23,7 @@ let guarded;
 export default {
   fetch(request, env, ctx) {
     guarded ??= { ...env, SYNOD_OPEN: "false", SYNOD_TOKEN: "${rootToken}" };
+    if (request.headers.has("x-guarded")) return synod.fetch(request, guarded, ctx);
     return under("${guardedPrefix}", request, guarded, ctx) ?? synod.fetch(request, env, ctx);
   },
 };`;

@@ -12,11 +12,15 @@ async function tokenFor({ namespace, ask }: Fixture, rules: readonly object[]): 
   return (await ask<{ secret: string }>("POST", "/tokens", body)).secret;
 }
 
+/** Makes Synod demand a token also without a prefix. */
+const guardOrigin = async ({ context }: Fixture): Promise<void> => context.setExtraHTTPHeaders({ "x-guarded": "true" });
+
 it("asks for a token in the middle of an edit, and keeps the view, the text and then the token", async () => {
   const fixture = await createFixture();
   const { url, namespace, synod, page, button, sees, ask } = fixture;
   await synod.put("a", "old");
-  await page.goto(`${url}${guardedPrefix}#/keys/a?ns=${namespace}`);
+  await guardOrigin(fixture);
+  await page.goto(`${url}/#/keys/a?ns=${namespace}`);
   await signIn(fixture, await tokenFor(fixture, [{ on: "keys", may: ["read", "write"] }]));
   await button("Edit").click();
   await page.getByRole("textbox").fill("unsaved");
@@ -36,22 +40,46 @@ it("asks for a token in the middle of an edit, and keeps the view, the text and 
   expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
 });
 
-it("works below a prefix with and without a slash, and remembers a token only on request", async () => {
+it("remembers a token on request, if Synod has its origin to itself", async () => {
   const fixture = await createFixture();
-  const { url, namespace, synod, context, page, requests } = fixture;
+  const { url, namespace, synod, context, page } = fixture;
   await synod.put("here", "");
-  await page.goto(`${url}${guardedPrefix}/`);
+  await guardOrigin(fixture);
+  await page.goto(url);
   await page.getByLabel("Remember").check();
   await signIn(fixture, rootToken);
   const tab = await context.newPage();
+  await tab.goto(`${url}/ns/${namespace}/#/keys`);
+  await tab.getByRole("link", { name: "here" }).waitFor();
+});
+
+it("stores no token below a prefix, where an app's pages could read it, and deletes a stored one", async () => {
+  const fixture = await createFixture();
+  const { url, page, button } = fixture;
+  await page.goto(`${url}${guardedPrefix}/`);
+  const item: [string, string] = [`synod token ${url}${guardedPrefix}`, rootToken];
+  await page.evaluate((stored) => [localStorage, sessionStorage].forEach((one) => one.setItem(...stored)), item);
+  await page.reload();
+  await button("Sign in").waitFor();
+  expect(await page.getByLabel("Remember").count()).toBe(0);
+  await signIn(fixture, rootToken);
+  await button("Sign out").waitFor();
+  expect(await page.evaluate(() => localStorage.length + sessionStorage.length)).toBe(0);
+});
+
+it("works below a prefix with and without a slash", async () => {
+  const fixture = await createFixture();
+  const { url, namespace, synod, page, requests } = fixture;
+  await synod.put("here", "");
   for (const path of [
     `?a#/keys?ns=${namespace}`,
     `/#/keys?ns=${namespace}`,
     `/ns/${namespace}#/keys`,
     `/ns/${namespace}/#/keys`,
   ]) {
-    await tab.goto(`${url}${guardedPrefix}${path}`);
-    await tab.getByRole("link", { name: "here" }).waitFor();
+    await page.goto(`${url}${guardedPrefix}${path}`);
+    await signIn(fixture, rootToken);
+    await page.getByRole("link", { name: "here" }).waitFor();
   }
   expect(
     requests.filter((one) => !one.url().startsWith(`${url}${guardedPrefix}/`) || one.url().includes(rootToken)),
@@ -147,33 +175,25 @@ it("creates a token, shows its secret once, rotates it and revokes it", async ()
   await sees(/keys.*app\/.*read, write/s);
   expect(await page.content()).not.toContain(secret);
   await button("Rotate").click();
-  await button("Rotate", page.getByRole("dialog")).click();
-  const next = await takeSecret();
+  const rotate = async (choice: string): Promise<string> => {
+    await page.getByLabel("The present secret stops working").selectOption({ label: choice });
+    await button("Rotate", page.getByRole("dialog")).click();
+    return takeSecret();
+  };
+  expect(await page.getByRole("dialog").locator("select:invalid").count()).toBe(1);
+  const next = await rotate("in a day");
   await expect.poll(async () => statusWith(next, "app/a")).toBe(200);
   expect(await statusWith(secret, "app/a")).toBe(200);
+  await button("Rotate").click();
+  const last = await rotate("now, as it must after a leak");
+  await expect.poll(async () => statusWith(secret, "app/a")).toBe(401);
+  expect(await statusWith(last, "app/a")).toBe(200);
   await show("keys/app%2Fa");
   // The history names the token.
   await rows.first().getByRole("link").last().click();
   await sees(`Name${namespace}`);
   await confirm("Revoke");
-  await expect.poll(async () => statusWith(next, "app/a")).toBe(401);
-});
-
-it("creates a shared token, and marks only that one in the list", async () => {
-  const { url, namespace, page, show, rows, button, sees, ask } = await createFixture();
-  await ask("POST", "/tokens", { name: `${namespace}-own`, rules: [{ ns: namespace, on: "keys", may: ["read"] }] });
-  await show("new-token");
-  await page.getByLabel("Name", { exact: true }).fill(`${namespace}-page`);
-  await page.getByLabel("Shared").check();
-  await button("Create").click();
-  const headers = { authorization: `Bearer ${await page.getByRole("dialog").locator("pre").innerText()}` };
-  await button("Done").click();
-  await sees("SharedIts holders cannot revoke");
-  expect((await fetch(`${url}${guardedPrefix}/tokens/self`, { method: "DELETE", headers })).status).toBe(403);
-  await show("tokens");
-  const textOfRow = async (name: string): Promise<string> => rows.filter({ hasText: name }).innerText();
-  expect(await textOfRow(`${namespace}-page`)).toContain("shared");
-  expect(await textOfRow(`${namespace}-own`)).not.toContain("shared");
+  await expect.poll(async () => statusWith(last, "app/a")).toBe(401);
 });
 
 it("switches the namespace from a list or by name, and keeps it in links", async () => {

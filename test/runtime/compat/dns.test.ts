@@ -272,7 +272,7 @@ describe("a replica", () => {
 });
 
 it("requires the token, like every route", async () => {
-  const closed = { ...env, SYNOD_OPEN: "", SYNOD_TOKEN: "right" };
+  const closed = { ...env, SYNOD_OPEN: "", SYNOD_TOKEN: "the-right-root-token" };
   const ask = async (headers = {}): Promise<Response> =>
     gateway.fetch(
       new Request("http://synod.test/dns-query?name=synod&type=SOA", { headers }),
@@ -280,5 +280,5 @@ it("requires the token, like every route", async () => {
       createExecutionContext(),
     );
   await expectProblem(await ask(), 401, "unauthorized");
-  expect((await ask({ authorization: "Bearer right" })).status).toBe(200);
+  expect((await ask({ authorization: "Bearer the-right-root-token" })).status).toBe(200);
 });

@@ -16,7 +16,7 @@ async function at(bindings: Partial<Bindings>, path: string, init: RequestInit =
   return response;
 }
 
-const closed = { SYNOD_OPEN: "", SYNOD_TOKEN: "right" };
+const closed = { SYNOD_OPEN: "", SYNOD_TOKEN: "the-right-root-token" };
 const bearing = (value: string): RequestInit => ({ headers: { authorization: value } });
 
 describe("the token", () => {
@@ -26,16 +26,25 @@ describe("the token", () => {
     await expectProblem(response, 401, "unauthorized");
   });
 
-  it.each(["Bearer wrong", "Bearer", "Bearer ", "Basic right", "right", "Bearer right right", "Bearer Right", ""])(
-    "is not %j",
+  it.each([
+    "Bearer wrong",
+    "Bearer",
+    "Bearer ",
+    "Basic the-right-root-token",
+    "the-right-root-token",
+    "Bearer the-right-root-token right",
+    "Bearer The-Right-Root-Token",
+    "",
+  ])("is not %j", async (header) => {
+    await expectProblem(await at(closed, "/", bearing(header)), 401, "unauthorized");
+  });
+
+  it.each(["Bearer the-right-root-token", "bearer the-right-root-token", "BEARER  the-right-root-token"])(
+    "is %j",
     async (header) => {
-      await expectProblem(await at(closed, "/", bearing(header)), 401, "unauthorized");
+      expect((await at(closed, "/", bearing(header))).status).toBe(200);
     },
   );
-
-  it.each(["Bearer right", "bearer right", "BEARER  right"])("is %j", async (header) => {
-    expect((await at(closed, "/", bearing(header))).status).toBe(200);
-  });
 
   it("keeps writes out, and says that nothing happened", async () => {
     await expectProblem(await at(closed, "/kv/a", { method: "PUT", body: "x" }), 401, "unauthorized", "not-applied");
@@ -49,12 +58,12 @@ describe("the token", () => {
   });
 
   it("is not asked for where the gateway is open", async () => {
-    expect((await at({ SYNOD_OPEN: "true", SYNOD_TOKEN: "right" }, "/")).status).toBe(200);
+    expect((await at({ SYNOD_OPEN: "true", SYNOD_TOKEN: "the-right-root-token" }, "/")).status).toBe(200);
   });
 
   it("keeps decisions out of shared caches", async () => {
     const ns = freshNamespace();
-    const headers = { authorization: "Bearer right" };
+    const headers = { authorization: "Bearer the-right-root-token" };
     expect((await at(closed, `${ns}/decisions/a`, { method: "PUT", body: "x", headers })).status).toBe(201);
     const shown = await at(closed, `${ns}/decisions/a`, { headers });
     expect(shown.headers.get("cache-control")).toBe("private, max-age=31536000, immutable");
@@ -158,8 +167,8 @@ describe("the time for waiting", () => {
 
 describe("a token with characters that a subprotocol may not have", () => {
   it.each([
-    ["a/b+c==", "YS9iK2M5", 401],
-    ["a/b+c==", "YS9iK2M9PQ", 101],
+    ["twelve-chars-a/b+c==", "dHdlbHZlLWNoYXJzLWEvYitjOQ", 401],
+    ["twelve-chars-a/b+c==", "dHdlbHZlLWNoYXJzLWEvYitjPT0", 101],
   ])("%s may come as base64url: %s", async (token, encoded, status) => {
     const headers = { upgrade: "websocket", "sec-websocket-protocol": `synod, bearer-base64url.${encoded}` };
     const response = await at({ SYNOD_OPEN: "", SYNOD_TOKEN: token }, "/time", { headers });
@@ -209,7 +218,7 @@ describe("SYNOD_PUBLIC_TIME", () => {
 
 describe("[Z15] the limit of an address on requests for the time", () => {
   const spent = { TIME_RATE: { limit: async () => Promise.resolve({ success: false }) } };
-  const withToken = { "cf-connecting-ip": "203.0.113.1", authorization: "Bearer right" };
+  const withToken = { "cf-connecting-ip": "203.0.113.1", authorization: "Bearer the-right-root-token" };
 
   it.each(["/time", "/time?region=weur", "/time/regions"])("spares %s with a token", async (path) => {
     expect((await at({ ...closed, ...spent }, path, { headers: withToken })).status).toBe(200);
@@ -304,7 +313,12 @@ describe("a web page", () => {
     const listed = { SYNOD_ORIGINS: "https://other.test, https://elsewhere.test" };
     const put = { method: "PUT", body: "x" };
     for (const bindings of [listed, { ...listed, ...closed }]) {
-      const response = await sent("/ns/cors/kv/a", { ...foreign, authorization: "Bearer right" }, put, bindings);
+      const response = await sent(
+        "/ns/cors/kv/a",
+        { ...foreign, authorization: "Bearer the-right-root-token" },
+        put,
+        bindings,
+      );
       expect(response.ok).toBe(true);
       expect(response.headers.get("access-control-allow-origin")).toBe("https://elsewhere.test");
       expect(response.headers.get("access-control-expose-headers")).toBe("*");

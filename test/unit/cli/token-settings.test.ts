@@ -1,7 +1,7 @@
 /** How `synod token` reads rules, limits and the JWT of an exchange. */
 import { expect, it } from "vitest";
 import { jwtOf } from "../../../src/cli/tokens/jwt.ts";
-import { readRule, readSeconds, ruleToText, settingsOf } from "../../../src/cli/tokens/settings.ts";
+import { changedClaims, readRule, readSeconds, ruleToText, settingsOf } from "../../../src/cli/tokens/settings.ts";
 
 it.each([
   ["shop:keys:read,write:orders/*", { ns: "shop", on: "keys", prefix: "orders/", may: ["read", "write"] }],
@@ -58,12 +58,21 @@ it.each([
   expect(() => settingsOf([], values, 0)).toThrow(/--/);
 });
 
-it("sends `shared` only for --shared or --no-shared", () => {
-  const settingsWith = (...switches: string[]): object => settingsOf([], {}, 0, new Set(switches));
-  expect(settingsWith()).toStrictEqual({});
-  expect(settingsWith("shared")).toEqual({ shared: true });
-  expect(settingsWith("no-shared")).toEqual({ shared: false });
-  expect(() => settingsWith("shared", "no-shared")).toThrow("either --shared or --no-shared");
+const storedClaims = { repository_id: ["1"], ref: ["main"] };
+
+it.each([
+  [{ repository_id: ["2"] }, undefined, "--claims lacks ref: repeat each claim that stays, or pass --drop-claims ref"],
+  [undefined, "constructor", "has no such claim"],
+  [storedClaims, "ref", "both name ref"],
+])("refuses a change to the claims %j that drops %s", (given, dropped, message) => {
+  expect(() => changedClaims(storedClaims, given, dropped)).toThrow(message);
+});
+
+it("changes and adds claims, and drops those that the command line names", () => {
+  const more = { repository_id: ["2"], ref: ["next"], environment: ["production"] };
+  expect(changedClaims(storedClaims, more, undefined)).toEqual(more);
+  expect(changedClaims(storedClaims, undefined, "ref")).toEqual({ repository_id: ["1"] });
+  expect(changedClaims(storedClaims, { sub: ["a"] }, "ref,repository_id")).toEqual({ sub: ["a"] });
 });
 
 it("reads durations", () => {

@@ -39,18 +39,29 @@ describe("the settings of a local Synod", () => {
   });
 
   it("ask for the root token if it is set", () => {
-    const environment = { SYNOD_TOKEN: "first\r", SYNOD_TOKEN_NEXT: "second", SYNOD_AUDIT: "false" };
+    const environment = {
+      SYNOD_TOKEN: "the-first-root-token\r",
+      SYNOD_TOKEN_NEXT: "the-next-root-token",
+      SYNOD_AUDIT: "false",
+    };
     expect(settingsBindings({ environment })).toMatchObject({
       ...environment,
-      SYNOD_TOKEN: "first",
+      SYNOD_TOKEN: "the-first-root-token",
       SYNOD_OPEN: "false",
     });
   });
 
   it.each([
     [{ SYNOD_TOKEN: "two words" }, /^SYNOD_TOKEN must have only visible ASCII characters$/],
-    [{ SYNOD_TOKEN: "first", SYNOD_TOKEN_NEXT: "grün" }, /^SYNOD_TOKEN_NEXT must have only visible ASCII characters$/],
-    [{ SYNOD_TOKEN_NEXT: "second" }, /needs SYNOD_TOKEN/],
+    [
+      { SYNOD_TOKEN: "the-first-root-token", SYNOD_TOKEN_NEXT: "grün" },
+      /^SYNOD_TOKEN_NEXT must have only visible ASCII characters$/,
+    ],
+    [
+      { SYNOD_TOKEN: "x".repeat(15) },
+      /^SYNOD_TOKEN must have at least 16 characters: use the output of openssl rand -hex 32$/,
+    ],
+    [{ SYNOD_TOKEN_NEXT: "the-next-root-token" }, /needs SYNOD_TOKEN/],
   ])("refuse a root token that cannot work, and do not print it: %j", (environment, message) => {
     expect(() => settingsBindings({ environment })).toThrow(message);
   });

@@ -26,7 +26,9 @@ it("each break has one row in the changelog, and no row has two entries", () => 
 });
 
 it("each break changes a response or a program of the last release", () => {
-  expect(breaks.filter(({ responses = [], edits = [] }) => responses.length + edits.length === 0)).toEqual([]);
+  expect(
+    breaks.filter(({ responses = [], edits = [], flags = [] }) => [...responses, ...edits, ...flags].length === 0),
+  ).toEqual([]);
   expect(idleCorrections(changedResponses, [readRecording(lastRelease, "api")])).toEqual([]);
 });
 

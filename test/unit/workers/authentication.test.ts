@@ -12,7 +12,7 @@ import { always, Deployment, settingsWith } from "./features/tokens/deployment.t
 
 beforeEach(digestAtOnce);
 
-const rootTokens = { SYNOD_TOKEN: "the-root-token", SYNOD_TOKEN_NEXT: "the-next-root-token" };
+const rootTokens = { SYNOD_TOKEN: "the-first-root-token", SYNOD_TOKEN_NEXT: "the-next-root-token" };
 const closed = rootTokens;
 const open = { SYNOD_OPEN: "true" };
 const unconfigured = {};
@@ -38,9 +38,15 @@ async function inOutage(synod: Deployment, format: SecretFormat): Promise<string
   return secret;
 }
 
-async function enter(synod: Deployment, env: object, secret: string | null, path: string): Promise<RequestContext> {
+async function enter(
+  synod: Deployment,
+  env: object,
+  secret: string | null,
+  path: string,
+  host = "127.0.0.1",
+): Promise<RequestContext> {
   const headers = secret === null ? {} : { authorization: `Bearer ${secret}` };
-  const request = new Request(`http://127.0.0.1${path}`, { headers });
+  const request = new Request(`http://${host}${path}`, { headers });
   const gateway = synod.gateway();
   return authenticate(request, env, {}, (_request, _env, _execution, unchecked) => ({
     ...gateway,
@@ -102,6 +108,42 @@ describe("the root token", () => {
       expect(synod.calls).toBe(0);
     },
   );
+});
+
+describe("a root token of fewer than 16 characters", () => {
+  const [short, enough] = ["x".repeat(15), "x".repeat(16)];
+
+  it.each(["SYNOD_TOKEN", "SYNOD_TOKEN_NEXT"])("is refused as %s, like a wrong guess, with its cause", async (name) => {
+    for (const secret of [short, "guess"]) {
+      await expect(enter(new Deployment(), { ...closed, [name]: short }, secret, "/kv/a")).rejects.toMatchObject({
+        code: "unauthorized",
+        message: expect.stringContaining(`${name} has fewer than 16 characters`) as unknown,
+      });
+    }
+  });
+
+  it("locks out neither API tokens nor the other root token", async () => {
+    const [synod, env] = [new Deployment(), { SYNOD_TOKEN: short, SYNOD_TOKEN_NEXT: enough }];
+    expect(await outcomeOf(synod, env, await stored(synod, "synod"))).toBe("app");
+    expect(await outcomeOf(synod, env, enough)).toBe("root");
+  });
+});
+
+describe("SYNOD_OPEN", () => {
+  const deployed = "synod.example.workers.dev";
+
+  it.each([open, { ...open, ...rootTokens }])("does not open a public host name: %j", async (env) => {
+    const entered = enter(new Deployment(), env, null, "/kv/a", deployed);
+    await expect(entered).rejects.toThrow("set SYNOD_TOKEN and remove SYNOD_OPEN");
+  });
+
+  it.each([
+    ["localhost:8787", open],
+    ["synod", open],
+    [deployed, { ...open, SYNOD_HOSTS: deployed }],
+  ])("opens %s with %j", async (host, env) => {
+    expect((await enter(new Deployment(), env, null, "/kv/a", host)).principal.root).toBe(true);
+  });
 });
 
 describe("a refusal", () => {

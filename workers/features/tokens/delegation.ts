@@ -1,7 +1,7 @@
 /**
  * What a token with `tokens:read` or `tokens:write` may do with another token. It needs that permission in every
  * namespace of the other's rules. It cannot grant more than its own rules, lifetime, addresses or limits (SPEC Z16).
- * A shared token changes no token (Z34).
+ * A token with the stored mark `shared` changes no token (Z34).
  */
 import { covers, firstRuleBeyond, type Holder } from "../../../src/tokens/coverage.ts";
 import { onAll } from "../../../src/tokens/needs.ts";

@@ -37,6 +37,7 @@ export async function requireAcceptable(
   before: Trust | null,
   trust: Trust,
 ): Promise<void> {
+  refuseInnerStars(before, trust);
   const missing = missingOwnerOf(trust);
   if (missing !== null && (before === null || wideningsOf(before, trust).length > 0)) {
     throw new Problem("invalid-body", `trust.claims: ${missing}. ${anyOwnerAdvice}`);
@@ -46,6 +47,17 @@ export async function requireAcceptable(
   for await (const one of eachTrust(context, trust.issuer)) if (one.id !== id) others += 1;
   if (others < limits.tokens.trustsPerIssuer) return;
   throw new Problem("invalid-body", `trust: at most ${limits.tokens.trustsPerIssuer} trusts may name one issuer`);
+}
+
+/** Only a final `*` is a wildcard, so a value with an earlier one would match no JWT. A stored value may be kept. */
+function refuseInnerStars(before: Trust | null, { claims }: Trust): void {
+  const stored = new Map(Object.entries(before?.claims ?? {}));
+  for (const [claim, values] of Object.entries(claims)) {
+    const starred = values.find((value) => value.slice(0, -1).includes("*") && !stored.get(claim)?.includes(value));
+    if (starred === undefined) continue;
+    const advice = "Require separate claims instead, such as repository=acme/* and ref=refs/heads/main";
+    throw new Problem("invalid-body", `trust.claims.${claim}: ${starred} may have a * only at its end. ${advice}`);
+  }
 }
 
 /** @returns `trust` with a new generation, which invalidates the secrets that were exchanged under `before`. */

@@ -35,7 +35,9 @@ export const secretIn = (headers: Headers, elsewhere: () => string | null): stri
   subprotocolApiToken(headers) ??
   null;
 
-const isSecret = (given: string, expected = ""): boolean => expected !== "" && sameSecret(given, expected);
+const isTooShort = (rootToken: string): boolean => rootToken.length < limits.tokens.rootTokenCharacters;
+
+const isSecret = (given: string, expected = ""): boolean => !isTooShort(expected) && sameSecret(given, expected);
 
 const rootVariables = ["SYNOD_TOKEN", "SYNOD_TOKEN_NEXT"] as const;
 type RootTokens = Readonly<Partial<Record<(typeof rootVariables)[number], string>>>;
@@ -44,13 +46,13 @@ type RootTokens = Readonly<Partial<Record<(typeof rootVariables)[number], string
 export const isRootSecret = (given: string, env: RootTokens): boolean =>
   isSecret(given, env.SYNOD_TOKEN) || isSecret(given, env.SYNOD_TOKEN_NEXT);
 
-export const rootTokenWarnings = (env: RootTokens): readonly string[] =>
-  rootVariables
-    .filter((name) => env[name] && env[name].length < limits.tokens.rootTokenCharacters)
-    .map(
-      (name) =>
-        `${name} has fewer than ${limits.tokens.rootTokenCharacters} characters, so it may be guessed: use the output of openssl rand -hex 32`,
-    );
+/** The reason for refusing a secret that is no token. It must not tell whether the secret equals a short root token. */
+export function wrongTokenDetail(given: string, env: RootTokens): string {
+  const short = rootVariables.find((name) => env[name] && isTooShort(env[name]));
+  if (short === undefined || !isTooShort(given)) return "the token is wrong";
+  const cause = `the server's ${short} has fewer than ${limits.tokens.rootTokenCharacters} characters, so it is not accepted`;
+  return `${cause}. Replace it with the output of openssl rand -hex 32`;
+}
 
 /**
  * A web page cannot set headers on its WebSocket, only subprotocols: `new WebSocket(url, ["synod", "bearer.<token>"])`.

@@ -77,10 +77,10 @@ export function batchOfAuthorized(requests: BatchRequest["requests"]): BatchRequ
   return batch;
 }
 
-/** True for an API token that is marked as shared among many holders, and that may only read in this namespace. */
-function isSharedReader({ access, namespace }: RequestContext): boolean {
+/** True for an API token that may only read in this namespace. */
+function isReader({ access, namespace }: RequestContext): boolean {
   const principal = access?.token.principal;
-  if (principal === undefined || !isStored(principal) || principal.credential.token.shared !== true) return false;
+  if (principal === undefined || !isStored(principal)) return false;
   return principal.rules.every(
     ({ ns, may }) => !coversNamespace(ns, namespace) || may.every((verb) => verb === "read"),
   );
@@ -88,11 +88,11 @@ function isSharedReader({ access, namespace }: RequestContext): boolean {
 
 /**
  * Some writes need no permission, such as the renewal of an own lease. Each still takes a slot of the log and stores an
- * outcome, even if it fails. The holders of a shared token that may only read must not cause that load. So each of their
- * writes needs a permission that the token lacks, and is refused (Z35).
+ * outcome, even if it fails. A token that may only read can be public, as in a web page, and must not cause that load.
+ * So each of its writes needs a permission that it lacks, and is refused (Z35).
  */
 const needsOfAnyWrite = (context: RequestContext): readonly Need[] =>
-  isSharedReader(context) ? [somewhere("keys:write")] : [];
+  isReader(context) ? [somewhere("keys:write")] : [];
 
 /** The message as it will be sent, and the permissions that it needs beyond those that the route has declared. */
 function prepareMessage<Request extends ClientRequest>(

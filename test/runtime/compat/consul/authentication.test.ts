@@ -7,16 +7,16 @@ import { consulError } from "./client.ts";
 
 async function at(path: string, headers: Record<string, string> = {}): Promise<Response> {
   const context = createExecutionContext();
-  const bindings = { ...env, SYNOD_OPEN: "", SYNOD_TOKEN: "right" };
+  const bindings = { ...env, SYNOD_OPEN: "", SYNOD_TOKEN: "the-right-root-token" };
   const response = await gateway.fetch(new Request(`http://synod.test${path}`, { headers }), bindings, context);
   await waitOnExecutionContext(context);
   return response;
 }
 
 it.each([
-  ["", { "x-consul-token": "right" }],
-  ["?token=right", {}],
-  ["", { authorization: "Bearer right" }],
+  ["", { "x-consul-token": "the-right-root-token" }],
+  ["?token=the-right-root-token", {}],
+  ["", { authorization: "Bearer the-right-root-token" }],
 ])("accepts a request with the token: %j %j", async (query, headers) => {
   expect((await at(`/v1/status/peers${query}`, headers)).status).toBe(200);
 });
@@ -31,5 +31,5 @@ it.each([
 });
 
 it("accepts a token in the query string on no other route", async () => {
-  expect((await at("/status?token=right")).status).toBe(401);
+  expect((await at("/status?token=the-right-root-token")).status).toBe(401);
 });

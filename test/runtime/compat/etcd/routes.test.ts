@@ -144,13 +144,13 @@ describe("authentication", () => {
     await waitOnExecutionContext(context);
     return response;
   }
-  const closed = { SYNOD_OPEN: "", SYNOD_TOKEN: "right" };
+  const closed = { SYNOD_OPEN: "", SYNOD_TOKEN: "the-right-root-token" };
 
   it("is the bearer of the token", async () => {
     expect(await etcdError(await at(closed, {}))).toEqual([401, 16, "etcdserver: invalid auth token"]);
     const wrong = await at(closed, { headers: { authorization: "Bearer wrong" } });
     expect(await etcdError(wrong)).toEqual([401, 16, "etcdserver: invalid auth token"]);
-    expect((await at(closed, { headers: { authorization: "Bearer right" } })).status).toBe(200);
+    expect((await at(closed, { headers: { authorization: "Bearer the-right-root-token" } })).status).toBe(200);
     const unset = await at({ SYNOD_OPEN: "", SYNOD_TOKEN: "" }, {});
     expect((await etcdError(unset)).slice(0, 2)).toEqual([503, 14]);
   });
@@ -162,7 +162,7 @@ describe("authentication", () => {
         at(closed, { body: JSON.stringify({ name: "root", password }) }, `${v3}/auth/authenticate`);
       const failed = "etcdserver: authentication failed, invalid user ID or password";
       expect(await etcdError(await login("wrong"))).toEqual([400, 3, failed]);
-      const { token } = await (await login("right")).json<{ readonly token: string }>();
+      const { token } = await (await login("the-right-root-token")).json<{ readonly token: string }>();
       expect((await at(closed, { headers: { authorization: token } }, `${v3}/kv/range`)).status).toBe(200);
       expect((await at(closed, { headers: { authorization: "wrong" } }, `${v3}/kv/range`)).status).toBe(401);
       const status = await at(closed, { body: "{}" }, `${v3}/auth/status`);

@@ -6,7 +6,7 @@ import { Synod } from "../../../../src/client/index.ts";
 import type { Bindings } from "../../../../workers/bindings.ts";
 import gateway from "../../../../workers/gateway.ts";
 
-const offered = { ...env, SYNOD_OPEN: "false", SYNOD_TOKEN: "root-token", SYNOD_PUBLIC_TIME: "true" };
+const offered = { ...env, SYNOD_OPEN: "false", SYNOD_TOKEN: "the-root-token-of-this-test", SYNOD_PUBLIC_TIME: "true" };
 
 function clientAt(address: string, bindings: object, namespace?: string): Synod {
   const fetch = async (url: string, init: RequestInit): Promise<Response> =>

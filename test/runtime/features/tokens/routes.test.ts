@@ -86,8 +86,10 @@ const isOnTokens = (permission: Case["permission"]): boolean =>
   typeof permission === "object" && permission.scope === "tokens";
 
 /** The verb is needed in the namespaces of the other token, and a change also needs that token's own rules. */
-function needsOnTokens({ before, body }: Case, action: string): readonly NeedJson[] {
+function needsOnTokens({ before, body, url }: Case, action: string, namespace: string): readonly NeedJson[] {
   const may = action === "tokens:write" ? "write" : "read";
+  // The token that revokes itself has its other rule in the test's namespace.
+  if (url === "/tokens/self") return [{ ns: namespace, on: "tokens", may }];
   const rules = [...before, { body }].flatMap(
     (one) => (JSON.parse(one.body ?? "{}") as { rules?: Rule[] }).rules ?? [],
   );
@@ -186,7 +188,7 @@ describe.each(cases)("$title", (given) => {
     for (const need of explained) await refuses(need);
     if (isOnTokens(permission)) {
       expect(explained.map(actionOf)).toEqual(declared);
-      await succeedWithLeast(namespace, one, needsOnTokens(one, declared[0] ?? ""));
+      await succeedWithLeast(namespace, one, needsOnTokens(one, declared[0] ?? "", namespace));
       return;
     }
     if (owner !== null) {

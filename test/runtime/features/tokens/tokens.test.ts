@@ -30,7 +30,8 @@ import { bearer, createToken, freshTokenName } from "../../tokens.ts";
 import { routes } from "../../../../workers/gateway/routes.ts";
 import { onlyReads } from "../../../../workers/gateway/only-reads.ts";
 
-const closed = { ...env, SYNOD_OPEN: "", SYNOD_TOKEN: "first", SYNOD_TOKEN_NEXT: "second", SYNOD_AUDIT: "false" };
+const [firstRoot, secondRoot] = ["the-first-root-token", "the-second-root-token"];
+const closed = { ...env, SYNOD_OPEN: "", SYNOD_TOKEN: firstRoot, SYNOD_TOKEN_NEXT: secondRoot, SYNOD_AUDIT: "false" };
 
 async function at(line: string, secret: string | null, init: RequestInit = {}, bindings = {}): Promise<Response> {
   const [method = "", path = ""] = line.split(" ");
@@ -56,25 +57,32 @@ const unknownUuid = (): string => crypto.randomUUID();
 
 it("[Z12] both root tokens work without a lookup, and an unset second one matches nothing", async () => {
   const withoutObjects = { REPLICA: undefined, ACCEPTOR: undefined };
-  for (const secret of ["first", "second"]) {
+  for (const secret of [firstRoot, secondRoot]) {
     const self = await jsonIn(await at("GET /tokens/self", secret, {}, withoutObjects));
     expect(self).toMatchObject({ id: "root", root: true, open: false });
   }
   expect(await statusAt("GET /v1/status/peers?token=", null, {}, { SYNOD_TOKEN_NEXT: "" })).toBe(403);
 });
 
-it("/status warns root, and no other token, of a root token below 20 characters", async () => {
-  const ns = freshNamespace();
-  const { secret } = await createToken([{ ns: ns.slice(4), on: "store", may: ["read"] }]);
-  const long = "x".repeat(20);
-  const warned = async (sent: string, bindings: object): Promise<readonly string[]> => {
-    const { warnings } = await (await at(`GET ${ns}/status`, sent, {}, bindings)).json<{ warnings: string[] }>();
-    return warnings.flatMap((warning) => /^SYNOD_\w+/.exec(warning) ?? []);
-  };
-  expect(await warned("first", {})).toEqual(["SYNOD_TOKEN", "SYNOD_TOKEN_NEXT"]);
-  expect(await warned(long, { SYNOD_TOKEN: long, SYNOD_TOKEN_NEXT: long.slice(1) })).toEqual(["SYNOD_TOKEN_NEXT"]);
-  expect(await warned(long, { SYNOD_TOKEN: long, SYNOD_TOKEN_NEXT: "" })).toEqual([]);
-  expect([await warned(secret, {}), await warned("first", { SYNOD_OPEN: "true" })]).toEqual([[], []]);
+it("[Z34] a token that only reads cannot revoke itself, and its explanation says so", async () => {
+  const ns = freshNamespace().slice(4);
+  const page = await createToken([{ ns, on: "keys", may: ["read"] }]);
+  await expectProblem(await at("DELETE /tokens/self", page.secret), 403, "forbidden", "not-applied");
+  const explained = async (secret: string) =>
+    jsonIn(await at("POST /tokens/self/explain", secret, json({ method: "DELETE", path: `/ns/${ns}/tokens/self` })));
+  expect(await explained(page.secret)).toMatchObject({ allowed: false, invalid: null });
+  expect(await statusAt(`GET /tokens/${page.id}`, firstRoot)).toBe(200);
+
+  const team = await createToken([{ ns, on: "tokens", may: ["write"] }]);
+  expect(await explained(team.secret)).toMatchObject({ allowed: true });
+  expect(await statusAt("DELETE /tokens/self", team.secret)).toBe(200);
+  expect(await statusAt(`GET /tokens/${team.id}`, firstRoot)).toBe(404);
+});
+
+it("refuses a claim that would be dropped from a trust", async () => {
+  const trust = { issuer: "https://issuer.example", audience: "a", claims: { sub: "a", constructor: "b" } };
+  const response = await at("POST /tokens", firstRoot, json({ name: "reserved", rules: [keysIn("/ns/a")], trust }));
+  expect([response.status, await response.text()]).toEqual([400, expect.stringContaining("constructor")]);
 });
 
 it("turns go by the token, whatever the client calls itself, and a guessed secret does not take them", async () => {
@@ -82,7 +90,7 @@ it("turns go by the token, whatever the client calls itself, and a guessed secre
   await at("GET /tokens/self", secret);
   const arrived = vi.spyOn(isolateMemory.clients.activity, "arrived");
   onTestFinished(() => arrived.mockRestore());
-  const sent = { a: secret, b: secret, c: drawSecret(platformRandom, id, "synod"), d: "first" };
+  const sent = { a: secret, b: secret, c: drawSecret(platformRandom, id, "synod"), d: firstRoot };
   for (const [agent, one] of Object.entries(sent))
     await at("GET /version", one, { headers: { "user-agent": agent } }, { SYNOD_GATHER: "true" });
   expect(arrived.mock.calls.map(([name]) => name.trim())).toEqual([id, id, "c", "d"]);
@@ -166,10 +174,11 @@ it("a change takes If-Match, and tells when all gateways know it", async () => {
   for (const line of [`PUT /tokens/${id}`, `POST /tokens/${id}/rotate`, `DELETE /tokens/${id}`]) {
     const { body, headers } = json(line.startsWith("PUT") ? { rules } : {});
     const sent = { body: body ?? null, headers: { ...(headers as object), ...condition } };
-    await expectProblem(await at(line, "first", sent), 412, "precondition-failed", "not-applied");
+    await expectProblem(await at(line, firstRoot, sent), 412, "precondition-failed", "not-applied");
   }
+  await expectProblem(await send("POST", `/tokens/${id}/rotate`), 400, "invalid-body", "not-applied");
   const { secrets } = await (
-    await send("POST", `/tokens/${id}/rotate`)
+    await at(`POST /tokens/${id}/rotate`, firstRoot, json({ overlap: 86_400 }))
   ).json<{ secrets: { ends: number; created: number }[] }>();
   expect(Math.round(((secrets[0]?.ends ?? 0) - (secrets[1]?.created ?? 0)) / 3_600_000)).toBe(24);
 });
@@ -254,10 +263,11 @@ it("[Z12] each route that declares that it changes nothing counts as a read befo
 
 it("only root reaches the system namespace, and none of its keys", async () => {
   const { secret } = await createToken([{ ns: "*", on: "store", may: ["read", "write"] }, keysIn("/ns/*")]);
-  expect([await statusAt("GET /ns/_system/status", "first"), await statusAt("GET /ns/_system/status", secret)]).toEqual(
-    [200, 403],
-  );
-  for (const one of ["first", secret]) {
+  expect([
+    await statusAt("GET /ns/_system/status", firstRoot),
+    await statusAt("GET /ns/_system/status", secret),
+  ]).toEqual([200, 403]);
+  for (const one of [firstRoot, secret]) {
     for (const path of ["/kv/a", "/watch", "/v1/kv/a", "/statuses"])
       expect(await statusAt(`GET /ns/_system${path}`, one)).toBe(400);
   }
@@ -356,7 +366,7 @@ it("etcd's clients log in with a secret as their password", async () => {
   const ns = freshNamespace();
   const { id, secret } = await createToken([keysIn(ns)]);
   const login = async (password: string) => at(`POST ${ns}/v3/auth/authenticate`, null, json({ name: id, password }));
-  for (const password of [secret, "second"])
+  for (const password of [secret, secondRoot])
     expect(await jsonIn(await login(password))).toMatchObject({ token: password });
   for (const password of [unknownUuid(), ""]) expect(await jsonIn(await login(password))).toMatchObject({ code: 3 });
   const range = { body: '{"key":"YQ=="}', headers: { authorization: secret } };
@@ -378,8 +388,8 @@ it("Consul's clients read their token, and cannot log out of one that is not fro
     ExpirationTime: "2999-01-01T00:00:00.000Z",
   };
   expect(await jsonIn(await self(secret))).toMatchObject(shown);
-  expect(await jsonIn(await self("first"))).toMatchObject({
-    SecretID: "first",
+  expect(await jsonIn(await self(firstRoot))).toMatchObject({
+    SecretID: firstRoot,
     Policies: [{ Name: "global-management" }],
   });
   const unknown = await self(unknownUuid());
@@ -394,8 +404,8 @@ it("[Z19] a deployment logs decisions, operators' requests and wrong tokens, and
   onTestFinished(() => spy.mockRestore());
   await put(`${ns}/kv/a`, "1");
   const audited = { SYNOD_AUDIT: "" };
-  await at(`PUT ${ns}/decisions/a`, "first", {}, audited);
-  await at(`GET ${ns}/regions`, "first", {}, audited);
+  await at(`PUT ${ns}/decisions/a`, firstRoot, { body: "1" }, audited);
+  await at(`GET ${ns}/regions`, firstRoot, {}, audited);
   await at(`GET ${ns}/v1/kv/a?token=wrong`, null, { headers: { "cf-connecting-ip": "192.0.2.1" } }, audited);
   await at(`GET ${ns}/kv/a`, unknownUuid(), {}, audited);
   const own = lines.filter((line) => line.includes(ns.slice(4)) && !line.includes('"audit":"root"'));

@@ -34,7 +34,7 @@ const notWriting = [
 
 /** Routes that can write, but not with any request of this test. */
 const notShown = [
-  // A JWT decides, and no API token. `processes/shared-tokens.test.ts` logs out with a real JWT's secret.
+  // A JWT decides, and no API token.
   /^POST \/(tokens\/exchange|v1\/acl\/(login|logout))$/,
   // These repair or initialize the objects of a namespace, and leave its records as they are.
   /^POST \/(doctor\/reload|restore\/acceptors)$/,

@@ -351,12 +351,12 @@ describe("permission to open one", () => {
     await waitOnExecutionContext(context);
     return response;
   }
-  const closed = { SYNOD_OPEN: "", SYNOD_TOKEN: "right" };
+  const closed = { SYNOD_OPEN: "", SYNOD_TOKEN: "the-right-root-token" };
 
   it.each([
-    [{ authorization: "Bearer right" }, null],
-    [{ "sec-websocket-protocol": "synod, bearer.right" }, "synod"],
-    [{ "sec-websocket-protocol": "synod,bearer.right", origin: "https://elsewhere.test" }, "synod"],
+    [{ authorization: "Bearer the-right-root-token" }, null],
+    [{ "sec-websocket-protocol": "synod, bearer.the-right-root-token" }, "synod"],
+    [{ "sec-websocket-protocol": "synod,bearer.the-right-root-token", origin: "https://elsewhere.test" }, "synod"],
   ])("%j may", async (headers, protocol) => {
     const response = await at(closed, headers as Record<string, string>);
     expect([response.status, response.headers.get("sec-websocket-protocol")]).toEqual([101, protocol]);
@@ -369,10 +369,10 @@ describe("permission to open one", () => {
     { authorization: "Bearer wrong" },
     { "sec-websocket-protocol": "synod" },
     { "sec-websocket-protocol": "synod, bearer.wrong" },
-    { "sec-websocket-protocol": "bearer.right" },
-    { "sec-websocket-protocol": "bearer.right, synod" },
-    { "sec-websocket-protocol": "synod, bearer.right, more" },
-    { "sec-websocket-protocol": "synod, bearer.right", upgrade: "" },
+    { "sec-websocket-protocol": "bearer.the-right-root-token" },
+    { "sec-websocket-protocol": "bearer.the-right-root-token, synod" },
+    { "sec-websocket-protocol": "synod, bearer.the-right-root-token, more" },
+    { "sec-websocket-protocol": "synod, bearer.the-right-root-token", upgrade: "" },
   ])("%j may not", async (headers) => {
     await expectProblem(await at(closed, headers as Record<string, string>), 401, "unauthorized");
   });

@@ -1,11 +1,13 @@
 /** `/tokens/self` and `/tokens/exchange`: what a client does with its own API token. */
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
+import { onAll } from "../../../../src/tokens/needs.ts";
 import { isStored } from "../../../http/permissions/token-memory.ts";
 import { jsonOrDefaults } from "../../../http/bodies/bodies.ts";
 import { invalid, secondsSchema } from "../../../http/bodies/fields.ts";
 import { about, fields, integer, named, revisionField, timestamp } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
+import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type ResponseOf, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { revokeSelf } from "../changes.ts";
 import { exchangeJwt } from "../exchange.ts";
@@ -49,22 +51,25 @@ const getRoute = route({
   },
 });
 
-const revokeRoute = route({
-  id: "revokeOwnToken",
-  method: "DELETE",
-  path: "/tokens/self",
-  about: "revoke the API token that sends this request",
-  permission: "any-token",
-  responses: {
-    200: {
-      about:
-        "The token is deleted. If the request's secret was issued in exchange for a JWT, only that secret is deleted. A shared token gets 403 instead",
-      json: revokedSchema,
+const revokeRoute = route(
+  {
+    id: "revokeOwnToken",
+    method: "DELETE",
+    path: "/tokens/self",
+    about: "revoke the API token that sends this request",
+    permission: needs("tokens", "tokens:write"),
+    responses: {
+      200: {
+        about:
+          "The token is deleted. If the request's secret was issued in exchange for a JWT, only that secret is deleted, which needs no permission",
+        json: revokedSchema,
+      },
     },
+    problems: [...readCodes, ...writeCodes, "token-not-found"],
+    example: { url: "/tokens/self", status: 404, success: { id: exampleId, goneBy: 1_798_761_610_000, revision: 3 } },
   },
-  problems: [...readCodes, ...writeCodes, "token-not-found"],
-  example: { url: "/tokens/self", status: 404, success: { id: exampleId, goneBy: 1_798_761_610_000, revision: 3 } },
-});
+  ({ context }) => (context.principal.subject === undefined ? [onAll("tokens:write")] : []),
+);
 
 const exchangeRoute = route({
   id: "exchangeToken",

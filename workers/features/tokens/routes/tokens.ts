@@ -164,8 +164,8 @@ const rotateRoute = route({
   body: jsonOrDefaults(
     v.strictObject({
       overlap: about(
-        "How long the old secret stays valid beside the new one, in seconds. With 0, all old secrets stop working. A token with `trust` ignores this field, and always loses all its secrets",
-        v.optional(secondsSchema(0, limits.tokens.overlapSecondsMax), limits.tokens.overlapSeconds),
+        "How long the old secret stays valid beside the new one, in seconds. With 0, all old secrets stop working, as they must after a leak. Required, except for a token with `trust`, which ignores this field, and always loses all its secrets",
+        v.optional(secondsSchema(0, limits.tokens.overlapSecondsMax)),
       ),
       replace: about(
         "If the token still has two secrets from an earlier rotation, `true` replaces the newer one. Use it if the response to that rotation was lost",

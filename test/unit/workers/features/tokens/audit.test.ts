@@ -11,7 +11,7 @@ import { unauthorized } from "../../../../../workers/http/permissions/auth.ts";
 import * as changes from "../../../../../workers/features/tokens/changes.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
 import { digestAtOnce } from "../../../../support/gateway/http.ts";
-import { always, codeFrom, Deployment, readsKeys, settingsWith } from "./deployment.ts";
+import { always, codeFrom, Deployment, readsKeys, settingsWith, writesTokens } from "./deployment.ts";
 
 beforeEach(digestAtOnce);
 
@@ -162,7 +162,7 @@ describe("[Z19] the audit log", () => {
     }
     const hidden = "/kv/[secret]";
     expect(lines().map((line) => line["path"])).toEqual([
-      hidden,
+      "/kv/short",
       hidden,
       hidden,
       hidden,
@@ -234,7 +234,7 @@ describe("[Z19] the audit log", () => {
   it("has each change of a token, without its secret or digest", async () => {
     const synod = new Deployment();
     const root = synod.gateway("192.0.2.1", true);
-    const { id, name, secret } = await synod.create({}, root);
+    const { id, name, secret } = await synod.create({ rules: [writesTokens] }, root);
     await changes.rotateToken(root, id, { overlap: 60, replace: false, format: "synod" }, always);
     await changes.revokeSelf(await synod.as(secret, root));
     synod.store.before = ({ type }) => (type === "write" ? "unreachable" : "answered");

@@ -7,7 +7,7 @@ import { addNamespace } from "../../../../../workers/features/tokens/namespaces.
 import * as changes from "../../../../../workers/features/tokens/changes.ts";
 import { digestAtOnce } from "../../../../support/gateway/http.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
-import { always, codeFrom, Deployment, problemFrom, readsKeys, settingsWith } from "./deployment.ts";
+import { always, codeFrom, Deployment, problemFrom, readsKeys, settingsWith, writesTokens } from "./deployment.ts";
 
 beforeEach(digestAtOnce);
 
@@ -94,7 +94,7 @@ describe("a rotation", () => {
   async function rotating() {
     const synod = new Deployment();
     const { id, secret: first } = await synod.create();
-    const rotate = async (overlap: number, replace = false): Promise<string> =>
+    const rotate = async (overlap: number | undefined, replace = false): Promise<string> =>
       (await changes.rotateToken(synod.root, id, { overlap, replace, format: "synod" }, always)).secret ?? "";
     const work = async (...secrets: string[]): Promise<boolean[]> =>
       Promise.all(
@@ -130,16 +130,36 @@ describe("a rotation", () => {
     expect(await work(first, third)).toEqual([false, true]);
   });
 
-  it("without an overlap ends all other secrets", async () => {
+  it("with replace shortens the overlap", async () => {
+    const { synod, first, rotate, work } = await rotating();
+    await rotate(600);
+    const third = await rotate(60, true);
+    synod.store.skip(60_000);
+    expect(await work(first, third)).toEqual([false, true]);
+  });
+
+  it("is refused unless it states its overlap", async () => {
+    const { synod, rotate } = await rotating();
+    const before = synod.entries;
+    const { code, message } = await problemFrom(() => rotate(undefined));
+    expect([code, message, synod.entries]).toEqual(["invalid-body", expect.stringContaining("0 after a leak"), before]);
+  });
+
+  it("with an overlap of 0 ends all other secrets", async () => {
     const { first, rotate, work } = await rotating();
     const [second, third] = [await rotate(60), await rotate(0)];
     expect(await work(first, second, third)).toEqual([false, false, true]);
   });
 });
 
-it("a token revokes itself without a permission, and root cannot", async () => {
+it("[Z34] a token revokes itself only with tokens:write in each namespace of its rules, and root cannot", async () => {
   const synod = new Deployment();
-  const { secret } = await synod.create();
+  for (const rules of [[readsKeys], [readsKeys, { ...writesTokens, ns: "other" }]]) {
+    const holder = await synod.as((await synod.create({ rules })).secret);
+    const before = synod.entries;
+    expect([await codeFrom(() => changes.revokeSelf(holder)), synod.entries]).toEqual(["forbidden", before]);
+  }
+  const { secret } = await synod.create({ rules: [readsKeys, writesTokens] });
   await changes.revokeSelf(await synod.as(secret));
   expect(await codeFrom(() => synod.as(secret))).toBe("unauthorized");
   expect(await codeFrom(() => changes.revokeSelf(synod.root))).toBe("token-not-found");

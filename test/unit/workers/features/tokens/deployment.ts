@@ -17,6 +17,7 @@ import { OneStore } from "../../../../support/gateway/one-store.ts";
 
 export const readsKeys: Rule = { ns: "shop", on: "keys", may: ["read"] };
 export const always = { type: "always" } as const;
+export const writesTokens: Rule = { ns: "shop", on: "tokens", may: ["write"] };
 
 export const settingsWith = (given: Partial<TokenSettings>): TokenSettings => ({
   ...{ name: "app", rules: [readsKeys], expires: null, addresses: [], rate: null, maxBytes: null, trust: null },

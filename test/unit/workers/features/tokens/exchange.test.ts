@@ -80,10 +80,10 @@ describe("[Z17] an exchanged secret", () => {
     expect(await codeFrom(() => synod.as(second.secret))).toBe("unauthorized");
   });
 
-  it("ends when its trust is rotated", async () => {
+  it("ends when its trust is rotated, which needs no overlap", async () => {
     const { synod, token, sign, exchange } = await trusting();
     const first = await exchange(await sign());
-    const rotation = { overlap: 86_400, replace: false, format: "synod" } as const;
+    const rotation = { replace: false, format: "synod" } as const;
     expect((await rotateToken(synod.root, token.id, rotation, always)).secret).toBeNull();
     const second = await exchange(await sign());
     expect(await codeFrom(() => synod.as(first.secret))).toBe("unauthorized");
@@ -126,7 +126,7 @@ describe("[Z17] an exchanged secret", () => {
     expect((await synod.create(settings, creator)).expires).toBe(ends);
   });
 
-  it("revokes only itself", async () => {
+  it("[Z34] revokes only itself, and needs no permission for that", async () => {
     const { synod, sign, exchange } = await trusting();
     const [first, second] = [await exchange(await sign()), await exchange(await sign())];
     await revokeSelf(await synod.as(first.secret));

@@ -1,5 +1,5 @@
-/** A shared API token: what its holders cannot do, and what keeps its mark. */
-import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
+/** An API token whose stored record has the mark `shared`: what its holders cannot do, and what keeps its mark. */
+import { beforeEach, expect, it } from "vitest";
 import type { Rule } from "../../../../../src/tokens/rules.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
 import * as changes from "../../../../../workers/features/tokens/changes.ts";
@@ -14,12 +14,8 @@ const rules: readonly Rule[] = [readsKeys, { ns: "shop", on: "tokens", may: ["re
 const rotation = { overlap: 0, replace: false, format: "synod" } as const;
 
 /** Changes a token as `PUT /tokens/{id}` does. */
-async function change(by: RequestContext, id: string, body: { readonly shared?: boolean }): Promise<changes.Changed> {
-  const settings = settingsIn(
-    { rules: [{ ...readsKeys, may: ["read"] }], ...body },
-    by.clock(),
-    limitsOf(by.principal),
-  );
+async function change(by: RequestContext, id: string): Promise<changes.Changed> {
+  const settings = settingsIn({ rules: [{ ...readsKeys, may: ["read"] }] }, by.clock(), limitsOf(by.principal));
   return changes.changeToken(by, id, settings, always);
 }
 
@@ -41,9 +37,9 @@ it.each<[string, (scene: Scene) => Promise<unknown>]>([
   ["revoke itself as self", ({ holder }) => changes.revokeSelf(holder)],
   ["revoke itself by its id", ({ holder, own }) => changes.revokeToken(holder, own, always)],
   ["rotate itself", ({ holder, own }) => changes.rotateToken(holder, own, rotation, always)],
-  ["remove its mark", ({ holder, own }) => change(holder, own, { shared: false })],
+  ["change itself", ({ holder, own }) => change(holder, own)],
   ["create a token", ({ synod, holder }) => synod.create({ rules }, holder)],
-  ["change another token", ({ holder, other }) => change(holder, other, {})],
+  ["change another token", ({ holder, other }) => change(holder, other)],
   ["rotate another token", ({ holder, other }) => changes.rotateToken(holder, other, rotation, always)],
   ["revoke another token", ({ holder, other }) => changes.revokeToken(holder, other, always)],
 ])("[Z34] a token with tokens:write can %s only if it is not shared", async (_, attempt) => {
@@ -56,21 +52,12 @@ it.each<[string, (scene: Scene) => Promise<unknown>]>([
   expect(scene.synod.entries).toEqual(before);
 });
 
-it("[Z34] a new mark holds at once, also at a gateway that remembers the token without it", async () => {
-  const { synod, holder, own } = await setUp(undefined);
-  await change(synod.root, own, { shared: true });
-  expect(await codeFrom(() => changes.revokeSelf(holder))).toBe("forbidden");
-});
-
-it("[Z34] a rotation and a change keep the mark, and only shared: false removes it", async () => {
+it("[Z34] a rotation and a change keep the mark", async () => {
   const { synod, own } = await setUp(true);
   const { secret } = await changes.rotateToken(synod.root, own, rotation, always);
-  await change(synod.root, own, {});
+  await change(synod.root, own);
   const holder = await synod.as(secret ?? "");
-  expect(await codeFrom(() => changes.revokeSelf(holder))).toBe("forbidden");
-  await change(synod.root, own, { shared: false });
-  expect(synod.entries.join()).not.toContain("shared");
-  await changes.revokeSelf(holder);
+  expect((await problemFrom(() => changes.revokeSelf(holder))).message).toContain("is shared");
 });
 
 it("another token with tokens:write revokes a shared token", async () => {
@@ -78,18 +65,4 @@ it("another token with tokens:write revokes a shared token", async () => {
   const { id, secret } = await synod.create({ shared: true }, holder);
   await changes.revokeToken(holder, id, always);
   expect(await codeFrom(() => synod.as(secret))).toBe("unauthorized");
-});
-
-it("the audit log shows the mark before and after a change, and a holder's refused revocation", async () => {
-  const log = vi.spyOn(console, "log").mockImplementation(() => undefined);
-  onTestFinished(() => log.mockRestore());
-  const synod = new Deployment();
-  const audited = (): RequestContext => synod.gateway("192.0.2.1", true);
-  const { id, secret } = await synod.create({ shared: true }, audited());
-  await codeFrom(async () => changes.revokeSelf(await synod.as(secret, audited())));
-  await change(audited(), id, { shared: false });
-  const lines = log.mock.calls.map(([line]) => JSON.parse(String(line)) as Readonly<Record<string, unknown>>);
-  expect(lines.map(({ operation, code, sharedBefore, shared }) => ({ operation, code, sharedBefore, shared }))).toEqual(
-    [{ operation: "create", shared: true }, { code: "forbidden" }, { operation: "change", sharedBefore: true }],
-  );
 });

@@ -104,6 +104,18 @@ it("a stored trust without an owner is reported to root, and can be changed unle
 
 const own = "https://issuer.example";
 
+it("refuses a new value with a * before its end, which would match no JWT", async () => {
+  const trust = trustOf(github, "sub=repo:acme/*:ref:main");
+  expect((await problemFrom(() => new Deployment().create({ trust }))).message).toContain("a * only at its end");
+  const { change } = await stored(trustOf(own, "team=a"));
+  expect(await codeFrom(() => change(trustOf(own, "team=a|*b")))).toBe("invalid-body");
+});
+
+it("a stored value with such a * does not prevent other changes", async () => {
+  const { change } = await stored(trustOf(own, "team=a|*b"));
+  expect((await change(trustOf(own, "team=a|*b|c*"))).token.rate).toBe(5);
+});
+
 it.each([
   [trustOf(own, "team=a ref=tags/*"), []],
   [trustOf(own, "team=a ref=tags/v1|tags/v2* more=1"), []],

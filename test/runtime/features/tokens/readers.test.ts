@@ -1,5 +1,5 @@
 /**
- * Sends every route of every API a request with a shared token that may read everything, and compares all records.
+ * Sends every route of every API a request with a token that may read everything, and compares all records.
  * A request that should write then goes out with a stronger token, and must change a record. Otherwise the case would
  * prove nothing. A new route appears here by its declaration.
  */
@@ -125,17 +125,17 @@ async function prepare(ns: string, samples: readonly Sample[]): Promise<(url: st
 }
 
 /** Synod records the first use of a secret in each hour. This function lets that happen before records are compared. */
-async function createUsedToken(settings: object): Promise<TestToken> {
-  const token = await createToken(readsAll, settings);
+async function createUsedToken(rules: readonly Rule[]): Promise<TestToken> {
+  const token = await createToken(rules);
   const execution = createExecutionContext();
   await gateway.fetch(new Request("https://synod.test/tokens/self", { headers: token.headers }), closed, execution);
   await waitOnExecutionContext(execution);
   return token;
 }
 
-let shared: TestToken;
+let reader: TestToken;
 beforeAll(async () => {
-  shared = await createUsedToken({ shared: true });
+  reader = await createUsedToken(readsAll);
 });
 
 /** Each request that writes gets its own namespace. The others share one if they need the same data, to save time. */
@@ -152,21 +152,24 @@ const retry = { count: 10, condition: /answered in time|request timed out|No clu
 const options = { retry, tags: "long" };
 
 for (const { title, more, group, before: preparation, writes } of groups) {
-  it(`[Z34] [Z35] a shared token that may only read changes nothing with ${title}${more}`, options, async () => {
+  it(`[Z34] [Z35] a token that may only read changes nothing with ${title}${more}`, options, async () => {
     const ns = freshNamespace();
     const fillIn = await prepare(ns, preparation);
     const requests = group.map((one) => ({ ...one, url: fillIn(one.url) }));
     // Root has no stored token to revoke.
-    const stronger = title === "DELETE /tokens/self" ? (await createUsedToken({})).secret : rootSecret;
+    const stronger =
+      title === "DELETE /tokens/self"
+        ? (await createUsedToken([{ ns: "*", on: "tokens", may: ["write"] }])).secret
+        : rootSecret;
     const before = await readAllRecords(ns);
 
     for (const request of requests) {
-      const atItself = request.url.replace("/tokens/orders-api", `/tokens/${shared.id}`);
-      for (const url of new Set([request.url, atItself])) await send(ns, { ...request, url }, shared.secret);
+      const atItself = request.url.replace("/tokens/orders-api", `/tokens/${reader.id}`);
+      for (const url of new Set([request.url, atItself])) await send(ns, { ...request, url }, reader.secret);
     }
     expect(changesBetween(before, await readAllRecords(ns))).toEqual([]);
-    const self = await send(ns, { method: "GET", url: "/tokens/self" }, shared.secret);
-    expect(JSON.parse(self.text)).toMatchObject({ id: shared.id, shared: true });
+    const self = await send(ns, { method: "GET", url: "/tokens/self" }, reader.secret);
+    expect(JSON.parse(self.text)).toMatchObject({ id: reader.id });
 
     if (!writes) return;
     const request = requests[0] as Attempt;
@@ -176,19 +179,19 @@ for (const { title, more, group, before: preparation, writes } of groups) {
   });
 }
 
-it("[Z35] only a shared token that may only read in the namespace is refused the renewal of a lease", async () => {
+it("[Z35] only a token that may only read in the namespace is refused the renewal of a lease", async () => {
   const ns = freshNamespace();
   const name = ns.slice("/ns/".length);
   const reads: Rule = { ns: name, on: "keys", may: ["read"] };
-  const renewWith = async (rules: readonly Rule[], settings: object): Promise<number> => {
-    const { secret } = await createToken(rules, settings);
+  const renewWith = async (rules: readonly Rule[]): Promise<number> => {
+    const { secret } = await createToken(rules);
     await send(ns, { method: "POST", url: "/v3/lease/grant", body: '{"ID":7,"TTL":3600}' }, secret);
     return (await send(ns, { method: "PUT", url: "/leases/7" }, secret)).status;
   };
   expect({
-    reader: await renewWith([reads], {}),
-    sharedWriter: await renewWith([{ ...reads, may: ["write"] }], { shared: true }),
-    sharedLocker: await renewWith([{ ns: name, on: "locks", may: ["read", "write"] }], { shared: true }),
-    sharedWriterElsewhere: await renewWith([reads, { ns: "elsewhere", on: "keys", may: ["write"] }], { shared: true }),
-  }).toEqual({ reader: 404, sharedWriter: 200, sharedLocker: 404, sharedWriterElsewhere: 403 });
+    reader: await renewWith([reads]),
+    writer: await renewWith([{ ...reads, may: ["write"] }]),
+    locker: await renewWith([{ ns: name, on: "locks", may: ["read", "write"] }]),
+    writerElsewhere: await renewWith([reads, { ns: "elsewhere", on: "keys", may: ["write"] }]),
+  }).toEqual({ reader: 403, writer: 200, locker: 404, writerElsewhere: 403 });
 });
