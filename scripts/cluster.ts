@@ -26,7 +26,7 @@ const help = `Synod on this machine, one process for each region.
   --help               this text
 
 SYNOD_TOKEN, SYNOD_AUDIT and SYNOD_MASS_EXPIRY_PERCENT, _LEAST and _HOLD_TTLS in the environment have the same meaning as in a
-deployment. Without SYNOD_TOKEN, requests need no token.
+deployment. Without SYNOD_TOKEN, requests need no token. That takes SYNOD_OPEN=true if the data has had a token.
 SSL_CERT_FILE names a PEM file with private certificate authorities, for health checks, pushes and JWT issuers.
 Each region prints {"region","url","pid"}; {"ready":true} follows when all answer. A region whose process ends by itself
 prints {"region","ended","startsAgainInMs"}, and {"region","url","pid"} once it answers again.

@@ -31,7 +31,8 @@ The installed package takes the runtime (workerd) from SYNOD_WORKERD, from your 
 SYNOD_TOKEN, SYNOD_TOKEN_NEXT, SYNOD_AUDIT, SYNOD_ORIGINS and SYNOD_MASS_EXPIRY_PERCENT,
 _LEAST and _HOLD_TTLS in the environment have the same meaning as in a deployment. So have SYNOD_PUBLIC_TIME,
 SYNOD_SUBREQUESTS and SYNOD_RENEWALS_WAIT, whose default here is never. Without SYNOD_TOKEN, requests need no token.
-SYNOD_HOSTS lists further host names that the server then accepts, separated by commas.
+That takes SYNOD_OPEN=true if other machines can reach --host, or if the data has had a token.
+SYNOD_HOSTS lists the public host names that the server then accepts, separated by commas.
 SSL_CERT_FILE names a PEM file with private certificate authorities, for health checks, pushes and JWT issuers.
 The log goes to standard error. Exit codes: 2 a wrong flag, 1 any other error.`,
   async run({ values, switches }) {

@@ -9,6 +9,7 @@ import { join, resolve } from "node:path";
 import { serveControl } from "./links/control.ts";
 import { Network, type LinkChange } from "./links/network.ts";
 import { checkRoundTrips } from "./links/round-trips.ts";
+import { noteRootToken, refuseAccidentalOpening } from "./access.ts";
 import { bundleWorker, compatibilityDate, gatewayEntry } from "./bundle.ts";
 import { writeConfig } from "./config.ts";
 import { openDataDirectory, chooseRegions, type DataDirectory, type Requested } from "./data-directory.ts";
@@ -101,8 +102,10 @@ async function startIn(
 ): Promise<Cluster> {
   const roundTrips = checkRoundTrips(options.rtt ?? {}, allRegions(chooseRegions(directory, "cluster", options)));
   const settings = settingsBindings(options);
+  refuseAccidentalOpening(directory, "127.0.0.1", options.environment);
   const data = await openDataDirectory(directory, "cluster", options);
   undo.push(() => data.keeper.release());
+  noteRootToken(directory, options.environment);
   const names = allRegions(data);
   if (options.dataDir === undefined) data.keeper.remove(directory);
   const { basePort = 0, entry = gatewayEntry, log = () => undefined } = options;
@@ -215,7 +218,6 @@ function createRegion(name: string, port: number, context: RegionContext): Regio
         SYNOD_REGIONS: listsOf(data).join(";"),
         SYNOD_CLUSTER: data.cluster,
         SYNOD_OPEN: "true",
-        SYNOD_HOSTS: "",
         SYNOD_HOME: name,
         SYNOD_SECRET: secret,
         ...settings,

@@ -4,6 +4,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
+import { noteRootToken, refuseAccidentalOpening } from "./access.ts";
 import { bundleWorker, compatibilityDate, gatewayEntry } from "./bundle.ts";
 import { writeConfig } from "./config.ts";
 import { openDataDirectory, type DataDirectory, type Requested } from "./data-directory.ts";
@@ -15,6 +16,8 @@ import { listsOf } from "./regions.ts";
 import { settingsBindings, type LauncherSettings } from "./settings.ts";
 import { Supervisor } from "./supervisor.ts";
 import { ephemeralTimeKey } from "./time-key.ts";
+
+const loopback = "127.0.0.1";
 
 export interface SingleOptions extends LauncherSettings, Omit<Requested, "spare"> {
   /** The data directory. Null: a temporary directory, which is removed at the end. */
@@ -46,10 +49,12 @@ export interface Single {
 
 export async function startSingle(options: SingleOptions): Promise<Single> {
   const settings = settingsBindings(options);
+  refuseAccidentalOpening(options.dataDir, options.host ?? loopback, options.environment);
   const data = await (options.dataDir === null
     ? openTemporary(options)
     : openDataDirectory(resolve(options.dataDir), "single", options));
   try {
+    noteRootToken(data.path, options.environment);
     return await startIn(data, options, settings);
   } catch (error) {
     await data.keeper.release();
@@ -72,14 +77,7 @@ async function startIn(
   options: SingleOptions,
   settings: Readonly<Record<string, string>>,
 ): Promise<Single> {
-  const {
-    host = "127.0.0.1",
-    port,
-    entry = gatewayEntry,
-    imports = [],
-    restarts = true,
-    log = () => undefined,
-  } = options;
+  const { host = loopback, port, entry = gatewayEntry, imports = [], restarts = true, log = () => undefined } = options;
   const hostInUrl = isIPv6(host) ? `[${host}]` : host;
   const storageDirectory = join(data.path, "objects");
   const runtimeDirectory = join(data.path, "runtime");
@@ -95,7 +93,6 @@ async function startIn(
       SYNOD_REGIONS: listsOf(data).join(";"),
       SYNOD_CLUSTER: data.cluster,
       SYNOD_OPEN: "true",
-      SYNOD_HOSTS: "",
       SYNOD_HOME: options.regions?.[0] ?? data.regions[0] ?? "",
       ...settings,
       ...ephemeralTimeKey(),

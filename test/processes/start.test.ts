@@ -49,10 +49,11 @@ function hashes(path: string): Readonly<Record<string, string>> {
 }
 
 describe("npm start", () => {
-  it("prints commands that decide, find a service, get the time and hang a region, also with a token", async () => {
+  it("prints commands that decide, find a service, get the time and hang a region, with a token that it then demands", async () => {
     vi.stubEnv("SYNOD_TOKEN", "t".repeat(32));
     onTestFinished(() => void vi.unstubAllEnvs());
-    const greeting = (await up()).stdout();
+    const first = await up();
+    const greeting = first.stdout();
     const commands = greeting.slice(greeting.indexOf("\nTry")).match(/^ .*/gm) ?? [];
     const shell = { env: { ...process.env, NO_PROXY: "*" }, encoding: "utf8", stdio: "pipe" } as const;
     const answers = execFileSync("sh", ["-c", commands.join("\n")], shell);
@@ -61,6 +62,12 @@ describe("npm start", () => {
     expect(answers).toContain('"instances":[{"instance":"web-1"');
     expect(answers).toContain('"t2":');
     expect(answers).toContain('{"region":"wnam","hung":true}');
+
+    first.process.kill("SIGINT");
+    await first.exit;
+    vi.unstubAllEnvs();
+    const second = launch("start", "--port", "0", "--data", data);
+    expect([await second.exit, second.stderr()]).toEqual([2, expect.stringContaining("a root token has protected")]);
   });
 
   it("answers, remembers over a restart, and ends on Ctrl-C leaving no process", async () => {
