@@ -45,7 +45,7 @@ function checkCommands(project: string): void {
   run(project, env, "npm", "install");
   run(project, env, "npm", "test");
   run(project, env, "npm", "run", "typecheck");
-  const built = run(project, env, "npm", "run", "deploy", "--", "--dry-run");
+  const built = run(project, env, "npm", "exec", "--no", "--", "wrangler", "deploy", "--dry-run");
   assert.match(built, /Total Upload/);
   assert.doesNotMatch(built, /SYNOD_OPEN/);
 }

@@ -77,9 +77,9 @@ describe.each([
     }
   });
 
-  it("flags that follow the script's -- are lost, as the manual warns", async () => {
-    await type("npm run deploy -- --dry-run --env staging");
-    expect(api.uploads.map(({ name }) => name)).toEqual(["my-app"]);
+  it("no script deploys, because it could lose its flags", async () => {
+    await expect(type("npm run deploy -- --dry-run --env staging")).rejects.toThrow(/deploy/);
+    expect(api.uploads).toEqual([]);
   });
 
   // This test changes how the app is built, so it comes last.

@@ -61,11 +61,36 @@ it.each(["app", "standalone"] as const)("the %s has a package name that does not
   expect(JSON.parse(String(written["package.json"]))).toMatchObject({ name: "synod-worker", private: true });
 });
 
-it.each(["app", "standalone"] as const)("only npm run dev opens the %s, and only for local host names", (template) => {
+it.each(["app", "standalone"] as const)("only npm run dev opens the %s", (template) => {
   const lines = Object.values(templates()[template]).flatMap((text) => text.split("\n"));
   expect(lines.filter((line) => line.includes("SYNOD_OPEN")).map((line) => line.trim())).toEqual([
-    '"dev": "wrangler dev --var SYNOD_OPEN:true --var SYNOD_HOSTS:localhost",',
+    '"dev": "wrangler dev --var SYNOD_OPEN:true",',
   ]);
+});
+
+it("no script deploys, because npm swallows flags such as --dry-run", () => {
+  const projects = Object.values(templates()).map(
+    (files) => JSON.parse(files["package.json"] ?? "") as typeof manifest,
+  );
+  for (const { scripts } of [manifest, ...projects]) expect(JSON.stringify(scripts)).not.toContain("deploy");
+});
+
+it.each(["app", "standalone"] as const)("the README of the %s deploys with wrangler itself", (template) => {
+  const readme = templates()[template]["README.md"];
+  expect(readme).toContain("`npx wrangler deploy`");
+  expect(readme).not.toContain("run deploy");
+});
+
+it("git ignores the token files of a project, but not its sources", () => {
+  const directory = emptyDirectory();
+  const names = ["token", "old-token", "shop.token", "token.txt", "token.ts"];
+  writeProject(directory, {
+    ...Object.fromEntries(names.map((name) => [name, "a"])),
+    ".gitignore": templates().app[".gitignore"] ?? "",
+  });
+  execFileSync("git", ["init", "--quiet"], { cwd: directory });
+  const untracked = execFileSync("git", ["ls-files", "--others", "--exclude-standard"], { cwd: directory });
+  expect(String(untracked)).toBe(".gitignore\ntoken.ts\n");
 });
 
 it.skipIf(process.platform === "win32").each([

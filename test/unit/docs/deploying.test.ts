@@ -14,6 +14,15 @@ it("each staging environment of the guide empties the routes that it would inher
   expect(firstEntries).toEqual(Array.from({ length: 3 }, () => '"routes": []'));
 });
 
+it("each staging environment with a Synod empties the crons, whose backups would fail without a bucket", () => {
+  const page = readFileSync(join(root, "docs/guides/environments.md"), "utf8");
+  const crons = [...page.matchAll(/"staging": \{[^`]*/g)].map(([entries]) =>
+    entries.includes('"triggers": { "crons": [] }'),
+  );
+  // The third is an app without Synod, which keeps its own crons.
+  expect(crons).toEqual([true, true, false]);
+});
+
 it("each page that logs in uploads the Worker and its token with one command", () => {
   const pages = git("grep", "-l", "^npx wrangler login", "--", "*.md");
   const steps = pages.map(
@@ -33,11 +42,20 @@ it("each page has the same dry run", () => {
 });
 
 // pnpm passes on a `--`, after which wrangler ignores all flags. Without the `--`, npm keeps the flags for itself.
-it("nothing that users read passes a flag to a script that runs wrangler", () => {
-  const forUsers = ["*.md", ":!CHANGELOG.md", "examples", "src", "workers", "console", "scripts/package"];
+it("nothing that users read deploys with a script, or passes a flag to a script that runs wrangler", () => {
+  const forUsers = [
+    "*.md",
+    ":!CHANGELOG.md",
+    ":!docs/operating/upgrading.md",
+    "examples",
+    "src",
+    "workers",
+    "console",
+    "scripts/package",
+  ];
   const uses = git("grep", "-E", "(npm|yarn|bun) (run )?(deploy|dev)", "--", ...forUsers);
-  expect(uses).toContainEqual(expect.stringContaining("docs/operating/deploying.md"));
-  expect(uses.filter((line) => /(npm|yarn|bun) (run )?(deploy|dev) +-/.test(line))).toEqual([]);
+  expect(uses).toContainEqual(expect.stringContaining("docs/guides/worker.md"));
+  expect(uses.filter((line) => /(npm|yarn|bun) (run )?(deploy|dev +-)/.test(line))).toEqual([]);
 });
 
 it("git ignores the files with a root token", () => {

@@ -83,7 +83,7 @@ it("the pages teach one way to get the command, and npx is not it", () => {
   expect(new Set(settings)).toEqual(new Set(['export PATH="$PWD/node_modules/.bin:$PATH"']));
 });
 
-it.each(["prepare", "start", "cluster", "dev", "deploy", "docs"] as const)("cmd.exe can run the script %s", (name) => {
+it.each(["prepare", "start", "cluster", "dev", "docs"] as const)("cmd.exe can run the script %s", (name) => {
   for (const command of manifest.scripts[name].split(" && ")) {
     expect(command).toMatch(/^(exec node|node|npm|wrangler) [\w ./:-]+$/);
     if (command.startsWith("exec ")) expect(read("exec.cmd")).toMatch(/^@%\*\r?$/m);

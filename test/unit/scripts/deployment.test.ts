@@ -1,4 +1,4 @@
-/** The configuration that `npm run deploy` uses. */
+/** The configuration that `npx wrangler deploy` uses. */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
