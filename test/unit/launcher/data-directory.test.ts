@@ -1,4 +1,5 @@
 /** Which directories a local Synod accepts, their modes, and the regions with which it starts. */
+import { execFileSync } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -38,4 +39,20 @@ it("accepts a new volume and leaves its mode, but creates directories for their 
   for (const path of [volume, created]) await (await openDataDirectory(path, "single")).keeper.release();
   const modes = [volume, parent, created].map((path) => (statSync(path).mode & 0o777).toString(8));
   expect(modes).toEqual(["755", "700", "700"]);
+});
+
+it("git ignores a new data directory, and an existing one stays as it is", async () => {
+  const project = mkdtempSync(join(tmpdir(), "synod-data-"));
+  onTestFinished(() => rmSync(project, { recursive: true }));
+  execFileSync("git", ["init", "--quiet"], { cwd: project });
+  const untrackedAfterStart = async (): Promise<string> => {
+    await (await openDataDirectory(join(project, "data"), "single")).keeper.release();
+    return execFileSync("git", ["ls-files", "--others", "--exclude-standard"], { cwd: project, encoding: "utf8" });
+  };
+  expect(await untrackedAfterStart()).toBe("");
+  // As after a first start that was killed before it wrote the description.
+  rmSync(join(project, "data/synod.json"));
+  expect(await untrackedAfterStart()).toBe("");
+  rmSync(join(project, "data/.gitignore"));
+  expect(await untrackedAfterStart()).toContain("data/synod.json");
 });
