@@ -80,7 +80,9 @@ describe("the command", () => {
       const [name, ...args] = `${verb} --url http://synod.test --namespace a`.split(" ");
       const declared = commands.find((one) => one.name === name) ?? expect.fail(`there is no command ${name}`);
       await expect(invoke(declared, args)).rejects.toThrow("forbidden");
-      expect(lines.map((line) => routeOf(line)?.id)).toEqual([id]);
+      // A token that revokes itself can read nothing afterwards, so it first asks for its own id.
+      const earlier = id === "revokeOwnToken" ? ["getOwnToken"] : [];
+      expect(lines.map((line) => routeOf(line)?.id)).toEqual([...earlier, id]);
     },
   );
 
