@@ -7,7 +7,7 @@ import { Problem, withOutcome } from "../http/responses/problems.ts";
 import { askReplicas } from "./stages.ts";
 import type { RequestContext } from "../context.ts";
 import { replicasOf } from "./current-regions.ts";
-import { refusedProblem } from "./refusals.ts";
+import { movedProblem, refusedProblem } from "./refusals.ts";
 import { withoutSecrets } from "./permissions/registry-secrets.ts";
 
 /** The result, and the headers that state its region, revision and age. */
@@ -17,16 +17,24 @@ export interface Read<Type extends QueryResult["type"]> {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** @throws {Problem} if no replica could answer, or if the requested revision is compacted or in the future. */
+/**
+ * @param movedKeys `old` returns the keys that a move has left behind (SPEC O11).
+ * @throws {Problem} if no replica could answer, or as `found` does.
+ */
 export async function read<Type extends QueryResult["type"]>(
   context: RequestContext,
   consistency: Consistency,
   query: StoreQuery,
   type: Type,
+  movedKeys: "refused" | "old" = "refused",
 ): Promise<Read<Type>> {
   const { region, reply } = await askReplicas(context, { type: "read", consistency, query }).catch(withoutDoubt);
   assert(reply.type === "result", "a read is answered with a result");
   const result = withoutSecrets(context, reply.result);
+  if (movedKeys === "old") {
+    const { movedTo: _, ...old } = reply;
+    return found(region, { ...old, result }, consistency, type);
+  }
   return found(region, result === reply.result ? reply : { ...reply, result }, consistency, type);
 }
 
@@ -53,13 +61,14 @@ function withoutDoubt(error: unknown): never {
   throw error instanceof Problem ? withOutcome(error, outcomeOf(false)) : error;
 }
 
-/** @throws {Problem} if the requested revision is compacted or in the future, or if the result is too large. */
+/** @throws {Problem} if the requested revision is compacted or in the future, the result too large, or its keys moved. */
 export function found<Type extends QueryResult["type"]>(
   region: string,
-  { result, revision, ageMs }: Extract<ClientReply, { type: "result" }>,
+  { result, revision, ageMs, movedTo }: Extract<ClientReply, { type: "result" }>,
   consistency: Consistency,
   type: Type,
 ): Read<Type> {
+  if (movedTo !== undefined) throw movedProblem(movedTo);
   if (result.type === "compacted") {
     throw new Problem("revision-compacted", `revisions below ${result.compactedRevision} were compacted`, {
       extra: { compactedRevision: result.compactedRevision },

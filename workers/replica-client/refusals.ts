@@ -110,6 +110,9 @@ function addProblem(
   return new Problem(code, `cannot add to the key ${name.key}: ${reason}. Nothing was changed`, { headers, extra });
 }
 
+export const movedProblem = (to: string, headers: Readonly<Record<string, string>> = {}): Problem =>
+  new Problem("prefix-moved", `the keys have moved to the namespace ${to}: use /ns/${to}/`, { headers, extra: { to } });
+
 export function refusedProblem(
   { why, compactedRevision, to = "", counter }: Omit<Extract<Outcome, { readonly type: "refused" }>, "revision">,
   headers: Readonly<Record<string, string>> = {},
@@ -169,10 +172,7 @@ export function refusedProblem(
         headers,
       });
     case "moved":
-      return new Problem("prefix-moved", `the keys have moved to the namespace ${to}: use /ns/${to}/`, {
-        headers,
-        extra: { to },
-      });
+      return movedProblem(to, headers);
     case "not-moved":
       return new Problem("move-conflict", "exactly this prefix must have a move in the state moved", { headers });
     case "moves-overlap":

@@ -35,7 +35,7 @@ export const move = command({
   words: [0, 1],
   flags,
   notes: `Clients keep writing while the keys are copied. Then writes wait until the last changes have arrived. Afterwards this
-namespace refuses writes to the prefix and names the destination. Its old keys stay readable until --delete.
+namespace refuses reads and writes of the prefix, and names the destination. It stores the old keys until --delete.
 ${connectionNotes}`,
   run: async (invocation) => explained(async () => runMove(invocation).finally(clearProgress)),
 });

@@ -46,8 +46,17 @@ export async function movePrefix(move: RunningMove): Promise<Moved | null> {
   }
 }
 
+async function checkDestination({ destination, prefix, to, overwrites }: RunningMove, copy: Copy): Promise<void> {
+  if (!overwrites && !(await probe(destination, prefix)).isEmpty) {
+    throw new UsageError(
+      `${to} already has keys with this prefix, perhaps of an interrupted move: --overwrite deletes them`,
+    );
+  }
+  await copy.confirm();
+}
+
 async function moveLocked(move: RunningMove, copy: Copy): Promise<Moved | null> {
-  const { record, prefix, to, source, destination } = move;
+  const { record, prefix, to, source } = move;
   const earlier = await record.read();
   if (earlier !== null && earlier.to !== to) {
     throw new CommandError(
@@ -55,12 +64,7 @@ async function moveLocked(move: RunningMove, copy: Copy): Promise<Moved | null> 
     );
   }
   if (earlier?.state === "moved") return null;
-  if (!move.overwrites && !(await probe(destination, prefix)).isEmpty) {
-    throw new UsageError(
-      `${to} already has keys with this prefix, perhaps of an interrupted move: --overwrite deletes them`,
-    );
-  }
-  await copy.confirm().catch((error: unknown) => {
+  await checkDestination(move, copy).catch((error: unknown) => {
     if (!SynodError.is(error, "prefix-moved")) throw error;
     throw new CommandError(`${to} has moved such keys away itself: first --cancel that move with --namespace ${to}`);
   });

@@ -1,6 +1,7 @@
-/** Which operations are refused because their keys move to another namespace. Pure. Upholds O1 and O2. */
+/** Which operations are refused because their keys move to another namespace. Pure. Upholds O1, O2 and O11. */
 import { assertNever } from "../../support/assert.ts";
-import type { ByteString } from "../../support/brand.ts";
+import type { ByteString, Revision } from "../../support/brand.ts";
+import { prefixEnd } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { asTransaction } from "../shared/atomic.ts";
 import type { Operation, Refusal } from "../shared/command.ts";
@@ -52,6 +53,42 @@ export function refusalByMoves(moves: readonly PrefixMove[], operation: Operatio
     default:
       return assertNever(operation, "operation");
   }
+}
+
+/** A read of keys. A `revision` of null means the newest. */
+export interface KeyRead {
+  readonly range: KeyRange;
+  readonly revision: Revision | null;
+}
+
+/**
+ * O11: finds a move that has outdated all keys of one of the reads. A wider read is allowed, because a namespace must
+ * stay listable. So is a read of the history before the move.
+ */
+export const moveOutdating = (moves: readonly PrefixMove[], reads: readonly KeyRead[]): PrefixMove | undefined =>
+  moves.find(
+    ({ prefix, state, revision: movedAt }) =>
+      state === "moved" &&
+      reads.some(({ range, revision }) => (revision ?? movedAt) >= movedAt && isWithin(range, prefix)),
+  );
+
+const isWithin = ({ key, end }: KeyRange, prefix: ByteString): boolean =>
+  key.startsWith(prefix) && (end === null || end <= (prefixEnd(prefix) ?? end));
+
+/** What the comparisons and both branches read. */
+export const readBy = ({ compares, success, failure }: Transaction): readonly KeyRead[] => [
+  ...compares.map(({ range }) => ({ range, revision: null })),
+  ...[...success, ...failure].flatMap((step) => {
+    if (step.type === "txn") return readBy(step.transaction);
+    return step.type === "range" ? [step.query] : [];
+  }),
+];
+
+/** O11: refuses a transaction that writes other keys, but reads or compares moved ones. From semantics 11 on. */
+export function refusalByMovedReads(moves: readonly PrefixMove[], operation: Operation): MoveRefusal | null {
+  if (moves.length === 0 || operation.type !== "txn") return null;
+  const move = moveOutdating(moves, readBy(operation.transaction));
+  return move === undefined ? null : { why: "moved", to: move.to };
 }
 
 /** The ranges that either branch writes. Both count, because the comparisons may read keys that have moved away. */

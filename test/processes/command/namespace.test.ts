@@ -188,6 +188,7 @@ it("keeps the old keys of a move whose destination was deleted", async () => {
   await succeeds("move k --namespace from --to into");
   await succeeds("namespace delete into --yes");
   expect(await synod("move k --namespace from --delete")).toMatch(/^1 .*destination into was deleted/);
+  await succeeds("move k --namespace from --cancel");
   await succeeds("kv get k --namespace from");
 });
 

@@ -89,6 +89,8 @@ export class EntryCache {
     this.#recordReadRevision(replica, reply, requestedAt, now);
     const { result, revision } = reply;
     if (result.type !== "entry" || request.type !== "read" || request.query.type !== "get") return;
+    // O11: a key that has moved must not be served.
+    if (reply.movedTo !== undefined) return;
     const name = nameOf(replica, request.query.key);
     const { entry } = result;
     const known = { revision, entry, until: instant(now + limits.gateway.cachedEntryLifeMs) };

@@ -18,7 +18,7 @@ import { b64, etcdError, post } from "../../compat/etcd/client.ts";
 const move = async (ns: string, state: string, headers: Record<string, string> = {}): Promise<Response> =>
   putJson(`${ns}/moves?prefix=b/`, { to: "shop", state }, headers);
 
-it("[O1] every API refuses writes to a prefix that has moved, names the destination, and still reads", async () => {
+it("[O1] every API refuses writes to a prefix that has moved, and names the destination", async () => {
   const ns = freshNamespace();
   await put(`${ns}/kv/b/1`, "old");
   expect(await jsonIn(await move(ns, "moved"))).toEqual({ prefix: "b/", to: "shop", state: "moved", revision: 3 });
@@ -39,6 +39,46 @@ it("[O1] every API refuses writes to a prefix that has moved, names the destinat
   ]);
   expect(await consulError(await putText(`${ns}/v1/kv/b/1`, "new"))).toEqual([410, detail]);
   expect(await consulError(await send("DELETE", `${ns}/v1/kv/?recurse`))).toEqual([410, detail]);
+});
+
+it("[O11] every API refuses reads of a prefix that has moved, and names the destination", async () => {
+  const ns = freshNamespace();
+  await put(`${ns}/kv/b/1`, "old");
+  await move(ns, "moved");
+  await put(`${ns}/kv/a`, "stays");
+  const detail = "the keys have moved to the namespace shop: use /ns/shop/";
+  const moved = { status: 410, code: "prefix-moved", to: "shop", detail };
+  const reads = ["kv/b/1", "kv/b/2", "kv/b/1?consistency=local", "kv/b/1?revision=4", "watch?prefix=b/"];
+  for (const path of [...reads, "kv?prefix=b/", "kv?prefix=b/1", "kv?prefix=b/&separator=/"])
+    expect(await problemIn(await get(`${ns}/${path}`)), path).toMatchObject(moved);
+
+  const [old, other] = [{ get: { key: "b/1" } }, { get: { key: "a" } }];
+  for (const steps of [[old], [old, { put: { key: "a", value: "copy" } }]])
+    expect(await problemIn(await postJson(`${ns}/txn`, { else: steps }))).toMatchObject(moved);
+  expect(await jsonIn(await postJson(`${ns}/batch`, { operations: [other, old] }))).toMatchObject({
+    results: [{ value: "stays" }, { problem: moved }],
+  });
+  expect(await etcdError(await post(`${ns}/v3/kv/range`, { key: b64("b/1") }))).toEqual([
+    412,
+    9,
+    `etcdserver: ${detail}`,
+  ]);
+  const requests = ["a", "b/1"].map((key) => ({ request_range: { key: b64(key) } }));
+  expect(await (await post(`${ns}/v3/kv/batch`, { requests })).json()).toMatchObject({
+    responses: [{ kvs: [{ value: b64("stays") }] }, { code: 9 }],
+  });
+  expect(await consulError(await get(`${ns}/v1/kv/b/1`))).toEqual([410, detail]);
+});
+
+it("[O11] a frozen prefix, wider lists and the history stay readable, and so do the keys of a cancelled move", async () => {
+  const ns = freshNamespace();
+  await put(`${ns}/kv/b/1`, "old");
+  await move(ns, "frozen");
+  expect(await valueOf(await get(`${ns}/kv/b/1`))).toBe("old");
+  await move(ns, "moved");
+  expect(await jsonIn(await get(`${ns}/kv?prefix=b`))).toMatchObject({ keys: [{ key: "b/1" }] });
+  expect(await valueOf(await get(`${ns}/kv/b/1?revision=3`))).toBe("old");
+  await send("DELETE", `${ns}/moves?prefix=b/`);
   expect(await valueOf(await get(`${ns}/kv/b/1`))).toBe("old");
 });
 

@@ -4,6 +4,7 @@ import { decodeCommand, encodeCommand } from "../../../../src/store/commands/com
 import { semanticsOf } from "../../../../src/store/commands/operation-table.ts";
 import { decodeOutcome, encodeOutcome } from "../../../../src/store/commands/outcome-codec.ts";
 import type { MoveRecord } from "../../../../src/store/settings/records.ts";
+import { SEMANTICS } from "../../../../src/store/shared/semantics.ts";
 import { revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import {
@@ -92,9 +93,24 @@ describe("a prefix that is frozen or has moved", () => {
     ["a range that ends at it", txn(transaction([], [deleteStep("a", "b/")]))],
     ["a range that begins after it", txn(transaction([], [deleteStep("b0", "c")]))],
     ["an empty range inside it", txn(transaction([], [deleteStep("b/1", "b/1")]))],
-    ["comparisons and reads", txn(transaction([exists("b/1")], [rangeStep("b/", "b0"), putStep("a", "1")]))],
+    ["a read around it", txn(transaction([exists("b")], [rangeStep("a", "c"), putStep("a", "1")]))],
   ])("[O1] allows %s", (_, operation) => {
-    expect(verdictOf(storeWith("moved").one(operation))).toBe(operation.type);
+    const driver = storeWith("moved");
+    driver.semantics = SEMANTICS;
+    expect(verdictOf(driver.one(operation))).toBe(operation.type);
+  });
+
+  it.each([
+    ["a comparison", transaction([exists("b/1")], [putStep("a", "1")])],
+    ["a read", transaction([], [rangeStep("b/", "b0"), putStep("a", "1")])],
+    ["a nested comparison", transaction([], [], [nest(transaction([exists("b/1")], [putStep("a", "1")]))])],
+  ])("[O11] refuses %s beside a write of another key, once it has moved and from semantics 11 on", (_, reading) => {
+    const verdictAt = (state: MoveRecord["state"], semantics: number): string => {
+      const driver = storeWith(state);
+      driver.semantics = semantics;
+      return verdictOf(driver.one(txn(reading)));
+    };
+    expect([verdictAt("moved", 11), verdictAt("frozen", 11), verdictAt("moved", 10)]).toEqual(["moved", "txn", "txn"]);
   });
 
   it("[O1] refuses the commands behind the move in the same batch, and none before it", () => {

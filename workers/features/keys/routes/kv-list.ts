@@ -75,7 +75,7 @@ const listRoute = route(
       ...consistencyParameters,
     ],
     responses: { 200: { about: "A page of keys with their values", json: pageSchema, headers: readResponseHeaders } },
-    problems: [...readCodes, "invalid-key", "invalid-cursor"],
+    problems: [...readCodes, "prefix-moved", "invalid-key", "invalid-cursor"],
     example: {
       after: ["putKey"],
       url: "/kv?prefix=g&limit=10",

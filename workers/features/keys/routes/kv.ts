@@ -77,7 +77,7 @@ const getRoute = route(
         headers: ["ETag", ...readResponseHeaders],
       },
     },
-    problems: [...readCodes, "invalid-key", "key-not-found"],
+    problems: [...readCodes, "prefix-moved", "invalid-key", "key-not-found"],
     example: { after: ["putKey"], url: "/kv/greeting", status: 200, response: "hello" },
   },
   ({ params }) => [readsKey(params.key.stored)],
