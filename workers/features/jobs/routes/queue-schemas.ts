@@ -79,7 +79,7 @@ export const queuePageSchema = named(
     queues: v.array(named("ListedQueue", fields({ ...queueFields, oldestReadyAt: v.optional(oldestReadyAt) }))),
     sharedQueues: about(
       "The queues that several Workers declare in this namespace, also those without jobs. `handlers` names these " +
-        "Workers as the field `handler` of a queue does, and the first one gets all jobs. Each page has the whole " +
+        "Workers as the field `handler` of a queue does, and none of them gets its jobs. Each page has the whole " +
         "list. Present only if Synod is connected to the handlers of several Workers, and all of them answer",
       v.optional(v.array(fields({ queue: v.string(), handlers: v.array(v.string()) }))),
     ),
