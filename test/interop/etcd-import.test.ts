@@ -20,14 +20,14 @@ it.skipIf(!installed)("imports the output of etcdctl get, also in pages", async 
 
   const page = etcdctl(["get", "--prefix", "app/", "-w", "json", "--limit", "1"]);
   expect(await run(["import"], { input: page })).toEqual({
-    code: 0,
-    stdout: "1 created, 0 overwritten, 0 unchanged, 0 skipped\n",
-    stderr: "synod: etcd has left keys out of this file: export it without --limit\n",
+    code: 1,
+    stdout: "",
+    stderr: "synod: etcd has left keys out of this file: export it without --limit. Nothing was imported\n",
   });
   const rest = etcdctl(["get", "--from-key", "app/empty", "-w", "json"]);
   expect(await run(["import"], { input: page + rest })).toEqual({
     code: 0,
-    stdout: "1 created, 0 overwritten, 1 unchanged, 0 skipped; left out 1 key with a lease (see --leased)\n",
+    stdout: "2 created, 0 overwritten, 0 unchanged, 0 skipped; left out 1 key with a lease (see --leased)\n",
     stderr: "",
   });
   const { entries } = await client().list("");

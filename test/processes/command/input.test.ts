@@ -25,6 +25,18 @@ it("a workflow is read from UTF-8 with a mark and CRLF, and UTF-16 is refused wi
   expect([code, stderr]).toEqual([2, expect.stringContaining("standard input is not UTF-8")]);
 });
 
-it("an import without keys warns", async () => {
-  expect(await run(["import"])).toMatchObject({ code: 0, stderr: expect.stringContaining("has no keys") as string });
+it("an import refuses no bytes and a cut export, and accepts a complete export without keys", async () => {
+  const cut = '{"header":{},"kvs":[{"key":"Y3V0","value":""}],"more":true}';
+  for (const [input, cause] of [
+    ["", "the input is empty"],
+    [cut, "export it without --limit"],
+  ] as const) {
+    expect(await run(["import"], { input })).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(cause) as string,
+    });
+  }
+  const { stdout: ofSynod } = await run(["export", "cut"]);
+  expect(ofSynod).toBe("\n");
+  for (const input of [ofSynod, "[]"]) expect(await run(["import"], { input })).toMatchObject({ code: 0, stderr: "" });
 });
