@@ -87,6 +87,23 @@ async function memory(): Promise<{ readonly live: number; readonly resident: num
   return { live: Math.round(Number(live) / MiB), resident: Math.round(Number(resident) / MiB) };
 }
 
+it("a lock whose lease ends in the queue aborts its HTTP response after the error", async () => {
+  const post = async (name: string, body: object): Promise<Response> =>
+    fetch(`${url}/v3/${name}`, { method: "POST", body: JSON.stringify(body) });
+  const name = b64("aborted");
+  const { key } = (await (await post("lock/lock", { name })).json()) as { readonly key: string };
+  await post("lease/grant", { ID: 72, TTL: 600 });
+  const waiting = await post("lock/lock", { name, lease: 72 });
+  expect(waiting.status).toBe(200);
+
+  await post("lease/revoke", { ID: 72 });
+  await post("lock/unlock", { key });
+  let received = "";
+  const sink = new WritableStream<Uint8Array>({ write: (bytes) => void (received += Buffer.from(bytes).toString()) });
+  await expect(waiting.body?.pipeTo(sink)).rejects.toThrow("terminated");
+  expect(received).toContain("mutex: session is expired");
+});
+
 it("[F13] the deletion of a namespace cancels its watches, with the reason", async () => {
   await put("a", "1", `${url}/ns/leaving`);
   const own = await startBridge(url, ["--namespace", "leaving"]);

@@ -20,6 +20,8 @@ interface Handover {
   readonly blank: string;
   /** The time between the last blank and the text. */
   readonly pauseMs: number;
+  /** Whether the text reports a failure, although the status said 200. The response is then aborted after the text. */
+  readonly hasFailed?: () => boolean;
   /** Called at most once, if the client did not receive the text. */
   readonly refused: () => Promise<unknown>;
 }
@@ -34,6 +36,7 @@ export function handoverStream(context: RequestContext, handover: Handover): Rea
   handover.signal.addEventListener("abort", giveBack, { once: true });
 
   let text: string | null = null;
+  let isFailureSent = false;
   const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
     if (text === null) {
       text = await handover.awaitText();
@@ -44,11 +47,13 @@ export function handoverStream(context: RequestContext, handover: Handover): Rea
     await pause(context, handover.pauseMs);
     // A busy runtime may end that pause before it has sent the blank or seen a disconnect. Each timer lets it do I/O.
     for (let turn = 0; turn < 3; turn += 1) await pause(context, 1);
+    if (isFailureSent) return controller.error(new Error("the wait has failed, and its client was told why"));
     if (isSettled) return;
 
     isSettled = true;
     controller.enqueue(encoder.encode(text));
-    controller.close();
+    isFailureSent = handover.hasFailed?.() === true;
+    if (!isFailureSent) controller.close();
   };
 
   // Without a queue, the pause begins only when the runtime has taken the blank.

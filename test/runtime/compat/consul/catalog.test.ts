@@ -362,6 +362,7 @@ describe("reading the catalog", () => {
     ["catalog/nodes?filter=(", 400, "Failed to create boolean expression evaluator: 1:2 (1)"],
     ["catalog/services?filter=Colour==red", 400, "is not valid"],
     ["catalog/service/web?dc=elsewhere", 500, "No path to datacenter"],
+    ["health/service/web?peer=other", 400, "no cluster peering"],
     ["catalog/service/web?index=x", 400, "Invalid index"],
     ["catalog/service/web?wait=x", 400, "Invalid wait time"],
     ["catalog/service/web?stale&consistent", 400, "Cannot specify ?stale with ?consistent, conflicting semantics."],

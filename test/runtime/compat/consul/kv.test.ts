@@ -310,6 +310,6 @@ describe("bad input", () => {
 
   it("takes its own datacenter, the default namespace, and what it does not know", async () => {
     const ns = freshNamespace();
-    expect(await consul("PUT", `${ns}/v1/kv/a?dc=synod&ns=default&token=t&what=ever`, "x")).toBe(true);
+    expect(await consul("PUT", `${ns}/v1/kv/a?dc=synod&peer=&ns=default&token=t&what=ever`, "x")).toBe(true);
   });
 });

@@ -199,13 +199,13 @@ describe("a lock", () => {
 describe("events", () => {
   it("are listed in order, and wake blocking queries", async () => {
     const ns = freshNamespace();
-    const fired = await consul<Json>("PUT", `${ns}/v1/event/fire/deploy?service=web&tag=v1`, "now");
+    const fired = await consul<Json>("PUT", `${ns}/v1/event/fire/deploy?service=&tag=`, "now");
     expect(fired).toMatchObject({
       Name: "deploy",
       Payload: b64("now"),
       NodeFilter: "",
-      ServiceFilter: "web",
-      TagFilter: "v1",
+      ServiceFilter: "",
+      TagFilter: "",
       Version: 1,
       LTime: 0,
     });
@@ -216,7 +216,9 @@ describe("events", () => {
     expect(await (await waiting.answer).json()).toMatchObject([{ Name: "deploy" }, { Name: "other", Payload: null }]);
     expect(await consul("GET", `${ns}/v1/event/list?name=other`)).toHaveLength(1);
     expect((await consulError(await putText(`${ns}/v1/event/fire/`)))[0]).toBe(400);
-    expect((await consulError(await putText(`${ns}/v1/event/fire/x?tag=a`)))[0]).toBe(400);
+    for (const filter of ["node", "service", "tag"])
+      expect((await consulError(await putText(`${ns}/v1/event/fire/x?${filter}=a`)))[0]).toBe(400);
+    expect(await consul("GET", `${ns}/v1/event/list?name=x`)).toEqual([]);
     expect((await consulError(await putText(`${ns}/v1/event/fire/x`, "p".repeat(10_000))))[0]).toBe(413);
   });
 });

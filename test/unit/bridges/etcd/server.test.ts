@@ -45,6 +45,13 @@ describe("API tokens", () => {
 });
 
 describe("errors", () => {
+  it("[I1] keep code and text if Synod aborts a waiting call after its error", async () => {
+    const { client } = await bridged((response) =>
+      response.write('  {"error":"mutex: session is expired","code":2}', () => response.destroy()),
+    );
+    await expect(client.call("Lock")).rejects.toThrow("2 mutex: session is expired");
+  });
+
   it("[I1] keep code and text, also after blanks and in a stream", async () => {
     const { client } = await bridged((response, path) => {
       if (path.endsWith("/lock")) return response.end('  {"error":"mutex: session is expired","code":2}');

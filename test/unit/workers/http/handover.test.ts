@@ -69,6 +69,7 @@ describe.each(apis)("a client that has waited for $name", ({ acquire, body, rele
     const { gateway, reader, connection } = await granted();
     expect(textOf(await reader.read())).toMatch(/^\s$/);
     expect(JSON.parse(textOf(await reader.read()))).not.toHaveProperty("error");
+    expect(await reader.read()).toMatchObject({ done: true });
 
     connection.abort();
     await reader.cancel();
@@ -117,4 +118,21 @@ it("a client that leaves while it waits for etcd's lock is removed from the wait
   await (await waiting).body?.cancel();
   await store.pass(1_000);
   expect(await root.must("POST /v3/kv/range", entries)).toMatchObject({ count: "1" });
+});
+
+it("aborts the response after its error if the lease of a client that waits for etcd's lock ends", async () => {
+  const { root, store } = new Gateway();
+  const name = base64("l");
+  const { key } = await root.must("POST /v3/lock/lock", { name });
+  await root.must("POST /v3/lease/grant", { ID: 18, TTL: 600 });
+  const waiting = root.open("POST /v3/lock/lock", { body: { name, lease: 18 } });
+  await store.pass(limits.compat.etcdBlankMs + 1_000);
+  await root.must("POST /v3/lease/revoke", { ID: 18 });
+  await root.must("POST /v3/lock/unlock", { key });
+  await store.pass(1_000);
+
+  const reader = (await waiting).body?.getReader() ?? expect.fail("the response has no body");
+  expect(textOf(await reader.read())).toBe(" ");
+  expect(JSON.parse(textOf(await reader.read()))).toMatchObject({ error: "mutex: session is expired" });
+  await expect(reader.read()).rejects.toThrow("the wait has failed");
 });
