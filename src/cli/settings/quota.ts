@@ -23,31 +23,23 @@ export function readSize(text: string): number {
   throw new UsageError(`SIZE must be a number of bytes, a size such as 500MB or 2GiB, or "default", not "${text}"`);
 }
 
-function requestFor(size: string | undefined, decisions: boolean) {
-  if (decisions && (size === undefined || size === "default"))
-    throw new UsageError("--decisions needs a SIZE, such as 500MB");
+function requestFor(size: string | undefined) {
   if (size === undefined) return { method: "GET", repeatable: "reads" } as const;
   if (size === "default") return { method: "DELETE", repeatable: "once" } as const;
-  return {
-    method: "PUT",
-    repeatable: "once",
-    ...jsonBody({ bytes: readSize(size), ...(decisions && { decisions }) }),
-  } as const;
+  return { method: "PUT", repeatable: "once", ...jsonBody({ bytes: readSize(size) }) } as const;
 }
 
 export const quota = command({
   name: "quota",
   about: "print the stored bytes of a namespace and their quota, or set the quota",
-  usage: ["[SIZE]", "SIZE --decisions"],
+  usage: ["[SIZE]"],
   words: [0, 1],
-  flags: {
-    decisions: { about: "also limit the decisions to SIZE, counted apart from the other data" },
-    ...alwaysJson,
-    ...connectionFlags,
-  },
-  notes: `SIZE is a number of bytes, a size such as 500MB or 2GiB, or "default".\n${connectionNotes}`,
-  run: async ({ values, switches, words: [size] }) => {
-    const request = { path: "/quota", ...requestFor(size, switches.has("decisions")) };
+  flags: { ...alwaysJson, ...connectionFlags },
+  notes: `SIZE is a number of bytes, a size such as 500MB or 2GiB, or "default".
+The decisions may take SIZE too. They are counted apart from the other data.
+${connectionNotes}`,
+  run: async ({ values, words: [size] }) => {
+    const request = { path: "/quota", ...requestFor(size) };
     return explained(async () => printResponse((await transportOf(values).send(request)).json));
   },
 });

@@ -12,6 +12,7 @@ async function limited(): Promise<string> {
   expect(await jsonIn(await putJson(`${ns}/quota`, { bytes }))).toEqual({
     quotaBytes: bytes,
     default: false,
+    decisions: true,
     revision: 2,
   });
   return ns;
@@ -139,12 +140,13 @@ it("[O10] the quota shows the size of decisions, and its option can be set in a 
   expect(quota).toMatchObject({ quotaBytes: bytes, decisions: true });
   await expectProblem(await put(`${ns}/kv/more`, "1"), 507, "quota-exceeded", "not-applied");
 
-  await putJson(`${ns}/quota`, { bytes });
+  await putJson(`${ns}/quota`, { bytes, decisions: false });
   expect(await jsonIn(await get(`${ns}/quota`))).not.toHaveProperty("decisions");
 });
 
 it("[O10] operators are warned before decisions reach the quota, but only if it bounds them", async () => {
-  const ns = await limited();
+  const ns = freshNamespace();
+  await putJson(`${ns}/quota`, { bytes, decisions: false });
   const warnings = async (): Promise<unknown> => (await jsonIn(await get(`${ns}/status`)))["warnings"];
   for (let at = 0; at < 13; at += 1) await put(`${ns}/decisions/${at}`, "x".repeat(64_000));
   expect(await warnings()).toEqual([]);
@@ -153,9 +155,7 @@ it("[O10] operators are warned before decisions reach the quota, but only if it 
   expect(await warnings()).toEqual([expect.stringContaining("of 1 MB allowed: new decisions will soon be refused")]);
   expect(await (await get(`${ns}/metrics`)).text()).toMatch(/^synod_storage_decision_bytes\S* 83\d{4}$/m);
   await fill(async (at) => put(`${ns}/decisions/more-${at}`, "x".repeat(64_000)));
-  expect(await (await get(`${ns}/attention`)).text()).toMatch(
-    /new decisions are refused.*"command":"synod quota SIZE --decisions/,
-  );
+  expect(await (await get(`${ns}/attention`)).text()).toMatch(/new decisions are refused.*"command":"synod quota SIZE/);
 
   await putJson(`${ns}/quota`, { bytes: 2 * bytes, decisions: true });
   expect(await warnings()).toEqual([]);

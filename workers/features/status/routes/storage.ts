@@ -66,7 +66,7 @@ export function decisionWarnings(storage: Storage | null, acceptors: AcceptorSiz
       subject: "the decisions take",
       usedBytes: storage?.decisionBytes ?? 0,
       quotaBytes: storage?.quotaBytes ?? Infinity,
-      remedy: "Raise the quota with `synod quota SIZE --decisions`",
+      remedy: "Raise the quota with `synod quota SIZE`",
     },
     {
       subject: "an acceptor stores",

@@ -48,9 +48,9 @@ class Deployment extends Gateway {
   }
 }
 
-it("[O10] a quota with the option refuses new decisions, and earlier ones stay readable and proposable", async () => {
+it("[O10] a quota refuses new decisions, and earlier ones stay readable and proposable", async () => {
   const deployment = new Deployment();
-  await deployment.setQuota({ bytes, decisions: true });
+  await deployment.setQuota({ bytes });
   expect(await deployment.propose(20)).toBe(16);
 
   // A new gateway has cached no value, and learns of the quota with its first proposal.
@@ -68,22 +68,22 @@ it("[O10] a quota with the option refuses new decisions, and earlier ones stay r
   });
   expect((await proposer.send("GET /decisions/new")).status).toBe(404);
 
-  await deployment.setQuota({ bytes });
+  await deployment.setQuota({ bytes, decisions: false });
   await deployment.store.pass(limits.store.decisionQuotaMs);
   await deployment.propose(1);
   expect(await deployment.propose(2)).toBe(2);
 });
 
-it("[O10] a quota without the option does not bound decisions, and is seldom read", async () => {
+it("[O10] a quota with `decisions: false` does not bound decisions, and is seldom read", async () => {
   const deployment = new Deployment();
-  await deployment.setQuota({ bytes });
+  await deployment.setQuota({ bytes, decisions: false });
   expect([await deployment.propose(5), deployment.replicaCalls]).toEqual([5, 0]);
   expect([await deployment.propose(15), deployment.replicaCalls]).toEqual([15, 1]);
 });
 
 it("[O10] no decision waits for silent replicas", async () => {
   const deployment = new Deployment();
-  await deployment.setQuota({ bytes, decisions: true });
+  await deployment.setQuota({ bytes });
   deployment.areReplicasSilent = true;
   expect(await deployment.propose(20)).toBe(20);
 });

@@ -215,17 +215,17 @@ async function expectVerdictsOn({ cause, repair, reason, isHidden, needsApiToken
 it.each(incidents.filter(({ isQuick }) => isQuick))("$name", expectVerdictsOn);
 it.each(incidents.filter(({ isQuick }) => !isQuick))("$name", { tags: "long" }, expectVerdictsOn);
 
-it("[Z4] a poll does not initialize its namespace", async () => {
+it("[Z4] [G58] a poll reports a namespace that was never written, and does not initialize it", async () => {
   onTestFinished(digestAtOnce());
   const site = new Site();
-  await expectVerdict(site, await site.createToken("operator", "*"));
+  await expectVerdict(site, await site.createToken("operator", "*"), /^nothing was ever written to the namespace n: /);
   expect(await site.must("GET /ns/n/status")).toMatchObject({ set: { epoch: null } });
 });
 
 it("a new deployment stays quiet while one region hangs", async () => {
   const site = new Site();
   site.hang(({ region }) => region === "weur");
-  await expectVerdict(site, null);
+  expect(await site.poll("GET /ns/default/monitor", null)).toMatchObject({ status: 200 });
 });
 
 it.each([
