@@ -18,6 +18,7 @@ import {
 import { jsonIn } from "../verbs/json-input.ts";
 import { noteFiltering } from "../verbs/filtered.ts";
 import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts";
+import { withAllData } from "./all-data.ts";
 
 const forms = [
   "list [--ages]",
@@ -89,7 +90,7 @@ ${connectionNotes}`,
       if (verb === "set") return printResponse(await named.update(settingsOf(argument, values)));
       if (verb === "jobs") {
         const order = invocation.switches.has("newest") ? "newest" : "oldest";
-        return printEach(named.jobs(state ?? "waiting", { order }));
+        return printEach(withAllData(clientOf(values), named.jobs(state ?? "waiting", { order })));
       }
       if (verb === "find") return named.find(argument ?? "").then((found) => printResponse(found, found !== null));
       if (verb === "delete") return finish(named, await named.delete());

@@ -292,15 +292,15 @@ describe("single requests", () => {
     expect(JSON.parse(status.stdout)).toHaveProperty("replicas");
   });
 
-  it("warn that decide has no subcommands, and still propose", async () => {
+  it("refuse a subcommand of decide, and propose nothing", async () => {
     const [mistaken, meant] = await Promise.all([
-      run(["decide", "delete", "orders/1"]),
+      run(["decide", "get", "orders/1"]),
       run(["decide", "deleted", "yes"]),
     ]);
-    expect(mistaken).toMatchObject({ code: 0, stdout: "orders/1\n" });
-    expect(mistaken.stderr).toContain('decide has no subcommands, so this proposes a value for the id "delete"');
+    expect(mistaken).toMatchObject({ code: 2, stdout: "" });
+    expect(mistaken.stderr).toContain("decide has no subcommands, so nothing was proposed");
     expect(meant).toMatchObject({ code: 0, stdout: "yes\n", stderr: "" });
-    expect(await run(["decide", "delete"])).toMatchObject({ code: 0, stdout: "orders/1\n", stderr: "" });
+    expect(await run(["decide", "get"])).toMatchObject({ code: 1, stdout: "" });
   });
 
   it("wait for a decision, and list decisions", async () => {

@@ -36,3 +36,15 @@ it("services --counts and queue list --ages add their fields", async () => {
   expect(await jsonLines("queue list --ages")).toMatchObject([{ oldestReadyAt: expect.any(Number) as number }]);
   expect((await run(["services", "web", "--counts"])).code).toBe(2);
 });
+
+it("kv list fails at a key with a line break, and prints all other names unchanged", async () => {
+  await client().put("lines/a\nb", "1");
+  for (const flags of [[], ["--keys-only"]]) {
+    const { code, stdout, stderr } = await run(["kv", "list", "lines/", ...flags]);
+    expect([code, stdout, stderr]).toEqual([1, "", expect.stringContaining("has a line break: add --json")]);
+  }
+  expect(await jsonLines("kv list lines/ --json")).toMatchObject([{ key: "lines/a\nb" }]);
+
+  await client().put('odd/a\\n "b"\t%0A', "1");
+  expect(await printed("kv list odd/")).toBe('odd/a\\n "b"\t%0A\n');
+});

@@ -71,3 +71,9 @@ it.each([
 ])("refuses %s", async (line, message) => {
   expect(await synod(line)).toMatchObject({ code: 2, stderr: expect.stringContaining(message) as string });
 });
+
+it("lists jobs with all their data, and with the digits of its numbers", async () => {
+  const data = `{"id":1970670598291980288,"text":"${"x".repeat(2_000)}"}`;
+  await synod(`enqueue large ${data}`);
+  expect((await synod("queue jobs large")).stdout).toContain(`"data":${data}`);
+});

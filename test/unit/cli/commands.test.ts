@@ -33,6 +33,7 @@ it.each([
   ["services --watch", "--watch needs the NAME"],
   ["services --tags a", "--tags needs the NAME"],
   ["services a --meta zone", "--meta must be NAME=VALUE"],
+  ["services a --meta zone=x,zone=y", "--meta has several values for zone"],
   ["instance report a b c fine", "STATUS must be one of"],
   ["decide a --must-win", "--must-win needs a VALUE"],
   ["decide a --idempotency-key k", "--idempotency-key needs a VALUE"],

@@ -26,3 +26,14 @@ it.for([
   await vi.advanceTimersByTimeAsync(101_000);
   expect(await ended).toBe(exitCode);
 });
+
+it("prints the status, but exits with 3, if the list of what needs attention cannot be read", async () => {
+  onTestFinished(() => void vi.restoreAllMocks());
+  const write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  vi.spyOn(globalThis, "fetch").mockImplementation(async (url) =>
+    (url as string).includes("/attention") ? new Response("no", { status: 400 }) : Response.json(state),
+  );
+  expect(await invoke(status, ["--url", "http://127.0.0.1:1"])).toBe(3);
+  expect(write).toHaveBeenCalledOnce();
+});
