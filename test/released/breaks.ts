@@ -27,6 +27,28 @@ const inListsOfRoutes = (now: Correction["now"]): readonly Correction[] =>
   ["without namespace: routes", "without namespace: namespace alone"].map((request) => ({ request, now }));
 
 export const breaks: readonly Break[] = [
+  {
+    row: "`synod quota SIZE --decisions`",
+    flags: ["quota --decisions"],
+    edits: [
+      { file: "docs/operating/quota.md", from: "500MB --decisions", to: "500MB" },
+      {
+        file: "docs/operating/quota.md",
+        from: '"default":false,"revision"',
+        to: '"default":false,"decisions":true,"revision"',
+      },
+    ],
+  },
+  {
+    row: "Consul's `event/fire`",
+    responses: [
+      {
+        request: "consul sessions: fire an event",
+        now: { status: 400, "headers.content-type": "~string", body: "~string" },
+      },
+      { request: "consul sessions: events", now: { "headers.x-consul-index": "~digits", body: [] } },
+    ],
+  },
   { row: "`doors` in the response", responses: inListsOfRoutes({ "body.doors": gone }) },
   {
     row: "`GET /services/events`",
