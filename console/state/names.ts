@@ -1,5 +1,5 @@
 /** Keys and other names. They are bytes, and every byte must survive being put into a URL and read back. Pure. */
-import { decodeValue } from "../../src/client/keys/value.ts";
+import { decodeValue } from "../../src/client/keys/encoding.ts";
 
 export interface Name {
   readonly bytes: Uint8Array;

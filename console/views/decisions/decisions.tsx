@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
 import type { DecisionJson, DecisionPageJson, QuotaJson } from "../../../src/client/json-types.ts";
-import { decodeValue } from "../../../src/client/keys/value.ts";
+import { decodeValue } from "../../../src/client/keys/encoding.ts";
 import { Readable } from "../../parts/access.tsx";
 import { Lookup, PrefixLookup } from "../../parts/controls.tsx";
 import { Code } from "../../parts/inline.tsx";

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { SynodError } from "../../../src/client/error.ts";
 import type { DecisionJson } from "../../../src/client/json-types.ts";
-import { decodeValue } from "../../../src/client/keys/value.ts";
+import { decodeValue } from "../../../src/client/keys/encoding.ts";
 import { announce } from "../../parts/announcer.tsx";
 import { Form } from "../../parts/controls.tsx";
 import { Icon } from "../../parts/icon.tsx";

@@ -1,7 +1,7 @@
 /** Adds to a key whose value is an integer. Unlike an edit, an add does not conflict with the key's other writers. */
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { keyFields } from "../../../src/client/keys/value.ts";
+import { keyFields } from "../../../src/client/keys/encoding.ts";
 import { Action } from "../../parts/action.tsx";
 import { jsonBody } from "../../state/api.ts";
 import type { Name } from "../../state/names.ts";

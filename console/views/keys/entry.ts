@@ -1,6 +1,6 @@
 /** Reads one key, and builds the conditional writes that change it. */
 import type { EntryJson, TxnResponseJson } from "../../../src/client/json-types.ts";
-import { decodeValue, keyFields } from "../../../src/client/keys/value.ts";
+import { decodeValue, keyFields } from "../../../src/client/keys/encoding.ts";
 import { jsonBody, send, type Request } from "../../state/api.ts";
 import { path, queryOf, type Name } from "../../state/names.ts";
 

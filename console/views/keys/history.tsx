@@ -1,7 +1,7 @@
 /** The stored versions of a key, the difference between two of them, and a button that restores a version. */
 import type { VNode } from "preact";
 import { SynodError } from "../../../src/client/error.ts";
-import { decodeValue } from "../../../src/client/keys/value.ts";
+import { decodeValue } from "../../../src/client/keys/encoding.ts";
 import { Action } from "../../parts/action.tsx";
 import { Badge, Code, Muted, Time } from "../../parts/inline.tsx";
 import { Empty, Loaded, Panel } from "../../parts/panel.tsx";

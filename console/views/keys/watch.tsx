@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { SynodError } from "../../../src/client/error.ts";
 import type { ChangeJson } from "../../../src/client/json-types.ts";
-import { decodeValue } from "../../../src/client/keys/value.ts";
+import { decodeValue } from "../../../src/client/keys/encoding.ts";
 import { Copy, PrefixLookup } from "../../parts/controls.tsx";
 import { Badge, Code, Time, timeForms } from "../../parts/inline.tsx";
 import { Empty } from "../../parts/panel.tsx";

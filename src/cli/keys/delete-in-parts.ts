@@ -1,7 +1,7 @@
 /** `synod kv delete --in-parts`: deletes a prefix of any size, with one write for each page of its keys. */
 import { SynodError, type PrefixDeleted, type Synod } from "../../client/index.ts";
 import type { EntryJson, KeyPageJson } from "../../client/json-types.ts";
-import { decodeValue, percent } from "../../client/keys/value.ts";
+import { decodeValue, percent } from "../../client/keys/encoding.ts";
 import { readPages } from "../../client/transport/reads.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { log } from "../../program/output.ts";

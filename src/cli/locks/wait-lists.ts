@@ -1,7 +1,7 @@
 /** `synod locks` and `synod elections`: show the holder or leader and the waiting clients, or remove an entry. */
 import type { Leader } from "../../client/index.ts";
 import type { ElectionPageJson, LockPageJson } from "../../client/json-types.ts";
-import { percent } from "../../client/keys/value.ts";
+import { percent } from "../../client/keys/encoding.ts";
 import { readPages } from "../../client/transport/reads.ts";
 import { command, type Invocation } from "../command.ts";
 import { CommandError } from "../../program/errors.ts";

@@ -1,6 +1,6 @@
 /** Reads and writes the `Flags` of keys, which only Consul's API can set. */
 import type { FlagsPageJson } from "../../client/json-types.ts";
-import { decodeValue, percent } from "../../client/keys/value.ts";
+import { decodeValue, percent } from "../../client/keys/encoding.ts";
 import { readPages } from "../../client/transport/reads.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { base64Of, byteString, textOf } from "../../support/bytes.ts";

@@ -3,7 +3,7 @@
  * state that this process last saw.
  */
 import type { MoveJson, MoveListJson, MovedKeysDeletedJson } from "../../client/json-types.ts";
-import { percent } from "../../client/keys/value.ts";
+import { percent } from "../../client/keys/encoding.ts";
 import { pagesOf, queryOf, read } from "../../client/transport/reads.ts";
 import { jsonBody } from "../../client/transport/request.ts";
 import type { Transport } from "../../client/transport/transport.ts";

@@ -2,7 +2,7 @@
 import { SynodError } from "../error.ts";
 import { nameText, type Locate } from "../errors/call-site.ts";
 import type { Operation } from "./operation.ts";
-import { decodeValue } from "./value.ts";
+import { decodeValue } from "./encoding.ts";
 
 /** Such as `{ prefix: "a/" }`, or `"a"` for a key. */
 export function watchedText(watched: unknown): string {

@@ -12,7 +12,8 @@ import {
 } from "../transport/reads.ts";
 import type { Transport } from "../transport/transport.ts";
 import { readOnly, sendTxn } from "./txn.ts";
-import { bytesFrom, Entry, percent, type Bytes } from "./value.ts";
+import { bytesFrom, percent, type Bytes } from "./encoding.ts";
+import { Entry } from "./value.ts";
 import { remedies } from "../arguments/mistakes.ts";
 
 /** The keys that `list` has read, or one page of `pages`. */

@@ -3,7 +3,7 @@ import { hiddenArgument, setOrigin, traceMethods } from "../errors/call-site.ts"
 import { asyncDispose } from "../lifetime/dispose.ts";
 import type { Unchecked } from "../jobs/typed-queues.ts";
 import { JobsClient } from "../jobs/jobs-client.ts";
-import { valueFields, type Bytes } from "../keys/value.ts";
+import { valueFields, type Bytes } from "../keys/encoding.ts";
 import { callRules, knownOptions, markAsHolder, type CallOptions } from "../arguments/options.ts";
 import { jsonBody } from "../transport/request.ts";
 import type { Transport } from "../transport/transport.ts";

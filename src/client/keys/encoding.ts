@@ -1,0 +1,52 @@
+/** Converts keys and values to their forms in JSON and in URLs, and back. No conversion loses a byte. */
+import { isWellFormed } from "../../support/text/well-formed.ts";
+import { base64Of, bytesOf, isAscii, utf8 } from "../../support/bytes.ts";
+import { invalid } from "../error.ts";
+import { remedies, type Remedy } from "../arguments/mistakes.ts";
+import { checkArgument, is } from "../arguments/options.ts";
+
+/** A key or a value. A string is stored as UTF-8. */
+export type Bytes = string | Uint8Array;
+
+const encoder = new TextEncoder();
+export const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
+
+export const decodeValue = (text: string, encoding: string | undefined): Uint8Array =>
+  encoding === undefined ? utf8(text) : bytesOf(atob(text));
+
+/** @throws {SynodError} */
+export function bytesFrom(value: Bytes, what: string, remedy: Remedy = remedies.key): Uint8Array {
+  checkArgument(what, value, is.bytes, remedy);
+  if (typeof value !== "string") return value;
+  if (!isWellFormed(value)) throw invalid(`${what} contains half of a surrogate pair: pass bytes`);
+  return encoder.encode(value);
+}
+
+/** Text with many escapes is longer than base64. */
+const hasFewEscapes = (text: string, bytes: number): boolean =>
+  JSON.stringify(text).length - 2 <= text.length + bytes / 3;
+
+const fields = (
+  name: "key" | "prefix" | "value",
+  encoding: string,
+  value: Bytes,
+  remedy?: Remedy,
+): Readonly<Record<string, string>> => {
+  // Most keys and values are ASCII, which needs no encoder.
+  if (typeof value === "string" && isAscii(value) && hasFewEscapes(value, value.length)) return { [name]: value };
+  const bytes = bytesFrom(value, `the ${name}`, remedy);
+  const text = decoder.decode(bytes);
+  // The decoder replaces what is not UTF-8.
+  const isText = !text.includes("\uFFFD") && hasFewEscapes(text, bytes.length);
+  return isText ? { [name]: text } : { [name]: base64Of(bytes), [encoding]: "base64" };
+};
+
+export const keyFields = (key: Bytes): Readonly<Record<string, string>> => fields("key", "keyEncoding", key);
+export const prefixFields = (prefix: Bytes): Readonly<Record<string, string>> =>
+  fields("prefix", "keyEncoding", prefix);
+export const valueFields = (value: Bytes, remedy: Remedy = remedies.value): Readonly<Record<string, string>> =>
+  fields("value", "encoding", value, remedy);
+
+/** Percent-encodes every byte, for a query string or a path. */
+export const percent = (bytes: Bytes, what: string, remedy?: Remedy): string =>
+  [...bytesFrom(bytes, what, remedy)].map((byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");
