@@ -63,9 +63,10 @@ describe("synod restore", () => {
       stderr: expect.stringMatching(/it has newer data .* needs the permissions operator:backup/) as unknown,
     });
     expect(await synod("restore one --replace", restorer)).toMatchObject({
-      code: 0,
-      stderr: expect.stringMatching(/cannot be saved.* needs the permission operator:backup/) as unknown,
+      code: 2,
+      stderr: expect.stringMatching(/cannot be saved.*--no-copy[^]*lacks operator:backup/) as unknown,
     });
+    expect(await synod("restore one --replace --no-copy", restorer)).toMatchObject({ code: 0 });
     expect(await keysOf("kept")).toEqual({ a: "old" });
     expect(await synod("kv get a --namespace kept", restorer)).toMatchObject(refusal("keys:read"));
     expect(await synod("backup two --namespace kept", restorer)).toMatchObject(refusal("operator:backup"));
@@ -82,7 +83,7 @@ describe("synod restore", () => {
     expect([unborn.code, unborn.stderr]).toEqual([2, expect.stringContaining("does not exist")]);
     const system = await synod("restore all --namespace _system --replace", everywhere);
     expect([system.code, system.stderr]).toEqual([2, expect.stringContaining("only the root token")]);
-    const own = await synod("restore all --namespace source --replace", everywhere);
+    const own = await synod("restore all --namespace source --replace --no-copy", everywhere);
     expect([own.code, own.stdout]).toEqual([0, expect.stringContaining("only the root token can restore API tokens")]);
     const used = await fetch(`${url()}/ns/source/kv/a`, { headers: { authorization: `Bearer ${revoked}` } });
     expect(used.status).toBe(401);
@@ -153,9 +154,20 @@ describe("synod move", () => {
   it("[Z27] --delete removes only keys that the token may write", async () => {
     for (const key of ["a/own/1", "a/foreign"]) await ask(`PUT /ns/left/kv/${key}`, "1");
     await ask("PUT /ns/left/moves?prefix=a/", { to: "other", state: "moved" });
-    const secret = await tokenWith("left store read,write", "left keys read,write a/own/");
+    const secret = await tokenWith("left store read,write", "left keys read,write a/own/", "other keys read");
     expect(await synod("move a/ --delete --namespace left", secret)).toMatchObject(refusal("keys:write"));
     expect(Object.keys(await keysOf("left"))).toEqual(["a/foreign", "a/own/1"]);
+  });
+
+  it("--delete keeps the old keys while it cannot read their destination", async () => {
+    for (const name of ["origin", "goal"]) await ask(`PUT /ns/${name}/kv/a/1`, "1");
+    await ask("PUT /ns/origin/moves?prefix=a/", { to: "goal", state: "moved" });
+    const [line, own] = ["move a/ --delete --namespace origin", ["origin store read,write", "origin keys read,write"]];
+    expect(await synod(line, await tokenWith(...own))).toMatchObject(refusal("keys:read"));
+    expect(await synod(line, await tokenWith(...own, "goal keys read a/"))).toMatchObject({
+      code: 0,
+      stdout: "deleted 1 key\n",
+    });
   });
 });
 

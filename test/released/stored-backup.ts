@@ -35,7 +35,7 @@ export const restoreBackup = async ({ synod }: Running, files: readonly Json[]):
     }));
     unpack({ files: decoded }, directory);
     await synod("backup", "verify", directory);
-    await synod("restore", directory, "--all");
+    await synod("restore", directory, "--all", "--jobs", "run");
   });
 
 /** Reads what `writeKinds` wrote. A restore frees locks, and keeps no history. */

@@ -67,8 +67,8 @@ export async function checkBackup(
   directory: string,
 ): Promise<void> {
   const copy = { ...root, namespace: `restored-${root.namespace}` };
-  const synod = async (verb: string, namespace: string): Promise<unknown> => {
-    const flags = ["--url", url, "--namespace", namespace, "--timeout", "120", "--no-tokens"];
+  const synod = async (verb: string, namespace: string, ...more: readonly string[]): Promise<unknown> => {
+    const flags = ["--url", url, "--namespace", namespace, "--timeout", "120", "--no-tokens", ...more];
     const args = [join(checkout, "src/cli/main.ts"), verb, join(directory, root.namespace), ...flags];
     return promisify(execFile)(process.execPath, args, { env: { ...process.env, SYNOD_TOKEN: root.secret } });
   };
@@ -76,7 +76,7 @@ export async function checkBackup(
   await expectSuccess(url, validRequest(root, "PUT", "/kv/saved", 1), tally, "before the backup");
   try {
     await synod("backup", root.namespace);
-    await synod("restore", copy.namespace);
+    await synod("restore", copy.namespace, "--jobs", "run");
   } catch (error) {
     tally.fail("backup and restore", () => String(error));
     return;

@@ -3,7 +3,6 @@ import { DamagedBackup, type Archive, type BackupPlace } from "../../backup/arch
 import { totalBytes, totalLines, readManifest, type Manifest } from "../../backup/manifest.ts";
 import { verifyBackup } from "../../backup/read.ts";
 import { CommandError } from "../../program/errors.ts";
-import { groupBy } from "../../support/group-by.ts";
 import { counted, showProgress } from "../progress.ts";
 import type { Backup } from "./choose.ts";
 import { isNamed, labelOf, type BackupSession } from "./session.ts";
@@ -68,7 +67,7 @@ export async function inspect(
   verb: "list" | "verify",
   only: Selection,
 ): Promise<void> {
-  const good: Backup[] = [];
+  let hasGood = false;
   for (const place of await placesIn(archive, only.namespace, only.backup)) {
     try {
       const manifest = await readManifest(archive, place);
@@ -82,7 +81,7 @@ export async function inspect(
         ...jsonOfBackup(place, manifest),
         state,
       });
-      good.push({ archive, place, manifest });
+      hasGood = true;
     } catch (error) {
       if (!(error instanceof DamagedBackup)) throw error;
       session.report(`${labelOf(place)}  damaged: ${error.message}`, {
@@ -93,27 +92,7 @@ export async function inspect(
       session.exitCode = 1;
     }
   }
-  noteMixedHistories(session, good);
-  if (good.length > 0 || session.exitCode !== 0) return;
+  if (hasGood || session.exitCode !== 0) return;
   if (verb === "verify") throw new CommandError("there is no finished backup");
   session.note("there is no finished backup");
-}
-
-/**
- * A restore takes the newest backup, whichever deployment wrote it. A manifest may name no history.
- * @param backups within each namespace, the oldest first.
- */
-function noteMixedHistories(session: BackupSession, backups: readonly Backup[]): void {
-  const known = backups.filter(({ manifest }) => manifest.history !== undefined);
-  for (const [namespace, own] of groupBy(known, ({ place }) => place.namespace)) {
-    const histories = groupBy(own, ({ manifest }) => manifest.history);
-    if (histories.size === 1) continue;
-    const lines = [...histories].map(
-      ([history, ofHistory]) =>
-        `  history ${history}: ${counted(ofHistory.length, "backup")}, the newest is ${ofHistory.at(-1)?.place.name}`,
-    );
-    const cause = "They are from different deployments, or from before and after all regions were lost";
-    const summary = `the backups of ${namespace} mix ${histories.size} histories. ${cause}`;
-    session.note([`${summary}. Choose the one to restore with --backup NAME`, ...lines].join("\n"));
-  }
 }

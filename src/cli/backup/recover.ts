@@ -6,9 +6,10 @@ import { connectionFlags, connectionNotes } from "../verbs/client.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
 import { askLine } from "../input.ts";
 import { counted } from "../progress.ts";
+import { rescueDirectory } from "./directory.ts";
 import { describePlan, jsonOfPlan } from "./recovery/plan.ts";
 import { recoverNamespaces } from "./recovery/procedure.ts";
-import { openSources, rescueDirectory } from "./recovery/sources.ts";
+import { openSources } from "./recovery/sources.ts";
 import { inSession } from "./session.ts";
 
 export const recover = command({
@@ -42,6 +43,7 @@ ${connectionNotes}`,
         withSystem: true,
         named: new Map(),
         by: "recover",
+        pausesJobs: false,
         async approve(plans) {
           hasSources = true;
           for (const plan of plans) session.report(describePlan(plan), jsonOfPlan(plan));

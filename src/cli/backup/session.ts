@@ -125,6 +125,12 @@ export class BackupSession {
     log(`synod: ${text}`);
   }
 
+  /** Reports a part of the work that was not done. The command continues, but does not exit with 0. */
+  fail(text: string): void {
+    this.note(text);
+    this.exitCode ||= 1;
+  }
+
   /** Like `attempt`, for a namespace that the operator has not named. A deleted one is skipped with a note. */
   async attemptUnlessDeleted(namespace: string, work: () => Promise<unknown>): Promise<boolean> {
     return this.attempt(namespace, async () =>

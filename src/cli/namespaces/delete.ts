@@ -103,7 +103,7 @@ async function tokensNaming(transport: Transport, name: string): Promise<readonl
 function describe(name: string, tokens: readonly string[]): string {
   const lines = [
     `Deleted the namespace ${name}.`,
-    `Its backups stay, and no longer expire. They have the prefix ${name}/ in your bucket or directory.`,
+    `Its scheduled backups expire as usual. In your own directories, its backups stay in the folder ${name}.`,
     "Make a new backup, so that a recovery knows of the deletion.",
   ];
   if (tokens.length > 0) lines.push(`These API tokens name it, and stay until you revoke them: ${tokens.join(", ")}`);

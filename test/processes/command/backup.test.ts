@@ -1,6 +1,10 @@
 /** `synod backup` and `synod restore` against real servers, and the cron trigger with Miniflare's R2. */
+import { once } from "node:events";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
 import { servedSynod } from "../../support/served.ts";
@@ -23,8 +27,8 @@ async function succeeds(args: string, options: Parameters<typeof run>[1] = {}): 
   return stdout;
 }
 
-async function newServer(): Promise<string> {
-  const server = await servedSynod();
+async function newServer(options?: Parameters<typeof servedSynod>[0]): Promise<string> {
+  const server = await servedSynod(options);
   onTestFinished(server.stop);
   return server.url;
 }
@@ -50,16 +54,36 @@ it("the manual's commands undo each mistake, and so does the command that a rest
   expect(await succeeds("kv get app/colour", shell)).toContain("green");
 });
 
-it("[Y24] on a terminal, Ctrl-C after the warning of another history leaves the namespace as it was", async () => {
-  for (const name of ["staging", "production"]) await succeeds(`decide ${name} yes --namespace ${name}`);
-  await succeeds("backup foreign --namespace staging");
-  const line = "exec $SYNOD restore foreign --from staging --namespace production --replace";
-  const { child, printed, ended } = startProgram(["script", "-qec", line, "/dev/null"], { input: null });
-  await eventually("the wait", async () => (printed.stdout.includes("Press Ctrl-C") ? true : null));
-  child.stdin.write("\u0003");
-  const { code, stdout } = await ended;
-  expect([code, stdout]).toEqual([1, expect.stringMatching(/another history[^]*nothing was restored/)]);
-  expect(await succeeds("decisions --namespace production")).not.toContain("staging");
+it("[Y27] a copy pushes no job of its original until it is resumed, and a restore in place goes on pushing", async () => {
+  const pushed: string[] = [];
+  const receiver = createServer((request, response) => {
+    void text(request).then((body) => {
+      if (body.includes("order-7")) pushed.push(body);
+      response.end();
+    });
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => receiver.close().closeAllConnections());
+  await once(receiver, "listening");
+  const push = { url: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/` };
+  const at = { url: await newServer({ checkPrivate: true }) };
+  const queue = `${at.url}/ns/live/queues/charge`;
+  expect(await call(queue, "PUT", { push })).toMatchObject({ status: 200 });
+  expect(await call(`${queue}/jobs`, "POST", { data: "order-7", delay: 4 })).toMatchObject({ status: 201 });
+  await succeeds("backup charges --namespace live", at);
+  const untilPushed = async (count: number) => eventually("the push", async () => pushed.length >= count || null);
+  await untilPushed(1);
+
+  expect(await run(["restore", "charges", "--namespace", "inspected"], at)).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/--jobs pause.*--jobs run/) as unknown,
+  });
+  await succeeds("restore charges --namespace inspected --jobs pause", at);
+  await succeeds("restore charges --replace", at);
+  await untilPushed(2);
+  expect((await call(`${at.url}/ns/inspected/queues/charge/jobs?state=waiting`)).json["jobs"]).toHaveLength(1);
+  expect(pushed).toHaveLength(2);
+  await succeeds("queue resume charge --namespace inspected", at);
+  await untilPushed(3);
 });
 
 it("the manual's commands for exporting and moving keys print what it says", async () => {
@@ -85,7 +109,7 @@ it("restores everything into a deployment that knows nothing of the old one", as
   expect(created.filter(({ status }) => status >= 300)).toEqual([]);
   const before = await call(`${old}/locks/deploy`, "POST", { ttl: 600 });
   await succeeds("backup everything --namespace shop");
-  expect(await succeeds("restore everything", { url: fresh })).toMatch(
+  expect(await succeeds("restore everything --jobs run", { url: fresh })).toMatch(
     /restored into shop at revision \d{15}: 1 key, 2 leases, 2 jobs, 1 run, 1 schedule, 1 decision/,
   );
   const restored = `${fresh}/ns/shop`;
@@ -204,9 +228,9 @@ it("[Y10] makes the old secrets work on a new deployment, and revives none on on
   await Promise.all([untilListed(old, "a,b"), untilListed(fresh, "own")]);
   const limited = await run(["backup", "limited", "--all"], { url: old, env: { SYNOD_TOKEN: String(secret) } });
   expect([limited.code, limited.stderr, readdirSync(join(directory, "limited"))]).toEqual([
-    0,
-    expect.stringContaining("only the root token"),
-    ["a"],
+    1,
+    expect.stringMatching(/only the root token.*--no-tokens/),
+    [".gitignore", "a"],
   ]);
   await succeeds("backup without --namespace a --no-tokens", { url: old });
   // A killed command has left the only backup of another namespace unfinished.

@@ -108,6 +108,20 @@ it("[Y22] a namespace counts its large decisions only with the lock", async () =
   expect(listing.size, "the namespaces that list at once").toBe(1);
 });
 
+it("[Y11] the backups of a deleted namespace expire, but not those of a namespace that the list has lost", async () => {
+  const tenants = await Tenants.create(2);
+  const saved = async () => (await tenants.deployment.until(tenants.bucket.namespaces())).toSorted();
+  await tenants.run();
+  tenants.bucket.files.set("unlisted/20200101T000000.000Z-7/manifest.json", new Uint8Array());
+  await tenants.must("DELETE /namespaces/t01?confirm=t01");
+  tenants.clockAheadMs = 6 * day;
+  await tenants.run();
+  expect(await saved()).toEqual(["_system", "t00", "t01", "unlisted"]);
+  tenants.clockAheadMs = 8 * day;
+  await tenants.run();
+  expect(await saved()).toEqual(["_system", "t00", "unlisted"]);
+});
+
 it("[Y21] a large namespace is not blamed if the run's calls end during its backup", async () => {
   const tenants = await Tenants.create(2);
   await enlarge(tenants, ["t01"], "decisions");

@@ -16,12 +16,7 @@ function withHistories() {
   const put = async (value: string, times = 1): Promise<void> => {
     for (let count = 0; count < times; count += 1) await http("PUT n/kv/k", value);
   };
-  const post = async (path: string, json: object): Promise<void> => {
-    const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
-    const response = await operator.gateway.fetch(new Request(`http://synod.test/${path}`, init));
-    expect(response.ok, await response.text()).toBe(true);
-  };
-  const createToken = async (name: string) => post("tokens", { name, rules: [{ ns: "n", on: "keys", may: ["read"] }] });
+  const post = async (path: string, json: object) => operator.send("POST", path, json);
   /** @param isOld whether the backup records no history. */
   const backUp = async (directory = "b", isOld = false, namespace = "n") => {
     const printed = await must(`backup ${directory} --namespace ${namespace} --no-tokens --json`);
@@ -46,7 +41,7 @@ function withHistories() {
       deployment.restart(region);
     }
   };
-  return { ...operator, forgetCreation, wipe, put, post, createToken, backUp, refuses };
+  return { ...operator, forgetCreation, wipe, put, post, backUp, refuses };
 }
 
 describe("the history in a backup", { timeout: 300_000 }, () => {
@@ -103,13 +98,15 @@ describe.each([false, true])(
     });
 
     it.each(["saved", "other"])("[Y16] a backup with only decisions counts after a proposal for %s", async (id) => {
-      const { http, must, wipe, backUp, refuses } = withHistories();
+      const { http, run, must, wipe, backUp, refuses } = withHistories();
       for (const one of ["saved", "second"]) await http(`PUT n/decisions/${one}`, "ada");
       const { name } = await backUp("b", isOld);
       await must("recover b");
       wipe();
       await http(`PUT n/decisions/${id}`, "eve");
-      await must(id === "saved" ? await refuses(name) : "recover b --yes");
+      // Y6: the restore fails at its end, because `saved` keeps its new value.
+      if (id === "saved") expect((await run(await refuses(name))).code).toBe(1);
+      else await must("recover b --yes");
       expect(await http("PUT n/decisions/second", "eve")).toContain('"ada"');
       await must("recover b");
     });

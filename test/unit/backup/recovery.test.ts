@@ -161,7 +161,7 @@ describe("synod restore", { timeout: 300_000 }, () => {
       await must(`backup b --namespace ${name}`);
     }
     for (const region of first) deployment.wipe(region);
-    await run("restore b --all", ({ url }) => url.includes("/ns/d/"));
+    await run("restore b --all", ({ url }) => url.includes("/ns/d/restore/"));
     await http("PUT a/kv/k", "new");
     await http("DELETE c/kv/k");
     expect(await must("restore b --all")).not.toContain("--replace");

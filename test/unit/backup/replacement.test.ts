@@ -1,22 +1,17 @@
-/** What `synod restore --replace` saves and says before it drops data, and the warning of `synod backup list`. */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+/** What `synod restore --replace` saves and says before it drops data. */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { first } from "../workers/features/regions/deployment.ts";
-import { isChange, refusal, setUp, type Kill } from "./operator.ts";
+import { advisedIn, isChange, refusal, setUp, type Kill } from "./operator.ts";
 
 /** The directory `b` has a backup of the namespace `n` with the value `old`. The namespace has the value `new`. */
 async function withBackup() {
   const operator = setUp();
-  const { deployment, http, must } = operator;
+  const { http, must } = operator;
   await http("PUT n/kv/k", "old");
   await must("backup b --namespace n --no-tokens");
   await http("PUT n/kv/k", "new");
-  const wipeAll = (): void => first.forEach((region) => deployment.wipe(region));
-  return { ...operator, wipeAll, value: async () => http("GET n/kv/k") };
+  return { ...operator, value: async () => http("GET n/kv/k") };
 }
-
-/** The printed command, without the `--url` that the fixture adds. */
-const undoIn = (text: string): string => /synod (restore .*) --url/.exec(text)?.[1] ?? expect.fail(text);
 
 const isSaving = ({ url }: Request): boolean => new URL(url).pathname.endsWith("/backup");
 
@@ -24,10 +19,10 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
   it("[Y24] prints a command that still works after a second run", async () => {
     const { must, value } = await withBackup();
     const text = await must("restore b --replace");
-    expect(text).not.toMatch(/warning|earlier copy/);
+    expect(text).not.toContain("earlier copy");
     expect(await must("restore b --replace")).toContain("take an earlier copy");
     expect(await value()).toBe("old");
-    expect(await must(undoIn(text))).not.toContain("warning");
+    await must(advisedIn(text));
     expect(await value()).toBe("new");
     expect(readFileSync("synod-replaced/.gitignore", "utf8")).toBe("*\n");
   });
@@ -54,30 +49,52 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     expect(await must("restore b --replace")).toContain("restored into synod-replaced");
   });
 
-  it("[Y24] warns of another history, whose decisions outlast the undoing", async () => {
-    const { http, must, value, wipeAll } = await withBackup();
+  it("[Y24] refuses another history until it is accepted, and its decisions then outlast the undoing", async () => {
+    const { http, run, must, value, wipeAll } = await withBackup();
     await http("PUT n/decisions/d", "staging");
     await must("backup b --namespace n --no-tokens");
     wipeAll();
+    await http("PUT n/decisions/own", "production");
+    // A namespace that has only decisions counts as empty, so this needs no `--replace`.
+    expect(await run("restore b", isChange)).toMatchObject({ code: 1, isKilled: false });
     await http("PUT n/kv/k", "production");
-    const text = await must("restore b --replace");
-    expect(text).toMatch(/another history than n .* decisions will stay in n for ever/);
-    expect(text).not.toContain("Ctrl-C");
-    await must(undoIn(text));
+    for (const line of [
+      "restore b --replace",
+      "restore b --replace --no-copy",
+      "restore b --replace --lost-majority",
+    ]) {
+      const { code, text, isKilled } = await run(line, isChange);
+      expect([code, isKilled, text]).toEqual([1, false, expect.stringMatching(/- n: .*--other-history accepts it/)]);
+    }
+    await must(advisedIn(await must("restore b --replace --other-history")));
     expect([await value(), await http("GET n/decisions/d")]).toEqual([
       "production",
       expect.stringContaining("staging"),
     ]);
   });
 
-  it("[Y24] with --all, warns of a later namespace before it changes the first", async () => {
-    const { http, run, must, wipeAll } = await withBackup();
-    await http("PUT a/kv/k", "old");
-    await must("backup b --namespace a --no-tokens");
+  it("[Y24] with --all, names all namespaces, all flags and the case of a total loss before it changes one", async () => {
+    const { fill, run, must, wipeAll } = await withBackup();
+    for (const name of ["a", "z"]) await fill(name, "old");
+    await must("backup b");
     wipeAll();
-    await http("PUT n/kv/k", "production");
-    const { text } = await run("restore b --all --replace", isChange);
-    expect(text).toMatch(/^synod: warning: n\/\S+ is of another history/);
+    for (const name of ["n", "z"]) await fill(name, "production");
+    const { code, text, isKilled } = await run("restore b --all", isChange);
+    expect([code, isKilled]).toEqual([1, false]);
+    expect(text).toMatch(/- n, z: .*--other-history.*\n- n, z: .*--replace.*\nIf all regions have lost their storage/);
+  });
+
+  it("[Y24] does not take the decisions of an interrupted restore for another history's data", async () => {
+    const { http, run, must, value, wipeAll } = await withBackup();
+    await http("PUT n/decisions/d", "ada");
+    await must("backup b --namespace n --no-tokens");
+    wipeAll();
+    expect((await run("restore b", ({ url }) => url.endsWith("/finish"))).isKilled).toBe(true);
+    await must("restore b");
+    // The namespace now continues the backup's history.
+    await http("PUT n/kv/k", "later");
+    await must("restore b --replace");
+    expect(await value()).toBe("new");
   });
 
   it("[Y10] does not save the API tokens, because it does not replace them", async () => {
@@ -90,7 +107,7 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     expect(existsSync("synod-replaced/_system")).toBe(false);
   });
 
-  it("neither saves nor warns for an unused namespace", async () => {
+  it("neither saves nor asks for an unused namespace", async () => {
     const { must, wipeAll } = await withBackup();
     wipeAll();
     expect(await must("restore b --replace")).not.toContain("synod:");
@@ -98,15 +115,23 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
   });
 
   it.each<[string, Kill]>([
-    ["operator:backup", (request) => isSaving(request) && refusal(403, "forbidden")],
+    ["forbidden", (request) => isSaving(request) && refusal(403, "forbidden")],
     ["lost the state of the backup", (request) => isSaving(request) && refusal(410, "backup-gone")],
     ["unknown-semantics", (request) => isSaving(request) && refusal(503, "unknown-semantics")],
-    ["ENOTDIR", () => (writeFileSync("synod-replaced", "a file in the way"), false)],
-  ])("[Y24] warns and goes on if it cannot save: %s", async (cause, fault) => {
+    ["EEXIST", () => (writeFileSync("synod-replaced", "a file in the way"), false)],
+    ["no-quorum", (request) => isSaving(request) && refusal(503, "no-quorum")],
+  ])("[Y24] drops nothing if it cannot save, and obeys --no-copy: %s", async (cause, fault) => {
     const { run, value } = await withBackup();
     const { code, text } = await run("restore b --replace", fault);
-    expect([code, text]).toEqual([0, expect.stringMatching(`cannot be saved, .*${cause}`)]);
-    expect(await value()).toBe("old");
+    expect(text).toMatch(new RegExp(`cannot be saved, .*--no-copy[^]*${cause}`));
+    expect([code > 0, await value()]).toEqual([true, "new"]);
+    expect([(await run("restore b --replace --no-copy", fault)).code, await value()]).toEqual([0, "old"]);
+  });
+
+  it.each(["", " --lost-majority"])("[Y24] saves nothing with --no-copy%s, although it could", async (flag) => {
+    const { must, value } = await withBackup();
+    await must(`restore b --replace --no-copy${flag}`);
+    expect([await value(), existsSync("synod-replaced"), existsSync("synod-rescue")]).toEqual(["old", false, false]);
   });
 
   it("[Y13] with --lost-majority, drops nothing if it cannot save", async () => {
@@ -127,7 +152,7 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     const { deployment, lost, http, must, value } = await withBackup();
     for (const region of lost) deployment.wipe(region);
     await http("POST n/restore/acceptors");
-    expect(await must("restore b --replace")).not.toContain("warning");
+    await must("restore b --replace");
     expect(await value()).toBe("old");
   });
 });
@@ -146,19 +171,3 @@ it.each(["wnam,enam,oc", "eeur,apac,oc"])(
     }
   },
 );
-
-it("synod backup list names the histories of a namespace only if it has several", async () => {
-  const { http, must, wipeAll } = await withBackup();
-  await http("PUT other/kv/k", "old");
-  for (const name of ["n", "other"]) await must(`backup b --namespace ${name} --no-tokens`);
-  expect(await must("backup list b")).not.toContain("histor");
-  wipeAll();
-  await http("PUT n/kv/k", "staging");
-  await must("backup b --namespace n --no-tokens");
-  const [, second, third] = readdirSync("b/n");
-  expect(await must("backup list b")).toMatch(
-    new RegExp(
-      `of n mix 2 histories.*\\n.*2 backups, the newest is ${second}\\n.*1 backup, the newest is ${third}\\n$`,
-    ),
-  );
-});

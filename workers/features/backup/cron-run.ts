@@ -1,7 +1,11 @@
-/** All that a cron run does, apart from the platform: the backups, the log line and the summary. Upholds Y23. */
+/**
+ * All that a cron run does, apart from the platform: the backups, the log line, the summary, and the expiry of the
+ * backups of deleted namespaces. Upholds Y23.
+ */
 import type { WritableArchive } from "../../../src/backup/archive.ts";
 import type { RequestContext } from "../../context.ts";
 import { expiringTokens } from "../tokens/expiring.ts";
+import { expireDeleted } from "./expiry.ts";
 import { retried } from "./retried.ts";
 import { backUpAll, scheduledNamespaces, type ScheduledRun } from "./schedule.ts";
 import { summaryOf, summaryWarnings, writeSummary } from "./summary.ts";
@@ -16,7 +20,8 @@ export async function cronRun(
   keptMs: number,
 ): Promise<ScheduledRun> {
   const expiring = await retried(context, async () => expiringTokens(context));
-  const namespaces = await retried(context, async () => scheduledNamespaces(context));
+  const deleted = new Set<string>();
+  const namespaces = await retried(context, async () => scheduledNamespaces(context, (name) => void deleted.add(name)));
   const run = await backUpAll(context, archive, namespaces, keptMs);
   const summary = summaryOf(context, run, expiring.length);
   // The warnings come first, because the platform cuts off a long log.
@@ -24,5 +29,6 @@ export async function cronRun(
   const { written, unchanged, postponed, failed, damaged } = run;
   console.log(JSON.stringify({ ...head, failed, damaged, postponed, unchanged: unchanged.length, written }));
   await retried(context, async () => writeSummary(context, summary));
+  await expireDeleted(context, archive, deleted, keptMs);
   return run;
 }

@@ -22,8 +22,11 @@ export interface ScheduledRun {
   readonly damaged: string[];
 }
 
-/** @throws {Problem} if the system namespace cannot be read. */
-export async function scheduledNamespaces(context: RequestContext): Promise<readonly string[]> {
+/** @param onDeleted gets each namespace that is marked as deleted. @throws {Problem} if the list cannot be read. */
+export async function scheduledNamespaces(
+  context: RequestContext,
+  onDeleted: (namespace: string) => void = () => undefined,
+): Promise<readonly string[]> {
   const hasTokens = (await listRecords(context, everyTokenEver, null, 1)).records.length > 0;
   // If it is unknown whether `default` exists, its backup is attempted, so that the run reports the failure.
   const doubtful = await listDefault(context).then(
@@ -32,6 +35,7 @@ export async function scheduledNamespaces(context: RequestContext): Promise<read
   );
   const records = await namespaceRecords(context);
   const listed = [...records].flatMap(([name, { deleted }]) => (deleted === true ? [] : [name]));
+  for (const [name, { deleted }] of records) if (deleted === true) onDeleted(name);
   const hasMarks = listed.length < records.size;
   // Skip a system namespace without API tokens and marks: its backup would supersede an old deployment's in the bucket.
   return [...new Set([...(hasTokens || hasMarks ? [systemNamespace] : []), ...doubtful, ...listed])];

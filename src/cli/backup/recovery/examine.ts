@@ -88,10 +88,7 @@ async function look(session: BackupSession, namespace: string): Promise<Namespac
 }
 
 /** @returns null if the read fails for lack of a majority. */
-export async function readWithMajority(
-  session: BackupSession,
-  namespace: string,
-): Promise<BackupPageJson | "closed" | null> {
+async function readWithMajority(session: BackupSession, namespace: string): Promise<BackupPageJson | "closed" | null> {
   const request = { method: "GET", path: "/backup", final: ["awaits-restore"] } as const;
   return session.send<BackupPageJson>(namespace, request).catch((error: unknown) => {
     if (SynodError.is(error, "awaits-restore")) return "closed";

@@ -1,9 +1,10 @@
 /** Finds the backup whose data a working namespace lacks, and words the operator's choice (SPEC Y16). */
 import { DamagedBackup } from "../../../backup/archive.ts";
+import { isSameHistory, supersedes } from "../../../backup/history.ts";
 import { asDamaged, type Backup } from "../choose.ts";
 import { decisionParts, readPosition } from "../sending.ts";
 import { labelOf, type BackupSession } from "../session.ts";
-import { hasData, isSameHistory, supersedes, type PresentState } from "./history.ts";
+import { hasData, type PresentState } from "./history.ts";
 import { lackedKinds } from "./lacked.ts";
 
 export interface PassedOver {
@@ -13,8 +14,8 @@ export interface PassedOver {
 }
 
 export const howToChoose = ({ place: { namespace, name } }: Backup): string =>
-  `To use that backup, run synod restore DIR --namespace ${namespace} --backup ${name} --replace --lost-majority, ` +
-  "which saves the present data first. For a backup in the bucket, write --stored for DIR. " +
+  `To use that backup, run synod restore DIR --namespace ${namespace} --backup ${name} --replace --lost-majority ` +
+  "--other-history, which saves the present data first. For a backup in the bucket, write --stored for DIR. " +
   "To go on without that backup, move it away";
 
 /** @param backups the one with the highest revision comes first. */

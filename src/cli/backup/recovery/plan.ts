@@ -10,6 +10,7 @@ export interface RecoveryPlan extends Choice {
   readonly condition: NamespaceCondition;
   /** True if the operator has named the source. */
   readonly isNamed: boolean;
+  readonly pausesJobs: boolean;
 }
 
 /** Whether the acceptors (the Paxos voters) must be replaced. False if the namespace is empty and only needs data. */

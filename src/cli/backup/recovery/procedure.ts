@@ -4,6 +4,7 @@
  * the plan is approved. It keeps no state except the saved survivors, so a second run continues an interrupted one.
  * Upholds Y13, Y16 and Y20.
  */
+import { isSameHistory } from "../../../backup/history.ts";
 import { SynodError } from "../../../client/index.ts";
 import { systemNamespace } from "../../../support/names/system-namespace.ts";
 import { skippedAsDeleted } from "../../../support/text/deletion.ts";
@@ -14,7 +15,7 @@ import { listedIn, listSpace, markedIn, namesIn, recordsOfSystem } from "../savi
 import { sendBackup } from "../sending.ts";
 import { labelOf, nullIfNotRoot, type BackupSession } from "../session.ts";
 import { examine, type NamespaceCondition } from "./examine.ts";
-import { isSameHistory, rivalsOf } from "./history.ts";
+import { rivalsOf } from "./history.ts";
 import { findPassedOver, howToChoose } from "./passed-over.ts";
 import { needsAcceptors, type RecoveryPlan } from "./plan.ts";
 import { restart } from "./restart.ts";
@@ -28,11 +29,10 @@ export interface Recovery extends Archives {
   readonly withSystem: boolean;
   /** By namespace, a backup that is restored even if another source is newer. */
   readonly named: ReadonlyMap<string, Backup>;
-  /**
-   * The calling command. `restore` prefers the history of the latest backup, and never changes a working namespace,
-   * even an empty one.
-   */
+  /** The calling command. `restore` never changes a working namespace, even an empty one. */
   readonly by: "recover" | "restore";
+  /** Whether the schedules and the pushed queues arrive paused. */
+  readonly pausesJobs: boolean;
   /** Shows the plans. @returns false if nothing may be changed. */
   approve(plans: readonly RecoveryPlan[]): Promise<boolean>;
 }
@@ -70,10 +70,7 @@ export async function recoverNamespaces(session: BackupSession, recovery: Recove
     );
   }
   if (silent.size > 0) session.note(adviceFor([...silent].join(", "), working));
-  if (failed.length > 0) {
-    session.note(`these namespaces are not recovered: ${failed.toSorted().join(", ")}`);
-    session.exitCode ||= 1;
-  }
+  if (failed.length > 0) session.fail(`these namespaces are not recovered: ${failed.toSorted().join(", ")}`);
   return working;
 }
 
@@ -96,8 +93,12 @@ async function survey(session: BackupSession, recovery: Recovery): Promise<Findi
   // The system namespace comes first, because it holds the list of all other namespaces.
   if (only?.includes(systemNamespace) ?? true) {
     const system = await examine(session, systemNamespace).catch(nullIfNotRoot);
-    if (system === null) session.note("only the root token can recover API tokens and read the list of namespaces");
-    else {
+    if (system === null) {
+      const cause = "only the root token can recover API tokens and read the list of namespaces";
+      const isAsked = recovery.withSystem && (only?.every((name) => name === systemNamespace) ?? true);
+      if (isAsked) session.fail(cause);
+      else session.note(cause);
+    } else {
       // `default` is always examined, because after an upgrade the list of namespaces may lack it.
       usual.push("default");
       await add(systemNamespace, system);
@@ -162,7 +163,7 @@ async function planFor(
   }
   if (type === "unused" && survivors.length > 0)
     throw new CommandError("all acceptors are lost. Run synod recover on a new deployment, with the same directory");
-  const usable = named === null ? inOneHistory(session, sources, recovery.by === "restore") : beside(named, sources);
+  const usable = named === null ? inOneHistory(sources) : beside(named, sources);
   const choice = await chooseSource(session, usable, named);
   if (choice === null) {
     throw new CommandError(
@@ -171,7 +172,7 @@ async function planFor(
         : "no replica has its data, and there is no backup of it. Give the directory that has one, or add --stored",
     );
   }
-  found.plans.push({ ...choice, namespace, condition, isNamed: named !== null });
+  found.plans.push({ ...choice, namespace, condition, isNamed: named !== null, pausesJobs: recovery.pausesJobs });
 }
 
 /** Y20: the marks that apply. They are read here only if the survey of the system namespace has not read them. */
@@ -237,7 +238,7 @@ async function keepData(session: BackupSession, { namespace: target, source }: R
 }
 
 async function restore(session: BackupSession, plan: RecoveryPlan, { existing }: Findings): Promise<void> {
-  const { namespace: target, source, decisions } = plan;
+  const { namespace: target, source, decisions, pausesJobs } = plan;
   const addedRows = target === systemNamespace ? await unlistedIn(source, existing) : [];
   const refuse = (cause: string): never => {
     throw new CommandError(`${labelOf(source.place)} was not restored, because ${cause}. ${howToChoose(source)}`);
@@ -247,7 +248,7 @@ async function restore(session: BackupSession, plan: RecoveryPlan, { existing }:
   const wasOpen = plan.condition.type !== "closed" && plan.condition.survivors.length === 0;
   const checks = !wasOpen || plan.isNamed ? {} : { onKept: refuse };
   // Y9: without `replace`, the server refuses to delete what a client or another operator has written meanwhile.
-  await sendBackup(session, { by, source, target, replace: false, decisions, addedRows, ...checks }).catch(
+  await sendBackup(session, { by, source, target, replace: false, pausesJobs, decisions, addedRows, ...checks }).catch(
     async (error: unknown) => {
       if (!SynodError.is(error, "namespace-not-empty")) throw error;
       // Once its acceptors are replaced, a namespace refuses writes. So its data is from another operator's restore.

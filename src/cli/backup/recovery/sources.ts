@@ -6,16 +6,13 @@ import { readManifest } from "../../../backup/manifest.ts";
 import { pagesOf } from "../../../backup/read.ts";
 import { CommandError } from "../../../program/errors.ts";
 import type { Backup } from "../choose.ts";
-import { directoryArchive, openDirectory, takesBackups } from "../directory.ts";
+import { directoryArchive, openDirectory, rescueDirectory, takesBackups } from "../directory.ts";
 import { verifyWithProgress } from "../inspect.ts";
 import { saveBackup, type SystemRecord } from "../saving.ts";
 import { decisionParts } from "../sending.ts";
 import { labelOf, type BackupSession } from "../session.ts";
-import { hasData, isSameHistory, rivalsOf } from "./history.ts";
+import { hasData, rivalsOf } from "./history.ts";
 import { howToChoose } from "./passed-over.ts";
-
-/** Surviving replicas are saved here if no directory is given, or if the given directory cannot hold backups. */
-export const rescueDirectory = "synod-rescue";
 
 export interface Archives {
   /** Where the surviving replicas are saved. */
@@ -113,33 +110,20 @@ export async function collectSources(
 
 /**
  * Y16: keeps the sources of one history, and those that it supersedes.
- * @param takesLatest whether the latest backup selects the history, as in an ordinary restore. It never does so against
- * a surviving replica.
  * @throws {CommandError} if the operator must choose between histories.
  */
-export function inOneHistory(session: BackupSession, { backups, damaged }: Sources, takesLatest: boolean): Sources {
-  const filled = backups.filter(hasData);
-  const latest = takesLatest
-    ? filled.toSorted((a, b) => b.manifest.time - a.manifest.time).find(({ manifest }) => manifest.replica === null)
-    : undefined;
+export function inOneHistory({ backups, damaged }: Sources): Sources {
   // Y2: only the source with the highest revision can supersede all others.
-  const [highest] = filled;
-  const best =
-    highest === undefined || latest === undefined || rivalsOf(highest, filled).length === 0
-      ? highest
-      : filled.find(({ manifest }) => isSameHistory(manifest, latest.manifest));
+  const best = backups.find(hasData);
   if (best === undefined) return { backups, damaged };
   const rivals = rivalsOf(best, backups);
   const rival = rivals.find(hasData);
   if (rival !== undefined) {
     const [other, own] = [labelOf(rival.place), labelOf(best.place)];
-    if (latest === undefined || rivals.some((one) => hasData(one) && one.manifest.replica !== null)) {
-      const cause = "one is from another deployment, or from before all regions were lost";
-      throw new CommandError(
-        `${other} and ${own} belong to different histories: ${cause}. Choose one, such as ${own}. ${howToChoose(best)}`,
-      );
-    }
-    session.note(`${own} may be from after a loss of data: the older ${other} belongs to another history`);
+    const cause = "one is from another deployment, or from before all regions were lost";
+    throw new CommandError(
+      `${other} and ${own} belong to different histories: ${cause}. Choose one, such as ${own}. ${howToChoose(best)}`,
+    );
   }
   return { backups: backups.filter((one) => !rivals.includes(one)), damaged };
 }
@@ -172,6 +156,10 @@ export async function chooseSource(
   }
   const [source] = good;
   reportDamage(session, damaged, source, source === named);
+  // The copy of a replica has only its own votes, so it does not stand in for the decisions of a damaged backup.
+  const complete = good.filter(({ manifest }) => manifest.replica === null);
+  if (damaged.some(({ revision }) => complete.every(({ manifest }) => manifest.revision < revision)))
+    session.fail("the command goes on, but decisions that only a damaged backup has are lost");
   return source === undefined
     ? null
     : { source, decisions: good.toSorted((a, b) => b.manifest.time - a.manifest.time) };

@@ -80,7 +80,7 @@ export const scheduledBackups: readonly Twin[] = [
     area,
     rule: "Y23",
     wrong: "The platform ends the run before it stores its summary.",
-    file: turn,
+    file: "workers/features/backup/expiry.ts",
     find: "if (isSpent(context)) break;",
     replace: "",
     check,

@@ -1,0 +1,93 @@
+/**
+ * Refuses a restore that needs a choice of the operator, before it changes the first namespace (SPEC Y24, Y26, Y27). One
+ * message names all namespaces and flags, so that the next command works.
+ */
+import { startsJobs } from "../../backup/pausing.ts";
+import { CommandError } from "../../program/errors.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
+import { asDamaged } from "./choose.ts";
+import { commandAfterLoss, commandFor, namesNamespace, type Order } from "./order.ts";
+import { candidatesOf, type Selected } from "./rivals.ts";
+import type { Relation } from "./target.ts";
+
+/** The restore of one namespace. */
+export interface Step {
+  readonly target: string;
+  readonly selected: Selected;
+  readonly relation: Relation;
+}
+
+const isRenamed = ({ target, selected }: Step): boolean => selected.backup.manifest.namespace !== target;
+
+/** One paragraph of the message. None if it concerns no namespace. */
+const about = (steps: readonly Step[], text: string, details: readonly string[] = []): readonly string[] =>
+  steps.length === 0 ? [] : [[`- ${steps.map(({ target }) => target).join(", ")}: ${text}`, ...details].join("\n    ")];
+
+/** @throws {CommandError} */
+export async function requireConsent(order: Order, url: string, steps: readonly Step[]): Promise<void> {
+  const nothing = `nothing was restored ${order.lostMajority ? "into the namespaces that work " : ""}at ${url}`;
+  const related = (...relations: readonly Relation[]) => steps.filter(({ relation }) => relations.includes(relation));
+  if (!order.lostMajority && related("lost").length > 0) {
+    const cause = about(
+      related("lost"),
+      "the majority is lost. A surviving region may have newer data than the backup",
+    );
+    const advice = `A recovery saves that data, and shows its plan before it acts:${commandFor(order, "recover", [])}`;
+    throw new CommandError([nothing, ...cause, advice].join("\n"));
+  }
+
+  const afterLoss = steps.filter(({ selected }) => selected.type === "after-loss");
+  const mixed = steps.filter(({ selected }) => selected.type === "mixed");
+  const foreign = order.otherHistory ? [] : related("other");
+  const copies = order.jobs === undefined ? await copiesWithJobs(order, steps) : [];
+  if (afterLoss.length + mixed.length + foreign.length + copies.length === 0) return;
+
+  const candidates = (some: readonly Step[]) => some.flatMap(({ selected }) => candidatesOf(selected));
+  const paragraphs = [
+    ...about(
+      afterLoss,
+      "the latest backup may be from after a loss of data, because an older one has another history. " +
+        "Choose with --backup before-loss, --backup latest or --backup NAME",
+      candidates(afterLoss),
+    ),
+    ...about(
+      mixed,
+      "the backups are from several deployments, or from several losses of data. " +
+        "Choose with --backup NAMESPACE/NAME for one namespace, or with --backup latest",
+      candidates(mixed),
+    ),
+    ...about(
+      foreign,
+      "the backup is from another deployment or namespace, or from before all regions lost their storage. " +
+        "Check the directory and the URL. --other-history accepts it, and its decisions then stay for ever",
+    ),
+    ...about(order.replace ? [] : related("other", "derived"), "it has data. --replace saves it, and then drops it"),
+    ...about(
+      order.replace && !order.noCopy ? related("unknown") : [],
+      "it cannot be read, and so cannot be saved. --no-copy replaces it unsaved",
+    ),
+    ...about(
+      copies,
+      "the backup has schedules or pushed queues. Add --jobs pause for a copy, or --jobs run if the original is gone",
+    ),
+  ];
+  const mayBeLoss = mixed.length === 0 && order.backup.type !== "latest" && !steps.some(isRenamed);
+  throw new CommandError([nothing, ...paragraphs, ...(mayBeLoss ? [adviceAfterLoss(order)] : [])].join("\n"));
+}
+
+export function adviceAfterLoss(order: Order): string {
+  const withTokens = order.into === systemNamespace || !(order.noTokens || namesNamespace(order));
+  const what = withTokens ? "what was lost, API tokens included" : "what was lost";
+  return `If all regions have lost their storage, this brings back ${what}:${commandAfterLoss(order)}`;
+}
+
+/** Y27: a recovery and a restore in place continue the original, so they never ask. */
+async function copiesWithJobs({ lostMajority }: Order, steps: readonly Step[]): Promise<readonly Step[]> {
+  const copies: Step[] = [];
+  for (const step of steps) {
+    const { archive, place, manifest } = step.selected.backup;
+    const isCopy = isRenamed(step) || (step.relation !== "own" && !lostMajority);
+    if (isCopy && (await startsJobs(archive, place, manifest).catch(asDamaged(place)))) copies.push(step);
+  }
+  return copies;
+}

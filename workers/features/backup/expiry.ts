@@ -1,0 +1,55 @@
+/** Deletes the scheduled backups that are older than the time for which they are kept. Upholds Y11. */
+import { DamagedBackup, timeOfBackup, type WritableArchive } from "../../../src/backup/archive.ts";
+import { supersedes, wasRestoredAfter } from "../../../src/backup/history.ts";
+import { readManifest, type Manifest } from "../../../src/backup/manifest.ts";
+import type { WrittenBackup } from "../../../src/backup/write.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { isSpent, type RequestContext } from "../../context.ts";
+
+/**
+ * A renamed Worker starts empty, and backs up the little that clients write. The last backup of the earlier history is
+ * then the only copy of the real data. So it stays until the namespace has been restored.
+ * @param good the namespace's current backup, which is verified.
+ * @param old names of expired backups, the oldest first.
+ */
+export async function deleteSuperseded(
+  context: RequestContext,
+  archive: WritableArchive,
+  good: WrittenBackup,
+  old: readonly string[],
+): Promise<void> {
+  const staying: Manifest[] = [good.manifest];
+  for (const name of old.toReversed()) {
+    if (isSpent(context)) break;
+    const place = { namespace: good.place.namespace, name };
+    const isReplaced = wasRestoredAfter(good.manifest, timeOfBackup(name) ?? Infinity);
+    const manifest = isReplaced ? null : await readManifest(archive, place).catch(nullIfDamaged);
+    if (manifest === null || staying.some((one) => supersedes(one, manifest))) await archive.remove(place);
+    else staying.push(manifest);
+  }
+}
+
+function nullIfDamaged(error: unknown): null {
+  if (error instanceof DamagedBackup) return null;
+  throw error;
+}
+
+/** A deleted namespace has no turn in a run. Its backups expire with the calls that the turns have left. */
+export async function expireDeleted(
+  context: RequestContext,
+  archive: WritableArchive,
+  deleted: ReadonlySet<string>,
+  keptMs: number,
+): Promise<void> {
+  let steps = 0;
+  const mayGoOn = (): boolean => (steps += 1) <= limits.backup.expiryStepsPerRun && !isSpent(context);
+  if (deleted.size === 0 || !mayGoOn()) return;
+  for (const namespace of (await archive.namespaces()).filter((name) => deleted.has(name))) {
+    if (!mayGoOn()) return;
+    for (const name of await archive.names(namespace)) {
+      if ((timeOfBackup(name) ?? Infinity) >= context.clock() - keptMs) continue;
+      if (!mayGoOn()) return;
+      await archive.remove({ namespace, name });
+    }
+  }
+}
