@@ -57,7 +57,7 @@ async function runMove({ values, switches, words: [prefix] }: Given): Promise<nu
   const record = new MoveRecord(source, prefix);
   if (action === "cancel") return cancel(record);
   if (values.to === undefined) {
-    await refuseDeletedDestination(record, values, prefix);
+    await requireDestination(record, values, prefix);
     return deleteOldKeys(record);
   }
 
@@ -89,21 +89,18 @@ async function cancel(record: MoveRecord): Promise<number> {
   return 0;
 }
 
-/** The deletion needs neither a working destination nor a permission there, so other errors do not stop it. */
-async function refuseDeletedDestination(record: MoveRecord, values: Given["values"], prefix: string): Promise<void> {
-  try {
-    const found = await record.read();
-    if (found?.state !== "moved") return;
-    await probe(transportOf({ ...values, namespace: found.to }), prefix).catch((error: unknown) => {
-      if (!SynodError.is(error, "namespace-deleted")) throw error;
+/** If the destination was deleted, the old keys are the only copy. So they stay unless the destination answers. */
+async function requireDestination(record: MoveRecord, values: Given["values"], prefix: string): Promise<void> {
+  const found = await record.read();
+  if (found?.state !== "moved") return;
+  await probe(transportOf({ ...values, namespace: found.to }), prefix).catch((error: unknown) => {
+    if (SynodError.is(error, "namespace-deleted"))
       throw new CommandError(
         `the destination ${found.to} was deleted, so the old keys are the only copy. --cancel makes them writable again`,
       );
-    });
-  } catch (error) {
-    if (!SynodError.is(error)) throw error;
-    if (error.code !== "namespace-deleted") log(`synod: the destination could not be checked (${error.code})`);
-  }
+    log(`synod: nothing was deleted, because the prefix cannot be read in its destination ${found.to}`);
+    throw error;
+  });
 }
 
 async function deleteOldKeys(record: MoveRecord): Promise<number> {
