@@ -41,7 +41,7 @@ function hasResult(run: OpenRun, source: string): boolean {
 }
 
 /** J99: true if the step has done a part of its work, such as two of five reservations. */
-function hasDoneJob(run: OpenRun, step: string): boolean {
+export function hasDoneJob(run: OpenRun, step: string): boolean {
   const { done, parts } = run.step(step);
   if (done > 0) return true;
   // J95: `done` lacks the results from before a retry that the step has not reached again.

@@ -4,19 +4,23 @@
  */
 import { needsOf, type StepDefinition } from "./definition.ts";
 import type { OpenRun } from "./open-run.ts";
+import { hasDoneJob } from "./readiness.ts";
 
 /** @param from the step from which the retry repeats the run, if any. */
 export function keepsUndoneStep(run: OpenRun, from: string | null): boolean {
+  const cleanUps = startedCleanUps(run);
+  if (cleanUps.length === 0) return false;
+
   // One pass is enough, as each step comes after the steps it needs.
   const repeated = new Set([from]);
   for (const step of run.definitions) if (needsOf(step).some((one) => repeated.has(one))) repeated.add(step.name);
 
   // Only a job that is done can have an effect that a retry relies on.
   const worked = run.definitions
-    .filter(({ name, onFailure }) => onFailure !== true && run.step(name).done > 0)
+    .filter(({ name, onFailure }) => onFailure !== true && hasDoneJob(run, name))
     .map(({ name }) => name);
 
-  return startedCleanUps(run).some((cleanUp) => {
+  return cleanUps.some((cleanUp) => {
     const named = subjectsOf(cleanUp).filter((name) => worked.includes(name));
     if (named.length > 0 || cleanUp.undo !== undefined) return named.some((name) => !repeated.has(name));
     // This clean-up may have undone any step. Only a retry that repeats none of them is certainly not its remedy.
@@ -25,11 +29,16 @@ export function keepsUndoneStep(run: OpenRun, from: string | null): boolean {
 }
 
 /** Even a clean-up that has failed or was cancelled may have undone something. */
-const startedCleanUps = (run: OpenRun): readonly StepDefinition[] =>
-  run.definitions.filter(({ name, type, onFailure }) => {
-    const { state, skipped } = run.step(name);
-    return onFailure === true && type === "jobs" && state !== "pending" && !skipped;
+function startedCleanUps(run: OpenRun): readonly StepDefinition[] {
+  const cleanUps = run.definitions.filter(({ onFailure }) => onFailure === true);
+  if (cleanUps.every(({ name }) => run.step(name).state === "pending")) return [];
+
+  return cleanUps.filter(({ name, type }) => {
+    const { state, skipped, round } = run.step(name);
+    // J31: the retry of a clean-up makes those after it pending again. They may have run in their last round.
+    return type === "jobs" && !skipped && (state !== "pending" || round > 0);
   });
+}
 
 /** The steps that a clean-up says it undoes. Beside `undo: "flight"`, it only reads the other steps that it needs. */
 function subjectsOf(cleanUp: StepDefinition): readonly string[] {

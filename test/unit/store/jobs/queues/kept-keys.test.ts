@@ -56,6 +56,16 @@ it("[J98] a start with another deadline conflicts with a deleted run", () => {
   expect(verdicts.map((found) => found?.verdict)).toEqual(["unchanged", "unchanged", "conflict"]);
 });
 
+it("[J100] a dead follow-up job leaves nothing of its group behind", () => {
+  const jobs = new Jobs();
+  const [job = ""] = jobs.add({}, { key: "k", data: "first", delayMs: 60_000 });
+  const reports = [{ queue, job, token: jobs.claim().token, update: done() }];
+  const adds = [{ type: "add", queue, jobs: [newJob({ key: "k", data: "other", group: "shop" })] }] as const;
+  jobs.answer({ type: "report", reports, adds }, "reported");
+
+  expect([jobs.state.dead, rowsIn(jobs, "group")]).toEqual([1, 0]);
+});
+
 it("[J98] the key of a cancelled job is not kept", () => {
   const jobs = keepingNone();
   jobs.change("cancel", jobs.add({ key: "k" })[0] ?? "");

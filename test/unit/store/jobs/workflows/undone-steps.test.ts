@@ -69,6 +69,36 @@ describe("[J104] after a clean-up", () => {
     expect(flows.tasks().map(({ step }) => step)).toEqual(["ship"]);
   });
 
+  test("that was repeated and then cancelled, the later clean-ups of the first time still count", () => {
+    const steps = {
+      ...order,
+      unpack: cleanUp({ undo: "pack" }),
+      refund: cleanUp({ undo: "charge", after: ["unpack"] }),
+    };
+    const { flows, run } = failedRun(steps);
+    flows.send({ type: "retry", ...run, from: "unpack" });
+    flows.send({ type: "cancel", ...run });
+
+    expect(flows.send({ type: "retry", ...run, from: "pack" })?.verdict).toBe("wrong-state");
+    expect(flows.send({ type: "retry", ...run, from: "charge" })?.verdict).toBe("changed");
+  });
+
+  test("of a job that was done before an earlier retry, a plain retry is refused", () => {
+    const flows = new Flows().define({ reserve: { queue, each: "input" }, release: cleanUp({ undo: "reserve" }) }, 5);
+    const run = flows.start(2);
+    const [first, second] = flows.tasks();
+    flows.end(first);
+    flows.send({ type: "cancel", ...run });
+    // The retry waits for the second job to stop, and so has not reached the first one again at its deadline.
+    flows.send({ type: "retry", ...run, from: null });
+    flows.now += 6000;
+    flows.wake();
+    flows.end(second, { type: "released" });
+    expect(flows.work()?.step).toBe("release");
+
+    expect(flows.send({ type: "retry", ...run, from: null })?.verdict).toBe("wrong-state");
+  });
+
   test("that was cancelled, a plain retry is refused too", () => {
     const flows = new Flows().define({ ...order, refund: cleanUp({ undo: "charge" }) });
     const run = flows.start();
