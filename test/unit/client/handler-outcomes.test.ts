@@ -37,6 +37,15 @@ describe("[J105] a returned Response", () => {
       expect((await run(() => response)).reported).toMatchObject([{ failed: { retry: true } }]);
   });
 
+  it.each([
+    [[200, 204], { done: [{ status: 200 }, { status: 204 }] }],
+    [[200, 404], { failed: { retry: false } }],
+    [[404, 500, 200], { failed: { message: containing("the status 500"), retry: true } }],
+  ])("counts in a list too, as from Promise.all: %j", async (statuses, report) => {
+    const { reported, errors } = await run(() => statuses.map((status) => new Response(null, { status })));
+    expect([reported, errors]).toMatchObject([[report], []]);
+  });
+
   it("frees its connection, and may have been read", async () => {
     const cancel = vi.fn<() => void>();
     await run(() => new Response(new ReadableStream({ cancel })));
@@ -86,6 +95,14 @@ describe("[J105] a thrown error", () => {
     const { reported } = await run(vi.fn<Handler>().mockRejectedValue(error));
     expect(reported).toMatchObject([{ failed: { retry: true } }]);
   });
+});
+
+it("[J105] a handler that returns a list of promises has ended only when they have settled", async () => {
+  const send = async (address: string): Promise<string> =>
+    address === "" ? Promise.reject(new Error("no address")) : `sent to ${address}`;
+
+  expect((await run(() => ["ada", ""].map(send))).reported).toMatchObject([{ failed: { retry: true } }]);
+  expect(await run(() => ["ada"].map(send))).toMatchObject({ reported: [{ done: ["sent to ada"] }], errors: [] });
 });
 
 it("[J105] a handler that is a generator has not run, so its job is not done", async () => {
