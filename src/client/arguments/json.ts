@@ -16,6 +16,26 @@ type Loss = readonly [what: string, remedy: string];
  * @throws {SynodError} `invalid-argument`, with the path of the field.
  */
 export function jsonOf(value: unknown, root = ""): string {
+  // A replacer makes `JSON.stringify` several times slower, and most data needs none.
+  return value !== undefined && isPlainData(value, plainDepth) ? JSON.stringify(value) : checkedJsonOf(value, root);
+}
+
+/** Deeper data gets the full check, which also finds a cycle. */
+const plainDepth = 16;
+
+/** True only for text, finite numbers, booleans, null and `undefined`, and for arrays and object literals of them. */
+function isPlainData(value: unknown, depth: number): boolean {
+  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value !== "object") return typeof value === "string" || typeof value === "boolean" || value === undefined;
+  if (value === null) return true;
+  if (depth === 0 || "toJSON" in value || Symbol.asyncIterator in value) return false;
+
+  if (Array.isArray(value)) return value.every((element) => isPlainData(element, depth - 1));
+  if (prototypeOf(value) !== Object.prototype || Symbol.toStringTag in value) return false;
+  return Object.values(value).every((field) => isPlainData(field, depth - 1));
+}
+
+function checkedJsonOf(value: unknown, root: string): string {
   // The objects from the root down to the current field, and the name of each in its parent.
   const parents: unknown[] = [];
   const names: string[] = [];

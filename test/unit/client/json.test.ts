@@ -61,6 +61,15 @@ test("json refuses undefined and a cycle, but takes one object in two places", (
   expect(json([shared, shared, { shared }])).toBe('[{"a":[]},{"a":[]},{"shared":{"a":[]}}]');
 });
 
+test("json checks what toJSON returns, and data of any depth", () => {
+  const hidden = Object.defineProperty({}, "toJSON", { value: () => new Set([1]) });
+  expect(() => json({ hidden })).toThrow(refusalOf('a Set in "hidden"'));
+
+  const nested = (value: unknown): unknown => Array.from({ length: 40 }).reduce((inner) => [inner], value);
+  expect(() => json(nested(NaN))).toThrow(refusalOf("JSON cannot hold NaN"));
+  expect(json(nested(1))).toBe(JSON.stringify(nested(1)));
+});
+
 test("json writes all other input like JSON.stringify", () => {
   class Filter {
     declare readonly state?: string;
