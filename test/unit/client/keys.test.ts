@@ -33,7 +33,7 @@ describe("a batch", () => {
   });
 
   it.each([
-    ["not-applied", [op.put("other", "1"), op.put("app/a", "1", { if: "present" }), op.get("app/a")]],
+    ["not-applied", [op.put("other", "1"), op.put("app/a", "1", { if: "present" }), op.get("app/b")]],
     ["applied", [op.get("other"), op.put("app/a", "1")]],
     [undefined, [op.get("other"), op.get("app/a")]],
   ])("[G61] has the outcome %s if that holds for all of its writes", async (outcome, operations) => {
@@ -47,6 +47,29 @@ describe("a batch", () => {
     expect(await seed()).toMatchObject([{ version: 1 }, 1]);
     const [put, sum] = await seed();
     expect([SynodError.is(put, "precondition-failed"), sum]).toEqual([true, null]);
+  });
+
+  it.each([
+    [op.put("é", "new"), op.get("é")],
+    [op.put("é", "1"), op.put(Uint8Array.of(0xc3, 0xa9), "2")],
+    [op.delete("é"), op.put("é", "1")],
+    [op.put("é", "1", { if: "present" }), op.put("é", "2", { if: "present" })],
+    [op.put("é", "0", { if: "absent" }), op.add("é", 1)],
+  ])("[G61] is refused if the order of its operations would matter (%#)", async (first, second) => {
+    const { client, requests } = scripted(batchOf(written));
+    await expect(client.batch([first, op.get("other"), second])).rejects.toMatchObject({
+      code: "invalid-argument",
+      message: expect.stringContaining("have the same key, but a batch has no order") as unknown,
+    });
+    expect(requests).toEqual([]);
+  });
+
+  it("[G61] may repeat an operation, add twice, and let conditional writes compete", async () => {
+    const repeated = [op.get("app/a"), op.put("app/b", "1"), op.delete("app/c")].flatMap((one) => [one, one]);
+    const competing = ["ada", "bob"].map((name) => op.put("app/seat", name, { if: "absent" }));
+    const results = await newApp().batch([...competing, op.add("app/n", 1), op.add("app/n", 2), ...repeated]);
+
+    expect(results.slice(0, 4)).toMatchObject([{ version: 1 }, { code: "precondition-failed" }, 1, 3]);
   });
 
   it("[G61] is retryable only if each failure is", async () => {
