@@ -1,5 +1,5 @@
 /** Errors name the call and a remedy, and their stack begins at the caller. */
-import { describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { explained } from "../../../src/cli/verbs/client.ts";
 import { op, Synod, SynodError, type Fetch } from "../../../src/client/index.ts";
 import {
@@ -20,6 +20,9 @@ const topOf = (error: unknown): string => (error as Error).stack?.split("\n")[1]
 const messageOf = (error: unknown): string => (error as Error).message;
 
 describe("the stack of an error begins at the caller", () => {
+  // Files share their modules, so the calls of another file may have used up this second's stacks.
+  beforeEach(() => void vi.advanceTimersByTime(3_600_000));
+
   it.each([
     ["refused", refuse(403, "forbidden"), "forbidden"],
     ["retried", broken, "network"],
