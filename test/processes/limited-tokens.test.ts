@@ -159,6 +159,14 @@ describe("synod move", () => {
     expect(Object.keys(await keysOf("left"))).toEqual(["a/foreign", "a/own/1"]);
   });
 
+  it("--delete works after the destination has moved the keys on", async () => {
+    await ask("PUT /ns/first/kv/a/1", "1");
+    await ask("PUT /ns/first/moves?prefix=a/", { to: "second", state: "moved" });
+    await ask("PUT /ns/second/moves?prefix=a/", { to: "third", state: "moved" });
+    const secret = await tokenWith("first store read,write", "first keys read,write", "second keys read a/");
+    expect(await synod("move a/ --delete --namespace first", secret)).toMatchObject({ stdout: "deleted 1 key\n" });
+  });
+
   it("--delete keeps the old keys while it cannot read their destination", async () => {
     for (const name of ["origin", "goal"]) await ask(`PUT /ns/${name}/kv/a/1`, "1");
     await ask("PUT /ns/origin/moves?prefix=a/", { to: "goal", state: "moved" });

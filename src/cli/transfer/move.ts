@@ -94,6 +94,8 @@ async function requireDestination(record: MoveRecord, values: Given["values"], p
   const found = await record.read();
   if (found?.state !== "moved") return;
   await probe(transportOf({ ...values, namespace: found.to }), prefix).catch((error: unknown) => {
+    // The destination has since moved the keys on.
+    if (SynodError.is(error, "prefix-moved")) return;
     if (SynodError.is(error, "namespace-deleted"))
       throw new CommandError(
         `the destination ${found.to} was deleted, so the old keys are the only copy. --cancel makes them writable again`,
