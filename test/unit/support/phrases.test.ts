@@ -18,6 +18,7 @@ it("the phrases keep the words that stored data and other versions of Synod have
     "has stopped",
     "is full",
     "is retired",
+    "job-key-reused: ",
     "lease-expired: ",
     "lost its data",
     "must be a list",
