@@ -78,10 +78,8 @@ async function lookups(client: Client, holder: Headers): Promise<void> {
     for (const age of ["", "&max-age=0", "&max-age=60000"]) await get(`${path}?consistency=local${age}`);
   }
 
-  // Concurrent lookups share a call. The first such call tells the gateway that the replica accepts more of them.
-  for (const burst of ["first", "second"]) {
-    await Promise.all(Array.from({ length: 24 }, async (_, at) => get(`/services/web?tag=${burst}-${at}`)));
-  }
+  // Concurrent lookups share a call.
+  await Promise.all(Array.from({ length: 24 }, async (_, at) => get(`/services/web?tag=${at}`)));
 }
 
 async function registrations(client: Client, holder: Headers): Promise<void> {
