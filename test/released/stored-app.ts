@@ -62,7 +62,7 @@ export async function readApp(client: Client, synod: Synod, waiting: Json): Prom
   for (const queue of queues) {
     await synod.queue(queue).resume();
     await untilDone(client, textIn(waiting, queue));
-    const { attempts = null, concurrency = null } = await synod.queue(queue).get();
+    const { attempts, concurrency } = await synod.queue(queue).get();
     const { result } = await synod.job(textIn(waiting, queue));
     keep(`${queue} after its handler has run`, { attempts, concurrency, result: String(result) });
   }
