@@ -6,12 +6,21 @@ import type { Workload } from "./load.ts";
 /** Longer than a scenario, including the hours that it skips. */
 const checks = [{ kind: "ttl", id: "beat", ttl: 86_400 }];
 
-export function services(caller: Caller): Workload {
+/** One lookup must show all instances. */
+const lookupLimit = 1000;
+const reusedNames = 5;
+
+/** @param onlyRegisters while this holds, the client only adds instances. The next lookup must show them all. */
+export function services(caller: Caller, onlyRegisters: () => boolean): Workload {
   const statuses = new Map<string, string>();
   let round = 0;
 
   const compare = async (): Promise<void> => {
-    const { json } = expectStatus(await caller.send("GET /services/web?health=any&limit=1000"), "a lookup", 200);
+    const { json } = expectStatus(
+      await caller.send(`GET /services/web?health=any&limit=${lookupLimit}`),
+      "a lookup",
+      200,
+    );
     const found = listIn(json, "instances").map((one) => `${textIn(one, "instance")} ${textIn(one, "status")}`);
     const wanted = [...statuses].map(([instance, status]) => `${instance} ${status}`);
     if (found.toSorted().join() !== wanted.toSorted().join()) {
@@ -19,13 +28,25 @@ export function services(caller: Caller): Workload {
     }
   };
 
-  // Five names are reused, so instances register again with another port, and after their removal.
+  const register = async (instance: string): Promise<void> => {
+    const registration = { address: "10.0.0.1", port: round, region: "wnam", checks };
+    expectStatus(await caller.write(`PUT /services/web/${instance}`, registration), "a registration", 200, 201);
+  };
+
+  const add = async (): Promise<void> => {
+    if (statuses.size >= lookupLimit - reusedNames) return;
+    round += 1;
+    const instance = `added-${round}`;
+    await register(instance);
+    statuses.set(instance, "critical");
+  };
+
+  // The names are reused, so instances register again with another port, and after their removal.
   const change = async (): Promise<void> => {
     round += 1;
-    const instance = `web-${round % 5}`;
+    const instance = `web-${round % reusedNames}`;
     const path = `/services/web/${instance}`;
-    const registration = { address: "10.0.0.1", port: round, region: "wnam", checks };
-    expectStatus(await caller.write(`PUT ${path}`, registration), "a registration", 200, 201);
+    await register(instance);
     const status = round % 2 === 0 ? "passing" : "warning";
     expectStatus(await caller.write(`PUT ${path}/checks/beat`, { status }), "a heartbeat", 200);
     statuses.set(instance, status);
@@ -38,7 +59,7 @@ export function services(caller: Caller): Workload {
   };
 
   return {
-    clients: [change],
+    clients: [async () => (onlyRegisters() ? add() : change())],
     async audit() {
       await compare();
       return `${round} registrations`;
