@@ -81,6 +81,18 @@ describe("[J105] a result that JSON cannot hold", () => {
 });
 
 describe("[J105] a thrown error", () => {
+  class UnrecoverableError extends Error {}
+
+  it.each([
+    ["the class UnrecoverableError", false, new UnrecoverableError("no")],
+    ["the name UnrecoverableError", false, Object.assign(new Error("no"), { name: "UnrecoverableError" })],
+    ["the name NonRetryableError", false, Object.assign(new Error("no"), { name: "NonRetryableError" })],
+    ["the name RetryableError", true, Object.assign(new Error("no"), { name: "RetryableError" })],
+    ["such a name only in its message", true, new Error("UnrecoverableError")],
+  ])("with %s has retry: %s", async (_, retry, error) => {
+    expect((await run(async () => Promise.reject(error))).reported).toMatchObject([{ failed: { retry } }]);
+  });
+
   it("is not retried if the library has refused an argument", async () => {
     const { reported, failures } = await run(async (job) => job.store.put("paid", "1", { ttl: "60" } as never));
     expect(reported).toMatchObject([{ failed: { retry: false } }]);
