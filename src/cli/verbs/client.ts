@@ -2,7 +2,7 @@
 import { causeOf } from "../../client/errors/call-site.ts";
 import { Synod, SynodError, type Change, type Entry, type Value, type Watched } from "../../client/index.ts";
 import { Transport, type TransportOptions } from "../../client/transport/transport.ts";
-import { base64Of, textOf } from "../../support/bytes.ts";
+import { base64Of, textOf, utf8 } from "../../support/bytes.ts";
 import type { Flag } from "../command.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
 import { withVariableHint } from "../../program/token-advice.ts";
@@ -131,8 +131,11 @@ export function changeToJson(change: Change): object {
 
 export function rangeOf(key: string | undefined, prefix: string | undefined): Exclude<Watched, { from: unknown }> {
   if (key !== undefined && prefix === undefined) return { key };
-  if (key === undefined && prefix !== undefined) return { prefix };
+  if (key === undefined && prefix !== undefined) return { prefix: literal(prefix) };
   throw new UsageError("give either a KEY or a --prefix");
 }
+
+/** The library refuses a text such as `a/*` as a prefix. A command has no other way to name such keys. */
+export const literal = (prefix: string): Uint8Array => utf8(prefix);
 
 export const line = (value: unknown): string => withoutMarks(`${JSON.stringify(value)}\n`);

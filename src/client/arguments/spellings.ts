@@ -1,5 +1,6 @@
 /** Says what to write instead of an unknown option. Most are misspelt, or are habits from Redis, Workers KV or BullMQ. */
 import { nearestName } from "../../support/text/did-you-mean.ts";
+import { invalid } from "../error.ts";
 
 /**
  * `names` are the unknown options, in lower case and separated by spaces. The advice applies to a method that has the
@@ -9,8 +10,9 @@ type Habit = readonly [names: string, meant: string | RegExp, advice?: string];
 
 const times = "expiration expiresat expireat exat pxat";
 const lifetimes = "ex expirationttl expiresin expire expires expiry ttlseconds seconds duration";
-const ofQueue = "backoff removeoncomplete removeonfail limiter lockduration defaultjoboptions";
-const queueSettings = "give the queue its settings with synod.queue(name).update(settings)";
+/** The methods that may be given what is a setting of the queue. */
+const ofJobs = /^(enqueue|work|queue|queue\.(put|update)|.*: a job)$/;
+const update = (settings: string): string => `call synod.queue(name).update(${settings})`;
 
 /** The first match counts. */
 const habits: readonly Habit[] = [
@@ -42,8 +44,25 @@ const habits: readonly Habit[] = [
   ["retries retry maxattempts maxretries", "attempts", "pass attempts, which also counts the first attempt"],
   ["delayms delayseconds runat", "delay", "pass delay, in seconds from now"],
   ["repeat cron every", "delay", "create a schedule with synod.schedule(name).put(settings)"],
-  [`${ofQueue} timeout`, "delay", queueSettings],
-  [`${ofQueue} timeout attempts`, /^work$/, queueSettings],
+  [
+    "removeoncomplete removeonfail",
+    ofJobs,
+    'pass nothing, because Synod deletes ended jobs by itself. synod.queue(name).clear("done") or clear("dead") does it now',
+  ],
+  ["limiter", ofJobs, `${update("{ rate: { jobs, per } }")}, with per in seconds`],
+  ["lockduration", ofJobs, `${update("{ lease }")}, in seconds`],
+  ["defaultjoboptions", ofJobs, update("{ attempts, backoff: { delay } }")],
+  ["backoff", /^(enqueue|work|.*: a job)$/, `${update("{ backoff: { delay } }")}, in seconds`],
+  ["timeout", /^(enqueue|work|.*: a job)$/, `${update("{ timeout }")}, in seconds`],
+  ["attempts", /^work$/, update("{ attempts }")],
+  ["type", /: backoff$/, "pass nothing for pauses that double, or factor: 1 for equal pauses"],
+  ["pattern", /^schedule\.put$/, "pass cron"],
+  ["tz timezone", /^schedule\.put$/, "pass zone"],
+  [
+    "tag tags nottags meta regions health",
+    /^(instances|pick|changes)$/,
+    "pass the filter to synod.service(name, options)",
+  ],
   ["window windowms duration interval period", "per", "pass per, in seconds"],
   ["max points", "per", "pass limit"],
   ["key", "per", "put it in the name, as in `login/ada`"],
@@ -66,11 +85,28 @@ function adviceFor(method: string, name: string, known: readonly string[]): stri
   return nearest === null ? null : `pass ${nearest}`;
 }
 
+/** BullMQ has `add(name, data, options)`, so the unknown options may be the job's data. */
+const formByMethod: Readonly<Record<string, string>> = {
+  enqueue: ". A job has no name, so the call is enqueue(queue, data, options)",
+  "queue.add": ". A job has no name, so call add([{ data, key }]), or synod.enqueue(queue, data, options) for one job",
+};
+
 /** @returns a sentence for each unknown option that has advice, as the end of a message. */
-export const adviceForUnknown = (method: string, unknown: readonly string[], known: readonly string[]): string =>
-  unknown
-    .map((name) => {
-      const advice = adviceFor(method, name, known);
-      return advice === null ? "" : `. Instead of ${name}, ${advice}`;
-    })
-    .join("");
+export function adviceForUnknown(method: string, unknown: readonly string[], known: readonly string[]): string {
+  const sentences = unknown.map((name) => {
+    const advice = adviceFor(method, name, known);
+    return advice === null ? "" : `. Instead of ${name}, ${advice}`;
+  });
+  const mayBeData = sentences.includes("") || unknown.includes("id");
+  return sentences.join("") + (mayBeData ? (formByMethod[method] ?? "") : "");
+}
+
+/**
+ * For settings, which the server validates. Refuses only the fields that have advice, which the server would not give.
+ * @throws {SynodError} `invalid-argument`
+ */
+export function refuseHabits(method: string, settings: object): void {
+  const names = Object.entries(settings).flatMap(([name, value]) => (value === undefined ? [] : [name]));
+  const advice = adviceForUnknown(method, names, []);
+  if (advice !== "") throw invalid(`${method}: a setting is unknown${advice}`);
+}

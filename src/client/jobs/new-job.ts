@@ -12,7 +12,7 @@ export const newJobRules = {
   key: is.string,
   onConflict: is.oneOf("keep", "replace"),
   group: is.string,
-  priority: is.integer(0),
+  priority: ["an integer from 0 to 9, where 9 starts first", is.integer(0)[1]] as Rule,
   delay: ["a number of seconds", is.integer(0)[1], wholeDelay] as Rule,
   attempts: is.integer(1),
 };

@@ -4,6 +4,7 @@ import { base64Of, bytesOf, isAscii, utf8 } from "../../support/bytes.ts";
 import { invalid } from "../error.ts";
 import { remedies, type Remedy } from "../arguments/mistakes.ts";
 import { checkArgument, is } from "../arguments/options.ts";
+import { refusePattern } from "./patterns.ts";
 
 /** A key or a value. A string is stored as UTF-8. */
 export type Bytes = string | Uint8Array;
@@ -42,8 +43,10 @@ const fields = (
 };
 
 export const keyFields = (key: Bytes): Readonly<Record<string, string>> => fields("key", "keyEncoding", key);
-export const prefixFields = (prefix: Bytes): Readonly<Record<string, string>> =>
-  fields("prefix", "keyEncoding", prefix);
+export function prefixFields(prefix: Bytes): Readonly<Record<string, string>> {
+  refusePattern(prefix);
+  return fields("prefix", "keyEncoding", prefix);
+}
 export const valueFields = (value: Bytes, remedy: Remedy = remedies.value): Readonly<Record<string, string>> =>
   fields("value", "encoding", value, remedy);
 

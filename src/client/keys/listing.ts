@@ -13,6 +13,7 @@ import {
 import type { Transport } from "../transport/transport.ts";
 import { readOnly, sendTxn } from "./txn.ts";
 import { bytesFrom, percent, type Bytes } from "./encoding.ts";
+import { refusePattern } from "./patterns.ts";
 import { Entry } from "./value.ts";
 import { remedies } from "../arguments/mistakes.ts";
 
@@ -58,6 +59,7 @@ export async function* listPages(
   prefix: Bytes,
   options: PageOptions & TimedReadOptions,
 ): AsyncGenerator<Listing, void> {
+  refusePattern(prefix);
   const query = {
     prefix: percent(prefix, "the prefix", remedies.prefixOfList),
     limit: options.limit ?? pageLimit,

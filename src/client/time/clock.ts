@@ -14,6 +14,7 @@ import { defaultSettings, type TimeSettings } from "../../time/settings.ts";
 import type { SyncPlan } from "../../time/plan.ts";
 import { Synchroniser, type Question, type SynchroniserStep } from "../../time/synchroniser.ts";
 import type { Conclusion } from "../../time/estimator/estimator.ts";
+import { refusingConversion } from "../arguments/misreadings.ts";
 import type { Reading } from "../../time/reading.ts";
 import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
@@ -44,6 +45,10 @@ export interface SynodClockOptions {
    */
   readonly onRound?: (conclusion: Conclusion) => void;
 }
+
+const asReading = refusingConversion(
+  "the result of clock.now() is an object, and no number: use its estimate, earliest or latest, in ms since 1970",
+);
 
 /** A `Date` and a bigint compare correctly too. */
 const timeRule: Rule = [
@@ -171,7 +176,7 @@ export class SynodClock {
     this.#detectSleep();
     const isWorkOverdue = this.#running && this.#synchroniser.demand(this.#platform.base());
     if (isWorkOverdue) this.#wake();
-    return this.#synchroniser.read(this.#platform.base());
+    return asReading(this.#synchroniser.read(this.#platform.base()));
   }
 
   /** Returns true only if the current time is certainly before `unixMs`, a time in milliseconds since 1970. */

@@ -5,6 +5,7 @@
  */
 import { checkArgument, is, knownOptions, type Rule } from "../arguments/options.ts";
 import { countArguments, refuseSurplus } from "../arguments/surplus.ts";
+import { refusingConversion } from "../arguments/misreadings.ts";
 
 /** A timestamp of a `HybridClock`. */
 export interface HybridStamp {
@@ -16,6 +17,10 @@ export interface HybridStamp {
   /** A counter that orders timestamps with the same `wall`. */
   readonly logical: number;
 }
+
+const asStamp = refusingConversion(
+  "a hybrid timestamp is an object, and no number: compare two with compareStamps, or use its wall and logical",
+);
 
 const stampRule: Rule = [
   "{ wall, logical }, both numbers",
@@ -122,6 +127,6 @@ export class HybridClock {
 
   #set(stamp: HybridStamp): HybridStamp {
     this.#last = stamp;
-    return stamp;
+    return asStamp(stamp);
   }
 }

@@ -2,6 +2,7 @@
  * The time as an interval from one answer of `GET /time`: the true time lies in it. For many readings, or narrower
  * bounds, use `SynodClock`, which combines several clocks.
  */
+import { refusingConversion } from "../arguments/misreadings.ts";
 import { measureBrowserTickMs } from "./browser-tick.ts";
 import { newIdentity } from "../transport/identity.ts";
 import { SynodError } from "../error.ts";
@@ -17,6 +18,10 @@ export interface Interval {
   /** The true time is not later than this time, in milliseconds since 1970. */
   readonly latest: number;
 }
+
+const asInterval = refusingConversion(
+  "the result of now() is an interval, and no number: use its earliest or its latest, in ms since 1970",
+);
 
 /**
  * The nonce of each client's last successful request, in a page of another origin. To use it again saves a preflight.
@@ -55,5 +60,5 @@ export async function timeOf(
   if (transport.hasPreflights && attempts === 1) idleNonces.set(transport, nonce);
   // The server read its clock after the request was sent, and before the answer arrived.
   const roundTripMs = performance.now() - sent.steady + roundingMs;
-  return { earliest: t3 - radius, latest: t2 + tick + radius + roundTripMs };
+  return asInterval({ earliest: t3 - radius, latest: t2 + tick + radius + roundTripMs });
 }

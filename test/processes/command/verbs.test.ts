@@ -34,6 +34,15 @@ describe("synod kv", () => {
     expect(await json("kv add stock --by 0.5")).toEqual([2]);
   });
 
+  it("takes the * of a prefix literally", async () => {
+    const inSpace = async (line: string) => json(`${line} --namespace stars --json`);
+    for (const key of ["certs/*.example", "certs/www.example"]) await inSpace(`kv put ${key} 1`);
+    const found = [0, { key: "certs/*.example" }];
+    expect(await inSpace("kv list certs/*")).toMatchObject(found);
+    expect(await inSpace("kv history --prefix certs/*")).toMatchObject(found);
+    expect(await inSpace("kv delete --prefix certs/*")).toMatchObject([0, { deleted: 1 }]);
+  });
+
   it("prints the revision of a deletion, also if the key did not exist", async () => {
     const [, written] = await json("kv put link 1 --namespace deletions --json");
     const revision = (written as { readonly revision: number }).revision + 1;

@@ -14,8 +14,8 @@ import { about } from "./schemas.ts";
 export const encodingSchema = v.optional(v.literal("base64", `the encoding must be "base64", or left out`));
 type Encoding = v.InferOutput<typeof encodingSchema>;
 
-export const wholeSchema = (low: number, high: number = Number.MAX_SAFE_INTEGER, unit?: string) => {
-  const message = `must be a whole number${unit ? ` of ${unit}` : ""} from ${low} to ${high}`;
+export const wholeSchema = (low: number, high: number = Number.MAX_SAFE_INTEGER, unit?: string, note = "") => {
+  const message = `must be a whole number${unit ? ` of ${unit}` : ""} from ${low} to ${high}${note}`;
   return v.pipe(v.number(message), v.safeInteger(message), v.minValue(low, message), v.maxValue(high, message));
 };
 

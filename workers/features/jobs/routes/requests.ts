@@ -63,7 +63,10 @@ export const orderSchemas = {
   ),
   priority: about(
     `Jobs with a higher priority start first. The range is 0 to ${limits.jobs.jobPriorityMax}`,
-    v.optional(wholeSchema(0, limits.jobs.jobPriorityMax), limits.jobs.jobPriority),
+    v.optional(
+      wholeSchema(0, limits.jobs.jobPriorityMax, undefined, ", and the highest starts first"),
+      limits.jobs.jobPriority,
+    ),
   ),
 };
 
