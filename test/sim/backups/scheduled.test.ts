@@ -122,6 +122,19 @@ it("[Y11] the backups of a deleted namespace expire, but not those of a namespac
   expect(await saved()).toEqual(["_system", "t00", "unlisted"]);
 });
 
+it("[Y11] the last backup of an idle namespace stays for the whole time after its deletion", async () => {
+  const tenants = await Tenants.create(1);
+  const runOn = async (days: number): Promise<readonly string[]> => {
+    tenants.clockAheadMs = days * day;
+    await tenants.run();
+    return tenants.deployment.until(tenants.bucket.names("t00"));
+  };
+  const backups = await runOn(0);
+  expect(await runOn(6.9)).toEqual(backups);
+  for (const _ of ["first", "repeated"]) await tenants.must("DELETE /namespaces/t00?confirm=t00");
+  expect([await runOn(13), await runOn(14)]).toEqual([backups, []]);
+});
+
 it("[Y21] a large namespace is not blamed if the run's calls end during its backup", async () => {
   const tenants = await Tenants.create(2);
   await enlarge(tenants, ["t01"], "decisions");

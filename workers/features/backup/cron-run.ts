@@ -5,6 +5,7 @@
 import type { WritableArchive } from "../../../src/backup/archive.ts";
 import type { RequestContext } from "../../context.ts";
 import { expiringTokens } from "../tokens/expiring.ts";
+import type { NamespaceRecord } from "../tokens/namespaces.ts";
 import { expireDeleted } from "./expiry.ts";
 import { retried } from "./retried.ts";
 import { backUpAll, scheduledNamespaces, type ScheduledRun } from "./schedule.ts";
@@ -20,8 +21,10 @@ export async function cronRun(
   keptMs: number,
 ): Promise<ScheduledRun> {
   const expiring = await retried(context, async () => expiringTokens(context));
-  const deleted = new Set<string>();
-  const namespaces = await retried(context, async () => scheduledNamespaces(context, (name) => void deleted.add(name)));
+  const deleted = new Map<string, NamespaceRecord>();
+  const namespaces = await retried(context, async () =>
+    scheduledNamespaces(context, (name, mark) => void deleted.set(name, mark)),
+  );
   const run = await backUpAll(context, archive, namespaces, keptMs);
   const summary = summaryOf(context, run, expiring.length);
   // The warnings come first, because the platform cuts off a long log.

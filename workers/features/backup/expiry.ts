@@ -5,6 +5,7 @@ import { readManifest, type Manifest } from "../../../src/backup/manifest.ts";
 import type { WrittenBackup } from "../../../src/backup/write.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { isSpent, type RequestContext } from "../../context.ts";
+import type { NamespaceRecord } from "../tokens/namespaces.ts";
 
 /**
  * A renamed Worker starts empty, and backs up the little that clients write. The last backup of the earlier history is
@@ -34,11 +35,14 @@ function nullIfDamaged(error: unknown): null {
   throw error;
 }
 
-/** A deleted namespace has no turn in a run. Its backups expire with the calls that the turns have left. */
+/**
+ * A deleted namespace has no turn in a run. Its backups expire with the calls that the turns have left. An idle
+ * namespace gets no new backups, so the age of its last one counts from when a run last found it current.
+ */
 export async function expireDeleted(
   context: RequestContext,
   archive: WritableArchive,
-  deleted: ReadonlySet<string>,
+  deleted: ReadonlyMap<string, NamespaceRecord>,
   keptMs: number,
 ): Promise<void> {
   let steps = 0;
@@ -46,8 +50,10 @@ export async function expireDeleted(
   if (deleted.size === 0 || !mayGoOn()) return;
   for (const namespace of (await archive.namespaces()).filter((name) => deleted.has(name))) {
     if (!mayGoOn()) return;
-    for (const name of await archive.names(namespace)) {
-      if ((timeOfBackup(name) ?? Infinity) >= context.clock() - keptMs) continue;
+    const names = (await archive.names(namespace)).filter((name) => timeOfBackup(name) !== null).toSorted();
+    for (const name of names) {
+      const currentAt = name === names.at(-1) ? (deleted.get(namespace)?.backedUpAt ?? 0) : 0;
+      if (Math.max(timeOfBackup(name) ?? Infinity, currentAt) >= context.clock() - keptMs) continue;
       if (!mayGoOn()) return;
       await archive.remove({ namespace, name });
     }

@@ -7,7 +7,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
 import type { RequestContext } from "../../context.ts";
 import { inNamespace, listRecords } from "../../replica-client/system.ts";
-import { listDefault, namespaceRecords } from "../tokens/namespaces.ts";
+import { listDefault, namespaceRecords, type NamespaceRecord } from "../tokens/namespaces.ts";
 import { backupRecords, pausedUntil } from "./records.ts";
 import { everyTokenEver } from "./restoring.ts";
 import { retried } from "./retried.ts";
@@ -25,7 +25,7 @@ export interface ScheduledRun {
 /** @param onDeleted gets each namespace that is marked as deleted. @throws {Problem} if the list cannot be read. */
 export async function scheduledNamespaces(
   context: RequestContext,
-  onDeleted: (namespace: string) => void = () => undefined,
+  onDeleted: (namespace: string, mark: NamespaceRecord) => void = () => undefined,
 ): Promise<readonly string[]> {
   const hasTokens = (await listRecords(context, everyTokenEver, null, 1)).records.length > 0;
   // If it is unknown whether `default` exists, its backup is attempted, so that the run reports the failure.
@@ -35,7 +35,7 @@ export async function scheduledNamespaces(
   );
   const records = await namespaceRecords(context);
   const listed = [...records].flatMap(([name, { deleted }]) => (deleted === true ? [] : [name]));
-  for (const [name, { deleted }] of records) if (deleted === true) onDeleted(name);
+  for (const [name, record] of records) if (record.deleted === true) onDeleted(name, record);
   const hasMarks = listed.length < records.size;
   // Skip a system namespace without API tokens and marks: its backup would supersede an old deployment's in the bucket.
   return [...new Set([...(hasTokens || hasMarks ? [systemNamespace] : []), ...doubtful, ...listed])];
