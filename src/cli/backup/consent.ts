@@ -42,6 +42,8 @@ export async function requireConsent(order: Order, url: string, steps: readonly 
   const copies = order.jobs === undefined ? await copiesWithJobs(order, steps) : [];
   if (afterLoss.length + mixed.length + foreign.length + copies.length === 0) return;
 
+  // If the latest backup is not of the present data, two histories are lost, and either may be the real one.
+  const lostTwice = afterLoss.filter((step) => step.relation !== "own" && !isRenamed(step));
   const candidates = (some: readonly Step[]) => some.flatMap(({ selected }) => candidatesOf(selected));
   const paragraphs = [
     ...about(
@@ -50,6 +52,7 @@ export async function requireConsent(order: Order, url: string, steps: readonly 
         "Choose with --backup before-loss, --backup latest or --backup NAME",
       candidates(afterLoss),
     ),
+    ...about(lostTwice, "the latest backup is not from the present data either, so it may be the one that you need"),
     ...about(
       mixed,
       "the backups are from several deployments, or from several losses of data. " +
@@ -71,7 +74,7 @@ export async function requireConsent(order: Order, url: string, steps: readonly 
       "the backup has schedules or pushed queues. Add --jobs pause for a copy, or --jobs run if the original is gone",
     ),
   ];
-  const mayBeLoss = mixed.length === 0 && order.backup.type !== "latest" && !steps.some(isRenamed);
+  const mayBeLoss = mixed.length + lostTwice.length === 0 && order.backup.type !== "latest" && !steps.some(isRenamed);
   throw new CommandError([nothing, ...paragraphs, ...(mayBeLoss ? [adviceAfterLoss(order)] : [])].join("\n"));
 }
 

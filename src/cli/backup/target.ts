@@ -31,7 +31,7 @@ export async function examineTarget(
   session: BackupSession,
   namespace: string,
   backup: Backup,
-  { last }: Position,
+  { last }: Pick<Position, "last">,
 ): Promise<Target> {
   const { manifest } = backup;
   const isDerived = last !== null && last.history === manifest.history;

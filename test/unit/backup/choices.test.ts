@@ -1,7 +1,11 @@
 /** What `synod backup` and `synod restore` do without flags, what they refuse to guess, and their exit codes. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { backupName } from "../../../src/backup/archive.ts";
+import { encodeManifest } from "../../../src/backup/manifest.ts";
+import { finishedManifest } from "../../../src/backup/read.ts";
+import { directoryArchive } from "../../../src/cli/backup/directory.ts";
 import { advisedIn, isChange, refusal, setUp, type Kill } from "./operator.ts";
 
 const foldersIn = (directory: string): readonly string[] => readdirSync(directory).filter((name) => name[0] !== ".");
@@ -115,6 +119,59 @@ describe("synod restore", { timeout: 300_000 }, () => {
     expect(text).not.toContain("synod restore");
   });
 
+  it("[Y26] does not advise an abandoned history if the latest one is lost too", async () => {
+    const { http, fill, createToken, run, must, wipeAll, refused } = await withTwo();
+    await must("backup b --namespace shop");
+    wipeAll();
+    await fill("shop", "real");
+    await createToken("real");
+    await must("backup b --namespace shop");
+    wipeAll();
+    const text = await refused("restore b");
+    expect(text).toContain("it may be the one that you need");
+    expect(text).not.toContain("synod restore");
+    // The older history has tokens that were given up.
+    expect((await run("restore b --backup before-loss --replace")).code).toBe(1);
+    expect(await http("GET default/tokens")).toContain('"tokens":[]');
+  });
+
+  it("[Y26] does not choose between two deployments that took turns in one directory", async () => {
+    const { fill, must, wipeAll, refused } = await withTwo();
+    const save = async () => must("backup b --namespace shop --no-tokens");
+    await save();
+    const [early = ""] = readdirSync("b/shop");
+    wipeAll();
+    await fill("shop", "other");
+    await save();
+    const manifest = await finishedManifest(directoryArchive("b"), { namespace: "shop", name: early });
+    const time = manifest.time + 3_600_000;
+    const late = `b/shop/${backupName(time, manifest.revision)}`;
+    cpSync(`b/shop/${early}`, late, { recursive: true });
+    writeFileSync(`${late}/manifest.json`, await encodeManifest({ ...manifest, time }));
+    expect(await refused("restore b --backup before-loss --replace")).toContain("several deployments");
+  });
+
+  it.each([
+    ["a token", "backup b"],
+    ["no token", "backup b --namespace _system"],
+  ])("[Y26] repairs the data although the API tokens were lost twice, with %s since", async (since, backup) => {
+    const { http, fill, createToken, run, must, wipeAll } = await withTwo();
+    await must("backup b");
+    wipeAll();
+    await must("restore b --all --no-tokens");
+    await createToken("real");
+    await must("backup b");
+    const good = readdirSync("b/_system").at(-1) ?? "";
+    wipeAll();
+    await fill("shop", "stray");
+    if (since === "a token") await createToken("stopgap");
+    await run(backup);
+    const { code, text } = await run("restore b --all --backup before-loss --replace --other-history");
+    expect([code, await http("GET shop/kv/k"), text]).toEqual([1, "old", expect.stringContaining(`_system/${good}`)]);
+    await must(advisedIn(text).replace("NAME", good));
+    expect(await http("GET default/tokens")).toContain('"real"');
+  });
+
   it("[Y27] asks about the jobs of a copy, but not in place or in a recovery", async () => {
     const { http, send, must, wipeAll, refused } = await withTwo();
     const job = { queue: "pulled", data: 1 };
@@ -138,6 +195,11 @@ describe("synod restore", { timeout: 300_000 }, () => {
     expect(await refused("restore b --all")).toMatch(/- shop: the backup has schedules/);
     await must("recover b --yes");
     expect(await isPaused("shop/schedules/leap")).toBe(false);
+
+    // A test server gets the backup, and later gets it again.
+    wipeAll();
+    await must("restore b --namespace shop --jobs pause");
+    expect(await refused("restore b --namespace shop --replace")).toContain("--jobs pause");
   });
 
   it("[Y10] restores the data, and fails for API tokens that it leaves out unless they were not asked for", async () => {
