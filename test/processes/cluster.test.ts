@@ -248,6 +248,16 @@ describe("npm run cluster", () => {
     expect(single.stderr()).toContain("was made by `npm run cluster`");
   });
 
+  it("does not open data that has had a root token", async () => {
+    const dataDir = join(directory, "protected");
+    const environment = { SYNOD_TOKEN: "the-root-token-of-this-test" };
+    // The token is noted before any region starts, so a start that fails is enough.
+    await expect(startCluster({ dataDir, environment, entry: join(directory, "missing.ts") })).rejects.toThrow(
+      "missing.ts",
+    );
+    await expect(startCluster({ dataDir })).rejects.toThrow("a root token has protected the data");
+  });
+
   it("refuses other regions than the data has", async () => {
     const other = launch("cluster", "--data", join(directory, "killed"), "--regions", "oc,me,afr");
     expect(await other.exit).toBe(1);
