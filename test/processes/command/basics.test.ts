@@ -293,11 +293,12 @@ describe("single requests", () => {
   });
 
   it("refuse a subcommand of decide, and propose nothing", async () => {
-    const [mistaken, meant] = await Promise.all([
+    const [mistaken, guessed, meant] = await Promise.all([
       run(["decide", "get", "orders/1"]),
+      run(["decide", "show", "orders/1"]),
       run(["decide", "deleted", "yes"]),
     ]);
-    expect(mistaken).toMatchObject({ code: 2, stdout: "" });
+    for (const one of [mistaken, guessed]) expect(one).toMatchObject({ code: 2, stdout: "" });
     expect(mistaken.stderr).toContain("decide has no subcommands, so nothing was proposed");
     expect(meant).toMatchObject({ code: 0, stdout: "yes\n", stderr: "" });
     expect(await run(["decide", "get"])).toMatchObject({ code: 1, stdout: "" });
