@@ -62,7 +62,7 @@ describe("synod backup", { timeout: 300_000 }, () => {
   });
 
   it("hides a new or empty directory from git, but not one that is in use", async () => {
-    const { must } = await withTwo();
+    const { must, run } = await withTwo();
     for (const name of ["empty", "committed"]) mkdirSync(name);
     writeFileSync("committed/README", "");
     for (const name of ["new/below", "empty", "committed"]) await must(`backup ${name}`);
@@ -72,6 +72,8 @@ describe("synod backup", { timeout: 300_000 }, () => {
     const added = git("add", "--all", "--dry-run");
     expect(added).toMatch(/committed\/shop\/.*manifest/);
     expect(added).not.toMatch(/new\/|empty\//);
+    expect((await run("backup monday")).text).toContain("To commit them, delete monday/.gitignore");
+    expect((await run("backup monday")).text).not.toContain(".gitignore");
   });
 });
 
