@@ -21,7 +21,7 @@ const help = `Synod on this machine, one process for each region.
   --base-port PORT     the first region's gateway; the others follow; 0 finds free ones (8800). Also --port
   --data DIR           the directory of all data (a temporary directory, removed at the end)
   --rtt FILE           round trips in milliseconds between regions: {"wnam-enam": 60}
-  --checks WHERE       the targets of health checks: public addresses only, or also private ones and this machine (public)
+  --checks WHERE       what health checks and pushes may call: public addresses, or also private ones and this machine (public)
   --control-port PORT  the port of an HTTP API that controls links and regions (none)
   --help               this text
 

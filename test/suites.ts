@@ -28,7 +28,7 @@ const filesOf = (folder: string, patterns: readonly string[]): readonly string[]
 /** Large data, random runs, and faults at every step. Other files test the same features in `npm test`. */
 const slowUnit = filesOf("unit", [
   "**/{large-*,*random}",
-  "backup/{choices,drills,recovery,recovery-limits,replacement}",
+  "backup/{choices,continuity,drills,recovery,recovery-limits,replacement}",
   "cli/child",
   "paxos/change/handover",
   "released/compare",
@@ -109,7 +109,7 @@ const gate = [
   ]),
   ...filesOf("interop", ["etcdctl", "ntp/ntp", "services"]),
   // The commands that delete or recover data. A later release cannot undo their mistakes.
-  ...filesOf("unit", ["backup/{choices,drills,histories,recovery,recovery-limits,replacement}"]),
+  ...filesOf("unit", ["backup/{choices,continuity,drills,histories,recovery,recovery-limits,replacement}"]),
   ...filesOf("processes/command", ["backup", "move", "namespace", "queues", "verbs"]),
   ...filesOf("processes", [
     "client",

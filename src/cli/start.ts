@@ -17,7 +17,7 @@ export const start = command({
     data: { value: "DIR", about: "the directory of all data (.synod)" },
     checks: {
       value: "WHERE",
-      about: "the targets of health checks: public addresses only, or also private ones and this machine (public)",
+      about: "what health checks and pushes may call: public addresses, or also private ones and this machine (public)",
       offers: ["public", "private"],
     },
     demo: { about: "fill a temporary store with keys, services, a lock, jobs and a running workflow" },

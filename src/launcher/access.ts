@@ -29,7 +29,9 @@ export function refuseAccidentalOpening(dataDir: string | null, host: string, en
   const advice = "set SYNOD_TOKEN, or set SYNOD_OPEN=true to let every client read and write";
   if (!isLoopback(host)) throw new UsageError(`other machines can reach ${host}: ${advice}`);
   if (dataDir !== null && existsSync(join(dataDir, markFile))) {
-    throw new UsageError(`a root token has protected the data in ${dataDir}: ${advice}`);
+    throw new UsageError(
+      `a root token has protected the data in ${dataDir}: ${advice}. For a separate Synod, add --data DIR`,
+    );
   }
 }
 

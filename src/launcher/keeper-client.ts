@@ -22,7 +22,8 @@ export class Keeper {
     const lines = createInterface({ input: child.stdout });
     const [answer] = (await Promise.race([once(lines, "line"), once(child, "exit")])) as [unknown];
     if (answer === "locked") return new Keeper(child);
-    if (answer === "held") throw new LauncherError(`another Synod is running on ${directory}`);
+    if (answer === "held")
+      throw new LauncherError(`another Synod is running on ${directory}. For a second one, add --data DIR`);
     throw new LauncherError(
       `${file} cannot be locked: ${typeof answer === "string" ? answer : "the keeper has ended"}`,
     );

@@ -139,7 +139,7 @@ describe("npm start", () => {
     await up();
     const second = launch("start", "--port", "0", "--data", data);
     expect(await second.exit).toBe(1);
-    expect(second.stderr()).toBe(`synod: another Synod is running on ${data}\n`);
+    expect(second.stderr()).toBe(`synod: another Synod is running on ${data}. For a second one, add --data DIR\n`);
   });
 
   it("refuses existing data with other regions, and leaves the data untouched", { tags: "long" }, async () => {

@@ -44,25 +44,28 @@ export async function requireConsent(order: Order, url: string, steps: readonly 
 
   // If the latest backup is not of the present data, two histories are lost, and either may be the real one.
   const lostTwice = afterLoss.filter((step) => step.relation !== "own" && !isRenamed(step));
-  const candidates = (some: readonly Step[]) => some.flatMap(({ selected }) => candidatesOf(selected));
+  const candidates = (some: readonly Step[]) =>
+    some.flatMap(({ selected, relation }) => candidatesOf(selected, relation === "own"));
   const paragraphs = [
     ...about(
       afterLoss,
-      "the latest backup may be from after a loss of data, because an older one has another history. " +
-        "Choose with --backup before-loss, --backup latest or --backup NAME",
+      "the latest backup may be from after a loss of data, or from another deployment, because an older one has " +
+        "another history. --backup before-loss takes the older one, and --backup latest or --backup NAME any other",
       candidates(afterLoss),
     ),
     ...about(lostTwice, "the latest backup is not from the present data either, so it may be the one that you need"),
     ...about(
       mixed,
       "the backups are from several deployments, or from several losses of data. " +
-        "Choose with --backup NAMESPACE/NAME for one namespace, or with --backup latest",
+        "Restore each of these namespaces alone: give --backup NAMESPACE/NAME, without --all",
       candidates(mixed),
     ),
     ...about(
       foreign,
-      "the backup is from another deployment or namespace, or from before all regions lost their storage. " +
-        "Check the directory and the URL. --other-history accepts it, and its decisions then stay for ever",
+      order.backup.type === "before-loss"
+        ? "its present data has another history than the backup, as is usual after a loss. If the URL is right, add --other-history"
+        : "the backup is from another deployment or namespace, or from before all regions lost their storage. " +
+            "Check the directory and the URL. --other-history accepts it, and its decisions then stay for ever",
     ),
     ...about(order.replace ? [] : related("other", "derived"), "it has data. --replace saves it, and then drops it"),
     ...about(
@@ -71,17 +74,21 @@ export async function requireConsent(order: Order, url: string, steps: readonly 
     ),
     ...about(
       copies,
-      "the backup has schedules or pushed queues. Add --jobs pause for a copy, or --jobs run if the original is gone",
+      "the backup has schedules or pushed queues. Add --jobs pause for a copy, or --jobs run if the original is gone. " +
+        "Jobs that waited at the time of the backup then run again, even if they have run since. To review them first, pause",
     ),
   ];
-  const mayBeLoss = mixed.length + lostTwice.length === 0 && order.backup.type !== "latest" && !steps.some(isRenamed);
-  throw new CommandError([nothing, ...paragraphs, ...(mayBeLoss ? [adviceAfterLoss(order)] : [])].join("\n"));
+  const hasRest = mixed.length === 0 || (order.isAll && mixed.length < steps.length);
+  const mayBeLoss = hasRest && lostTwice.length === 0 && order.backup.type !== "latest" && !steps.some(isRenamed);
+  const first = mixed.length === 0 ? "" : `First restore ${mixed.map(({ target }) => target).join(", ")}. `;
+  throw new CommandError([nothing, ...paragraphs, ...(mayBeLoss ? [first + adviceAfterLoss(order)] : [])].join("\n"));
 }
 
 export function adviceAfterLoss(order: Order): string {
   const withTokens = order.into === systemNamespace || !(order.noTokens || namesNamespace(order));
   const what = withTokens ? "what was lost, API tokens included" : "what was lost";
-  return `If all regions have lost their storage, this brings back ${what}:${commandAfterLoss(order)}`;
+  const jobs = order.jobs === "pause" ? "" : ". Jobs that waited at the time of the backup run again";
+  return `If all regions have lost their storage, this brings back ${what}${jobs}:${commandAfterLoss(order)}`;
 }
 
 /** Y27: a recovery and a restore in place continue the original, so they never ask. */

@@ -8,12 +8,13 @@ import { isSameHistory, supersedes, wasRestoredAfter } from "../../backup/histor
 import { readManifest } from "../../backup/manifest.ts";
 import { CommandError } from "../../program/errors.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
+import { counted } from "../progress.ts";
 import type { Backup } from "./choose.ts";
 import { marksInArchives, sinceMark } from "./deleted.ts";
 import { contentsOf } from "./inspect.ts";
 import type { Order } from "./order.ts";
 import { hasData, rivalsOf } from "./recovery/history.ts";
-import { collectSources } from "./recovery/sources.ts";
+import { collectSources, type Sources } from "./recovery/sources.ts";
 import { labelOf } from "./session.ts";
 
 export type Selected =
@@ -25,28 +26,23 @@ export type Selected =
       readonly backup: Backup;
       /** The best backup of each other history. */
       readonly rivals: readonly Backup[];
+      /** The backups of all these histories. */
+      readonly backups: readonly Backup[];
     };
 
 /** Applies `--backup`. @param backup the named backup, or else the newest. */
 export async function select({ backup: wish, directory }: Order, backup: Backup): Promise<Selected> {
   const certain = { type: "certain", backup } as const;
-  if (wish.type === "named" || wish.type === "latest") return certain;
+  if (wish.type === "named") return certain;
   // Each manifest in the bucket costs a request, and a namespace has hundreds.
   if (directory === undefined && (await beginsInSameHistory(backup))) return certain;
 
-  const { archive, place, manifest } = backup;
-  const all = await collectSources({ note: () => undefined }, [archive], place.namespace, []);
-  const mayBeDeleted = place.namespace !== systemNamespace && rivalsOf(backup, all.backups).length > 0;
-  const markedAt = mayBeDeleted ? (await marksInArchives([archive])).get(place.namespace) : undefined;
-  const { backups, damaged } = sinceMark(all, markedAt);
-  const rivals: Backup[] = [];
-  for (const one of rivalsOf(backup, backups).filter(hasData))
-    if (!rivals.some((better) => supersedes(better.manifest, one.manifest))) rivals.push(one);
-
+  const { place, manifest } = backup;
+  const { backups, damaged, rivals } = await findRivals(backup);
   const [rival] = rivals;
   const highest = Math.max(manifest.revision, rival?.manifest.revision ?? 0);
   const hidden = damaged.find(({ revision }) => revision > highest);
-  if (hidden !== undefined) {
+  if (hidden !== undefined && wish.type !== "latest") {
     const cause = `the backup ${labelOf(hidden.place)} may have the data from before a loss, but ${hidden.cause}`;
     throw new CommandError(`${cause}. Move it away, or choose with --from ${place.namespace} --backup NAME`);
   }
@@ -54,8 +50,24 @@ export async function select({ backup: wish, directory }: Order, backup: Backup)
   const overlaps = backups.some(
     (one) => one.manifest.time < rival.manifest.time && rivalsOf(rival, [one]).length > 0 && hasData(one),
   );
-  if (rivals.length > 1 || overlaps) return { type: "mixed", backup, rivals };
-  return wish.type === "before-loss" ? { type: "certain", backup: rival } : { type: "after-loss", backup, rivals };
+  if (rivals.length > 1 || overlaps) return { type: "mixed", backup, rivals, backups };
+  if (wish.type === "latest") return certain;
+  return wish.type === "before-loss"
+    ? { type: "certain", backup: rival }
+    : { type: "after-loss", backup, rivals, backups };
+}
+
+/** @returns the backups of the namespace, and the best one of each history with data that `backup` does not supersede. */
+export async function findRivals(backup: Backup): Promise<Sources & { readonly rivals: readonly Backup[] }> {
+  const { archive, place } = backup;
+  const all = await collectSources({ note: () => undefined }, [archive], place.namespace, []);
+  const mayBeDeleted = place.namespace !== systemNamespace && rivalsOf(backup, all.backups).length > 0;
+  const markedAt = mayBeDeleted ? (await marksInArchives([archive])).get(place.namespace) : undefined;
+  const sources = sinceMark(all, markedAt);
+  const rivals: Backup[] = [];
+  for (const one of rivalsOf(backup, sources.backups).filter(hasData))
+    if (!rivals.some((better) => supersedes(better.manifest, one.manifest))) rivals.push(one);
+  return { ...sources, rivals };
 }
 
 /** True if the revisions never went back, and the oldest backup that may be a rival is none. */
@@ -72,8 +84,20 @@ async function beginsInSameHistory({ archive, place: { namespace }, manifest }: 
   return oldest !== null && isSameHistory(oldest, manifest);
 }
 
-/** One line for each backup among which the operator must choose. */
-export const candidatesOf = (selected: Selected): readonly string[] =>
-  [selected.backup, ...(selected.type === "certain" ? [] : selected.rivals)].map(
-    ({ place, manifest }, at) => `${labelOf(place)}  ${at === 0 ? "the latest" : "older"}: ${contentsOf(manifest)}`,
-  );
+/** The best backup of a history, with the number and the start of all its backups. A stray history has few. */
+export function describeHistory({ place, manifest }: Backup, backups: readonly Backup[], role: string): string {
+  const times = backups.filter((one) => isSameHistory(one.manifest, manifest)).map((one) => one.manifest.time);
+  const since = new Date(times.reduce((a, b) => Math.min(a, b), manifest.time)).toISOString();
+  const history = `history ${manifest.history ?? "without an id"} has ${counted(times.length, "backup")} since ${since}`;
+  return `${labelOf(place)}  ${role}: ${contentsOf(manifest)} (${history})`;
+}
+
+/** One line for each backup among which the operator must choose. @param isOwn whether the target made the newest. */
+export function candidatesOf(selected: Selected, isOwn: boolean): readonly string[] {
+  if (selected.type === "certain") return [];
+  const { backup, rivals, backups } = selected;
+  return [
+    describeHistory(backup, backups, `the latest, ${isOwn ? "of" : "not known to be of"} the present data`),
+    ...rivals.map((rival) => describeHistory(rival, backups, "older")),
+  ];
+}

@@ -57,6 +57,8 @@ const flags = {
   ...connectionFlags,
 };
 
+const pushExample = `'{"push":{"url":"https://app.example/jobs","secret":"whsec_..."}}'`;
+
 type Values = Invocation<keyof typeof flags>["values"];
 
 export const queue = command({
@@ -67,6 +69,7 @@ export const queue = command({
   words: [1, Infinity],
   flags,
   notes: `set keeps the settings that it does not name. SETTINGS is JSON, as for PATCH /queues/NAME.
+To push jobs to a URL, set ${pushExample}. Synod first tests a new URL with a request that has no job.
 retry, clear and delete wait until all jobs are changed. Synod continues if the command is ended.
 get, list and jobs say in "waiting" why jobs wait.
 find has the exit code 1 if no job has the key.
@@ -112,6 +115,8 @@ function settingsOf(json: string | undefined, values: Values): QueueSettings {
   const given = jsonIn("SETTINGS", json ?? "{}");
   if (typeof given !== "object" || given === null || Array.isArray(given))
     throw new UsageError(`SETTINGS must be a JSON object, as '{"lease":60}'`);
+  if ("push" in given && typeof given.push === "string")
+    throw new UsageError(`push must be an object, as in ${pushExample}`);
   const orNone = <Value>(name: keyof Values, read: (flag: string, text: string | undefined) => Value): Value | null =>
     values[name]?.trim().toLowerCase() === "none" ? null : read(`--${name}`, values[name]);
   const delay = readNumber("--backoff", values.backoff);

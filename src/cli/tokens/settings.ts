@@ -3,6 +3,7 @@ import { faultOfRule, kinds, type Rule, type Verb } from "../../tokens/rules.ts"
 import type { Flag } from "../command.ts";
 import { UsageError } from "../../program/errors.ts";
 import { readChoice, readInteger, readList, type Joins } from "../flags.ts";
+import { quoted } from "../quoted.ts";
 
 const namedKinds = ["keys", "locks", "services", "jobs", "decisions", "events", "limits"] as const;
 
@@ -88,7 +89,11 @@ function rulesOfFlags(values: Values): readonly Rule[] {
   const given = namedKinds.filter((kind) => values[kind] !== undefined);
   if (ns === undefined && may === undefined && given.length === 0) return [];
   if (ns === undefined || may === undefined || given.length === 0) {
-    throw new UsageError("--ns, --may and a kind such as --keys belong together");
+    const example = `--ns ${quoted(ns ?? "shop")} --may read,write --keys '*'`;
+    const rules = ["keys:read,write", "jobs:read,add,work"].map((rule) => quoted(`${ns ?? "shop"}:${rule}`)).join(" ");
+    throw new UsageError(
+      `--ns, --may and a kind belong together, as in ${example}. For several kinds, give one rule for each, as in ${rules}`,
+    );
   }
   return given.map((on) => {
     const prefix = values[on] ?? "";

@@ -92,12 +92,12 @@ describe("synod restore", { timeout: 300_000 }, () => {
   });
 
   it.each([0, 3])("[Y26] does not take a backup from after a loss, with %i further writes", async (writes) => {
-    const { http, fill, must, wipeAll, refused } = await withTwo();
+    const { http, fill, must, save, wipeAll, refused } = await withTwo();
     await fill("shop", "good");
     await must("backup b");
     wipeAll();
     for (let count = 0; count <= writes; count += 1) await fill("shop", "stray");
-    await must("backup b --namespace shop");
+    await save("backup b --namespace shop");
     const [good] = readdirSync("b/shop");
     expect(await refused("restore b --all --replace")).toMatch(new RegExp(`--backup[^]*shop/${good} +older: 1 key`));
     await must("restore b --from shop --namespace one --backup latest");
@@ -110,10 +110,10 @@ describe("synod restore", { timeout: 300_000 }, () => {
   });
 
   it("[Y26] does not choose among the backups of two losses", async () => {
-    const { fill, must, wipeAll, refused } = await withTwo();
+    const { fill, save, wipeAll, refused } = await withTwo();
     for (const value of ["first", "second", "third"]) {
       await fill("shop", value);
-      await must("backup b --namespace shop --no-tokens");
+      await save("backup b --namespace shop --no-tokens");
       wipeAll();
     }
     const text = await refused("restore b --backup before-loss");
@@ -122,12 +122,12 @@ describe("synod restore", { timeout: 300_000 }, () => {
   });
 
   it("[Y26] does not advise an abandoned history if the latest one is lost too", async () => {
-    const { http, fill, createToken, run, must, wipeAll, refused } = await withTwo();
+    const { http, fill, createToken, run, must, save, wipeAll, refused } = await withTwo();
     await must("backup b --namespace shop");
     wipeAll();
     await fill("shop", "real");
     await createToken("real");
-    await must("backup b --namespace shop");
+    await save("backup b --namespace shop");
     wipeAll();
     const text = await refused("restore b");
     expect(text).toContain("it may be the one that you need");
@@ -138,13 +138,12 @@ describe("synod restore", { timeout: 300_000 }, () => {
   });
 
   it("[Y26] does not choose between two deployments that took turns in one directory", async () => {
-    const { fill, must, wipeAll, refused } = await withTwo();
-    const save = async () => must("backup b --namespace shop --no-tokens");
-    await save();
+    const { fill, save, wipeAll, refused } = await withTwo();
+    await save("backup b --namespace shop --no-tokens");
     const [early = ""] = readdirSync("b/shop");
     wipeAll();
     await fill("shop", "other");
-    await save();
+    await save("backup b --namespace shop --no-tokens");
     const manifest = await finishedManifest(directoryArchive("b"), { namespace: "shop", name: early });
     const time = manifest.time + 3_600_000;
     const late = `b/shop/${backupName(time, manifest.revision)}`;
@@ -157,12 +156,12 @@ describe("synod restore", { timeout: 300_000 }, () => {
     ["a token", "backup b"],
     ["no token", "backup b --namespace _system"],
   ])("[Y26] repairs the data although the API tokens were lost twice, with %s since", async (since, backup) => {
-    const { http, fill, createToken, run, must, wipeAll } = await withTwo();
+    const { http, fill, createToken, run, must, save, wipeAll } = await withTwo();
     await must("backup b");
     wipeAll();
     await must("restore b --all --no-tokens");
     await createToken("real");
-    await must("backup b");
+    await save("backup b");
     const good = readdirSync("b/_system").at(-1) ?? "";
     wipeAll();
     await fill("shop", "stray");
@@ -184,7 +183,9 @@ describe("synod restore", { timeout: 300_000 }, () => {
 
     await must("restore b --from default --namespace plain");
     for (const flag of ["", " --lost-majority"])
-      expect(await refused(`restore b --from shop --namespace copy${flag}`)).toMatch(/--jobs pause.*--jobs run/);
+      expect(await refused(`restore b --from shop --namespace copy${flag}`)).toMatch(
+        /--jobs pause.*--jobs run.*waited.*run again/,
+      );
     await must("restore b --from shop --namespace copy --jobs pause");
     await must("restore b --from shop --namespace rescued --jobs pause --lost-majority");
     await must("restore b --from shop --namespace moved --jobs run");

@@ -9,7 +9,7 @@ import { setUp } from "./operator.ts";
 
 function withHistories() {
   const operator = setUp();
-  const { deployment, http, run, must } = operator;
+  const { deployment, http, run } = operator;
   const wipe = (regions: readonly string[] = first): void => {
     for (const region of regions) deployment.wipe(region);
   };
@@ -19,8 +19,8 @@ function withHistories() {
   const post = async (path: string, json: object) => operator.send("POST", path, json);
   /** @param isOld whether the backup records no history. */
   const backUp = async (directory = "b", isOld = false, namespace = "n") => {
-    const printed = await must(`backup ${directory} --namespace ${namespace} --no-tokens --json`);
-    const place = JSON.parse(printed) as { namespace: string; name: string; history: string };
+    const printed = await operator.save(`backup ${directory} --namespace ${namespace} --no-tokens --json`);
+    const place = JSON.parse(printed.split("\n")[0] ?? "") as { namespace: string; name: string; history: string };
     const archive = directoryArchive(directory);
     const manifest = { ...(await finishedManifest(archive, place)), history: undefined };
     if (isOld) await archive.write(place, "manifest.json", await encodeManifest(manifest));

@@ -49,6 +49,8 @@ it.each([
   ["watch a --exec", "an argument is missing"],
   ["watch a --state package.json", "package.json is not a state file"],
   ["txn /dev/zero", "/dev/zero has more than the limit"],
+  ["token create acme --ns acme", "as in --ns acme --may read,write --keys '*'"],
+  ['queue set q {"push":"https://app.example"}', '{"push":{"url":'],
   ["ntp", "--from is needed"],
   ["ntp --from http://127.0.0.1:1 --listen x", "--listen must be"],
   ["ntp --from http://127.0.0.1:1 --regions a,,b", "--regions must be names"],

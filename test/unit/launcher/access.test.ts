@@ -30,6 +30,6 @@ it("data that has had a token needs one, also after a start with SYNOD_OPEN", ()
   expect(readdirSync(data)).toEqual([]);
   for (const environment of [withToken, onPurpose]) {
     start(environment);
-    expect(() => start({})).toThrow("set SYNOD_TOKEN, or set SYNOD_OPEN=true");
+    expect(() => start({})).toThrow(/set SYNOD_TOKEN, or set SYNOD_OPEN=true.*--data DIR/);
   }
 });

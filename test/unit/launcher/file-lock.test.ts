@@ -35,7 +35,7 @@ describe.runIf(process.platform === "linux")("on Linux", () => {
   it("a keeper gets no lock while the socket of Bun exists", async () => {
     const file = newLockFile();
     const bun = await listen(file, bunNameBytes);
-    await expect(Keeper.lock(file, "data")).rejects.toThrow("another Synod is running on data");
+    await expect(Keeper.lock(file, "data")).rejects.toThrow(/another Synod is running on data.*--data DIR/);
     bun.close();
     await (await Keeper.lock(file, "data")).release();
   });
