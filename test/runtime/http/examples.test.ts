@@ -39,7 +39,7 @@ const revisionOf = ({ headers }: Response): number => Number(headers.get("synod-
 
 /** Fields whose values depend on the time, the machine or chance. Their schemas are still checked. */
 const varying =
-  /At$|_ms$|^(t[1-4]|now|remaining|since|next|ballot|acceptors|region|regions|agreed|refid|dataCentre|kid|x|cluster|namespace|warnings|doors|output|replicas|clocks|gateway|counters)$/;
+  /At$|_ms$|^(t[1-4]|now|remaining|since|next|ballot|acceptors|region|regions|agreed|refid|dataCentre|kid|x|cluster|namespace|warnings|output|replicas|clocks|gateway|counters)$/;
 
 /** Tokens and the list of namespaces belong to the deployment, which all tests share. */
 const isShared = ({ path }: Route): boolean => /^\/(tokens|namespaces)/.test(path);
