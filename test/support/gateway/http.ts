@@ -64,7 +64,31 @@ const answer = routes.createHandler((request) => {
 /** @returns the whole answer, once its body has ended. */
 export async function answerHttp(context: RequestContext, request: Request): Promise<HttpAnswer> {
   const response = await responseTo(context, request);
-  return { status: response.status, headers: response.headers, text: await response.text() };
+  const { status, headers, body } = response;
+  if (body === null || !isWaitOfEtcd(request)) return { status, headers, text: await response.text() };
+  let text = "";
+  await readChunks(request, body.getReader(), (chunk) => (text += chunk));
+  return { status, headers, text };
+}
+
+const isWaitOfEtcd = ({ url }: Request): boolean => /\/(lock\/lock|election\/campaign)$/.test(url);
+
+/** A failed wait of etcd's API aborts its response after the error, which ends the body here. Any other abort throws. */
+async function readChunks(
+  request: Request,
+  reader: ReadableStreamDefaultReader<Uint8Array>,
+  each: (text: string) => void,
+): Promise<void> {
+  const decoder = new TextDecoder();
+  let last = "";
+  try {
+    for (let step = await reader.read(); !step.done; step = await reader.read()) {
+      last = decoder.decode(step.value, { stream: true });
+      each(last);
+    }
+  } catch (error) {
+    if (!isWaitOfEtcd(request) || !last.startsWith('{"error":')) throw error;
+  }
 }
 
 /** @param each receives every chunk of the response body. A stream continues until its request is aborted. */
@@ -80,9 +104,7 @@ export async function followHttp(
   // Like the platform, cancel the body when the client disconnects, even if that was before the response.
   if (request.signal.aborted) return leave();
   request.signal.addEventListener("abort", leave);
-  const decoder = new TextDecoder();
-  for (let step = await reader.read(); !step.done; step = await reader.read())
-    each(decoder.decode(step.value, { stream: true }));
+  await readChunks(request, reader, each);
 }
 
 /** @returns the response as soon as its head is known. */
