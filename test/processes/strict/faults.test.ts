@@ -53,8 +53,8 @@ it("[K2] the entry of a failed request is removed after an outage that outlasts 
   await client.ask("POST", "/v3/lease/grant", { ID: "17", TTL: "600" });
   const { endedWaitUntil } = await strict.report();
   await strict.set({ waitUntilMs: 100, hung: ["acceptor"] });
-  const { body } = await client.once("POST", "/v3/lock/lock", { name: btoa("l"), lease: "17" });
-  expect(JSON.stringify(body)).toContain("request timed out");
+  // The status is already sent, so the gateway aborts the response.
+  await expect(client.once("POST", "/v3/lock/lock", { name: btoa("l"), lease: "17" })).rejects.toThrow("terminated");
   await expect.poll(async () => (await strict.report()).endedWaitUntil).toBeGreaterThan(endedWaitUntil);
   await strict.set({ ...documented, hung: [] });
   // The acceptors now vote for the entry. Its creation and its removal are one revision each.

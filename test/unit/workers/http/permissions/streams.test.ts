@@ -20,11 +20,13 @@ const narrow = [rule("keys", "read write", "else/"), rule("locks", "read write",
 
 /** Reads a response as it arrives. `text` grows until `ended` settles. */
 function follow(opening: Promise<Response>) {
-  const state = { text: "", isOpen: true, stop: (): void => undefined };
+  const state = { text: "", isOpen: true, isAborted: false, stop: (): void => undefined };
   const ended = (async () => {
     const reader = (await opening).body?.pipeThrough(new TextDecoderStream()).getReader();
     state.stop = () => void reader?.cancel();
-    for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) state.text += part.value;
+    // A failed wait of etcd's API ends with an abort.
+    const read = async () => reader?.read().catch(() => void (state.isAborted = true));
+    for (let part = await read(); part?.done === false; part = await read()) state.text += part.value;
     state.isOpen = false;
   })();
   return Object.assign(state, { ended });
@@ -74,6 +76,7 @@ describe.each<readonly [string, readonly Rule[] | null, RegExp]>([
     token.rules = rules;
     await pass(gateway, 10_000);
     expect([stream.isOpen, stream.text]).toEqual([false, expect.stringMatching(error)]);
+    expect(stream.isAborted).toBe(/lock\/lock|campaign/.test(line));
     // The wait lists have their holders only.
     expect(await gateway.root.must("GET /locks/l")).toMatchObject({ waiting: [] });
     expect((await gateway.root.must("GET /kv?prefix=l/"))["keys"]).toHaveLength(1);
