@@ -66,12 +66,17 @@ async function serve(request: Request, env: Env, execution: ExecutionContext): P
   return response;
 }
 
-/** The same bytes. Tells the host when they end. */
+/** The same bytes. Tells the host when they end, also with an abort. */
 function observed(host: Host, body: ReadableStream<Uint8Array>): ReadableStream<Uint8Array> {
   const reader = body.getReader();
   const source: UnderlyingSource<Uint8Array> = {
     async pull(controller) {
-      const { done, value } = await host.run(async () => reader.read());
+      const { done, value } = await host
+        .run(async () => reader.read())
+        .catch((error: unknown) => {
+          host.responded();
+          throw error;
+        });
       if (!done) return controller.enqueue(value);
       host.responded();
       controller.close();
