@@ -1,13 +1,13 @@
 /**
- * Requests of the console, through the transport of the client library. Each is sent once, so that the user sees a
+ * Requests of the console. Each is sent once, so that the user sees a
  * failure at once. Polling repeats reads, and the user repeats writes.
  */
 import { invalid, SynodError, withTokenHint } from "../../src/client/error.ts";
 import { newIdentity } from "../../src/client/transport/identity.ts";
-import { Transport } from "../../src/client/transport/transport.ts";
 import { keepDigits } from "../../src/support/json/json-numbers.ts";
 import { refresh } from "./activity.ts";
 import { address, serverUrl } from "./address.ts";
+import { Connection } from "./connection.ts";
 import { localState, noteLocal, noteMajority } from "./local-state.ts";
 import { session } from "./settings.ts";
 
@@ -35,14 +35,8 @@ export const jsonBody = (value: unknown): Body => ({
   body: JSON.stringify(value),
 });
 
-export function transportOf(namespace: string = address.value.namespace): Transport {
-  return new Transport(serverUrl, {
-    token: session.value.token ?? undefined,
-    namespace: namespace === "default" ? undefined : namespace,
-    // The browser's cache must neither store data nor replace a request.
-    fetch: async (url, init) => fetch(url, { ...init, cache: "no-store" }),
-  });
-}
+export const transportOf = (namespace: string = address.value.namespace): Connection =>
+  new Connection(session.value.token, namespace);
 
 /** Turns any failure into a `SynodError`, and asks for another API token after a 401. */
 export function failureOf(error: unknown): SynodError {
@@ -113,7 +107,7 @@ async function sendOnce<Json>(
  * Parses a response, and keeps the numbers in users' data as they are stored, such as `1.0` or an id of 64 bits. Such a
  * number becomes an object for which `JSON.stringify` writes the stored digits. Synod's own numbers stay numbers.
  */
-async function jsonWithDigits(transport: Transport, response: Response): Promise<unknown> {
+async function jsonWithDigits(transport: Connection, response: Response): Promise<unknown> {
   if (!("rawJSON" in JSON)) return transport.jsonIn(response);
   const copy = response.clone();
   return keepDigits(await transport.jsonIn(response), await copy.text());

@@ -23,15 +23,6 @@ const fileOf = (extension: string, text: string) => ({
   text,
 });
 
-/** Leaves out the library's explanations of a company's proxy, which only Node can give. */
-const withoutProxy: Plugin = {
-  name: "without-proxy",
-  setup: (bundler) =>
-    bundler.onResolve({ filter: /\/forward-proxy\.ts$/ }, () => ({
-      path: join(repository, "console/without-proxy.ts"),
-    })),
-};
-
 /** @param root the checkout whose console is built. @returns the inputs of the bundle, for their licences. */
 export async function buildConsole(root = repository): Promise<Metafile> {
   const { outputFiles, metafile } = await build({
@@ -46,7 +37,6 @@ export async function buildConsole(root = repository): Promise<Metafile> {
     format: "iife",
     target: "es2024",
     legalComments: "none",
-    plugins: [withoutProxy],
     // `root` may be a checkout of a release, which has no `node_modules`.
     nodePaths: [join(repository, "node_modules")],
     logLevel: "silent",

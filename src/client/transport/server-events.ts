@@ -11,6 +11,12 @@ import { warnOfFailure } from "../errors/warning.ts";
 import { isProblem } from "./recognition.ts";
 import { backOff, parsed, type Transport } from "./transport.ts";
 
+/** What a stream needs of the transport. The console has a smaller one. */
+export type EventTransport = Pick<
+  Transport,
+  "lifetime" | "open" | "jsonIn" | "unreachable" | "foreign" | "mayRetry" | "recognise"
+>;
+
 export interface ServerEvent {
   readonly event: string;
   readonly data: unknown;
@@ -28,7 +34,7 @@ const quietFailures = 8;
  * @throws {SynodError} the first error that no retry solves.
  */
 export async function* resumedEvents(
-  transport: Transport,
+  transport: EventTransport,
   signal: AbortSignal,
   path: () => string,
   onBreak?: () => void,
@@ -63,7 +69,7 @@ export async function* resumedEvents(
   }
 }
 
-async function* eventsOf(transport: Transport, signal: AbortSignal, path: string): AsyncGenerator<ServerEvent> {
+async function* eventsOf(transport: EventTransport, signal: AbortSignal, path: string): AsyncGenerator<ServerEvent> {
   const { lifetime } = transport;
   const late = (): SynodError => new SynodError("deadline", "the event stream is silent", { retryable: true });
   const limits = { lifetime, signal, ms: silenceMs, late };
@@ -105,7 +111,7 @@ async function* eventsOf(transport: Transport, signal: AbortSignal, path: string
 }
 
 async function open(
-  transport: Transport,
+  transport: EventTransport,
   signal: AbortSignal,
   path: string,
 ): Promise<ReadableStreamDefaultReader<Uint8Array>> {
