@@ -46,6 +46,8 @@ describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, 
       expect(await unexpectedResponses(synod)).toEqual([]);
       expect(await lastingProblems(synod)).toEqual([]);
 
+      expect(await readsAfterMove(synod)).toEqual({ key: 200, wider: ["b/1", "c"], watch: 200 });
+
       for (const [part, requests] of Object.entries(newerRequests)) {
         const answers = [...(await answersTo(synod, requests)).values()];
         const refusal = { status: 503, body: { code: "unknown-semantics" } };
@@ -61,6 +63,7 @@ describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, 
 
     await withMixed(older, current, async (synod) => {
       expect(await unexpectedResponses(synod, refused)).toEqual([]);
+      expect(await readsAfterMove(synod)).toEqual({ key: 200, wider: ["c"], watch: 200 });
       expect(await lastingProblems(synod)).toEqual([]);
     });
   });
@@ -82,6 +85,24 @@ async function withMixed(gateway: string, objects: string, check: (synod: Mixed)
   } finally {
     await synod.stop();
   }
+}
+
+/** O11: a refusal needs the rule on both sides. The side without it must understand the other. */
+async function readsAfterMove({ url }: Mixed): Promise<object> {
+  const send = async (path: string, body?: object): Promise<Response> => {
+    const put = { method: "PUT", body: JSON.stringify(body), headers: { "content-type": "application/json" } };
+    return fetch(`${url}/ns/moved${path}`, body === undefined ? {} : put);
+  };
+  const statusOf = async (path: string, body?: object): Promise<number> => {
+    const response = await send(path, body);
+    await response.body?.cancel();
+    return response.status;
+  };
+  for (const key of ["b/1", "c"]) await statusOf(`/kv/${key}`, {});
+  expect(await statusOf("/moves?prefix=b/", { to: "shop", state: "moved" })).toBe(201);
+  const { keys } = (await (await send("/kv")).json()) as { readonly keys: readonly { readonly key: string }[] };
+  const [key, watch] = [await statusOf("/kv/b/1"), await statusOf("/watch?prefix=b/&place=4")];
+  return { key, wider: keys.map((one) => one.key), watch };
 }
 
 /**

@@ -18,7 +18,7 @@ import type { JobTimers } from "../jobs/job-timers.ts";
 import type { Leadership } from "../consensus/leadership.ts";
 import type { Failure, ReadRequest } from "../messages.ts";
 import { maxAgeOf } from "./max-age.ts";
-import { destinationOf } from "./moved-keys.ts";
+import { withoutMovedKeys } from "./moved-keys.ts";
 import { answer, answerIfSmall } from "./query.ts";
 import type { Step } from "../step.ts";
 
@@ -150,9 +150,8 @@ export class Readers {
     if (result === null) {
       return this.#fail(step, handle, "overloaded", "too many reads of large ranges are waiting at this replica");
     }
-    const reply = { type: "result", result, revision, ageMs: this.#applier.ageAt(step.now) } as const;
-    const movedTo = destinationOf(this.#store, query);
-    step.reply(handle, movedTo === undefined ? reply : { ...reply, movedTo });
+    const shown = withoutMovedKeys(this.#store, query, result, (further) => answer(this.#store, further, step.logNow));
+    step.reply(handle, { type: "result", ...shown, revision, ageMs: this.#applier.ageAt(step.now) });
 
     step.examinedByReads += this.#store.examined - examined;
     step.readBytes += bytesRead(result);

@@ -1,14 +1,15 @@
 /**
  * Watches that wait at this replica. Each is one request for events, answered as soon as there is one, or without
  * events when its time is over. The replica queues no events. The client's next request continues where the answer
- * ended. So a slow client costs nothing here, and any replica can continue. Upholds N1-N4 and N7.
+ * ended. So a slow client costs nothing here, and any replica can continue. Upholds N1-N4, N7 and O11.
  */
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { isTouched, startOf, type EventPosition } from "../../store/engine/history/events.ts";
+import { moveEnding, movesTouching } from "../../store/settings/moves.ts";
 import type { Store } from "../../store/store.ts";
 import { bytesRead } from "../entries.ts";
-import type { Failure, WatchRequest } from "../messages.ts";
+import type { Failure, QueryResult, WatchRequest } from "../messages.ts";
 import type { Step } from "../step.ts";
 
 interface Waiting {
@@ -27,6 +28,9 @@ const halfLoaded = "this replica is loading a snapshot from a peer. Another one 
 
 /** The number of changes to examine for one answer. Changes that are not returned cost time, too. */
 const changesPerAnswer = 10_000;
+
+/** The longest wait of a watch of moved keys. It is not 0, because a gateway without O11 asks again at once. */
+const movedWaitMs = 1_000;
 
 export class Watches {
   readonly #store: Store;
@@ -51,7 +55,9 @@ export class Watches {
    * @returns true if the watch waits and this replica's state was not confirmed recently.
    */
   ask(step: Step, handle: number, request: WatchRequest, ageMs: number | null): boolean {
-    const until = instant(step.now + request.waitMs);
+    const { moves } = this.#store;
+    const hasMoved = moves.length > 0 && moveEnding(moves, request.query, null) !== undefined;
+    const until = instant(step.now + (hasMoved ? Math.min(request.waitMs, movedWaitMs) : request.waitMs));
     const waiting = { handle, request, until, compacted: this.#store.compactedRevision, from: request.query.from };
     if (this.#store.loading) fail(step, handle, "catching-up", halfLoaded);
     else if (this.#sendEvents(step, waiting, ageMs)) return false;
@@ -86,13 +92,16 @@ export class Watches {
     const sorted = touched?.toSorted() ?? null;
     const concerns = ({ request }: Waiting): boolean => sorted === null || isTouched(request.query, sorted);
     const end = startOf(this.#store.revision + 1);
+    const newMoves = this.#store.moves.filter(({ revision }) => revision > this.#revision);
     const left: Waiting[] = [];
     for (const waiting of this.#waiting) {
       if (waiting.isDue === true || (!quiet && concerns(waiting))) {
         waiting.isDue = step.readBytes >= limits.memory.readBytesPerEvent;
         if (!waiting.isDue && this.#sendEvents(step, waiting, ageMs)) continue;
       } else this.#passOver(waiting, end);
-      if (waiting.until <= step.now || isOvertaken(waiting, compacted)) this.#answerNothing(step, waiting, ageMs);
+      const hasMoved = newMoves.length > 0 && movesTouching(newMoves, waiting.request.query).length > 0;
+      if (waiting.until <= step.now || hasMoved || isOvertaken(waiting, compacted))
+        this.#answerNothing(step, waiting, ageMs);
       else left.push(waiting);
     }
 
@@ -133,14 +142,24 @@ export class Watches {
       // The watch keeps waiting only if all changes were examined. Otherwise the client's next request continues.
       if (result.events.length === 0 && result.next.revision > revision) return false;
     }
-    step.reply(waiting.handle, { type: "result", result, revision, ageMs });
+    this.#reply(step, waiting, result, ageMs);
     step.readBytes += bytesRead(result);
     return true;
   }
 
-  #answerNothing(step: Step, { handle, from }: Waiting, ageMs: number | null): void {
-    const result = { type: "events", events: [], next: from } as const;
-    step.reply(handle, { type: "result", result, revision: this.#store.revision, ageMs });
+  #answerNothing(step: Step, waiting: Waiting, ageMs: number | null): void {
+    this.#reply(step, waiting, { type: "events", events: [], next: waiting.from }, ageMs);
+  }
+
+  #reply(step: Step, { handle, request }: Waiting, result: QueryResult, ageMs: number | null): void {
+    const moves = movesTouching(this.#store.moves, request.query);
+    step.reply(handle, {
+      type: "result",
+      result,
+      revision: this.#store.revision,
+      ageMs,
+      ...(moves.length > 0 && { moves }),
+    });
   }
 }
 

@@ -3,6 +3,7 @@ import { assertNever } from "../../support/assert.ts";
 import type { ByteString, Revision } from "../../support/brand.ts";
 import { prefixEnd } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
+import type { EventQuery } from "../engine/history/events.ts";
 import { asTransaction } from "../shared/atomic.ts";
 import type { Operation, Refusal } from "../shared/command.ts";
 import type { KeyRange, Transaction } from "../shared/transaction.ts";
@@ -72,6 +73,23 @@ export const moveOutdating = (moves: readonly PrefixMove[], reads: readonly KeyR
       reads.some(({ range, revision }) => (revision ?? movedAt) >= movedAt && isWithin(range, prefix)),
   );
 
+type Watched = Pick<EventQuery, "range" | "also">;
+
+/** O11: the finished moves that have taken some keys of a watch. */
+export const movesTouching = (moves: readonly PrefixMove[], { range, also = [] }: Watched): readonly PrefixMove[] =>
+  moves.filter(({ prefix, state }) => state === "moved" && [range, ...also].some((one) => meets(one, prefix)));
+
+/** O11: finds a move that ends a watch. @param reached the watch has had all changes before this revision. */
+export const moveEnding = (
+  moves: readonly PrefixMove[],
+  { range, also = [] }: Watched,
+  reached: Revision | null,
+): PrefixMove | undefined =>
+  moveOutdating(
+    moves,
+    [range, ...also].map((one) => ({ range: one, revision: reached })),
+  );
+
 const isWithin = ({ key, end }: KeyRange, prefix: ByteString): boolean =>
   key.startsWith(prefix) && (end === null || end <= (prefixEnd(prefix) ?? end));
 
@@ -107,7 +125,7 @@ function refusalOf(moves: readonly PrefixMove[], written: readonly KeyRange[]): 
 }
 
 /** True if the range contains a key with this prefix. */
-function meets({ key, end }: KeyRange, prefix: ByteString): boolean {
+export function meets({ key, end }: KeyRange, prefix: ByteString): boolean {
   if (end === null) return key.startsWith(prefix);
   return key.startsWith(prefix) ? key < end : key < prefix && prefix < end;
 }

@@ -1,6 +1,7 @@
 /** What a watch asks a replica for, and what it gets. */
 import type { Revision } from "../../../src/support/brand.ts";
 import type { EventPosition, EventQuery, StoreEvent } from "../../../src/store/engine/history/events.ts";
+import type { PrefixMove } from "../../../src/store/settings/records.ts";
 
 /** The filter of a watch: an `EventQuery` without its position. */
 export type WatchFilter = Omit<EventQuery, "from">;
@@ -11,6 +12,8 @@ export interface EventPage {
   readonly next: EventPosition;
   /** The store's revision at the replica that answered. */
   readonly revision: Revision;
+  /** The moves that have taken keys of the request, which may be wider than one watch (SPEC O11). */
+  readonly moves?: readonly PrefixMove[] | undefined;
 }
 
 /** Asks a replica for events. Without `maxBytes`, the size limit of the calling watch applies. */

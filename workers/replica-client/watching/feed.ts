@@ -29,6 +29,7 @@ export class Feed {
   /** How often the feed was closed. A reply is ignored if this number has changed since its request was sent. */
   closings = 0;
   #revision = revision(0);
+  #moves: EventPage["moves"];
   /** When the reply to the open request counts as lost. Null while no request is open or about to be sent. */
   #dueAt: number | null = null;
   /** Until this time the feed may continue at `from` even without an open request, because `from` is still recent. */
@@ -65,6 +66,7 @@ export class Feed {
   offer({ next, revision: present }: EventPage, now: number): void {
     if (this.#runs(now) || now < this.#closedUntil || next.revision !== present + 1) return;
     [this.from, this.#revision, this.#debt] = [next, present, 0];
+    this.#moves = undefined;
     this.#freshUntil = now + limits.watches.feedFreshMs;
   }
 
@@ -84,7 +86,7 @@ export class Feed {
     if (!this.#members.delete(member)) return;
     this.#debt = Math.max(0, this.#debt - 1);
     const next = isBefore(this.from, member.from) ? member.from : this.from;
-    member.page = { events, next, revision: this.#revision };
+    member.page = { events, next, revision: this.#revision, moves: this.#moves };
     member.wake();
   }
 
@@ -95,6 +97,7 @@ export class Feed {
       return this.#close(now, limits.watches.watchProgressMs);
     this.from = startOf(page.next.revision);
     this.answeredAt = now;
+    this.#moves = page.moves;
     this.#freshUntil = now + limits.watches.feedFreshMs;
     this.#revision = revision(Math.max(this.#revision, page.revision));
     this.#debt += 1 + sizeOf(page) / limits.watches.feedBytesPerCall;

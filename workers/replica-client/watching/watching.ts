@@ -7,9 +7,11 @@ import { revision, type Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { startOf, type EventPosition } from "../../../src/store/engine/history/events.ts";
 import { allOf } from "../../../src/store/engine/keys/ranges.ts";
+import { moveEnding } from "../../../src/store/settings/moves.ts";
 import { assert } from "../../../src/support/assert.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { read } from "../reads.ts";
+import { movedProblem } from "../refusals.ts";
 import { askReplicas } from "../stages.ts";
 import { readEventsShared } from "./shared-requests.ts";
 import type { RequestContext } from "../../context.ts";
@@ -33,8 +35,8 @@ export async function fromNow(context: RequestContext, { range }: Pick<WatchFilt
  * @param waitMs how long to wait for an event, at most `limits.watches.watchWaitMs`. 0: do not wait.
  * @param maxBytes the size limit of the events, unless the request is shared. The first event is returned whatever its
  * size.
- * @throws {Problem} `revision-compacted` if the position is below the history that is kept, or another problem if no
- * replica could answer.
+ * @throws {Problem} `revision-compacted` if the position is below the history that is kept, `prefix-moved` if the keys
+ * have moved, or another problem if no replica could answer.
  */
 export async function readEvents(
   context: RequestContext,
@@ -43,10 +45,22 @@ export async function readEvents(
   waitMs: number = limits.watches.watchWaitMs,
   maxBytes: number = limits.watches.watchBytes,
 ): Promise<EventPage> {
-  if (context.access === null) return readAdmitted(context, followed, from, waitMs, maxBytes);
+  if (context.access === null)
+    return unlessMoved(followed, await readAdmitted(context, followed, from, waitMs, maxBytes));
   // Z2: permissions are checked here, because the events may come from another API token's request or from a cache.
   const needs = beyondDeclared(context, needsOfWatch(followed));
-  return whilePermitted(context, needs, async () => readAdmitted(context, followed, from, waitMs, maxBytes));
+  const page = await whilePermitted(context, needs, async () =>
+    readAdmitted(context, followed, from, waitMs, maxBytes),
+  );
+  return unlessMoved(followed, page);
+}
+
+/** O11: a watch of keys that have moved ends once it has had their changes before the move. */
+function unlessMoved(followed: WatchFilter, page: EventPage): EventPage {
+  const { moves, events, next } = page;
+  const move = moves && moveEnding(moves, followed, events[0]?.entry.modRevision ?? next.revision);
+  if (move !== undefined) throw movedProblem(move.to);
+  return page;
 }
 
 /** Like `readEvents` without waiting, for an open watch. A compaction does not end it if it has missed nothing (N6). */
@@ -89,7 +103,7 @@ async function ask(
   const { result } = reply;
   if (result.type === "compacted") throw compacted(result.compactedRevision);
   assert(result.type === "events", "a watch is answered with events");
-  return { events: result.events, next: result.next, revision: revision(reply.revision) };
+  return { events: result.events, next: result.next, revision: revision(reply.revision), moves: reply.moves };
 }
 
 const compacted = (compactedRevision: Revision): Problem =>

@@ -13,7 +13,8 @@ import {
   valueOf,
 } from "../../api.ts";
 import { consulError, putText } from "../../compat/consul/client.ts";
-import { b64, etcdError, post } from "../../compat/etcd/client.ts";
+import { b64, etcd, etcdError, Lines, post } from "../../compat/etcd/client.ts";
+import { Stream } from "../../watching.ts";
 
 const move = async (ns: string, state: string, headers: Record<string, string> = {}): Promise<Response> =>
   putJson(`${ns}/moves?prefix=b/`, { to: "shop", state }, headers);
@@ -70,16 +71,61 @@ it("[O11] every API refuses reads of a prefix that has moved, and names the dest
   expect(await consulError(await get(`${ns}/v1/kv/b/1`))).toEqual([410, detail]);
 });
 
-it("[O11] a frozen prefix, wider lists and the history stay readable, and so do the keys of a cancelled move", async () => {
+it("[O11] a frozen prefix and the history stay readable, and so do the keys of a cancelled move", async () => {
   const ns = freshNamespace();
   await put(`${ns}/kv/b/1`, "old");
   await move(ns, "frozen");
   expect(await valueOf(await get(`${ns}/kv/b/1`))).toBe("old");
   await move(ns, "moved");
-  expect(await jsonIn(await get(`${ns}/kv?prefix=b`))).toMatchObject({ keys: [{ key: "b/1" }] });
+  expect(await jsonIn(await get(`${ns}/kv?prefix=b&revision=3`))).toMatchObject({ keys: [{ key: "b/1" }] });
   expect(await valueOf(await get(`${ns}/kv/b/1?revision=3`))).toBe("old");
   await send("DELETE", `${ns}/moves?prefix=b/`);
   expect(await valueOf(await get(`${ns}/kv/b/1`))).toBe("old");
+});
+
+it("[O11] every API leaves moved keys out of a wider read", async () => {
+  const ns = freshNamespace();
+  for (const key of ["b/1", "b/2", "b/3", "c"]) await put(`${ns}/kv/${key}`, "1");
+  await move(ns, "moved");
+  for (const query of ["", "limit=1", "keysOnly=true"])
+    expect(await jsonIn(await get(`${ns}/kv?${query}`)), query).toMatchObject({ keys: [{ key: "c" }], cursor: null });
+  expect(await jsonIn(await get(`${ns}/kv?separator=/`))).toMatchObject({ keys: [{ key: "c" }], folders: [] });
+  const all = { key: b64("a"), range_end: b64("z") };
+  for (const more of [{}, { limit: 1 }, { sort_order: "DESCEND" }])
+    expect(await etcd(`${ns}/v3/kv/range`, { ...all, ...more })).toMatchObject({
+      kvs: [{ key: b64("c") }],
+      count: "1",
+    });
+  expect(await (await get(`${ns}/v1/kv/?recurse`)).json()).toMatchObject([{ Key: "c" }]);
+  expect(await (await get(`${ns}/v1/kv/?keys`)).json()).toEqual(["c"]);
+  const oldest = await post(`${ns}/v3/kv/range`, { ...all, limit: 1, sort_target: "CREATE", sort_order: "ASCEND" });
+  expect((await etcdError(oldest))[2]).toContain("have moved");
+});
+
+it("[O11] open and resumed watches of moved keys end after the last change, and a wider one goes on", async () => {
+  const ns = freshNamespace();
+  await put(`${ns}/kv/b/1`, "old");
+  const [open, wider] = [await Stream.open(ns, "?key=b/1"), await Stream.open(ns)];
+  const ofEtcd = await Lines.open(`${ns}/v3/watch`, { create_request: { key: b64("b/1") } });
+  await ofEtcd.result();
+  await move(ns, "moved");
+  const ended = { event: "error", data: { code: "prefix-moved", to: "shop" } };
+  expect(await open.next()).toMatchObject({ event: "ready" });
+  expect(await open.next()).toMatchObject(ended);
+  const cancelled = { canceled: true, cancel_reason: expect.stringContaining("have moved") as string };
+  expect(await ofEtcd.result()).toMatchObject(cancelled);
+
+  const resumed = await Stream.open(ns, "?prefix=b/&place=2");
+  expect((await resumed.changes()).data).toMatchObject({ events: [{ value: "old" }] });
+  expect(await resumed.next()).toMatchObject(ended);
+  await expectProblem(await get(`${ns}/watch?prefix=b/&place=3`), 410, "prefix-moved");
+  const list = { key: b64("a"), synod_ranges: [{ key: b64("b/1") }], start_revision: "99" };
+  const ofBridge = await Lines.open(`${ns}/v3/watch`, { create_request: list, synod_once: true });
+  expect(await ofBridge.result()).toMatchObject(cancelled);
+
+  await put(`${ns}/kv/a`, "stays");
+  expect((await wider.changes()).data).toMatchObject({ events: [{ key: "a" }] });
+  await wider.close();
 });
 
 it("a frozen prefix asks for a retry, which succeeds after the move was deleted", async () => {

@@ -147,8 +147,14 @@ class WatchStream {
     const refused = this.#refused(request);
     if (refused !== null) return this.#refuse(0, refused);
     const now = request.start === 0 ? await this.#now() : null;
-    if (request.also.length > 0) await this.#sendResult(0, { created: true, synod_ranges: true });
-    const end = await this.#watchOf(request, request.id, now).runOnce();
+    const watch = this.#watchOf(request, request.id, now);
+    if (request.also.length > 0) {
+      // After `created`, the bridge would put all these watches on one request, which then ends at once.
+      const moved = request.resumes ? null : await watch.moved();
+      if (moved !== null) return this.#refuse(0, moved);
+      await this.#sendResult(0, { created: true, synod_ranges: true });
+    }
+    const end = await watch.runOnce();
     if (end !== null) await this.#lines.write({ result: end });
   }
 

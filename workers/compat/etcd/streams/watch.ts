@@ -80,6 +80,15 @@ export class EtcdWatch {
     return Math.min(at, (events[0]?.entry.modRevision ?? next.revision) - 1);
   }
 
+  /** @returns why the watch cannot go on, if its keys have moved (SPEC O11). */
+  async moved(): Promise<string | null> {
+    return this.#readNow().then(
+      () => null,
+      (error: unknown) =>
+        error instanceof Problem && error.code === "prefix-moved" ? etcdErrorOf(error).message : null,
+    );
+  }
+
   /** Reads without waiting. Only a new watch at a past revision must learn of every compaction (N6). */
   async #readNow(): Promise<EventPage> {
     const { followed, resumes = false } = this.#wanted;
@@ -142,7 +151,7 @@ export class EtcdWatch {
       const responseHeader = header(this.#context, this.#context.regions[0] ?? "", null);
       return message({ header: responseHeader, watch_id: String(watch), canceled: true, compact_revision: String(at) });
     }
-    if (!["too-many-watches", "forbidden", "namespace-deleted"].includes(error.code)) return null;
+    if (!["too-many-watches", "forbidden", "namespace-deleted", "prefix-moved"].includes(error.code)) return null;
     // The call that a deletion interrupts has an unknown outcome, which `etcdErrorOf` would report as a timeout.
     const reason = error.code === "namespace-deleted" ? namespaceDeleted(this.#context) : error;
     const responseHeader = header(this.#context, this.#context.regions[0] ?? "", this.#from.revision - 1);
