@@ -1,11 +1,18 @@
 // miniflare.mjs [PORT] [DIRECTORY]: runs Synod in Miniflare, tries the three main jobs, and serves until Ctrl-C.
-import { dirname } from "node:path";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 
 const [ownPort = "8787", directory = ".wrangler/miniflare"] = process.argv.slice(2);
 const token = process.env.SYNOD_TOKEN ?? "";
 const worker = fileURLToPath(import.meta.resolve("synod/worker"));
+
+// A restart without the variable must not open the data that a token has protected.
+const mark = join(directory, "needs-token");
+if (token === "" && existsSync(mark)) throw new Error(`Set SYNOD_TOKEN. To open this data to all, delete ${mark}.`);
+mkdirSync(directory, { recursive: true });
+if (token !== "") writeFileSync(mark, "");
 
 const miniflare = new Miniflare(
   convertV4MiniflareOptions({
