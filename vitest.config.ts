@@ -41,6 +41,8 @@ process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.c
 // The servers that tests start would ask for the token of a deployment of the developer.
 delete process.env["SYNOD_TOKEN"];
 delete process.env["SYNOD_TOKEN_NEXT"];
+// No directory can be made below a file. So `synod token` finds no backups of other tests, or of the developer.
+process.env["XDG_STATE_HOME"] = import.meta.filename;
 
 /** Node loads the modules itself. Vitest's loader turns each use of an import into a call, which slows long computations. */
 const native = {

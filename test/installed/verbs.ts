@@ -132,7 +132,7 @@ export const verbs: Scenarios = {
     await shell.run("synod token change app shop:keys:read,write");
     await shell.run("synod token list", /app/);
     await shell.run("synod token explain app PUT /ns/shop/kv/a");
-    for (const verb of ["get", "rotate --overlap 0", "revoke"]) await shell.run(`synod token ${verb} app`);
+    for (const verb of ["get", "rotate --overlap 1s", "revoke"]) await shell.run(`synod token ${verb} app`);
     const issuer = await Issuer.start();
     await shell.run(`synod token create ci shop:keys:read --issuer ${issuer.url} --audience synod --claims sub=shop`);
     shell.write("jwt", await issuer.sign({ aud: "synod", sub: "shop" }));

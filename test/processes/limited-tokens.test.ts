@@ -63,10 +63,11 @@ describe("synod restore", () => {
       stderr: expect.stringMatching(/it has newer data .* needs the permissions operator:backup/) as unknown,
     });
     expect(await synod("restore one --replace", restorer)).toMatchObject({
-      code: 2,
-      stderr: expect.stringMatching(/cannot be saved.*--no-copy[^]*lacks operator:backup/) as unknown,
+      code: 1,
+      stderr: expect.stringMatching(/without operator:backup.*--other-history[^]*--no-copy/) as unknown,
     });
-    expect(await synod("restore one --replace --no-copy", restorer)).toMatchObject({ code: 0 });
+    expect(await synod("restore one --replace --no-copy", restorer)).toMatchObject({ code: 1 });
+    expect(await synod("restore one --replace --no-copy --other-history", restorer)).toMatchObject({ code: 0 });
     expect(await keysOf("kept")).toEqual({ a: "old" });
     expect(await synod("kv get a --namespace kept", restorer)).toMatchObject(refusal("keys:read"));
     expect(await synod("backup two --namespace kept", restorer)).toMatchObject(refusal("operator:backup"));
@@ -81,9 +82,9 @@ describe("synod restore", () => {
     const everywhere = await tokenWith("* operator restore");
     const unborn = await synod("restore all --from source --namespace unborn", everywhere);
     expect([unborn.code, unborn.stderr]).toEqual([2, expect.stringContaining("does not exist")]);
-    const system = await synod("restore all --namespace _system --replace", everywhere);
+    const system = await synod("restore all --namespace _system --replace --other-history", everywhere);
     expect([system.code, system.stderr]).toEqual([2, expect.stringContaining("only the root token")]);
-    const own = await synod("restore all --namespace source --replace --no-copy", everywhere);
+    const own = await synod("restore all --namespace source --replace --no-copy --other-history", everywhere);
     expect([own.code, own.stdout]).toEqual([0, expect.stringContaining("only the root token can restore API tokens")]);
     const used = await fetch(`${url()}/ns/source/kv/a`, { headers: { authorization: `Bearer ${revoked}` } });
     expect(used.status).toBe(401);
@@ -157,6 +158,7 @@ describe("synod move", () => {
     await ask("PUT /ns/left/moves?prefix=a/", { to: "other", state: "moved" });
     const secret = await tokenWith("left store read,write", "left keys read,write a/own/", "other keys read");
     expect(await synod("move a/ --delete --namespace left", secret)).toMatchObject(refusal("keys:write"));
+    await ask("DELETE /ns/left/moves?prefix=a/");
     expect(Object.keys(await keysOf("left"))).toEqual(["a/foreign", "a/own/1"]);
   });
 

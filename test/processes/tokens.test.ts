@@ -101,7 +101,7 @@ describe.concurrent("a server with SYNOD_TOKEN", () => {
     ]);
   });
 
-  it("revoke exits with 0 if no secret from the token works, or if the caller may see no tokens", async ({
+  it("revoke exits with 0 if no secret from the token works, and with 1 if the caller cannot see that", async ({
     expect,
   }) => {
     const rules = [{ ns: "quiet", on: "tokens", may: ["write"] }];
@@ -109,10 +109,24 @@ describe.concurrent("a server with SYNOD_TOKEN", () => {
       await createToken(server.url, "issuer", { rules }),
       await createToken(server.url, "blind", { rules }),
     ];
-    expect(await synod("token revoke issuer", { SYNOD_TOKEN: blind })).toMatchObject({ code: 0, stderr: "" });
+    expect(await synod("token revoke issuer", { SYNOD_TOKEN: blind })).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/is revoked, but[^]*tokens:read/) as unknown,
+    });
     await ask(`${server.url}/tokens`, blind, { method: "POST", body: JSON.stringify({ name: "spared", rules }) });
     await ask(`${server.url}/tokens/spared/rotate`, root, { method: "POST", body: '{"overlap":0}' });
     expect(await synod("token revoke blind")).toMatchObject({ code: 0, stderr: "" });
+  });
+
+  it("[Z11] rotate --overlap 0 ends when the old secret is refused", { tags: "repeat" }, async ({ expect }) => {
+    const old = await createToken(server.url, "exposed", { rules: [{ ns: "exposed", on: "keys", may: ["read"] }] });
+    const status = async (): Promise<number> => (await ask(`${server.url}/ns/exposed/kv`, old)).status;
+    expect(await status()).toBe(200);
+    const began = performance.now();
+    expect(await synod("token rotate exposed --overlap 0")).toMatchObject({ code: 0 });
+    // This gateway has made the change. The others may keep the old record for this long.
+    expect(performance.now() - began).toBeGreaterThan(10_000);
+    expect(await status()).toBe(401);
   });
 
   it("[Z19] ends a pipeline before its audit lines exceed what Cloudflare keeps", async ({ expect }) => {

@@ -6,7 +6,7 @@ import { startsJobs } from "../../backup/pausing.ts";
 import { CommandError } from "../../program/errors.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { asDamaged } from "./choose.ts";
-import { commandAfterLoss, commandFor, namesNamespace, type Order } from "./order.ts";
+import { commandAfterLoss, commandFor, commandForCopy, namesNamespace, type Order } from "./order.ts";
 import { candidatesOf, type Selected } from "./rivals.ts";
 import type { Relation } from "./target.ts";
 
@@ -39,8 +39,9 @@ export async function requireConsent(order: Order, url: string, steps: readonly 
   const afterLoss = steps.filter(({ selected }) => selected.type === "after-loss");
   const mixed = steps.filter(({ selected }) => selected.type === "mixed");
   const foreign = order.otherHistory ? [] : related("other");
+  const unchecked = order.replace && !order.otherHistory && !order.lostMajority ? related("forbidden") : [];
   const copies = order.jobs === undefined ? await copiesWithJobs(order, steps) : [];
-  if (afterLoss.length + mixed.length + foreign.length + copies.length === 0) return;
+  if (afterLoss.length + mixed.length + foreign.length + unchecked.length + copies.length === 0) return;
 
   // If the latest backup is not of the present data, two histories are lost, and either may be the real one.
   const lostTwice = afterLoss.filter((step) => step.relation !== "own" && !isRenamed(step));
@@ -67,27 +68,39 @@ export async function requireConsent(order: Order, url: string, steps: readonly 
         : "the backup is from another deployment or namespace, or from before all regions lost their storage. " +
             "Check the directory and the URL. --other-history accepts it, and its decisions then stay for ever",
     ),
+    ...about(
+      unchecked,
+      "without operator:backup, the API token cannot check that the backup is from this deployment. If it is, add --other-history",
+    ),
     ...about(order.replace ? [] : related("other", "derived"), "it has data. --replace saves it, and then drops it"),
     ...about(
-      order.replace && !order.noCopy ? related("unknown") : [],
+      order.replace && !order.noCopy ? related("unknown", "forbidden") : [],
       "it cannot be read, and so cannot be saved. --no-copy replaces it unsaved",
     ),
     ...about(
       copies,
-      "the backup has schedules or pushed queues. Add --jobs pause for a copy, or --jobs run if the original is gone. " +
-        "Jobs that waited at the time of the backup then run again, even if they have run since. To review them first, pause",
+      "the backup has schedules or pushed queues. Add --jobs pause, which repeats nothing and says how to resume them. " +
+        "With --jobs run, jobs that waited at the time of the backup run again, even if they have run since",
     ),
   ];
   const hasRest = mixed.length === 0 || (order.isAll && mixed.length < steps.length);
   const mayBeLoss = hasRest && lostTwice.length === 0 && order.backup.type !== "latest" && !steps.some(isRenamed);
   const first = mixed.length === 0 ? "" : `First restore ${mixed.map(({ target }) => target).join(", ")}. `;
-  throw new CommandError([nothing, ...paragraphs, ...(mayBeLoss ? [first + adviceAfterLoss(order)] : [])].join("\n"));
+  const advice = [...adviceForCopy(order, foreign[0]), ...(mayBeLoss ? [first + adviceAfterLoss(order)] : [])];
+  throw new CommandError([nothing, ...paragraphs, ...advice].join("\n"));
+}
+
+/** For a target that has data, which the operator may want to keep. */
+export function adviceForCopy(order: Order, step: Step | undefined): readonly string[] {
+  if (step === undefined || step.target === systemNamespace || order.backup.type === "before-loss") return [];
+  const command = commandForCopy(order, step.selected.backup.place);
+  return [`To keep the present data of ${step.target}, restore the backup into another namespace:${command}`];
 }
 
 export function adviceAfterLoss(order: Order): string {
   const withTokens = order.into === systemNamespace || !(order.noTokens || namesNamespace(order));
   const what = withTokens ? "what was lost, API tokens included" : "what was lost";
-  const jobs = order.jobs === "pause" ? "" : ". Jobs that waited at the time of the backup run again";
+  const jobs = order.jobs === "run" ? ". Jobs that waited at the time of the backup run again" : ". It pauses the jobs";
   return `If all regions have lost their storage, this brings back ${what}${jobs}:${commandAfterLoss(order)}`;
 }
 

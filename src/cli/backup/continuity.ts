@@ -59,8 +59,8 @@ export class Continuity {
     const lines = [
       `${session.url} does not continue these backups in ${directory}:`,
       ...this.#breaks.map((line) => `    ${line}`),
-      `- If it has lost that data, begin with: synod restore ${directory}`,
-      "- If it is another deployment, or starts afresh on purpose, give it a new directory.",
+      "- If it is another deployment, or starts afresh on purpose, give it a new directory, and move the backups of this run there.",
+      `- Only if it has lost that data, begin with: synod restore ${directory}`,
       `- To keep this directory, move the backups of other histories out of it. ` +
         `This shows the history of each: synod backup list ${directory} --json`,
     ];

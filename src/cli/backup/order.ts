@@ -1,4 +1,5 @@
 /** What the operator has ordered with the flags of `synod restore`, and the commands that its messages advise. */
+import type { BackupPlace } from "../../backup/archive.ts";
 import { UsageError } from "../../program/errors.ts";
 import type { Invocation } from "../command.ts";
 import { readChoice } from "../flags.ts";
@@ -72,9 +73,16 @@ export function commandFor({ directory, url }: Order, verb: "restore" | "recover
   return `\n  ${["synod", verb, source, ...flags, ...(url === undefined ? [] : ["--url", quoted(url)])].join(" ")}`;
 }
 
+/** The command that restores one backup beside the present data. */
+export const commandForCopy = (order: Order, { namespace, name }: BackupPlace): string =>
+  commandFor(order, "restore", [
+    ...["--backup", quoted(`${namespace}/${name}`), "--namespace", `${namespace}-copy`],
+    ...["--jobs", "pause", "--no-tokens"],
+  ]);
+
 /** The command that repairs a loss of all storage. It leaves alone the namespaces that have not lost their data. */
 export function commandAfterLoss(order: Order): string {
-  const { isAll, from, into, backup, jobs = "run", noCopy, noTokens } = order;
+  const { isAll, from, into, backup, jobs = "pause", noCopy, noTokens } = order;
   return commandFor(order, "restore", [
     ...(isAll ? ["--all"] : []),
     ...(from === undefined ? [] : ["--from", from]),

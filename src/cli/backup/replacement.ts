@@ -4,6 +4,7 @@
  */
 import { resolve } from "node:path";
 import { SynodError } from "../../client/index.ts";
+import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { quoted } from "../quoted.ts";
 import { directoryArchive } from "./directory.ts";
 import { saveBackup } from "./saving.ts";
@@ -14,14 +15,19 @@ export function noteUnsaved(session: BackupSession, target: string): void {
   session.note(`${target} cannot be saved, so it was not replaced. Mend the cause, or add --no-copy to drop its data`);
 }
 
-/**
- * Each copy gets a new folder in `directory`, so a second run never overwrites the copy of the first.
- * @param isRepeated whether the last restore of the namespace was from the same backup.
- */
+interface Replacement {
+  readonly directory: string;
+  /** Whether the last restore of the namespace was from the same backup. */
+  readonly isRepeated: boolean;
+  /** Whether the present data may be from after a loss. The operator has then not rejected it, and may want both. */
+  readonly isOtherHistory: boolean;
+}
+
+/** Each copy gets a new folder in `directory`, so a second run never overwrites the copy of the first. */
 export async function savePresentData(
   session: BackupSession,
   target: string,
-  { directory, isRepeated }: { readonly directory: string; readonly isRepeated: boolean },
+  { directory, isRepeated, isOtherHistory }: Replacement,
 ): Promise<void> {
   const wanted = { namespace: target, replica: null, final: ["awaits-restore"] } as const;
   const copy = await saveBackup(session, directoryArchive(directory), wanted).catch((error: unknown) => {
@@ -34,7 +40,14 @@ export async function savePresentData(
   // The command names the folder and the deployment in full, so that it also works in another shell.
   const folder = quoted(resolve(directory, target, copy.place.name));
   const undo = `synod restore ${folder} --namespace ${target} --replace --url ${quoted(session.url)}`;
-  session.note(`the present data of ${target} is saved. To bring it back, run:\n  ${undo}`);
+  const [spare, url] = [`${target}-replaced`, `--url ${quoted(session.url)}`];
+  const forKeys = [
+    "To bring back only the keys that the backup lacks, run these. For a changed key, export it alone, with --existing overwrite:",
+    `    synod restore ${folder} --namespace ${spare} --jobs pause ${url}`,
+    `    synod export --namespace ${spare} ${url} | synod import --namespace ${target} --existing skip ${url}`,
+  ];
+  const saved = `the present data of ${target} is saved. To bring it back, run:\n  ${undo}`;
+  session.note([saved, ...(isOtherHistory && target !== systemNamespace ? forKeys : [])].join("\n"));
   if (isRepeated)
     session.note(
       `${target} was restored from this backup before. To undo that too, take an earlier copy: synod backup list ${directory}`,

@@ -16,9 +16,10 @@ import { nullIfNotRoot, type BackupSession } from "./session.ts";
  * - `derived`: the namespace has another history, but its last restore was from the backup's.
  * - `other`: the namespace has data of another history.
  * - `lost`: the namespace has lost its majority, and some region still has its data.
- * - `unknown`: the namespace cannot be read, as without the permission `operator:backup`.
+ * - `forbidden`: the API token lacks the permission `operator:backup`.
+ * - `unknown`: the namespace cannot be read for another reason.
  */
-export type Relation = "own" | "unused" | "derived" | "other" | "lost" | "unknown";
+export type Relation = "own" | "unused" | "derived" | "other" | "lost" | "forbidden" | "unknown";
 
 export interface Target {
   readonly relation: Relation;
@@ -47,7 +48,7 @@ export async function examineTarget(
     return { relation: (await hasOwnData(session, namespace, backup)) ? "other" : "unused", hasBackup: false };
   } catch (error) {
     if (!SynodError.is(error) || isOutage(error) || error.code === "namespace-deleted") throw error;
-    return { relation: "unknown", hasBackup: wasRestored };
+    return { relation: error.code === "forbidden" ? "forbidden" : "unknown", hasBackup: wasRestored };
   }
 }
 

@@ -81,7 +81,9 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     for (const name of ["n", "z"]) await fill(name, "production");
     const { code, text, isKilled } = await run("restore b --all", isChange);
     expect([code, isKilled]).toEqual([1, false]);
-    expect(text).toMatch(/- n, z: .*--other-history.*\n- n, z: .*--replace.*\nIf all regions have lost their storage/);
+    expect(text).toMatch(
+      /- n, z: .*--other-history.*\n- n, z: .*--replace.*\nTo keep .*\n.*\nIf all regions have lost/,
+    );
   });
 
   it("[Y24] does not take the decisions of an interrupted restore for another history's data", async () => {
@@ -122,10 +124,13 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     ["no-quorum", (request) => isSaving(request) && refusal(503, "no-quorum")],
   ])("[Y24] drops nothing if it cannot save, and obeys --no-copy: %s", async (cause, fault) => {
     const { run, value } = await withBackup();
-    const { code, text } = await run("restore b --replace", fault);
+    const { code, text } = await run("restore b --replace --other-history", fault);
     expect(text).toMatch(new RegExp(`cannot be saved, .*--no-copy[^]*${cause}`));
     expect([code > 0, await value()]).toEqual([true, "new"]);
-    expect([(await run("restore b --replace --no-copy", fault)).code, await value()]).toEqual([0, "old"]);
+    expect([(await run("restore b --replace --other-history --no-copy", fault)).code, await value()]).toEqual([
+      0,
+      "old",
+    ]);
   });
 
   it.each(["", " --lost-majority"])("[Y24] saves nothing with --no-copy%s, although it could", async (flag) => {

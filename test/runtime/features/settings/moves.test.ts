@@ -125,7 +125,7 @@ it("[O11] open and resumed watches of moved keys end after the last change, and 
 
   await put(`${ns}/kv/a`, "stays");
   expect((await wider.changes()).data).toMatchObject({ events: [{ key: "a" }] });
-  await wider.close();
+  await Promise.all([wider.close(), ofEtcd.close()]);
 });
 
 it("a frozen prefix asks for a retry, which succeeds after the move was deleted", async () => {
