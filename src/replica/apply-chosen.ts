@@ -48,10 +48,12 @@ function answerWrite(parts: ReplicaParts, step: Step, command: Command, outcome:
   const { store, queue, acceptors, leadership } = parts;
   // The client has sent a past deadline, so the reply must tell it the log's time.
   if (outcome.type === "past-deadline") acceptors.clock.raiseTo(store.logTime, step.now);
-  if (queue.size === 0 || !queue.has(commandKey(command))) return;
+  if (queue.size === 0) return;
+  const key = commandKey(command);
+  if (!queue.has(key)) return;
 
   const withJobs = withClaimedJobs(step, store, command.operation, outcome);
-  queue.resolve(step, commandKey(command), withJobs, positionOf(store, leadership), () => command.deadline);
+  queue.resolve(step, key, withJobs, positionOf(store, leadership), () => command.deadline);
 }
 
 /**

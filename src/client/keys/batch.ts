@@ -7,7 +7,6 @@ import { SynodError } from "../error.ts";
 import type { BatchResultJson, BatchResultsJson } from "../json-types.ts";
 import type { Fence, ReceivedResponse, Request, Transport } from "../transport/transport.ts";
 import { queryOf, type TimedReadOptions } from "../transport/reads.ts";
-import { jsonBody } from "../transport/request.ts";
 import type { Operation } from "./operation.ts";
 import type { CallOptions } from "../arguments/options.ts";
 
@@ -65,7 +64,9 @@ export async function sendBatch(
     await transport.send({
       method: "POST",
       path: `/batch${queryOf(transport, options)}`,
-      ...jsonBody({ operations: operations.map((one) => one.body) }),
+      headers: { "content-type": "application/json" },
+      // `op` has checked each field, so the bodies need no `jsonOf`.
+      body: JSON.stringify({ operations: operations.map((one) => one.body) }),
       repeatable,
       operations: operations.length,
       fence,

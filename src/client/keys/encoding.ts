@@ -1,6 +1,7 @@
 /** Converts keys and values to their forms in JSON and in URLs, and back. No conversion loses a byte. */
 import { isWellFormed } from "../../support/text/well-formed.ts";
 import { base64Of, bytesOf, isAscii, utf8 } from "../../support/bytes.ts";
+import { hasEscapes } from "../../support/json/json-shape.ts";
 import { invalid } from "../error.ts";
 import { remedies, type Remedy } from "../arguments/mistakes.ts";
 import { checkArgument, is } from "../arguments/options.ts";
@@ -25,7 +26,7 @@ export function bytesFrom(value: Bytes, what: string, remedy: Remedy = remedies.
 
 /** Text with many escapes is longer than base64. */
 const hasFewEscapes = (text: string, bytes: number): boolean =>
-  JSON.stringify(text).length - 2 <= text.length + bytes / 3;
+  !hasEscapes(text) || JSON.stringify(text).length - 2 <= text.length + bytes / 3;
 
 const fields = (
   name: "key" | "prefix" | "value",

@@ -220,7 +220,7 @@ export class PendingCommands {
     this.#pending.set(key, pending);
     this.#order.push(key);
     this.#bytes += pending.bytes;
-    this.#addMemory(textMemory(encoded));
+    this.#addMemory(memoryOf(pending));
     this.#waiting += 1;
     return pending;
   }
@@ -440,7 +440,7 @@ export class PendingCommands {
   #remove(pending: Pending): void {
     this.#pending.delete(pending.key);
     this.#bytes -= pending.bytes;
-    this.#addMemory(-textMemory(pending.encoded));
+    this.#addMemory(-memoryOf(pending));
     this.#cost -= pending.cost;
     if (pending.waiting) this.#waiting -= 1;
   }
@@ -495,6 +495,9 @@ export class PendingCommands {
 
 /** Limits the bytes of large commands in flight to those of full normal batches, because each acceptor gets a copy. */
 const bytesInFlight = limits.log.slotsInFlight * limits.log.batchBytes;
+
+/** A text with one byte for each character is ASCII, and need not be searched. */
+const memoryOf = ({ encoded, bytes }: Pending): number => (bytes === encoded.length ? bytes : textMemory(encoded));
 
 const misdated = "the request's deadline has passed or is too far ahead of the log's time";
 

@@ -15,6 +15,7 @@ import {
   type Malformed,
 } from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
+import type { Mutable } from "../../support/mutable.ts";
 import type { Command, Fence } from "../shared/command.ts";
 import { logSemantics, oldestSemantics } from "../shared/semantics.ts";
 import { operationCodec } from "./operation-table.ts";
@@ -72,16 +73,13 @@ export function readCommand(value: unknown): Command | Malformed {
   if (held !== null && "type" in held) return held;
   const read = operationCodec.read(operation);
   if (read.type === "malformed") return read;
-  return {
-    id: requestId(id),
-    deadline: logTime(deadline),
-    ...(fingerprint === 0 ? {} : { fingerprint }),
-    ...(entry === null ? {} : { order: entry }),
-    ...(held === null ? {} : { guard: held }),
-    ...(isAgain ? { again: true } : {}),
-    ...(isAuthor(author) ? { author } : {}),
-    operation: read,
-  };
+  const command: Mutable<Command> = { id: requestId(id), deadline: logTime(deadline), operation: read };
+  if (fingerprint !== 0) command.fingerprint = fingerprint;
+  if (entry !== null) command.order = entry;
+  if (held !== null) command.guard = held;
+  if (isAgain) command.again = true;
+  if (isAuthor(author)) command.author = author;
+  return command;
 }
 
 function readFence(value: unknown): Fence | Malformed {

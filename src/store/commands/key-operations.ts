@@ -2,7 +2,15 @@
 import { assertNever } from "../../support/assert.ts";
 import { leaseId, revision, type ByteString, type Revision } from "../../support/brand.ts";
 import { isAscii, unpackBytes, utf8 } from "../../support/bytes.ts";
-import { isTuple, isWhole, malformed, packValue, wholeIn, type Malformed } from "../../support/json/json-shape.ts";
+import {
+  hasEscapes,
+  isTuple,
+  isWhole,
+  malformed,
+  packValue,
+  wholeIn,
+  type Malformed,
+} from "../../support/json/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { packTransaction, packTtl, readTransaction, readTtl } from "../engine/transactions/transaction-codec.ts";
 import { costOfTransaction } from "../engine/transactions/transaction-cost.ts";
@@ -69,19 +77,11 @@ export const compact: OperationKind<"compact"> = {
 /** Stands in the place of a put's lease if the key keeps its own. No lease has an empty id. */
 const keptLease = "";
 
-function packPut({
-  key,
-  value,
-  condition,
-  lease,
-  tie,
-  ttl,
-  keepsLease,
-  needs,
-  keepIfEqual,
-}: OperationOf<"put">): readonly unknown[] {
+function packPut(operation: OperationOf<"put">): readonly unknown[] {
+  const { key, text, condition, lease, tie, ttl, keepsLease, needs, keepIfEqual } = operation;
+  const value = text !== undefined && !hasEscapes(text) ? `t${text}` : packValue(operation.value);
   const tied = lease === undefined ? (tie ?? (keepsLease === true ? keptLease : 0)) : packOwnLease(lease);
-  const parts = [key, packValue(value), packCondition(condition), tied, keepIfEqual === true ? 1 : 0];
+  const parts = [key, value, packCondition(condition), tied, keepIfEqual === true ? 1 : 0];
   if (needs !== undefined) parts.push(packNeeds(needs));
   return ttl === undefined ? parts : [...parts, ...packTtl(ttl)];
 }
@@ -110,6 +110,10 @@ class ShortPut implements OperationOf<"put"> {
 /** The longest value that stays text, in characters. */
 const shortText = 256;
 
+/** A put without a lease or a ttl. @returns null unless `text` is short ASCII text. */
+export const shortPut = (key: ByteString, text: string, condition: Condition): OperationOf<"put"> | null =>
+  text.length <= shortText && isAscii(text) ? new ShortPut(key, text, condition) : null;
+
 function readPut(parts: readonly unknown[]): OperationOf<"put"> | Malformed {
   if (parts.length === 8 || parts.length === 9) {
     const [plain, expiring] = [readPut(parts.slice(0, -2)), readTtl(parts.slice(-2))];
@@ -119,14 +123,14 @@ function readPut(parts: readonly unknown[]): OperationOf<"put"> | Malformed {
   if (parts.length < 6 || parts.length > 7) return malformed("put has six to nine parts");
   const [, key, packed, condition, tie, keep, packedNeeds] = parts;
   if (!isStoredKey(key)) return malformed("put key");
-  if (parts.length === 6 && tie === 0 && keep === 0 && typeof packed === "string" && packed.length <= shortText + 1) {
-    const read = packed.startsWith("t") && isAscii(packed) ? readCondition(condition) : null;
-    if (read !== null) return new ShortPut(key, packed.slice(1), read);
+  const read = readCondition(condition);
+  if (read === null) return malformed("put condition");
+  if (parts.length === 6 && tie === 0 && keep === 0 && typeof packed === "string" && packed.startsWith("t")) {
+    const short = shortPut(key, packed.slice(1), read);
+    if (short !== null) return short;
   }
   const value = typeof packed === "string" ? unpackBytes(packed) : null;
   if (value === null || value.length > limits.requests.valueBytes) return malformed("put value");
-  const read = readCondition(condition);
-  if (read === null) return malformed("put condition");
   const lease = tie === 0 || tie === keptLease || isLeaseName(tie) ? null : readOwnLease(tie);
   if (lease !== null && "type" in lease) return lease;
   if (keep !== 0 && keep !== 1) return malformed("put keep");

@@ -56,7 +56,8 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
   const notes = new LocalNotes(sql, exists);
   const outcomes = new Outcomes(sql, limits, exists, notes, beforeChange);
   const recent = history.newest === null ? [] : history.recentOutcomes(history.newest.stamp);
-  for (const one of recent.flatMap(decodeBrief)) outcomes.restore(one);
+  // An outcome with the deadline 0 only serves `restoreRows`.
+  for (const one of recent.flatMap(decodeBrief)) if (one.deadline > 0) outcomes.restore(one);
   const leases = new Leases(pending, limits.maxSkewMs, beforeChange);
   const keys = new Keys(sql, exists);
   restoreRows(keys, history);

@@ -28,10 +28,13 @@ export function parseJson(text: string): unknown {
  */
 export function packValue(value: Uint8Array): string {
   const packed = packBytes(value);
-  if (!packed.startsWith("t") || !/["\\\u0000-\u001f]/.test(packed)) return packed;
+  if (!packed.startsWith("t") || !hasEscapes(packed)) return packed;
   const asBase64 = Math.ceil(value.length / 3) * 4 + 1;
   return JSON.stringify(packed).length - 2 <= asBase64 ? packed : `b${base64Of(value)}`;
 }
+
+/** True if JSON escapes a character of this well-formed text. */
+export const hasEscapes = (text: string): boolean => /["\\\u0000-\u001f]/.test(text);
 
 export const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
 

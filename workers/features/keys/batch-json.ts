@@ -2,10 +2,11 @@
 import * as v from "valibot";
 import { assert } from "../../../src/support/assert.ts";
 import { revision } from "../../../src/support/brand.ts";
-import { bytesOf } from "../../../src/support/bytes.ts";
+import { bytesOf, isAscii } from "../../../src/support/bytes.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import type { Condition, Fence, Operation } from "../../../src/store/shared/command.ts";
 import { packTransaction } from "../../../src/store/engine/transactions/transaction-codec.ts";
+import { shortPut } from "../../../src/store/commands/key-operations.ts";
 import type { Part } from "../../replica-client/batches.ts";
 import { describeCondition } from "../../http/conditions.ts";
 import { addFrom, addSchema, sumField } from "./adds.ts";
@@ -65,11 +66,16 @@ export function parseOperation(body: v.InferOutput<typeof operationSchema>, at: 
   if (body.put !== undefined) {
     const { put } = body;
     const key = keyFrom(put.key, put.keyEncoding, `${at}.put.key`);
+    const condition = conditionFrom(put.if);
+    const isPlain = (put.encoding ?? put.lease ?? put.ttl ?? put.keepTtl) === undefined;
+    const short = isPlain ? shortPut(key.stored, put.value, condition) : null;
+    if (short !== null) return { type: "put", key, operation: short };
+
     const operation = {
       type: "put",
       key: key.stored,
       value: valueFrom(put.value, put.encoding, `${at}.put.value`),
-      condition: conditionFrom(put.if),
+      condition,
       ...(put.lease === undefined ? {} : { tie: leaseFrom(put.lease, `${at}.put.lease`) }),
       ...ttlFrom(put, `${at}.put`),
       ...(put.keepTtl === true && ({ keepsLease: true } as const)),
@@ -111,7 +117,7 @@ export function fingerprinted(operation: Write, guard: Fence | null) {
     method: operation.type.toUpperCase(),
     path: `/kv/${operation.key}`,
     condition: `${describeCondition(operation.condition)}${tied}`,
-    body: operation.type === "put" ? operation.value : new Uint8Array(0),
+    body: operation.type === "put" ? (operation.text ?? operation.value) : new Uint8Array(0),
     ...(guard === null ? {} : { guard }),
   };
 }
@@ -154,7 +160,11 @@ function partToJson(
   }
   if (request.type === "put") {
     const { outcome } = expectOutcome(reply.outcome, "put", inDoubt, {});
-    return { status: outcome.version === 1 ? 201 : 200, ...putToJson(request.key, outcome) };
+    const { revision: at, version, createRevision } = outcome;
+    const [status, key] = [version === 1 ? 201 : 200, request.key.stored.slice(1)] as const;
+    // Most keys are ASCII, and need neither a decoder nor the field `keyEncoding`.
+    if (isAscii(key)) return { status, key, revision: at, version, createRevision };
+    return { status, ...putToJson(request.key, outcome) };
   }
   if (request.type === "add") {
     const { outcome } = expectOutcome(reply.outcome, "txn", inDoubt, {});

@@ -12,6 +12,7 @@ import type { Entry } from "../../shared/entry.ts";
 import { atRevision, clausesOf, columnOf, namesIn, sizesAtRevision, spanBindings } from "./key-spans.ts";
 import type { EntrySelection, KeySpan } from "./key-spans.ts";
 import { largeValueBytes, LargeValues } from "./large-values.ts";
+import { newestRowsOf } from "./newest-rows.ts";
 import { WaitingRow, WriteBehind, type StorePosition } from "./write-behind.ts";
 import type { KeyRow, SizedRow, StoredRow, UnreadEntry } from "./row.ts";
 
@@ -79,6 +80,8 @@ export class Keys {
   readonly #newest = new Map<ByteString, Newest>();
   /** Rows of the current batch that are not in the table yet. Several are inserted with one statement. */
   #queued: SqlValue[] = [];
+  /** The newest row in the table of some keys of the current batch, or null for none. Writing a row of the key removes it. */
+  readonly #readAhead = new Map<ByteString, KeyRow | null>();
   readonly #behind: WriteBehind;
   readonly #large: LargeValues;
   /** Counts the writes to the namespace's settings. `NamespaceSettings` reads them again when the count changes. */
@@ -111,15 +114,33 @@ export class Keys {
   newest(key: ByteString): KeyRow | null {
     const remembered = this.#newest.get(key);
     if (remembered !== undefined) return remembered.row;
+    const row = this.#newestInTable(key);
+    const waiting = this.#behind.newest(key);
+    if (row === null || (waiting !== null && waiting.modRevision > row.modRevision)) {
+      return waiting === null ? null : this.#remember(key, rowOf(waiting), waiting.held);
+    }
+    return this.#remember(key, row, undefined);
+  }
+
+  #newestInTable(key: ByteString): KeyRow | null {
+    const known = this.#readAhead.get(key);
+    if (known !== undefined) return known;
     const [row] = this.#sql.all(
       "SELECT mod, create_revision, version, lease FROM entries WHERE key = ? ORDER BY mod DESC LIMIT 1",
       bytesOf(key),
     );
-    const waiting = this.#behind.newest(key);
-    if (row === undefined || (waiting !== null && waiting.modRevision > numberIn(row, "mod"))) {
-      return waiting === null ? null : this.#remember(key, rowOf(waiting), waiting.value);
-    }
-    return this.#remember(key, keyRow(row), undefined);
+    return row === undefined ? null : keyRow(row);
+  }
+
+  /** Prepares `newest` for the keys that a batch will write. One statement for each new key would double its time. */
+  readAhead(keys: readonly ByteString[]): void {
+    const unknown = keys.filter((key) => !this.#newest.has(key));
+    if (unknown.length < 2) return;
+    const rows = newestRowsOf(this.#sql, unknown);
+    unknown.forEach((key, at) => {
+      const row = rows.get(at);
+      this.#readAhead.set(key, row === undefined ? null : keyRow(row));
+    });
   }
 
   #remember(key: ByteString, row: KeyRow, value: Newest["value"]): KeyRow {
@@ -214,6 +235,7 @@ export class Keys {
    */
   append(key: ByteString, row: KeyRow, value: BytesOrText | null, waits = false): void {
     if (key.startsWith(settingSpace)) this.settingsWritten += 1;
+    this.#readAhead.delete(key);
     if (waits && value !== null) this.#behind.add(new WaitingRow(key, row, value));
     else this.#queue(key, row, value === null ? null : asBytes(value));
     const known = this.#newest.get(key);
@@ -252,6 +274,7 @@ export class Keys {
 
   /** Ends a batch: writes the rows that are not delayed, and decides how many delayed rows are due. */
   endBatch(before: StorePosition, now: StorePosition, characters: number, most: number): void {
+    this.#readAhead.clear();
     this.#writeQueued();
     this.#behind.endBatch(before, now, characters, most);
   }
@@ -302,6 +325,7 @@ export class Keys {
   #writeWaiting(rows: readonly WaitingRow[]): void {
     const values: SqlValue[] = [];
     for (const { key, modRevision, createRevision, version, held } of rows) {
+      this.#readAhead.delete(key);
       values.push(isAscii(key) ? key : bytesOf(key), modRevision, createRevision, version, held);
     }
     this.#sql.all(rows.length === rowsAtOnce ? insertAllWaiting : insertWaiting(rows.length), ...values);
@@ -311,6 +335,7 @@ export class Keys {
   remove(key: ByteString, mod: Revision): void {
     this.#writeQueued();
     if (this.#newest.get(key)?.row.modRevision === mod) this.#newest.delete(key);
+    this.#readAhead.delete(key);
     this.#large.removeOf(key, mod);
     this.#sql.all("DELETE FROM entries WHERE key = ? AND mod = ?", bytesOf(key), mod);
   }

@@ -95,7 +95,7 @@ export const storeCheckers: readonly Twin[] = [
     rule: "X1",
     wrong: "A command that reaches the log twice is applied twice.",
     file: "src/store/command-runner.ts",
-    find: "outcomes.remember(command, outcome, now);",
+    find: "outcomes.remember(command, outcome, now, context.delaysRow);",
     replace: "",
     check: "simulation",
     only: "oracle",

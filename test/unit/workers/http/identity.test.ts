@@ -47,3 +47,10 @@ describe("the fingerprint of a write", () => {
     expect(new Set(identities.map(({ fingerprint }) => fingerprint)).size).toBe(5);
   });
 });
+
+it("[X1] a value has the same fingerprint as text and as bytes", async () => {
+  const of = async (body: string | Uint8Array) => partIdentity("key", sender, 0, { ...asked, path: "/kv/é", body });
+  for (const text of ["", "value", '"\u0000'.repeat(100)])
+    expect(await of(text)).toEqual(await of(new TextEncoder().encode(text)));
+  expect(await of("a")).not.toEqual(await of("b"));
+});

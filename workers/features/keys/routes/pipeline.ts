@@ -184,7 +184,7 @@ export class Pipeline implements Conversation {
     }
     const level = consistencyOf(consistency);
     const kind = parsed.type !== "get" ? "write" : level.type === "local" && level.maxAgeMs === null ? "local" : "read";
-    const size = parsed.type === "get" || parsed.operation.type !== "put" ? 0 : parsed.operation.value.length;
+    const size = valueSizeOf(parsed);
     const refusal = charge(this.#context, size);
     if (refusal !== null) throw refusal;
     if (isCounted(size)) this.#hold(size);
@@ -316,6 +316,11 @@ function fittingOf(waiting: readonly Waiting[], most: number): number {
   }
   return most;
 }
+
+const valueSizeOf = (parsed: ParsedOperation): number =>
+  parsed.type === "get" || parsed.operation.type !== "put"
+    ? 0
+    : (parsed.operation.text ?? parsed.operation.value).length;
 
 /** As in a request of its own, a small value does not compete with large bodies for room (SPEC G41). */
 const isCounted = (size: number): boolean => size > limits.memory.uncountedBodyBytes;
