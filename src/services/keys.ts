@@ -23,7 +23,7 @@ export function serviceName(text: string): ServiceName | null {
   return isPrintable(name, limits.services.serviceNameBytes) && !/^[\s!]/.test(name) ? (name as ServiceName) : null;
 }
 
-/** Whether DNS and Synod's own API can name this service: 1 to 63 letters, digits, `_` and inner hyphens. */
+/** Whether DNS can name this service, and Synod's own API registers it: 1 to 63 letters, digits, `_` and inner hyphens. */
 export const isDnsService = (text: string): boolean => /^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$/i.test(text);
 
 export const instanceName = (text: string): InstanceName | null =>
@@ -45,7 +45,7 @@ export const isDnsNode = (text: string): boolean => /^[a-z0-9_]([a-z0-9._-]{0,25
 export const checkName = (text: string): CheckName | null =>
   isPrintable(text, limits.services.checkNameBytes) ? (text as CheckName) : null;
 
-/** Whether Synod's own API accepts this name of an instance or check. Its characters need no escaping in a path. */
+/** Whether Synod's own API registers this name of an instance or check. Its characters need no escaping in a path. */
 export const isPlainName = (text: string, most: number): boolean =>
   /^[A-Za-z0-9._:@-]+$/.test(text) && text.length <= most;
 
@@ -70,11 +70,11 @@ export const after = (stored: ByteString): ByteString => key(`${stored}\0`);
 export const allServices: KeyRange = { key: key(`${serviceSpace}"`), end: key("t") };
 
 /** Whether a service's name can begin with `text`. */
-export const isServicePrefix = (text: string): boolean => /^([a-z0-9_][a-z0-9_-]{0,62})?$/.test(text);
+export const isServicePrefix = (text: string): boolean => text === "" || serviceName(text) === text;
 
 /** All services whose names begin with `prefix`. */
 export const servicesRange = (prefix: string): KeyRange =>
-  prefix === "" ? allServices : prefixRange(key(`${serviceSpace}${prefix}`));
+  prefix === "" ? allServices : prefixRange(key(`${serviceSpace}${bytesIn(prefix)}`));
 
 const servicePrefix = (service: ServiceName): ByteString => key(`${serviceSpace}${bytesIn(service)}\0`);
 

@@ -81,7 +81,7 @@ export const serviceQueryCodecs: ObjectCodecTable<ServiceQuery> = {
         type: v.literal("services"),
         after: v.nullable(service),
         limit: pageLimit,
-        prefix: v.nullable(v.pipe(text(63), v.check(isServicePrefix, "not a prefix"))),
+        prefix: v.nullable(v.pipe(text(limits.services.serviceNameBytes), v.check(isServicePrefix, "not a prefix"))),
         counts: v.exactOptional(v.literal(true)),
         withoutMaintenance: v.exactOptional(v.literal(true)),
       }),

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import type { AttentionJson } from "../../../src/client/json-types.ts";
 import { op, Synod } from "../../../src/client/index.ts";
 import { leaseOfKey } from "../../support/lease-of-key.ts";
 import { commandFixture } from "./fixture.ts";
@@ -260,6 +261,20 @@ it("prints only the sick ones of 1,900 instances, with the counts of all", async
   expect(await json("services api --health critical --tags other", options)).toEqual([1]);
   expect(await json("services api --health any", options)).toHaveLength(1 + 1_900);
   await expect.poll(follow("services api --health critical --watch", options).lines).toMatchObject([critical]);
+});
+
+it("runs the command that the overview offers for a service with Consul's names", async () => {
+  const body = JSON.stringify({ Name: "billing.api", ID: "nomad/task#1", Check: { TTL: "600s" } });
+  await (await fetch(`${url()}/ns/consul/v1/agent/service/register`, { method: "PUT", body })).text();
+  const offered = async (): Promise<string | undefined> => {
+    const { items } = (await (await fetch(`${url()}/ns/consul/attention`)).json()) as AttentionJson;
+    return items.find(({ kind }) => kind === "critical-service")?.command;
+  };
+  await expect.poll(offered).toBeDefined();
+  const options = { env: { SYNOD_NAMESPACE: "consul" } };
+  const command = (await offered())?.replace("synod ", "") ?? "";
+  expect(await json(command, options)).toMatchObject([0, { instance: "nomad/task#1" }]);
+  expect(await json("instance disable billing.api nomad/task#1", options)).toEqual([0]);
 });
 
 it("registers, finds, changes and removes an instance", async () => {

@@ -106,5 +106,5 @@ export async function serviceEvents(client: Client): Promise<void> {
   await client.send("register another", "PUT /services/worker/w-1", { ...web, ttl: 6000 });
   await all.until(2);
   all.close();
-  await client.send("events of a wrong name", "GET /services/a.b/events");
+  await client.send("events of a wrong name", "GET /services/!a/events");
 }

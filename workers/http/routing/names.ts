@@ -2,14 +2,7 @@
 import { leaseId, revision, type ByteString, type LeaseId, type Revision } from "../../../src/support/brand.ts";
 import { textOf } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
-import {
-  checkName,
-  instanceName,
-  isDnsService,
-  isPlainName,
-  nodeName,
-  serviceName,
-} from "../../../src/services/keys.ts";
+import { checkName, instanceName, nodeName, serviceName } from "../../../src/services/keys.ts";
 import type { CheckName, InstanceName, NodeName, ServiceName } from "../../../src/services/model.ts";
 import { userKey } from "../../../src/store/shared/key-space.ts";
 import { isLockName } from "../guards.ts";
@@ -53,24 +46,28 @@ export function decisionIdOf(bytes: Uint8Array): string {
   return id;
 }
 
-export function serviceIn(rest: string): ServiceName {
-  const text = textOf(pathBytes(rest)) ?? "";
-  const name = serviceName(text);
-  if (name !== null && isDnsService(text)) return name;
-  throw new Problem("invalid-name", "a service's name has 1 to 63 letters, digits, underscores and inner hyphens");
+// The registry's names follow Consul's rules, so that a path can name whatever a list shows. Only a registration has
+// stricter ones (`registrationOf`).
+
+function invalidName(what: string, bytes: number, more = ""): never {
+  throw new Problem("invalid-name", `${what}'s name is visible text of 1 to ${bytes} bytes${more}`);
 }
 
-export function instanceIn(rest: string): InstanceName {
-  const name = instanceName(textOf(pathBytes(rest)) ?? "");
-  if (name !== null && isPlainName(name, 128)) return name;
-  throw new Problem("invalid-name", "an instance's name has 1 to 128 letters, digits, and characters of . _ : @ -");
-}
+export const serviceNamed = (text: string): ServiceName =>
+  serviceName(text) ??
+  invalidName("a service", limits.services.serviceNameBytes, " that does not begin with a space or !");
 
-export function checkIn(rest: string): CheckName {
-  const name = checkName(textOf(pathBytes(rest)) ?? "");
-  if (name !== null && isPlainName(name, 192)) return name;
-  throw new Problem("invalid-name", "a check's name has 1 to 192 letters, digits, and characters of . _ : @ -");
-}
+export const instanceNamed = (text: string): InstanceName =>
+  instanceName(text) ?? invalidName("an instance", limits.services.instanceNameBytes);
+
+const textIn = (segment: string): string => textOf(pathBytes(segment)) ?? "";
+
+export const serviceIn = (segment: string): ServiceName => serviceNamed(textIn(segment));
+
+export const instanceIn = (segment: string): InstanceName => instanceNamed(textIn(segment));
+
+export const checkIn = (segment: string): CheckName =>
+  checkName(textIn(segment)) ?? invalidName("a check", limits.services.checkNameBytes);
 
 /** @param segment a path segment: any byte but zero, percent-encoded. A slash is always encoded. */
 export function lockNameIn(segment: string): Uint8Array<ArrayBuffer> {

@@ -141,7 +141,7 @@ describe("POST /services", () => {
   });
 
   it("refuses names that are none, queries, conditions, and more than a megabyte", async () => {
-    const body = { renew: [{ service: "a.b", instance: "i1" }] };
+    const body = { renew: [{ service: "!a", instance: "i1" }] };
     await expectProblem(await postJson("/services", body), 400, "invalid-name", "not-applied");
     const good = { renew: [{ service: "web", instance: "i1" }] };
     await expectProblem(await postJson("/services?dry=1", good), 400, "invalid-query", "not-applied");

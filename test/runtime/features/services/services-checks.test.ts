@@ -94,7 +94,7 @@ describe("checks", () => {
     await expectProblem(await putJson(path("api", "i1", "beat"), passing), 404, "instance-not-found", "not-applied");
     await expectProblem(await putJson(path("web", "i1", "b"), passing), 404, "check-not-found", "not-applied");
     await expectProblem(await putJson(path("web", "i1", "other"), passing), 409, "check-not-settable", "not-applied");
-    await expectProblem(await putJson(path("web", "i1", "a%20b"), passing), 400, "invalid-name", "not-applied");
+    await expectProblem(await putJson(path("web", "i1", "a%0Ab"), passing), 400, "invalid-name", "not-applied");
     await expectProblem(await send("GET", path("web", "i1", "beat")), 405, "method-not-allowed");
   });
 });

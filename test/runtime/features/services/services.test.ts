@@ -155,6 +155,31 @@ describe("PUT /services/{name}/{instance}", () => {
     },
   );
 
+  it.each([
+    ["billing.api", "nomad/task#1"],
+    ["größe 日本", "ü ?%"],
+  ])("registers no service %s, but opens and changes the one that Consul's API has registered", async (name, id) => {
+    const ns = freshNamespace();
+    const consul = { Name: name, ID: id, Address: "10.0.0.1", Check: { TTL: "600s" } };
+    expect((await putJson(`${ns}/v1/agent/service/register`, consul)).status).toBe(200);
+    const service = `${ns}/services/${encodeURIComponent(name)}`;
+    const own = `${service}/${encodeURIComponent(id)}`;
+    await expectProblem(await putJson(own, instance), 400, "invalid-name", "not-applied");
+
+    const prefix = encodeURIComponent(name.slice(0, -1));
+    expect(await jsonIn(await get(`${ns}/services?prefix=${prefix}`))).toMatchObject({ services: [{ name }] });
+    expect(await jsonIn(await get(`${service}?health=any`))).toMatchObject({ instances: [{ instance: id }] });
+    const check = `${own}/checks/${encodeURIComponent(`service:${id}`)}`;
+    expect((await putJson(check, { status: "passing" })).status).toBe(200);
+    expect(await jsonIn(await get(own))).toMatchObject({ status: "passing" });
+    expect((await putJson(`${own}/maintenance`, { reason: "" }, { "idempotency-key": "k".repeat(20) })).status).toBe(
+      200,
+    );
+    expect(await jsonIn(await get(own))).toMatchObject({ status: "critical" });
+    expect((await send("DELETE", `${own}/maintenance`)).status).toBe(200);
+    expect(await jsonIn(await send("DELETE", own))).toMatchObject({ deleted: true });
+  });
+
   it("takes no condition, no query, no deeper path", async () => {
     const conditional = await putJson("/services/web/i1", instance, { "if-match": "*" });
     await expectProblem(conditional, 400, "invalid-precondition", "not-applied");
@@ -256,7 +281,7 @@ describe("GET /services", () => {
     "?limit=0",
     "?limit=1001",
     "?cursor=!",
-    "?prefix=-",
+    "?prefix=!",
     "?prefixes=a",
     "/web?region=mars_1",
     `/web?tag=${"t".repeat(1025)}`,

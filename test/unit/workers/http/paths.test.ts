@@ -94,7 +94,7 @@ describe("names", () => {
     expect(decisionIdIn("a/%C3%A9%20b")).toBe("a/é b");
   });
 
-  it.each(["", "-a", "a.b", "%00", "a".repeat(64), "a%20b"])("refuses the service %j", (rest) => {
+  it.each(["", "!a", "%20a", "%00", "%ff", "a".repeat(129)])("refuses the service %j", (rest) => {
     expect(codeOf(() => serviceIn(rest))).toBe("invalid-name");
   });
 
@@ -102,7 +102,7 @@ describe("names", () => {
     expect(serviceIn("Web")).toBe("web");
   });
 
-  it.each(["", "a%2Fb", "a%20b", "%ff", "a".repeat(129)])("refuses the instance %j", (rest) => {
+  it.each(["", "a%0Ab", "%ff", "a".repeat(256)])("refuses the instance %j", (rest) => {
     expect(codeOf(() => instanceIn(rest))).toBe("invalid-name");
   });
 });

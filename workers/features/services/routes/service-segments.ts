@@ -4,7 +4,7 @@ import type { ServiceName } from "../../../../src/services/model.ts";
 
 export const serviceSegment = {
   about:
-    "The service's name, which has 1 to 63 letters, digits, underscores and hyphens. It cannot begin or end with a hyphen",
+    "The service's name. To register an instance, it must have 1 to 63 letters, digits, underscores and inner hyphens",
   read: serviceIn,
   resource: (service: ServiceName) => service,
 };
