@@ -1,9 +1,15 @@
 /** `/schedules`: sets, pauses, starts, deletes and previews schedules. The replicas start their planned jobs. */
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
+import { timesOf } from "../../../../src/planning/cron.ts";
 import { previewOf } from "../../../../src/planning/preview.ts";
 import type { ScheduleCommand } from "../../../../src/store/jobs/schedules/commands.ts";
-import { scheduleCodec, scheduleKey, schedulesPrefix } from "../../../../src/store/jobs/schedules/record.ts";
+import {
+  plannedText,
+  scheduleCodec,
+  scheduleKey,
+  schedulesPrefix,
+} from "../../../../src/store/jobs/schedules/record.ts";
 import { jsonBody, jsonOrDefaults } from "../../../http/bodies/bodies.ts";
 import { about, cursorField, fields, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
@@ -49,9 +55,13 @@ const nextParameter = wholeParameter(
   limits.jobs.plannedAtOnce,
 );
 
+const nextAt = about(
+  "The next planned time in UTC, such as `2027-01-01T01:30:00Z`. Absent if the schedule is paused, or has no further time",
+  v.optional(v.string()),
+);
 const pageSchema = named(
   "SchedulePage",
-  fields({ schedules: v.array(fields(scheduleFields)), cursor: cursorField, revision: revisionField }),
+  fields({ schedules: v.array(fields({ ...scheduleFields, nextAt })), cursor: cursorField, revision: revisionField }),
 );
 const detailsSchema = named("Schedule", fields({ ...scheduleFields, ...previewFields, revision: revisionField }));
 const storedSchema = named(
@@ -100,6 +110,7 @@ const listRoute = route(
             job: { queue: "reports", data: null, priority: 5 },
             started: 0,
             skipped: 0,
+            nextAt: "2027-01-01T01:30:00Z",
           },
         ],
         cursor: null,
@@ -308,9 +319,14 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
     revision,
     headers,
   } = await readVisible(context, consistencyIn(query), schedulesPrefix, pageIn(query));
-  const schedules = entries.map(({ key, value }) =>
-    scheduleToJson(key.slice(schedulesPrefix.length), scheduleCodec.read(value)),
-  );
+  const schedules = entries.map(({ key, value }) => {
+    const record = scheduleCodec.read(value);
+    const at = record.paused ? null : (record.next ?? timesOf(record.cron, record.zone)(record.settledTo));
+    return {
+      ...scheduleToJson(key.slice(schedulesPrefix.length), record),
+      ...(at !== null && { nextAt: plannedText(at) }),
+    };
+  });
   return jsonResponse({ schedules, cursor: cursorOf(revision, next), revision }, 200, headers);
 }
 
