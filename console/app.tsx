@@ -9,6 +9,7 @@ import { Boundary, Empty } from "./parts/panel.tsx";
 import { focusTitle, View } from "./parts/view.tsx";
 import { groups, sections } from "./sections.ts";
 import { followShortcuts } from "./shortcuts.ts";
+import { useTokenName } from "./state/access.ts";
 import { address, linkTo, viewIdOf } from "./state/address.ts";
 import { nameOf } from "./state/names.ts";
 import { session, setToken, settings } from "./state/settings.ts";
@@ -37,6 +38,7 @@ export function App(): VNode {
   const [{ theme }, { token, refusal }] = [useShared(settings), useShared(session)];
   const [dialog, setDialog] = useState<"namespace" | "settings" | null>(null);
   const [hasMenu, setMenu] = useState(false);
+  const tokenName = useTokenName();
   const viewId = viewIdOf(address.value);
   const isSignedIn = refusal === null;
   const first = useRef<string | null>(viewId);
@@ -89,6 +91,11 @@ export function App(): VNode {
             ))}
           </nav>
           <div class="side-foot">
+            {tokenName !== null && (
+              <a href={linkTo("tokens", "self")} onClick={() => setMenu(false)}>
+                Signed in as <bdi>{tokenName}</bdi>
+              </a>
+            )}
             <button class="plain" onClick={() => setDialog("settings")}>
               <Icon name="settings" />
               Settings

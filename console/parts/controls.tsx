@@ -5,6 +5,7 @@ import { go, linkWith, parameter } from "../state/address.ts";
 import { capitalized, countText } from "../state/format.ts";
 import { announce } from "./announcer.tsx";
 import { Icon } from "./icon.tsx";
+import { Code } from "./inline.tsx";
 
 interface DialogProps {
   readonly title: string;
@@ -46,6 +47,17 @@ export const Form = ({ submit, ...rest }: FormProps): VNode => (
     }}
   />
 );
+
+/** Stops its form until the user confirms the spaces at the ends of a field's text. They mostly come from pasting. */
+export const OuterSpaces = ({ of }: { readonly of: string }): VNode | null =>
+  of === of.trim() ? null : (
+    <label class="check">
+      <input key={of} type="checkbox" required />
+      <span>
+        Keep the outer spaces of <Code of={of} />
+      </span>
+    </label>
+  );
 
 interface LookupProps {
   readonly label: string;

@@ -1,6 +1,6 @@
 /** Small inline components: states, names, times and numbers. */
 import type { ComponentChildren, VNode } from "preact";
-import { countText, relativeText, timeText, visible } from "../state/format.ts";
+import { countText, relativeText, timeText, visible, withOuterSpaces } from "../state/format.ts";
 import { nameOf, type Name } from "../state/names.ts";
 import { settings } from "../state/settings.ts";
 import { Icon } from "./icon.tsx";
@@ -32,7 +32,7 @@ export const Muted = ({ children }: { readonly children: ComponentChildren }): V
 /** Shows a name that a user has chosen, such as a key. With `href`, the name is a link. */
 export function Code({ of, href }: { readonly of: Name | string; readonly href?: string | undefined }): VNode {
   const { text, isText } = typeof of === "string" ? nameOf(of) : of;
-  const code = <bdi class="code">{visible(text)}</bdi>;
+  const code = <bdi class="code">{visible(withOuterSpaces(text))}</bdi>;
   return (
     <>
       {href === undefined ? code : <a href={href}>{code}</a>}

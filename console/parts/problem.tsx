@@ -1,9 +1,10 @@
 /** Explains a failed request: what happened, its code, and whether a write took effect. */
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import type { SynodError } from "../../src/client/error.ts";
+import { address, linkTo } from "../state/address.ts";
 import { capitalized } from "../state/format.ts";
 import { Icon } from "./icon.tsx";
-import { Time } from "./inline.tsx";
+import { Code, Time } from "./inline.tsx";
 
 function titleOf({ status, code }: SynodError): string {
   if (status === 403) return "Not allowed";
@@ -11,6 +12,15 @@ function titleOf({ status, code }: SynodError): string {
   if (status === 404) return "Not found";
   if (code === "network" || code === "deadline") return "Synod is unreachable";
   return code === "no-quorum" ? "No majority answered" : "The request failed";
+}
+
+/** The server's message, unless that advises a request which the console cannot send. */
+function messageOf({ code, message, details: { to } }: SynodError): ComponentChildren {
+  if (code === "prefix-moved" && typeof to === "string") {
+    const { view, name, query } = address.value;
+    return ["The keys have moved to the namespace ", <Code of={to} href={linkTo(view, name, { ...query, ns: to })} />];
+  }
+  return message.startsWith("http") ? message : capitalized(message);
 }
 
 const outcomes = {
@@ -28,7 +38,7 @@ interface Props {
 }
 
 export function Problem({ error, isWrite = false, at, retry }: Props): VNode {
-  const { status, code, message, outcome = "not-applied" } = error;
+  const { status, code, outcome = "not-applied" } = error;
   const isFinal = status === 403 || status === 404;
   return (
     <div class={`notice problem ${isFinal ? "off" : "bad"}`} role={isWrite ? "alert" : undefined}>
@@ -36,7 +46,7 @@ export function Problem({ error, isWrite = false, at, retry }: Props): VNode {
       <div>
         <strong>{titleOf(error)}</strong>
         <p>
-          {message.startsWith("http") ? message : capitalized(message)}. {isWrite && outcomes[outcome]}
+          {messageOf(error)}. {isWrite && outcomes[outcome]}
         </p>
         {at !== undefined && (
           <p>

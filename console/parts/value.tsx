@@ -26,7 +26,9 @@ export const shortened = (text: string, length = previewLength): string =>
 export function previewOf(bytes: Uint8Array): string {
   const text = utf8In(bytes);
   if (text === null) return shortened(`hex ${hexText(bytes.subarray(0, previewLength)).replaceAll("\n", " ")}`);
-  return text === "" ? "(empty)" : visible(shortened(text).replaceAll(/[ \t\r\n]+/g, " "));
+  // Most files end with a line break, which must not look like a space.
+  const start = shortened(text).replace(/(?<=.)\r?\n$/, "");
+  return text === "" ? "(empty)" : visible(start.replaceAll(/[ \t\r\n]+/g, " "));
 }
 
 export const JsonPreview = ({ of }: { readonly of: unknown }): VNode => (

@@ -9,8 +9,16 @@ import { path } from "./names.ts";
 import { session } from "./settings.ts";
 import { Shared, useShared } from "./shared.ts";
 
-/** Null: the token may do everything, or its rules are not known yet. */
-const own = new Shared<{ readonly rules: readonly Rule[] | null }>({ rules: null });
+interface Own {
+  /** Null: the page uses no token, or its name is not known yet. */
+  readonly name: string | null;
+  /** Null: the token may do everything, or its rules are not known yet. */
+  readonly rules: readonly Rule[] | null;
+}
+
+const own = new Shared<Own>({ name: null, rules: null });
+
+export const useTokenName = (): string | null => useShared(own).name;
 
 /** Why the token may not use some buttons of the current view, and all buttons about which the server was asked. */
 const refusals = new Shared<{ readonly of: ReadonlyMap<string, string> }>({ of: new Map() });
@@ -28,7 +36,7 @@ export function followAccess(): void {
     const { token, refusal } = session.value;
     if (token === loadedFor || refusal !== null) return;
     loadedFor = token;
-    own.update({ rules: null });
+    own.update({ name: null, rules: null });
     forgetRefusals();
     // After a failure the view reports its own error, and the next view tries again.
     loadRules(token).catch(() => (loadedFor = undefined));
@@ -41,7 +49,9 @@ export function followAccess(): void {
 
 async function loadRules(token: string | null): Promise<void> {
   const self = await send<CurrentTokenJson>({ method: "GET", path: "/tokens/self" });
-  if (self.root || session.value.token !== token) return;
+  if (session.value.token !== token) return;
+  if (token !== null || !self.open) own.update({ name: self.name });
+  if (self.root) return;
   const rules = self.rules as readonly Rule[];
   own.update({ rules });
   // A link to another namespace stays where it leads, and shows "Not allowed" there.

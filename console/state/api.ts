@@ -84,7 +84,8 @@ async function sendOnce<Json>(
   served?: (headers: Headers) => void,
 ): Promise<Json> {
   // The browser would remove a path segment `.` or `..`, and send the request to another route.
-  if (/^[^?]*\/\.\.?([/?]|$)/.test(path)) throw invalid("a URL cannot contain the name . or .., so use POST /txn");
+  if (/^[^?]*\/\.\.?([/?]|$)/.test(path))
+    throw invalid("a URL cannot contain the name . or .., so the console cannot change it");
   const transport = isGlobal ? transportOf("default") : transportOf();
   const deadline = AbortSignal.timeout(timeoutMs);
   try {

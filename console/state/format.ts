@@ -3,6 +3,12 @@ import { hexOfByte, utf8In } from "./names.ts";
 
 export { visible } from "../../src/support/text/visible.ts";
 
+/** Escapes the white space at both ends of a name, as `visible` escapes other characters that nobody can see. */
+export const withOuterSpaces = (text: string): string =>
+  text.replaceAll(/^\s+|(?<!\s)\s+$/g, (spaces) =>
+    spaces.replaceAll(/\s/g, (space) => `\\u${space.charCodeAt(0).toString(16).padStart(4, "0")}`),
+  );
+
 export const countText = (count: number): string => count.toLocaleString("en");
 
 /** As in "1 key" and "3 keys". */

@@ -79,8 +79,19 @@ export function fieldsOf(document: Document, schema: Schema = {}): readonly Fiel
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
+/** These routes concern no namespace. */
+const globalPath = /^\/(tokens|namespaces|time)(\/|$)/;
+
+interface Target {
+  readonly url: string;
+  readonly namespace: string;
+  readonly needsToken: boolean;
+}
+
 /** The example of an operation as a shell command. */
-export function curlOf(document: Document, operation: Operation, url: string, needsToken: boolean): string {
+export function curlOf(document: Document, operation: Operation, { url, namespace, needsToken }: Target): string {
+  const below =
+    namespace === "default" || globalPath.test(operation.path) ? "" : `/ns/${encodeURIComponent(namespace)}`;
   const { method, parameters = [], requestBody } = operation;
   const given = parameters.map((one) => resolved(document, one)).filter(({ example }) => example !== undefined);
   const valueOf = (name: string): string => encodeURIComponent(given.find((one) => one.name === name)?.example ?? name);
@@ -96,7 +107,7 @@ export function curlOf(document: Document, operation: Operation, url: string, ne
     method !== "GET" && `-X ${method}`,
     needsToken && '-H "Authorization: Bearer $SYNOD_TOKEN"',
     type !== undefined && body,
-    quoted(`${url}${path}${query.length === 0 ? "" : `?${query.join("&")}`}`),
+    quoted(`${url}${below}${path}${query.length === 0 ? "" : `?${query.join("&")}`}`),
   ]
     .filter(Boolean)
     .join(" ");

@@ -5,7 +5,7 @@ import { Empty, Loaded, Panel } from "../parts/panel.tsx";
 import { Table } from "../parts/table.tsx";
 import { Block, JsonBlock } from "../parts/value.tsx";
 import { View } from "../parts/view.tsx";
-import { linkTo, serverUrl } from "../state/address.ts";
+import { address, linkTo, serverUrl } from "../state/address.ts";
 import { capitalized } from "../state/format.ts";
 import type { Name } from "../state/names.ts";
 import { useFilterText } from "../state/place.ts";
@@ -119,7 +119,11 @@ function Description({ document, operation }: { readonly document: Document; rea
     ...resolved(document, one),
   }));
   const success = responses[0]?.content?.["application/json"];
-  const curl = curlOf(document, operation, serverUrl, session.value.token !== null);
+  const curl = curlOf(document, operation, {
+    url: serverUrl,
+    namespace: address.value.namespace,
+    needsToken: session.value.token !== null,
+  });
   const bodyFields = fieldsOf(document, operation.requestBody?.content["application/json"]?.schema);
   const parameterFields = parameters.map(({ name, in: kind, description, required }) => ({
     name,

@@ -5,7 +5,7 @@ import type { SynodError } from "../../../src/client/error.ts";
 import type { DecisionJson } from "../../../src/client/json-types.ts";
 import { decodeValue } from "../../../src/client/keys/encoding.ts";
 import { announce } from "../../parts/announcer.tsx";
-import { Form } from "../../parts/controls.tsx";
+import { Form, OuterSpaces } from "../../parts/controls.tsx";
 import { Icon } from "../../parts/icon.tsx";
 import { Code } from "../../parts/inline.tsx";
 import { Problem } from "../../parts/problem.tsx";
@@ -13,6 +13,7 @@ import { previewOf } from "../../parts/value.tsx";
 import { useRules } from "../../state/access.ts";
 import { linkTo } from "../../state/address.ts";
 import { failureOf, write } from "../../state/api.ts";
+import { useDraft } from "../../state/drafts.ts";
 import { countText } from "../../state/format.ts";
 import { path } from "../../state/names.ts";
 import { Majority, useRegions } from "./majority.tsx";
@@ -30,8 +31,12 @@ export const ChosenValue = ({ of: { value, encoding } }: { readonly of: Decision
 
 /** @param first the texts with which the fields begin. */
 export function Proposal(first: { readonly id: string; readonly value?: string }): VNode {
-  const [id, setId] = useState(first.id);
-  const [value, setValue] = useState(first.value ?? "");
+  const [typed, setTyped] = useDraft<{ readonly id: string; readonly value: string; readonly over: string }>();
+  const [sentId, setSentId] = useState<string | null>(null);
+  const blank = sentId === null ? { value: "", ...first } : { id: sentId, value: "" };
+  const { id, value } = typed?.over === first.id ? typed : blank;
+  const setId = (next: string): void => setTyped({ id: next, value, over: first.id });
+  const setValue = (next: string): void => setTyped({ id, value: next, over: first.id });
   const [result, setResult] = useState<Result | null>(null);
   const [error, setError] = useState<SynodError | null>(null);
   const [isSending, setSending] = useState(false);
@@ -55,7 +60,8 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
       setResult({ decision, tookMs: Math.ceil(performance.now() - sentAt) });
       if (output.current === null) announce(`${headlineOf(decision)} for ${id}`);
       // A second click would send a new proposal, and report that it has lost against the first.
-      setValue("");
+      setSentId(id);
+      setTyped(undefined);
     } catch (thrown) {
       const failure = failureOf(thrown);
       if (output.current === null) announce(`The proposal for ${id} failed: ${failure.message}`);
@@ -88,6 +94,8 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
           Propose
         </button>
       </div>
+      <OuterSpaces of={id} />
+      <OuterSpaces of={value} />
       <RegionSwitches />
       {error !== null && <Problem error={error} isWrite />}
       {error?.outcome === "unknown" && <p>Propose the same value again to learn whether it has won.</p>}

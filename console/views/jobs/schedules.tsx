@@ -49,6 +49,9 @@ function targetOf({ job, run }: Listed): VNode {
 const lastOf = ({ last }: Listed): VNode =>
   last === undefined ? <Muted>never</Muted> : <Time at={Date.parse(last.at)} />;
 
+const nextOf = ({ nextAt, offset = 0 }: Listed): VNode =>
+  nextAt === undefined ? <Muted>none</Muted> : <Time at={Date.parse(nextAt) + offset * 1000} />;
+
 export function Schedules(): VNode {
   const list = useList("/schedules", { limit: 200 }, ({ schedules }: SchedulePageJson) => schedules);
   return (
@@ -69,6 +72,7 @@ export function Schedules(): VNode {
           ["Starts", targetOf],
           ["Started", ({ started }) => <Count of={started} />, "number"],
           ["Last start", lastOf],
+          ["Next start", nextOf],
         ]}
       />
     </View>

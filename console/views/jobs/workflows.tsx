@@ -86,7 +86,10 @@ export function Workflow({ name }: { readonly name: Name }): VNode {
 }
 
 function Runs({ name, counts }: { readonly name: Name; readonly counts: WorkflowJson["runs"] | undefined }): VNode {
-  const first = useDefaultTab((["failed", ...states] as const).find((one) => (counts?.[one] ?? 0) > 0) ?? "running");
+  const first = useDefaultTab(
+    "state",
+    (["failed", ...states] as const).find((one) => (counts?.[one] ?? 0) > 0) ?? "running",
+  );
   const state = states.find((one) => one === parameter("state").text) ?? first;
   const at = path`/workflows/${name}/runs`;
   const list = useList(at, { state, order: chosenOrder(), limit: 100 }, ({ runs }: RunPageJson) => runs);

@@ -4,7 +4,7 @@ import type { Column } from "../../parts/table.tsx";
 import { linkTo } from "../../state/address.ts";
 
 interface Change {
-  readonly author: string | undefined;
+  readonly author?: string | undefined;
 }
 
 /** Returns no column if no change has an author, as with the root token or a server without tokens. */

@@ -22,6 +22,9 @@ export function AddToCounter({ name }: { readonly name: Name }): VNode {
         aria-label="Amount to add to the counter"
         placeholder="Amount, such as -1"
         value={text}
+        onKeyDown={({ key, repeat, currentTarget }) => {
+          if (key === "Enter" && !repeat) currentTarget.parentElement?.querySelector("button")?.click();
+        }}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
       {isInteger(text) ? (

@@ -13,6 +13,7 @@ import { Empty } from "../../parts/panel.tsx";
 import { Problem } from "../../parts/problem.tsx";
 import { shownBytes, Value } from "../../parts/value.tsx";
 import { failureOf, write } from "../../state/api.ts";
+import { useDraft } from "../../state/drafts.ts";
 import { bytesOfHex, bytesText, hexText, indented, plainText } from "../../state/format.ts";
 import type { Name } from "../../state/names.ts";
 import { putRequest, readKey, type Stored } from "./entry.ts";
@@ -43,6 +44,13 @@ function bytesOf(draft: Draft): Uint8Array {
 
 const looksLikeJson = (draft: Draft): boolean => draft.form === "text" && /^\s*[{[]/.test(draft.text);
 
+/** An edit that is not saved. */
+export interface Edit {
+  readonly name: Name;
+  readonly over: Stored | null;
+  readonly draft: Draft;
+}
+
 interface Props {
   readonly name: Name;
   /** The version that the user began with. Null for a new key. */
@@ -54,7 +62,13 @@ interface Props {
 }
 
 export function Editor({ name, over, saved, cancel, children }: Props): VNode {
-  const [draft, setDraft] = useState(() => draftOf(over?.bytes ?? new Uint8Array()));
+  const [edit, setEdit] = useDraft<Edit>();
+  const [first] = useState(() => ({ name, draft: draftOf(over?.bytes ?? new Uint8Array()) }));
+  const { draft } = edit ?? first;
+  const setDraft = (next: Draft): void => setEdit({ name, over, draft: next });
+  useLayoutEffect(() => {
+    if (name.encoded !== (edit ?? first).name.encoded) setDraft(draft);
+  }, [name.encoded]);
   const [error, setError] = useState<SynodError | null>(null);
   const [found, setFound] = useState<{ readonly key: string; readonly other: Stored | null } | null>(null);
   const [isSending, setSending] = useState(false);
@@ -70,6 +84,7 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
     setSending(true);
     try {
       await write(putRequest(name, bytesOf(draft), seen));
+      setEdit(undefined);
       announce("The value is saved");
       if (isShown()) saved();
     } catch (thrown) {
@@ -96,6 +111,11 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
     }
     setDraft(draftOf(new Uint8Array(await file.arrayBuffer())));
     setError(null);
+  }
+
+  function discard(): void {
+    setEdit(undefined);
+    cancel();
   }
 
   const label = `${conflict === null ? "Value" : "Your value"}${draft.form === "hex" ? " in hex" : ""}`;
@@ -146,7 +166,7 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
             onChange={({ currentTarget }) => void load(currentTarget)}
           />
         </label>
-        <button type="button" onClick={cancel}>
+        <button type="button" onClick={discard}>
           Cancel
         </button>
         {conflict === null && (

@@ -1,6 +1,8 @@
 /** The stored versions of a key, the difference between two of them, and a button that restores a version. */
 import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
 import { SynodError } from "../../../src/client/error.ts";
+import type { EntryJson } from "../../../src/client/json-types.ts";
 import { decodeValue } from "../../../src/client/keys/encoding.ts";
 import { Action } from "../../parts/action.tsx";
 import { Badge, Code, Muted, Time } from "../../parts/inline.tsx";
@@ -8,8 +10,9 @@ import { Empty, Loaded, Panel } from "../../parts/panel.tsx";
 import { Table } from "../../parts/table.tsx";
 import { previewOf, shownBytes, Value } from "../../parts/value.tsx";
 import { linkWith, parameter } from "../../state/address.ts";
-import { indented, plainText } from "../../state/format.ts";
+import { countText, indented, plainText } from "../../state/format.ts";
 import type { Name } from "../../state/names.ts";
+import { usePlace } from "../../state/place.ts";
 import { useResource } from "../../state/resource.ts";
 import { authorColumn } from "./author.tsx";
 import { changesOf } from "./changes.ts";
@@ -29,31 +32,35 @@ interface Version {
 interface Versions {
   /** The newest first. */
   readonly versions: readonly Version[];
+  /** How many versions were asked for. The server has older ones if there are more. */
+  readonly wanted: number;
   /** Where the next read continues. */
   readonly next: string;
 }
 
-const keptVersions = 50;
+const firstVersions = 50;
 
-/** Adds the versions after the `known` ones, up to the current revision. */
-async function readVersions(key: Name, signal: AbortSignal, known?: Versions): Promise<Versions> {
-  let { versions, next } = known ?? { versions: [], next: "1" };
+/** @param entry null for a deletion. */
+function versionOf(revision: number, entry: EntryJson | null, author?: string, at?: number): Version {
+  const bytes = entry && decodeValue(entry.value ?? "", entry.encoding);
+  return { revision, author, at, bytes, preview: bytes === null ? "" : previewOf(bytes) };
+}
+
+/** Adds the versions after the known ones, up to the current revision. */
+async function readVersions(key: Name, signal: AbortSignal, { versions, wanted, next }: Versions): Promise<Versions> {
   let last = Infinity;
   const fail = (): never => {
     throw new SynodError("network", "the history could not be read to its end", { retryable: true });
   };
+  // A trimmed history still has the value that its first change has replaced, but no longer the change that wrote it.
+  const previous = versions.length === 0 && next !== "1";
   try {
-    for await (const step of changesOf({ key, times: "true" }, next, signal, fail)) {
+    for await (const step of changesOf({ key, times: true, previous }, next, signal, fail)) {
       for (const change of step.changes) {
-        const bytes = change.type === "put" ? decodeValue(change.value ?? "", change.encoding) : null;
-        const version = {
-          revision: change.modRevision,
-          author: change.author,
-          at: step.at,
-          bytes,
-          preview: bytes === null ? "" : previewOf(bytes),
-        };
-        versions = [version, ...versions.slice(0, keptVersions - 1)];
+        const replaced = change.previous;
+        if (replaced && versions.length === 0) versions = [versionOf(replaced.modRevision, replaced)];
+        const version = versionOf(change.modRevision, change.type === "put" ? change : null, change.author, step.at);
+        versions = [version, ...versions.slice(0, wanted)];
       }
       [next, last] = [step.next, step.head ?? last];
       if (Number.parseInt(next, 10) > last) break;
@@ -61,21 +68,29 @@ async function readVersions(key: Name, signal: AbortSignal, known?: Versions): P
   } catch (error) {
     if (!SynodError.is(error, "revision-compacted")) throw error;
     const first = Math.max(Number.parseInt(next, 10) + 1, Number(error.details["compactedRevision"]));
-    return readVersions(key, signal, { versions: [], next: String(first) });
+    return readVersions(key, signal, { versions: [], wanted, next: String(first) });
   }
-  return { versions, next };
+  return { versions, wanted, next };
 }
 
 export function History({ name, stored }: { readonly name: Name; readonly stored: Stored | null }): VNode {
+  const [count, setCount] = usePlace("versions", firstVersions);
+  // The resource keeps its first `load`.
+  const latestCount = useRef(count);
+  latestCount.current = count;
   const history = useResource<Versions>(
     name.encoded,
-    async (signal, known) => readVersions(name, signal, known),
+    async (signal, known) => {
+      const wanted = latestCount.current;
+      return readVersions(name, signal, known?.wanted === wanted ? known : { versions: [], wanted, next: "1" });
+    },
     Infinity,
-    stored?.modRevision,
+    `${stored?.modRevision} ${count}`,
   );
-  const versions = history.data?.versions ?? [];
+  const { versions: all = [], wanted = count } = history.data ?? {};
+  const versions = all.slice(0, wanted);
   const at = versions.findIndex(({ revision }) => String(revision) === parameter("at").text);
-  const [chosen, before] = at < 0 ? [] : [versions[at], versions[at + 1]];
+  const [chosen, before] = at < 0 ? [] : [all[at], all[at + 1]];
   const revisionCell = ({ revision, bytes }: Version): VNode => (
     <span class="named">
       <Code of={String(revision)} href={bytes === null ? undefined : linkWith({ at: revision })} />
@@ -88,7 +103,7 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
       <Action
         label="Restore"
         request={putRequest(name, bytes, stored)}
-        question={`Write the value of revision ${revision} as a new version of this key?`}
+        question={`Write the value of revision ${revision} as a new version of this key?${stored === null ? " The key will be permanent, even if it had a ttl or a lease." : ""}`}
         done="The value is restored"
       />
     );
@@ -105,7 +120,7 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
           <Value bytes={chosen.bytes} name={name.text} />
         </Panel>
       )}
-      <Panel title="History" tools={versions.length === keptVersions && <Muted>The last {keptVersions} changes</Muted>}>
+      <Panel title="History">
         <Loaded from={history}>
           {() =>
             versions.length === 0 ? (
@@ -131,6 +146,12 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
             )
           }
         </Loaded>
+        {all.length > wanted && (
+          <div class="panel-foot">
+            <Muted>The last {countText(wanted)} changes</Muted>
+            <button onClick={() => setCount(wanted * 4)}>Load older changes</button>
+          </div>
+        )}
       </Panel>
     </>
   );

@@ -3,18 +3,19 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../../parts/access.tsx";
 import { Action } from "../../parts/action.tsx";
-import { Copy } from "../../parts/controls.tsx";
+import { Copy, OuterSpaces } from "../../parts/controls.tsx";
 import { Code, Time } from "../../parts/inline.tsx";
 import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
 import { Value } from "../../parts/value.tsx";
 import { focusTitle, View } from "../../parts/view.tsx";
 import { useRefusal } from "../../state/access.ts";
 import { go, linkTo } from "../../state/address.ts";
+import { useDraft } from "../../state/drafts.ts";
 import { bytesText } from "../../state/format.ts";
 import { nameInAddress, nameOf, type Name } from "../../state/names.ts";
 import { useResource } from "../../state/resource.ts";
 import { AddToCounter, isCounter } from "./counter.tsx";
-import { Editor } from "./editor.tsx";
+import { Editor, type Edit } from "./editor.tsx";
 import { deleteRequest, putRequest, readKey, type Stored } from "./entry.ts";
 import { History } from "./history.tsx";
 import { foldersAbove } from "./keys.tsx";
@@ -26,7 +27,8 @@ export function Key({ name }: { readonly name: Name }): VNode {
     readKey(name, signal, known),
   );
   const { data: stored } = key;
-  const [editing, setEditing] = useState<{ readonly over: Stored | null } | null>(null);
+  const [unsaved] = useDraft<Edit>();
+  const [editing, setEditing] = useState<{ readonly over: Stored | null } | null>(unsaved ?? null);
   const refusal = useRefusal("Edit", putRequest(name, new Uint8Array(), null));
   const endEditing = (): void => {
     setEditing(null);
@@ -99,7 +101,8 @@ export function Key({ name }: { readonly name: Name }): VNode {
 
 /** @param name a prefix with which the key's field is filled at first. */
 export function NewKey({ name: prefix }: { readonly name: Name }): VNode {
-  const [text, setText] = useState(prefix.text);
+  const [unsaved] = useDraft<Edit>();
+  const [text, setText] = useState((unsaved?.name ?? prefix).text);
   const name = prefix.isText ? nameOf(text) : nameInAddress(text);
   return (
     <View title="New key" above={[["Keys", linkTo("keys")]]} source={null}>
@@ -121,6 +124,7 @@ export function NewKey({ name: prefix }: { readonly name: Name }): VNode {
               onInput={({ currentTarget }) => setText(currentTarget.value)}
             />
           </label>
+          <OuterSpaces of={text} />
         </Editor>
       </Panel>
     </View>

@@ -15,6 +15,7 @@ import { address, linkTo, parameter, serverUrl } from "../../state/address.ts";
 import { failureOf } from "../../state/api.ts";
 import { countText } from "../../state/format.ts";
 import { nameOf, path, queryOf, type Name } from "../../state/names.ts";
+import { useFilterText, usePlace } from "../../state/place.ts";
 import type { Resource } from "../../state/resource.ts";
 import { session } from "../../state/settings.ts";
 import { authorColumn } from "./author.tsx";
@@ -22,11 +23,12 @@ import { changesOf } from "./changes.ts";
 
 interface Row {
   readonly id: number;
-  readonly key: Name;
-  readonly revision: number;
+  /** Null: the row marks a gap. */
+  readonly key: Name | null;
+  readonly revision?: number;
   /** Null: the key was deleted. */
   readonly preview: string | null;
-  readonly author: string | undefined;
+  readonly author?: string | undefined;
   readonly receivedAt: number;
 }
 
@@ -34,6 +36,16 @@ interface Row {
 interface Feed extends Resource<readonly Row[]> {
   readonly waiting: number;
 }
+
+/** What a watch has received, and where it continues. */
+interface Received {
+  rows: readonly Row[];
+  count: number;
+  place: string | null;
+}
+
+/** The watches that the user has left, so that Back can continue them. */
+const left = new Map<string, Received>();
 
 const keptRows = 200;
 const renderingMs = 500;
@@ -50,27 +62,34 @@ const rowOf = (change: ChangeJson, id: number): Row => ({
 });
 
 /** Keeps a watch open while requests are allowed, and resumes it without a gap. @returns a function that ends it. */
-function follow(prefix: Name, show: (feed: Feed) => void): () => void {
-  let feed: Feed = { waiting: 0 };
-  let [shown, rows, count] = [feed, [] as readonly Row[], 0];
-  let place: string | null = null;
+function follow(prefix: Name, got: Received, show: (feed: Feed) => void): () => void {
+  let feed: Feed = { data: got.place === null ? undefined : got.rows, waiting: 0 };
+  let shown: Feed | undefined;
   let stream: AbortController | null = null;
   let hasFailed = false;
   let { refreshes } = activity.value;
 
-  async function read({ signal }: AbortController): Promise<void> {
+  function add(newestFirst: readonly Row[], count: number, place: string | null): void {
+    got.rows = [...newestFirst, ...got.rows].slice(0, keptRows);
+    got.place = place;
+    feed = { data: feed.data ?? [], at: Date.now(), waiting: feed.waiting + count };
+  }
+
+  async function read(signal: AbortSignal): Promise<void> {
     const broken = (): void => {
       feed = { ...feed, error: new SynodError("network", "the stream is interrupted, and continues without a gap") };
     };
     try {
-      for await (const { changes, next } of changesOf({ prefix }, place, signal, broken)) {
-        const newest = changes.slice(-keptRows).map((change) => rowOf(change, (count += 1)));
-        [rows, place] = [[...newest.toReversed(), ...rows].slice(0, keptRows), next];
-        feed = { data: feed.data ?? [], at: Date.now(), waiting: feed.waiting + changes.length };
+      for await (const { changes, next } of changesOf({ prefix }, got.place, signal, broken)) {
+        const newest = changes.slice(-keptRows).map((change) => rowOf(change, (got.count += 1)));
+        add(newest.toReversed(), changes.length, next);
       }
     } catch (error) {
       if (signal.aborted) return;
-      if (SynodError.is(error, "revision-compacted")) place = null;
+      if (SynodError.is(error, "revision-compacted") && got.place !== null) {
+        add([{ id: (got.count += 1), key: null, preview: null, receivedAt: Date.now() }], 1, null);
+        return read(signal);
+      }
       feed = { ...feed, error: failureOf(error) };
       hasFailed = true;
     }
@@ -78,7 +97,7 @@ function follow(prefix: Name, show: (feed: Feed) => void): () => void {
 
   function render(isDemanded = false): void {
     if (feed.waiting > 0 && (isDemanded || (!isFrozen() && scrollY < topPixels)))
-      feed = { ...feed, data: rows, waiting: 0 };
+      feed = { ...feed, data: got.rows, waiting: 0 };
     if (feed !== shown) show((shown = feed));
   }
 
@@ -89,12 +108,13 @@ function follow(prefix: Name, show: (feed: Feed) => void): () => void {
       stream?.abort();
       [stream, hasFailed] = [null, false];
     }
-    if (mayRequest() && stream === null) void read((stream = new AbortController()));
+    if (mayRequest() && stream === null) void read((stream = new AbortController()).signal);
     if (isRefreshed) render(true);
   }
 
   const [remove, timer] = [onActivity(plan), setInterval(render, renderingMs)];
   plan();
+  render();
   return () => {
     remove();
     clearInterval(timer);
@@ -108,12 +128,24 @@ function curlOf(prefix: Name): string {
   return `curl -N${token} '${url.replaceAll("'", "%27")}'`;
 }
 
+function valueCell({ key, preview }: Row): VNode | string {
+  if (key === null) return "Changes may be missing here, because the history no longer had them";
+  return preview === null ? <Badge tone="off">deleted</Badge> : <Code of={preview} />;
+}
+
 export function Watch(): VNode {
   const prefix = parameter("prefix");
   const [feed, setFeed] = useState<Feed>({ waiting: 0 });
+  const [watched, setWatched] = usePlace<string | null>("watched", null);
+  const [filter] = useFilterText();
   useEffect(() => {
-    setFeed({ waiting: 0 });
-    return follow(prefix, setFeed);
+    const id = `${address.value.namespace} ${prefix.encoded}`;
+    // Another API token must not see what this one has received.
+    const own = `${id} ${session.value.token}`;
+    const got = (watched === id ? left.get(own) : undefined) ?? { rows: [], count: 0, place: null };
+    left.set(own, got);
+    setWatched(id);
+    return follow(prefix, got, setFeed);
   }, [prefix.encoded]);
   const list = { ...feed, data: feed.data && { rows: feed.data, cursor: null }, cursors: [], turnTo: () => undefined };
   const showNew = (): void => {
@@ -143,15 +175,14 @@ export function Watch(): VNode {
         }
         idOf={({ id }) => id}
         textOf={({ key, preview, revision, receivedAt }) =>
-          `${key.text} ${preview ?? ""} ${revision} ${timeForms(receivedAt)}`
+          key === null ? filter : `${key.text} ${preview ?? ""} ${revision} ${timeForms(receivedAt)}`
         }
         columns={[
-          ["Key", ({ key }) => <Code of={key} href={linkTo("keys", key)} />],
           [
-            "Value",
-            ({ preview }) => (preview === null ? <Badge tone="off">deleted</Badge> : <Code of={preview} />),
-            "wide",
+            "Key",
+            ({ key }) => (key === null ? <Badge tone="warn">gap</Badge> : <Code of={key} href={linkTo("keys", key)} />),
           ],
+          ["Value", valueCell, "wide"],
           ...authorColumn(feed.data ?? []),
           ["Revision", ({ revision }) => revision, "number"],
           ["Received", ({ receivedAt }) => <Time at={receivedAt} relative={false} />],

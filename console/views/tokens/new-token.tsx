@@ -2,15 +2,16 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { isUnnamed, kinds, verbs, type Kind, type Verb } from "../../../src/tokens/rules.ts";
-import type { SynodError } from "../../../src/client/error.ts";
+import { invalid, type SynodError } from "../../../src/client/error.ts";
 import type { TokenJson } from "../../../src/client/json-types.ts";
-import { Copy, Dialog, Form } from "../../parts/controls.tsx";
+import { Copy, Dialog, Form, OuterSpaces } from "../../parts/controls.tsx";
 import { Panel } from "../../parts/panel.tsx";
 import { Problem } from "../../parts/problem.tsx";
 import { Block } from "../../parts/value.tsx";
 import { View } from "../../parts/view.tsx";
 import { address, go, linkTo } from "../../state/address.ts";
 import { failureOf, jsonBody, write } from "../../state/api.ts";
+import { useDraft } from "../../state/drafts.ts";
 
 /** The response to creating or rotating a token. */
 export type WithSecret = TokenJson & { readonly secret: string };
@@ -35,25 +36,42 @@ interface Draft {
   readonly may: readonly Verb[];
 }
 
+interface Typed {
+  readonly name: string;
+  readonly days: string;
+  readonly drafts: readonly Draft[];
+}
+
 const dayMs = 86_400_000;
+
+/** The manual and `synod token` end a prefix with `*`. */
+const prefixIn = (text: string): string => text.replace(/\*$/, "");
 
 export function NewToken(): VNode {
   const first: Draft = { ns: address.value.namespace, on: "keys", prefix: "", may: ["read"] };
-  const [drafts, setDrafts] = useState<readonly Draft[]>([first]);
+  const [typed = { name: "", days: "", drafts: [first] }, setTyped] = useDraft<Typed>();
+  const { name, days, drafts } = typed;
+  const setDrafts = (next: readonly Draft[]): void => setTyped({ ...typed, drafts: next });
   const [error, setError] = useState<SynodError | null>(null);
   const [created, setCreated] = useState<WithSecret | null>(null);
   const [isSending, setSending] = useState(false);
 
-  async function create(name: string, days: string): Promise<void> {
+  async function create(): Promise<void> {
     if (isSending) return;
+    const empty = drafts.findIndex(({ may }) => may.length === 0);
+    if (empty >= 0) return setError(invalid(`rule ${empty + 1} allows nothing: tick at least one of its boxes`));
     setSending(true);
-    const rules = drafts.map(({ prefix, ...rule }) =>
-      prefix === "" || isUnnamed(rule.on) ? rule : { ...rule, prefix },
-    );
+    const rules = drafts.map(({ prefix: text, ...rule }) => {
+      const prefix = prefixIn(text);
+      return prefix === "" || isUnnamed(rule.on) ? rule : { ...rule, prefix };
+    });
     const expiry = days !== "" && { expires: Date.now() + Number(days) * dayMs };
     const body = jsonBody({ name, rules, ...expiry });
     await write<WithSecret>({ method: "POST", path: "/tokens", ...body, isUnkeyed: true }).then(
-      setCreated,
+      (token) => {
+        setCreated(token);
+        setTyped(undefined);
+      },
       (thrown: unknown) => setError(failureOf(thrown)),
     );
     setSending(false);
@@ -68,15 +86,27 @@ export function NewToken(): VNode {
     >
       {created !== null && <SecretDialog secret={created.secret} close={() => go(linkTo("tokens", created.name))} />}
       <Panel title="Name and rules">
-        <Form class="form" submit={(field) => void create(field("name"), field("days"))}>
+        <Form class="form" submit={() => void create()}>
           <div class="inputs">
             <label>
               Name
-              <input name="name" required placeholder="orders-api" autocapitalize="off" />
+              <input
+                required
+                placeholder="orders-api"
+                autocapitalize="off"
+                value={name}
+                onInput={({ currentTarget }) => setTyped({ ...typed, name: currentTarget.value })}
+              />
             </label>
             <label>
               Expires after days
-              <input name="days" type="number" min="1" placeholder="as your token" />
+              <input
+                type="number"
+                min="1"
+                placeholder="as your token"
+                value={days}
+                onInput={({ currentTarget }) => setTyped({ ...typed, days: currentTarget.value })}
+              />
             </label>
           </div>
           {drafts.map((draft, at) => (
@@ -95,7 +125,7 @@ export function NewToken(): VNode {
             <button type="button" class="first" onClick={() => setDrafts([...drafts, first])}>
               Add a rule
             </button>
-            <a class="button" href={linkTo("tokens")}>
+            <a class="button" href={linkTo("tokens")} onClick={() => setTyped(undefined)}>
               Cancel
             </a>
             <button class="primary" aria-disabled={isSending}>
@@ -156,6 +186,7 @@ function RuleFields({
           </label>
         ))}
       </div>
+      {!isUnnamed(on) && <OuterSpaces of={prefix} />}
     </>
   );
 }

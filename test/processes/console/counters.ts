@@ -11,6 +11,10 @@ it("adds to a counter that another client has changed meanwhile", async () => {
   await button("Add").click();
   await page.locator("pre", { hasText: "107" }).first().waitFor();
   expect(await violationsOf(page)).toEqual([]);
+
+  await page.getByLabel("Amount to add").fill("20");
+  await page.getByLabel("Amount to add").press("Enter");
+  await page.locator("pre", { hasText: "127" }).first().waitFor();
 });
 
 it("leads from the lock of once to its result", async () => {

@@ -195,14 +195,34 @@ it("shows the history with differences, also after a compaction, and restores a 
   await ask("POST", "/compaction", { revision });
   await show("keys/a");
   const values = async (): Promise<string[]> => rows.locator(".wide").allInnerTexts();
-  expect(await values()).toEqual(["deleted", "same new", "same old"]);
+  expect(await values()).toEqual(["deleted", "same new", "same old", "compacted"]);
   expect(await rows.locator("time").count()).toBe(3);
   await rows.getByRole("link", { name: String(revision + 1) }).click();
   await loaded(page);
   expect(await page.locator("pre").first().textContent()).toBe("  same\n- old\n+ new\n");
-  await confirm("Restore", rows.last());
-  await expect.poll(values).toEqual(["same old", "deleted", "same new", "same old"]);
+  await confirm("Restore", rows.nth(2));
+  await expect.poll(values).toEqual(["same old", "deleted", "same new", "same old", "compacted"]);
   expect((await synod.get("a"))?.text()).toBe("same\nold");
+});
+
+it("loads older changes, and says that a restored key will not expire", async () => {
+  const { synod, page, show, sees, rows, button } = await createFixture();
+  await Promise.all(Array.from({ length: 50 }, async (_, at) => synod.put("a", String(at), { ttl: 600 })));
+  await show("keys/a");
+  expect([await rows.count(), await button("Load older changes").count()]).toEqual([50, 0]);
+  await button("Restore").first().click();
+  expect(await page.getByRole("dialog").innerText()).not.toContain("permanent");
+  await page.keyboard.press("Escape");
+
+  await synod.put("a", "last", { ttl: 1 });
+  await expect.poll(async () => synod.get("a")).toBeNull();
+  await button("Refresh").click();
+  await sees("This key does not exist");
+  await button("Load older changes").click();
+  await expect.poll(async () => rows.count()).toBe(52);
+  expect(await button("Load older changes").count()).toBe(0);
+  await button("Restore").first().click();
+  await page.getByRole("dialog").getByText("The key will be permanent").waitFor();
 });
 
 it("shows markup in keys, values, jobs, owners and checks as text", async () => {

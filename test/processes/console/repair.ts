@@ -125,12 +125,12 @@ it("[J104] retries without the undone step only if the box is ticked", async () 
   const dialog = page.getByRole("dialog");
   await dialog.getByLabel("Retry from").selectOption({ label: "Where the run stopped" });
   await button("Retry run", dialog).click();
-  await dialog.getByText("Name the earliest undone step").waitFor();
+  await dialog.getByText('or tick "Retry anyway"').waitFor();
 
   await dialog.getByLabel("Retry anyway").check();
   await button("Retry run", dialog).click();
   await dialog.waitFor({ state: "detached" });
-  expect(writesOf(fixture)).toEqual(["{}", '{"force":true}']);
+  expect(writesOf(fixture)).toEqual(['{"force":true}']);
 });
 
 it("repeats the review of a run that is done", async () => {

@@ -40,6 +40,43 @@ it("asks for a token in the middle of an edit, and keeps the view, the text and 
   expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
 });
 
+it("names the signed-in token, and shows it to a holder who may not read tokens", async () => {
+  const fixture = await createFixture();
+  const { url, namespace, page, button, sees } = fixture;
+  await guardOrigin(fixture);
+  await page.goto(`${url}/#/keys?ns=${namespace}`);
+  await signIn(fixture, await tokenFor(fixture, [{ on: "keys", prefix: "orders/", may: ["read"] }]));
+  await page.getByRole("link", { name: `Signed in as ${namespace}` }).click();
+  await sees(new RegExp(`Name${namespace}.*Rules.*orders/`, "s"));
+  expect([await page.locator(".problem").count(), await button("Revoke").count()]).toEqual([0, 0]);
+  expect(await violationsOf(page)).toEqual([]);
+
+  await button("Sign out").click();
+  await signIn(fixture, rootToken);
+  await page.getByRole("link", { name: "Signed in as root" }).click();
+  await sees("Mayeverything");
+});
+
+it("reads a prefix as the manual writes it, keeps the form, and explains a rule without a verb", async () => {
+  const { namespace, page, show, button, sees, ask } = await createFixture();
+  await show("new-token");
+  await page.getByLabel("Name", { exact: true }).fill(namespace);
+  await page.getByLabel("Prefix").fill("orders/* ");
+  await page.getByLabel("Keep the outer spaces").waitFor();
+  await page.getByLabel("Prefix").fill("orders/*");
+  await page.getByRole("link", { name: "Leases" }).click();
+  await page.getByRole("heading", { name: "Leases", level: 1 }).waitFor();
+  await page.goBack();
+
+  await page.getByLabel("read", { exact: true }).uncheck();
+  await button("Create").click();
+  await sees("Rule 1 allows nothing: tick at least one");
+  await page.getByLabel("read", { exact: true }).check();
+  await button("Create").click();
+  await button("Done").waitFor();
+  expect(await ask("GET", `/tokens/${namespace}`)).toMatchObject({ rules: [{ prefix: "orders/", may: ["read"] }] });
+});
+
 it("remembers a token on request, if Synod has its origin to itself", async () => {
   const fixture = await createFixture();
   const { url, namespace, synod, context, page } = fixture;

@@ -18,6 +18,7 @@ import {
 } from "../../../console/state/format.ts";
 import { nameInAddress, nameOf, nameOfBytes, path, queryOf } from "../../../console/state/names.ts";
 import { differenceOf } from "../../../console/views/keys/difference.ts";
+import { isGlobal } from "../../../workers/http/routing/paths.ts";
 import { curlOf, fieldsOf, operationsOf, type Document } from "../../../console/views/openapi.ts";
 import { openApiText } from "../../../workers/features/openapi/routes/document.js";
 
@@ -111,14 +112,20 @@ it("finds a difference that contains both texts", () => {
 it("makes examples and fields of the real OpenAPI document", () => {
   const document = JSON.parse(openApiText) as Document;
   const operations = operationsOf(document);
-  const curl = (id: string, needsToken: boolean): string[] =>
+  const curl = (id: string, needsToken: boolean, namespace = "default"): string[] =>
     operations
       .filter(({ operationId }) => operationId === id)
-      .map((one) => curlOf(document, one, "http://s", needsToken));
+      .map((one) => curlOf(document, one, { url: "http://s", namespace, needsToken }));
   expect(curl("getKey", true)).toEqual([`curl -H "Authorization: Bearer $SYNOD_TOKEN" 'http://s/kv/greeting'`]);
   expect(curl("grantLease", false)).toEqual([`curl -X POST --json '{"ttl":300,"id":"7"}' 'http://s/leases'`]);
+  for (const one of operations) {
+    const [inShop] = curl(one.operationId, false, "shop");
+    expect(inShop?.includes("http://s/ns/shop/"), one.operationId).toBe(!isGlobal(one.path));
+  }
   for (const one of operations)
-    expect(curlOf(document, one, "", false), one.operationId).not.toMatch(/undefined|\{\w+\}/);
+    expect(curlOf(document, one, { url: "", namespace: "default", needsToken: false }), one.operationId).not.toMatch(
+      /undefined|\{\w+\}/,
+    );
   expect(fieldsOf(document, { $ref: "#/components/schemas/LeaseRequest" })).toMatchObject([
     { name: "ttl", kind: "integer", isRequired: true },
     { name: "id", kind: "string", isRequired: false },
