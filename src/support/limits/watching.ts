@@ -88,8 +88,13 @@ export const watchLimits = {
   watchUnackedMessages: 16,
   watchUnackedBytes: 256 * KiB,
   /** The unacknowledged bytes of all WebSockets of a replica. Unread messages occupy the isolate's 128 MB. */
-  watchAllUnackedBytes: 32 * MiB,
-  /** A WebSocket that is blocked for this long, in ms, is closed when the next change occurs. */
+  watchAllUnackedBytes: 24 * MiB,
+  /** Further bytes for the WebSockets that have answered a probe within `watchPromptMs`. Silent ones cannot take them. */
+  watchReserveBytes: 8 * MiB,
+  watchPromptMs: 1_000,
+  /** A WebSocket without unacknowledged messages always gets a page up to this size. All together get 10 MiB at most. */
+  watchSmallPageBytes: 1 * KiB,
+  /** A WebSocket that is blocked for this long, in ms, is closed in the next pass over the sockets. */
   watchBehindMs: 30_000,
   /** A client that sends messages but leaves more than this unread is disconnected. One page of events always fits. */
   watchUnreadBytes: 8 * MiB,

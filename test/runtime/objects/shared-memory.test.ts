@@ -119,18 +119,19 @@ it("[L45] one wide character does not halve what a watch may leave unacknowledge
 });
 
 it("[N1] delays events, and sends them when the memory is free", async () => {
+  onTestFinished(lower({ watchReserveBytes: 0, watchPromptMs: 600_000 }));
   const ns = freshNamespace();
   await put(`${ns}/kv/large`, "x".repeat(limits.requests.valueBytes));
   const sockets: Socket[] = [];
   for (let held = 0; held < limits.memory.reservedEventBytes; held += limits.requests.valueBytes) {
     sockets.push(await Socket.open(ns, "?key=large&revision=1"));
   }
-  const waiting = await Socket.open(ns, "?key=small");
+  const waiting = await Socket.open(ns, "?key=later");
   const free = takeAllMemory();
-  await put(`${ns}/kv/small`, "1");
-  waiting.socket.send(JSON.stringify({ type: "progress" }));
-  expect(await waiting.next()).toMatchObject({ type: "progress", revision: 3, next: "3" });
+  await put(`${ns}/kv/later`, "x".repeat(limits.watches.watchSmallPageBytes));
+  expect(await waiting.events()).toMatchObject({ events: [] });
+  expect(await waiting.progress()).toMatchObject({ type: "progress", revision: 3, next: "3", confirmed: false });
   free();
-  expect(await waiting.events()).toMatchObject({ events: [{ key: "small" }] });
+  expect(await waiting.events()).toMatchObject({ events: [{ key: "later" }] });
   for (const { socket } of [...sockets, waiting]) socket.close(1000);
 });

@@ -188,7 +188,7 @@ describe("the cache of services", () => {
     fill();
     memory.hold("snapshot", limits.store.snapshotChangeBytes);
     expect(cached()).toEqual([large, small]);
-    memory.hold("events", limits.watches.watchAllUnackedBytes);
+    memory.hold("events", limits.watches.watchAllUnackedBytes + limits.watches.watchReserveBytes);
     expect(cached()).toEqual([null, small]);
     fill();
     expect(cached()).toEqual([null, small]);

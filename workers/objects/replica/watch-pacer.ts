@@ -109,7 +109,7 @@ export class WatchPacer {
     return Math.min(pauseMs, Math.max(0, this.#sentAt + pauseMs - Date.now()));
   }
 
-  /** Other objects share the isolate's memory, and no event tells this one when they free some. */
+  /** No pass follows by itself when other objects free memory, when sockets close, or when their time is up. */
   #retryIfMemoryIsShort(running: Running): void {
     if (this.#hasRetryTimer || !this.#sockets.lacksMemory) return;
     this.#hasRetryTimer = true;

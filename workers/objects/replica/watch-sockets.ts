@@ -2,33 +2,40 @@
  * The WebSockets of one replica (SPEC N1-N4). Each is a watch with its own position in the store's history. A "pass"
  * (`sendEvents`) visits every watch and sends the events after its position. `WatchPacer` decides when a pass runs.
  *
- * Events are never queued. A watch is "blocked" while its client, or all clients together, have too much to
- * acknowledge. Its events are then read from the store later. This file never changes the store.
+ * Events are never queued. A watch is "blocked" while its client has too much to acknowledge. Its events are then read
+ * from the store later. This file never changes the store.
+ *
+ * Frozen tabs acknowledge nothing, so they can fill the buffer that all watches share. Closing them at once would also
+ * hit clients that are only slow. So while the buffer is full, each watch gets one message at a time (N8):
+ *
+ * - A small page is sent as usual.
+ * - In place of a large page, the client gets a "probe": an `events` message without events, which costs no memory.
+ * - A client that acknowledges its probe promptly gets the page from the buffer's reserve. A silent one gets no more.
  *
  * The platform keeps hibernating sockets and answers their pings while the object sleeps. A restarted object finds each
  * socket with the position that was last saved in its attachment.
  */
-import { utf8Length } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { MemoryShare } from "../../../src/support/memory/memory-budget.ts";
 import { isTouched, startOf, type EventPosition, type EventQuery } from "../../../src/store/engine/history/events.ts";
 import type { TouchedKeys } from "../../../src/store/engine/history/change-log.ts";
 import type { Store } from "../../../src/store/store.ts";
-import type { Entry } from "../../../src/store/shared/entry.ts";
-import { encodePosition, isBefore, eventJson, wholeRevisions } from "../../../src/wire/watch-codec.ts";
+import { encodePosition, isBefore } from "../../../src/wire/watch-codec.ts";
 import { decodeWatchMessage } from "../../../src/wire/watch-message.ts";
 import type { ObjectAddress } from "../../adapters/port.ts";
 import { closeReason } from "../../http/streams/close-reason.ts";
 import { acceptAwake, type SocketHandlers } from "./awake-socket.ts";
+import { SharedBuffer } from "./shared-buffer.ts";
+import { eventsMessage, keysChangedSince, pageBounds, Pass } from "./watch-pass.ts";
 import {
   acknowledged,
   hasRoom,
   blocked,
   isBlockedTooLong,
+  isProbedLately,
   movedTo,
   openWindow,
   sent,
-  unackedSize,
   windowIn,
   type Window,
 } from "./watch-window.ts";
@@ -49,18 +56,6 @@ const closeCodes = {
   compacted: 4410,
 } as const;
 
-/** A key is UTF-8 with one character for each byte. UTF-8 has no byte 0xff, so that character sorts after all keys. */
-const allKeys = { key: "", end: "\u00ff" } as Window["query"]["range"];
-const pageBounds = { events: limits.watches.watchSocketEvents, bytes: limits.watches.watchSocketBytes, changes: 2_000 };
-
-/** Events from one position on. `text` is null if there are none. */
-interface Page {
-  readonly text: string | null;
-  /** The size of `text` in UTF-8, in which the runtime keeps a message that was sent. */
-  readonly bytes: number;
-  readonly next: EventPosition;
-}
-
 interface Watcher {
   readonly socket: WebSocket;
   /** The query as text. Watches with the same query share the pages that are read. */
@@ -71,36 +66,24 @@ interface Watcher {
   saved: EventPosition;
 }
 
-/** One pass over all sockets: the pages read so far, and how much may still be read. */
-interface Pass {
-  readonly store: Store;
-  readonly now: number;
-  readonly pages: Map<string, Page | "compacted">;
-  changesLeft: number;
-}
-
-function newPass(store: Store, now: number): Pass {
-  return { store, now, pages: new Map(), changesLeft: limits.watches.watchChangesPerRound };
-}
-
 export class WatchSockets {
   readonly #ctx: DurableObjectState;
-  readonly #memory: MemoryShare;
+  readonly #buffer: SharedBuffer;
   readonly #awakeHandlers: SocketHandlers | null;
   readonly #watchers = new Map<WebSocket, Watcher>();
   /** The end of the events at the last pass. A watch at this position needs only newer events. Null: unknown. */
   #sentTo: EventPosition | null = null;
-  /** The bytes that all clients together have not acknowledged: the "shared buffer". */
-  #unackedSize = 0;
-  /** True if a watch is blocked because the shared buffer is full. */
-  #waitsForSharedBuffer = false;
+  /** The watches that have answered their probes promptly and wait for the reserve, in the order of their answers. */
+  readonly #prompt = new Set<Watcher>();
+  /** True if a probe was sent since the last pass began. */
+  #hasProbed = false;
   #hasOldPositions = false;
 
   /** @param awake gets the events of new sockets. If it is null, they hibernate and the platform delivers the events. */
   constructor(ctx: DurableObjectState, memory: MemoryShare, awake: SocketHandlers | null) {
     this.#awakeHandlers = awake;
     this.#ctx = ctx;
-    this.#memory = memory;
+    this.#buffer = new SharedBuffer(memory);
     for (const socket of ctx.getWebSockets()) this.#findOrRestore(socket);
   }
 
@@ -108,9 +91,9 @@ export class WatchSockets {
     return this.#watchers.size;
   }
 
-  /** True if watches wait for the isolate's memory. */
+  /** True if watches wait for room in the shared buffer. */
   get lacksMemory(): boolean {
-    return this.#waitsForSharedBuffer && this.#memory.isExceeded("events");
+    return this.#hasProbed || this.#prompt.size > 0;
   }
 
   /** The replica's address as its sockets have stored it. Null without sockets. */
@@ -148,27 +131,31 @@ export class WatchSockets {
     const end = startOf(store.revision + 1);
     const from = this.#sentTo;
     const touched = from === null ? null : keysChangedSince(store, from);
-    const pass = newPass(store, now);
-    this.#waitsForSharedBuffer = false;
+    const pass = new Pass(store, now);
+    this.#hasProbed = false;
 
-    // A watch that was up to date needs no read of its own, unless one of its keys has changed.
+    for (const watcher of this.#prompt) this.#sendPages(watcher, pass);
     for (const watcher of this.#watchers.values()) {
+      // A watch that was up to date needs no read of its own, unless one of its keys has changed.
       const wasUpToDate = from !== null && !isBefore(watcher.window.next, from);
-      if (wasUpToDate && !isAffected(touched, watcher)) this.#moveTo(watcher, end, store);
+      if (isBlockedTooLong(watcher.window, now)) this.#endTooSlow(watcher);
+      else if (wasUpToDate && !isAffected(touched, watcher)) this.#moveTo(watcher, end, store);
       else this.#sendPages(watcher, pass);
     }
+    // A watch that holds a part of the full buffer must acknowledge in time, even if it has no further events.
+    if (this.#buffer.isFull) for (const watcher of this.#watchers.values()) this.#block(watcher, now);
     this.#sentTo = end;
-    return pass.changesLeft <= 0;
+    return pass.isSpent;
   }
 
   /** Sends events to one watch that is new or was blocked. @returns whether another pass over all watches is needed. */
   sendEventsTo(socket: WebSocket, store: Store, now: number): boolean {
     const watcher = this.#watchers.get(socket);
-    const pass = newPass(store, now);
-    // The room that this watch has freed in the shared buffer may unblock other watches.
-    const othersMayWait = this.#waitsForSharedBuffer;
+    const pass = new Pass(store, now);
     if (watcher !== undefined && !store.loading) this.#sendPages(watcher, pass);
-    return othersMayWait || pass.changesLeft <= 0;
+    // The room that this watch has freed in the shared buffer may unblock other watches.
+    const othersMayGoOn = this.#prompt.size > 0 && (this.#buffer.hasReserve || !this.#buffer.isFull);
+    return othersMayGoOn || pass.isSpent;
   }
 
   /**
@@ -205,15 +192,19 @@ export class WatchSockets {
       case "progress":
         return "progress";
       case "ack":
-        return this.#acknowledge(watcher, decoded.next);
+        return this.#acknowledge(watcher, decoded.next, now);
     }
   }
 
-  /** @param confirmed whether this replica has applied every write that was acknowledged before the client asked. */
-  answerProgress(socket: WebSocket, { revision }: Store, confirmed: boolean): void {
+  /** @param isCurrent whether this replica has applied every write that was acknowledged before the client asked. */
+  answerProgress(socket: WebSocket, { revision }: Store, isCurrent: boolean): void {
     const watcher = this.#watchers.get(socket);
     if (watcher === undefined) return;
-    this.#send(watcher, { type: "progress", revision, next: encodePosition(watcher.window.next), confirmed });
+    const { window } = watcher;
+    // A client knows when its own window is full. It cannot know that other clients have filled the shared buffer.
+    const isBlockedByOthers = this.#prompt.has(watcher) || (window.heldUpSince !== null && hasRoom(window));
+    const confirmed = isCurrent && !(isBlockedByOthers && window.next.revision <= revision);
+    this.#send(watcher, { type: "progress", revision, next: encodePosition(window.next), confirmed });
   }
 
   /** Called when the client closes the connection. Answers with the same close code. */
@@ -230,7 +221,9 @@ export class WatchSockets {
 
   forget(socket: WebSocket): void {
     const watcher = this.#watchers.get(socket);
-    if (watcher !== undefined) this.#addUnacked(-unackedSize(watcher.window));
+    if (watcher === undefined) return;
+    this.#buffer.replace(watcher.window.unacked, []);
+    this.#prompt.delete(watcher);
     this.#watchers.delete(socket);
   }
 
@@ -245,17 +238,18 @@ export class WatchSockets {
       if (isBefore(watcher.saved, watcher.window.next)) this.#save(watcher);
   }
 
-  #acknowledge(watcher: Watcher, position: EventPosition): "unblocked" | "nothing" {
+  #acknowledge(watcher: Watcher, position: EventPosition, now: number): "unblocked" | "nothing" {
     const window = acknowledged(watcher.window, position);
     if (window === null) return this.#refuse(watcher, closeCodes.notUnderstood, "next was never sent");
 
     const hasFreedRoom = window.unacked.length < watcher.window.unacked.length;
+    if (hasFreedRoom && isProbedLately(watcher.window, now)) this.#prompt.add(watcher);
     this.#setWindow(watcher, window);
     this.#save(watcher);
 
     // A watch that is up to date waits for the next pass of `sendEvents`, where watches share their reads.
-    const isBehind = this.#waitsForSharedBuffer || this.#sentTo === null || isBefore(window.next, this.#sentTo);
-    return hasFreedRoom && isBehind ? "unblocked" : "nothing";
+    const isBehind = this.#sentTo === null || isBefore(window.next, this.#sentTo);
+    return hasFreedRoom && (isBehind || this.lacksMemory) ? "unblocked" : "nothing";
   }
 
   /**
@@ -300,22 +294,13 @@ export class WatchSockets {
   #add(socket: WebSocket, window: Window): Watcher {
     const watcher = { socket, queryText: JSON.stringify(window.query), window, saved: window.next };
     this.#watchers.set(socket, watcher);
-    this.#addUnacked(unackedSize(window));
+    this.#buffer.replace([], window.unacked);
     return watcher;
   }
 
   #setWindow(watcher: Watcher, window: Window): void {
-    this.#addUnacked(unackedSize(window) - unackedSize(watcher.window));
+    this.#buffer.replace(watcher.window.unacked, window.unacked);
     watcher.window = window;
-  }
-
-  #addUnacked(size: number): void {
-    this.#unackedSize += size;
-    this.#memory.hold("events", this.#unackedSize);
-  }
-
-  #isSharedBufferFull(): boolean {
-    return this.#unackedSize >= limits.watches.watchAllUnackedBytes || this.#memory.isExceeded("events");
   }
 
   #save(watcher: Watcher): void {
@@ -340,36 +325,43 @@ export class WatchSockets {
     for (;;) {
       const { window } = watcher;
       if (window.next.revision > store.revision) return this.#moveTo(watcher, window.next, store);
-      const isFull = this.#isSharedBufferFull();
-      if (isFull || !hasRoom(window)) return this.#block(watcher, isFull, now);
-      if (pass.changesLeft <= 0) return;
+      const { isFull } = this.#buffer;
+      const isBlocked = window.heldUpSince !== null || !hasRoom(window) || (isFull && window.unacked.length > 0);
+      if (isBlocked) return this.#block(watcher, now);
+      const usesReserve = isFull && this.#prompt.has(watcher);
+      if (pass.isSpent || (usesReserve && !this.#buffer.hasReserve)) return;
 
-      const page = readPage(watcher, pass);
+      this.#prompt.delete(watcher);
+      const page = pass.read(window, watcher.queryText);
       if (page === "compacted") return this.#endCompacted(watcher, store);
+      if (isFull && !usesReserve && page.bytes > limits.watches.watchSmallPageBytes) return this.#probe(watcher, now);
+
       if (page.text === null) this.#setWindow(watcher, movedTo(window, page.next));
       else {
-        this.#setWindow(watcher, sent(window, page.next, page.bytes));
+        this.#setWindow(watcher, sent(window, page.next, page.bytes, usesReserve));
         this.#save(watcher);
         if (!this.#sendText(watcher, page.text)) return;
       }
     }
   }
 
-  /** Notes since when a watch has had no room, and closes it if that has lasted too long. */
-  #block(watcher: Watcher, isFull: boolean, now: number): void {
-    this.#waitsForSharedBuffer ||= isFull;
-    // A watch without unacknowledged messages is not slow itself: other watches have filled the shared buffer.
-    if (watcher.window.unacked.length === 0) return;
-    if (isBlockedTooLong(watcher.window, now)) {
-      return void this.#refuse(
-        watcher,
-        closeCodes.tooSlow,
-        `no acknowledgement; next=${encodePosition(watcher.window.acked)}`,
-      );
-    }
-    if (watcher.window.heldUpSince !== null) return;
+  #probe(watcher: Watcher, now: number): void {
+    const { window } = watcher;
+    this.#hasProbed = true;
+    this.#setWindow(watcher, sent(window, window.next, 0));
+    this.#block(watcher, now);
+    this.#sendText(watcher, eventsMessage([], window.next));
+  }
+
+  /** Sends nothing more to a watch with unacknowledged messages until it acknowledges one, and notes since when. */
+  #block(watcher: Watcher, now: number): void {
+    if (watcher.window.unacked.length === 0 || watcher.window.heldUpSince !== null) return;
     this.#setWindow(watcher, blocked(watcher.window, now));
     this.#save(watcher);
+  }
+
+  #endTooSlow(watcher: Watcher): void {
+    this.#refuse(watcher, closeCodes.tooSlow, `no acknowledgement; next=${encodePosition(watcher.window.acked)}`);
   }
 
   #endCompacted(watcher: Watcher, { compactedRevision }: Store): void {
@@ -416,48 +408,8 @@ function refuseCompacted(socket: WebSocket, { from }: EventQuery, { revision, co
   close(socket, closeCodes.compacted, `compacted; next=${compactedRevision}`);
 }
 
-/** The keys that changed since a position, in order; null if there are too many. */
-function keysChangedSince(store: Store, from: EventPosition): TouchedKeys {
-  const query = { range: allKeys, from, puts: true, deletes: true, previous: false };
-  const read = store.events(query, {
-    events: limits.watches.watchEvents,
-    bytes: limits.watches.watchBytes,
-    changes: limits.watches.watchEvents,
-  });
-  if (read.type === "compacted" || read.next.revision <= store.revision) return null;
-  return read.events.map(({ entry }) => entry.key).toSorted();
-}
-
 const isAffected = (touched: TouchedKeys, { window }: Watcher): boolean =>
   touched === null || isTouched(window.query, touched);
-
-/** Reads one page. Watches with the same query and position share it. */
-function readPage({ queryText, window }: Watcher, pass: Pass): Page | "compacted" {
-  const name = `${encodePosition(window.next)} ${queryText}`;
-  const sharedPage = pass.pages.get(name);
-  if (sharedPage !== undefined) return sharedPage;
-
-  const answer = pass.store.furtherEvents({ ...window.query, from: window.next }, pageBounds);
-  // An estimate of the changes that were read: most revisions have one or few.
-  const end = answer.type === "events" ? answer.next.revision : 0;
-  pass.changesLeft -= Math.min(Math.max(1, end - window.next.revision), pageBounds.changes);
-  const page = answer.type === "compacted" ? answer.type : pageOf(wholeRevisions(answer), window, pass.store);
-  pass.pages.set(name, page);
-  return page;
-}
-
-function pageOf({ events, next }: ReturnType<typeof wholeRevisions>, { query }: Window, store: Store): Page {
-  if (events.length === 0) return { text: null, bytes: 0, next };
-  const timed = (entry: Entry): Entry => {
-    const expires = entry.lease === null ? null : store.keyExpiry(entry.lease);
-    return expires === null ? entry : { ...entry, expires };
-  };
-  const json = events.map((one) =>
-    eventJson({ ...one, entry: timed(one.entry), previous: one.previous && timed(one.previous) }, query.previous),
-  );
-  const text = JSON.stringify({ type: "events", events: json, next: encodePosition(next) });
-  return { text, bytes: utf8Length(text), next };
-}
 
 function close(socket: WebSocket, code: number, reason: string): void {
   try {

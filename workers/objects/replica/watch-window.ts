@@ -11,10 +11,12 @@ import type { ObjectAddress } from "../../adapters/port.ts";
 /** The version of this record. Increase it when the meaning changes. Sockets with another version must reconnect. */
 const version = 1;
 
-interface Unacked {
+export interface Unacked {
   readonly next: EventPosition;
-  /** The length of the message in characters. */
+  /** The size of the message in bytes. A probe has none. */
   readonly size: number;
+  /** Set if the message counts against the reserve of the shared buffer. */
+  readonly usesReserve?: true;
 }
 
 export interface Window {
@@ -29,7 +31,7 @@ export interface Window {
   readonly unacked: readonly Unacked[];
   /** The time of the client's last message, in ms by the object's clock. */
   readonly heardAt: number;
-  /** Since when events have waited because too much is unacknowledged, in ms by the object's clock. */
+  /** Since when the watch gets nothing more until its client acknowledges a message, in ms by the object's clock. */
   readonly heldUpSince: number | null;
 }
 
@@ -49,18 +51,17 @@ export const unackedSize = ({ unacked }: Window): number => unacked.reduce((sum,
 export const hasRoom = (window: Window): boolean =>
   window.unacked.length < limits.watches.watchUnackedMessages && unackedSize(window) < limits.watches.watchUnackedBytes;
 
-export const sent = (window: Window, next: EventPosition, size: number): Window => ({
+export const sent = (window: Window, next: EventPosition, size: number, usesReserve = false): Window => ({
   ...window,
   next,
-  unacked: [...window.unacked, { next, size }],
-  heldUpSince: null,
+  unacked: [...window.unacked, { next, size, ...(usesReserve && { usesReserve }) }],
 });
 
 /** Advances the watch to `next`, when there are no events before that position. Never moves it back. */
 export const movedTo = (window: Window, next: EventPosition): Window => {
   if (isBefore(next, window.next)) return window;
   // If everything was acknowledged, the new position counts as acknowledged too.
-  return { ...window, next, acked: window.unacked.length === 0 ? next : window.acked, heldUpSince: null };
+  return { ...window, next, acked: window.unacked.length === 0 ? next : window.acked };
 };
 
 /** Handles an acknowledgement. @returns null when the position was never sent. */
@@ -80,6 +81,10 @@ export const blocked = (window: Window, now: number): Window => ({
   ...window,
   heldUpSince: window.heldUpSince ?? now,
 });
+
+/** Whether the unacknowledged message is a probe, and so recent that an acknowledgement counts as prompt. */
+export const isProbedLately = ({ unacked, heldUpSince }: Window, now: number): boolean =>
+  unacked[0]?.size === 0 && heldUpSince !== null && now - heldUpSince <= limits.watches.watchPromptMs;
 
 /** Whether the watch was blocked for too long. If the clock was set back, the wait lasts longer. */
 export const isBlockedTooLong = ({ heldUpSince }: Window, now: number): boolean =>
