@@ -10,6 +10,7 @@ import type { Entry } from "../store/shared/entry.ts";
 import { prefixRange, type KeyRange } from "../store/shared/transaction.ts";
 import type { ByteString, LeaseId, Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
+import { lastChangeOf } from "./range-changes.ts";
 
 /** The read methods of a store that the registry needs. */
 export interface RegistryReads {
@@ -29,6 +30,7 @@ export interface RegistryReads {
   leaseKeys(id: LeaseId, limit: number, after?: ByteString): readonly ByteString[];
   /** The newest revision that changed a key of the range. */
   lastChange(range: KeyRange): Revision;
+  readonly events: Store["events"];
 }
 
 /** Ends a lookup, which is then refused. */
@@ -97,10 +99,12 @@ function boundedReads(store: Store, maxKeys: number): RegistryReads {
     // If finding the last change would examine too many keys, the result is the current revision (S5).
     lastChange(range) {
       const before = store.examined;
-      const index = store.lastChange(range, Math.max(0, maxKeys - used.indexKeys));
+      const index = lastChangeOf(store, range, Math.max(0, maxKeys - used.indexKeys));
       used.indexKeys += store.examined - before;
       return index;
     },
+    // The bounds of the call limit it.
+    events: (query, bounds) => store.events(query, bounds),
     // Reads of leases do not count.
     lease: (id) => store.lease(id),
     leases: (after, limit) => store.leases(after, limit),

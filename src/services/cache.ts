@@ -1,31 +1,27 @@
 /**
  * Cache of the services that were read last. After a change many clients ask for the same service, and its instances
- * are read and decoded only once. An entry is used only at the same revision, or while the service has not changed, so
- * it equals what a new read would return. All stores of an isolate share its memory, but no entries.
+ * are read and decoded only once. The history tells which instances and nodes have changed since an entry was made, and
+ * only those are read again. The result equals what a new read would return (SPEC S25). All stores of an isolate share
+ * the cache's memory, but no entries.
  */
-import type { Revision } from "../support/brand.ts";
+import type { ByteString, Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import { isolateBudget } from "../support/memory/memory-budget.ts";
-import type { RegistryReads } from "./bounded-reads.ts";
+import { LimitExceeded, type RegistryReads } from "./bounded-reads.ts";
 import type { StoredInstance } from "./instance-decoder.ts";
 import * as keys from "./keys.ts";
-import type { InstanceView, NodeView, ServiceName } from "./model.ts";
-import { basisOf, Reader, type LookupBasis } from "./reader.ts";
+import type { ServiceName } from "./model.ts";
+import { changesSince } from "./range-changes.ts";
+import { basisOf, Reader, type EarlierRead, type LookupBasis } from "./reader.ts";
 
 /** A service with all of its instances, at one revision of the store. */
-export interface ServiceSnapshot extends LookupBasis {
+export interface ServiceSnapshot extends LookupBasis, EarlierRead {
   /** The store's revision when the snapshot was last known to be current. */
   readonly revision: Revision;
   /** The last change of the service's own keys. `index` also covers its nodes, and the targets of its alias checks. */
   readonly ownLastChange: Revision;
-  /** The instances as decoded from the service's own keys. */
-  readonly stored: readonly StoredInstance[];
-  /** The size of those keys and their values. */
+  /** The stored size of the instances. */
   readonly bytes: number;
-  /** The instances with their health. */
-  readonly views: readonly InstanceView[];
-  /** The nodes of the instances, by their names in lower case. */
-  readonly nodes: ReadonlyMap<string, NodeView>;
   /** The stored size of the nodes and their checks. */
   readonly nodeBytes: number;
 }
@@ -46,18 +42,42 @@ export function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceS
     return cached;
   }
 
-  // If only a node or the target of an alias has changed, the instances need not be decoded again.
+  const changes = cached === null ? null : changesSince(reads, cached.ranges, cached.revision, cached.stored.length);
+  const changedKeys = changes?.map(({ key }) => key) ?? null;
   const reader = new Reader(reads);
-  const stored = hasSameOwnKeys ? cached.stored : reader.decoder.allOf(service);
-  const bytes = hasSameOwnKeys ? cached.bytes : reader.scanner.bytes;
 
-  const views = reader.views(service, stored);
-  const nodes = new Map(reader.nodesOf(views).map((view) => [view.name.toLowerCase(), view]));
+  // If only a node or the target of an alias has changed, the instances need not be decoded again.
+  const stored = hasSameOwnKeys ? cached.stored : decodeInstances(reader, service, cached, changedKeys);
+  const views =
+    cached === null || changedKeys === null
+      ? reader.views(service, stored)
+      : reader.updatedViews(service, stored, cached, new Set(changedKeys.flatMap((key) => keys.nodeOfRow(key) ?? [])));
+
+  const { nodes } = reader;
+  const [bytes, nodeBytes] = [sizeOfAll(stored), sizeOfAll([...nodes.values()])];
+  // A service that grows step by step must not pass the limit that applies to a new read.
+  if (bytes > limits.services.lookupReadBytes) throw new LimitExceeded();
+
   const basis = basisOf(reads, reader.ranges());
-  const snapshot = { revision, ownLastChange, stored, bytes, views, nodes, nodeBytes: reader.nodeBytes, ...basis };
+  const snapshot = { revision, ownLastChange, stored, bytes, views, nodes, nodeBytes, ...basis };
   cache.set(service, snapshot);
   return snapshot;
 }
+
+/** @param changedKeys the keys that have changed since `cached` was read. Null if they are unknown. */
+function decodeInstances(
+  { decoder }: Reader,
+  service: ServiceName,
+  cached: ServiceSnapshot | null,
+  changedKeys: readonly ByteString[] | null,
+): readonly StoredInstance[] {
+  if (cached === null || changedKeys === null) return decoder.allOf(service);
+  const refs = changedKeys.flatMap((key) => keys.serviceKeyOf(key)?.ref ?? []).filter((ref) => ref.service === service);
+  // One pass over a service is several times cheaper for each instance than a read of its own.
+  return 4 * refs.length > cached.stored.length ? decoder.allOf(service) : decoder.updated(cached.stored, refs);
+}
+
+const sizeOfAll = (all: readonly { readonly bytes: number }[]): number => all.reduce((sum, one) => sum + one.bytes, 0);
 
 const cachesByStore = new WeakMap<RegistryReads, ServiceCache>();
 

@@ -103,3 +103,9 @@ export const needsChecker = ({ kind, deregisterAfterMs }: CheckDefinition): bool
 /** Whether a lookup for `health` includes instances with this status. */
 export const matchesHealth = (status: CheckStatus, health: Lookup["health"]): boolean =>
   health === "any" || status === "passing" || (health === "healthy" && status === "warning");
+
+/** Whether the health of an instance depends on keys other than its own and its node's. */
+export const hasAlias = ({ states, nodeStates }: Pick<InstanceView, "states" | "nodeStates">): boolean =>
+  states.some(isAlias) || nodeStates.some(isAlias);
+
+export const isAlias = ({ definition }: Pick<CheckView, "definition">): boolean => definition.kind === "alias";

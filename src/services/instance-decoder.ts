@@ -4,7 +4,7 @@
  *
  * Never reads a clock: whether a lease has ended is known from the log.
  */
-import type { LeaseId } from "../support/brand.ts";
+import type { ByteString, LeaseId } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import type { Entry } from "../store/shared/entry.ts";
 import { LimitExceeded, type RegistryReads } from "./bounded-reads.ts";
@@ -25,6 +25,8 @@ export interface StoredInstance {
    * leases in its group are missing too (SPEC H1).
    */
   readonly suspect: boolean;
+  /** The size of its keys and their values. */
+  readonly bytes: number;
 }
 
 export class InstanceDecoder {
@@ -40,6 +42,7 @@ export class InstanceDecoder {
   allOf(service: ServiceName): readonly StoredInstance[] {
     const statesById = new Map<string, Map<string, InstanceState>>();
     const idsWithSuspectState = new Set<string>();
+    const stateBytesById = new Map<string, number>();
     const instances: StoredInstance[] = [];
 
     // One pass is enough, because all states of a service sort before its instances.
@@ -54,24 +57,45 @@ export class InstanceDecoder {
         if (state === null) continue;
         const states = statesById.get(id) ?? new Map<string, InstanceState>();
         statesById.set(id, states.set(key.check, state));
+        stateBytesById.set(id, (stateBytesById.get(id) ?? 0) + sizeOf(entry));
         if (this.#hasSuspectLeaseOfItsOwn(entry, ref)) idsWithSuspectState.add(id);
       } else {
         const stored = decodeStored(entry.value);
         if (stored === null) continue;
         const checks = checksWithStates(ref, stored, entry, statesById.get(id) ?? noStates);
         const suspect = idsWithSuspectState.has(id) || this.#isSuspect(keys.instanceLease(ref));
-        instances.push({ ref, record: stored.record, revisions: revisionsOf(entry), checks, suspect });
+        const bytes = sizeOf(entry) + (stateBytesById.get(id) ?? 0);
+        instances.push({ ref, record: stored.record, revisions: revisionsOf(entry), checks, suspect, bytes });
         if (instances.length > limits.services.lookupInstances) throw new LimitExceeded();
       }
     }
     return instances;
   }
 
+  /**
+   * Like `allOf`, but decodes only the changed instances.
+   * @param known an earlier result. @param changed the instances whose keys have changed since.
+   */
+  updated(known: readonly StoredInstance[], changed: readonly InstanceRef[]): readonly StoredInstance[] {
+    const instances = [...known];
+    for (const [key, ref] of new Map(changed.map((one) => [keys.instanceKey(one), one]))) {
+      const at = positionOf(instances, key);
+      const old = instances[at];
+      const replaced = old !== undefined && keys.instanceKey(old.ref) === key ? 1 : 0;
+      const instance = this.#read(ref);
+      instances.splice(at, replaced, ...(instance === null ? [] : [instance]));
+    }
+    if (instances.length > limits.services.lookupInstances) throw new LimitExceeded();
+    return instances;
+  }
+
   /** One instance of any service. */
   find(node: NodeName, instance: InstanceName): StoredInstance | null {
     const ref = this.#refByLease(node, instance);
-    if (ref === null) return null;
+    return ref === null ? null : this.#read(ref);
+  }
 
+  #read(ref: InstanceRef): StoredInstance | null {
     const entry = this.#reads.get(keys.instanceKey(ref));
     const stored = entry === null ? null : decodeStored(entry.value);
     return entry === null || stored === null ? null : this.#withStates(ref, stored, entry);
@@ -99,17 +123,19 @@ export class InstanceDecoder {
   #withStates(ref: InstanceRef, stored: StoredRecord, instanceEntry: Entry): StoredInstance {
     const states = new Map<string, InstanceState>();
     let suspect = this.#isSuspect(keys.instanceLease(ref));
+    let bytes = sizeOf(instanceEntry);
     for (const entry of this.#scanner.each(keys.statesRange(ref).key)) {
       const key = keys.serviceKeyOf(entry.key);
       if (key?.type !== "state") continue;
       const state = instanceStateIn(entry, key.ref);
       if (state === null) continue;
       states.set(key.check, state);
+      bytes += sizeOf(entry);
       suspect ||= this.#hasSuspectLeaseOfItsOwn(entry, ref);
     }
 
     const checks = checksWithStates(ref, stored, instanceEntry, states);
-    return { ref, record: stored.record, revisions: revisionsOf(instanceEntry), checks, suspect };
+    return { ref, record: stored.record, revisions: revisionsOf(instanceEntry), checks, suspect, bytes };
   }
 
   #hasSuspectLeaseOfItsOwn({ lease }: Entry, ref: InstanceRef): boolean {
@@ -119,6 +145,20 @@ export class InstanceDecoder {
   #isSuspect(lease: LeaseId): boolean {
     return (this.#reads.lease(lease)?.heldUntil ?? null) !== null;
   }
+}
+
+const sizeOf = ({ key, value }: Entry): number => key.length + value.length;
+
+/** The position of the first instance whose key is not below `key`. */
+function positionOf(instances: readonly StoredInstance[], key: ByteString): number {
+  let [low, high] = [0, instances.length];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const instance = instances[middle];
+    if (instance !== undefined && keys.instanceKey(instance.ref) < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 const noStates: ReadonlyMap<string, InstanceState> = new Map();

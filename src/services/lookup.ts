@@ -40,7 +40,7 @@ export function findInstances(reads: RegistryReads, lookup: Lookup): InstancesFo
   const { instances, more } = select(snapshot.views, lookup);
 
   const nodeNames = new Set(instances.map(({ node }) => node.toLowerCase()));
-  const nodes = [...snapshot.nodes].filter(([name]) => nodeNames.has(name)).map(([, view]) => view);
+  const nodes = [...nodeNames].flatMap((name) => snapshot.nodes.get(name)?.view ?? []);
   return { instances, more, nodes, index: snapshot.index, ranges: snapshot.ranges };
 }
 

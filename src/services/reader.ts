@@ -11,12 +11,11 @@ import type { Entry } from "../store/shared/entry.ts";
 import type { KeyRange } from "../store/shared/transaction.ts";
 import type { RegistryReads } from "./bounded-reads.ts";
 import { stateIn, type StoredCheck } from "./checks/stored-states.ts";
-import { revisionsOf, viewOf, worstOf, type AliasTarget, type Revisions, type StoredState } from "./health.ts";
+import { hasAlias, isAlias, revisionsOf, viewOf, worstOf, type AliasTarget, type Revisions } from "./health.ts";
 import { InstanceDecoder, type StoredInstance } from "./instance-decoder.ts";
 import * as keys from "./keys.ts";
 import { LegacyAgentChecks } from "./migrations/0004-checks-of-all-machines.ts";
 import type {
-  CheckDefinition,
   CheckStatus,
   CheckView,
   InstanceName,
@@ -40,10 +39,21 @@ export function basisOf(reads: RegistryReads, ranges: readonly KeyRange[]): Look
   return { index: revision(Math.max(1, ...ranges.map((range) => reads.lastChange(range)))), ranges };
 }
 
-interface NodeWithChecks {
+export interface NodeWithChecks {
   /** Null if the node does not exist. */
   readonly view: NodeView | null;
   readonly checks: readonly CheckView[];
+  /** The stored size of the node and its checks. */
+  readonly bytes: number;
+}
+
+/** What an earlier Reader has found for a service. */
+export interface EarlierRead {
+  readonly stored: readonly StoredInstance[];
+  /** One for each of `stored`. */
+  readonly views: readonly InstanceView[];
+  /** By their names in lower case. */
+  readonly nodes: ReadonlyMap<string, NodeWithChecks>;
 }
 
 /** An answer depends on a node's record, on its checks, and on their states. */
@@ -59,7 +69,8 @@ export class Reader {
   readonly #services = new Set<ServiceName>();
   /** By their names in lower case. */
   readonly #nodes = new Map<string, NodeWithChecks>();
-  #nodeBytes = 0;
+  /** Nodes that an earlier Reader has read. They count as read only once `node` is asked for them. */
+  readonly #unchangedNodes = new Map<string, NodeWithChecks>();
   /** True if a wanted instance was not found. It could appear in any service, so the answer depends on all of them. */
   #missedInstance = false;
 
@@ -76,6 +87,32 @@ export class Reader {
   views(service: ServiceName, stored: readonly StoredInstance[]): readonly InstanceView[] {
     this.#services.add(service);
     return stored.map((instance) => this.withHealth(instance));
+  }
+
+  /**
+   * Like `views`, but keeps each earlier view whose instance and node have not changed. An alias check may depend on
+   * any key, so whatever has one is read again.
+   * @param stored has the same objects as `earlier` for unchanged instances.
+   * @param changedNodes in lower case.
+   */
+  updatedViews(
+    service: ServiceName,
+    stored: readonly StoredInstance[],
+    earlier: EarlierRead,
+    changedNodes: ReadonlySet<string>,
+  ): readonly InstanceView[] {
+    this.#services.add(service);
+    for (const [name, node] of earlier.nodes)
+      if (!changedNodes.has(name) && !node.checks.some(isAlias)) this.#unchangedNodes.set(name, node);
+
+    const earlierViews = new Map(earlier.stored.map((instance, at) => [instance, earlier.views[at]]));
+    return stored.map((instance) => {
+      const view = earlierViews.get(instance);
+      // The names in keys are in lower case.
+      const { node } = instance.ref;
+      const hasSameNode = this.node(node) === this.#unchangedNodes.get(node);
+      return view !== undefined && hasSameNode && !hasAlias(view) ? view : this.withHealth(instance);
+    });
   }
 
   /** One instance of any service, with its health. */
@@ -128,19 +165,21 @@ export class Reader {
     const alreadyRead = this.#nodes.get(name);
     if (alreadyRead !== undefined) return alreadyRead;
 
+    const found = this.#unchangedNodes.get(name) ?? this.#readNode(node, name);
+    this.#nodes.set(name, found);
+    return found;
+  }
+
+  #readNode(node: NodeName, name: string): NodeWithChecks {
     const entry = this.#reads.get(keys.nodeKey(node));
     const record = entry === null ? null : decodeNode(entry.value);
     const view = record === null || entry === null ? implicitNode(node) : nodeView(record, entry);
 
     // An alias check of this node may lead back to this node. That inner call finds this placeholder as `alreadyRead`,
     // which ends the cycle. Such an alias sees the node without checks.
-    this.#nodes.set(name, { view, checks: [] });
-    const bytesBefore = this.scanner.bytes;
-    const checks = this.#readNodeChecks(node);
-    this.#nodeBytes += (entry?.value.length ?? 0) + this.scanner.bytes - bytesBefore;
-
-    this.#nodes.set(name, { view, checks });
-    return { view, checks };
+    this.#nodes.set(name, { view, checks: [], bytes: 0 });
+    const { checks, bytes } = this.#readNodeChecks(node);
+    return { view, checks, bytes: bytes + (entry?.value.length ?? 0) };
   }
 
   /** The nodes on which these instances run, each once. */
@@ -149,26 +188,22 @@ export class Reader {
     return [...names.values()].map((name) => this.node(name).view).filter((view) => view !== null);
   }
 
-  #readNodeChecks(node: NodeName): readonly CheckView[] {
-    const views: CheckView[] = [];
+  #readNodeChecks(node: NodeName): Omit<NodeWithChecks, "view"> {
+    const checks: CheckView[] = [];
+    let bytes = 0;
     for (const entry of this.scanner.each(keys.nodeChecksRange(node).key)) {
       const check = decodeNodeCheck(entry.value);
       if (check === null) continue;
 
       // The state of a ttl check has its own key, so that it can expire. Other states are stored with the definition.
       const { definition } = check;
-      const state =
-        definition.kind === "ttl" ? this.#readTtlState(node, definition) : { ...check.state, ...revisionsOf(entry) };
-      views.push(this.#checkView({ definition, state }, entry));
+      const ttlEntry = definition.kind === "ttl" ? this.#reads.get(keys.nodeStateKey(node, definition.check)) : null;
+      const ttlState = ttlEntry === null ? undefined : (stateIn(ttlEntry) ?? undefined);
+      const state = definition.kind === "ttl" ? ttlState : { ...check.state, ...revisionsOf(entry) };
+      checks.push(this.#checkView({ definition, state }, entry));
+      bytes += entry.key.length + entry.value.length + (ttlEntry?.value.length ?? 0);
     }
-    return views;
-  }
-
-  #readTtlState(node: NodeName, { check }: CheckDefinition): StoredState | undefined {
-    const entry = this.#reads.get(keys.nodeStateKey(node, check));
-    if (entry === null) return undefined;
-    this.#nodeBytes += entry.value.length;
-    return stateIn(entry) ?? undefined;
+    return { checks, bytes };
   }
 
   // --- checks and aliases ---
@@ -217,13 +252,13 @@ export class Reader {
     ];
   }
 
-  /** The size of the nodes that were read, with their checks. */
-  get nodeBytes(): number {
-    return this.#nodeBytes;
+  /** The nodes that were read, by their names in lower case. */
+  get nodes(): ReadonlyMap<string, NodeWithChecks> {
+    return this.#nodes;
   }
 }
 
-const isNoAlias = ({ definition }: StoredCheck | CheckView): boolean => definition.kind !== "alias";
+const isNoAlias = (check: StoredCheck | CheckView): boolean => !isAlias(check);
 
 const statusOf = ({ status }: CheckView): CheckStatus => status;
 

@@ -152,6 +152,11 @@ export const serviceLimits = {
   cachedServiceBytes: 32 * MiB,
   /** The memory that a small instance takes in that cache. */
   cachedInstanceBytes: 1 * KiB,
+  /** The ranges whose last change a replica remembers, and the keys from which a range is worth that. */
+  rememberedRanges: 256,
+  rememberedRangeKeys: 64,
+  /** The lookups of an event stream that share one message. A replica serves nobody else meanwhile. */
+  lookupsPerMessage: 500,
   /** The key ranges that a lookup watches for changes. A lookup that needs more watches all nodes and services. */
   lookupRanges: 64,
   /** How long clients may cache a lookup, in seconds. Also the ttl of DNS records. */

@@ -264,6 +264,7 @@ test("cached results equal fresh reads", { tags: "long" }, () => {
         leases: (after, limit) => store.leases(after, limit),
         leaseKeys: (id, limit) => store.leaseKeys(id, limit),
         lastChange: (range) => store.lastChange(range),
+        events: (query, bounds) => store.events(query, bounds),
       };
       expect(registry.find(service)).toEqual(findInstances(afresh, wholeService(serviceOf(service))));
     }
