@@ -38,7 +38,7 @@ interface KnownRange {
   readonly keys: number;
 }
 
-const knownRangesOf = onceForEach((_: Store) => new Lru<KnownRange>(limits.services.rememberedRanges));
+const knownRangesOf = onceForEach<Store, Lru<KnownRange>>(() => new Lru(limits.services.rememberedRanges));
 
 /** Like `Store.lastChange`, but passes over the keys of a large range only if the history cannot tell (SPEC S5). */
 export function lastChangeOf(store: Store, range: KeyRange, maxKeys: number): Revision {

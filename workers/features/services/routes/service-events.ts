@@ -14,7 +14,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { readCodes } from "../../../replica-client/route-parts.ts";
 import type { RequestContext } from "../../../context.ts";
-import { Follower, type Scope } from "../follower.ts";
+import { Follower, type Scope } from "./service-follower.ts";
 import { instanceFields, lookupFields, instanceAddressFields } from "./service-schemas.ts";
 import { serviceSegment } from "./service-segments.ts";
 import { onPrefix } from "../../../../src/tokens/needs.ts";

@@ -10,7 +10,7 @@ import { answer } from "../../../../../src/replica/reads/query.ts";
 import type { Store } from "../../../../../src/store/store.ts";
 import { instant } from "../../../../../src/support/brand.ts";
 import { integerBetween, seededRandom } from "../../../../../src/support/random.ts";
-import { Follower, type Scope } from "../../../../../workers/features/services/follower.ts";
+import { Follower, type Scope } from "../../../../../workers/features/services/routes/service-follower.ts";
 import { instanceToJson } from "../../../../../workers/features/services/routes/service-json.ts";
 import { OneStore } from "../../../../support/gateway/one-store.ts";
 import { lower } from "../../../../support/lower-limits.ts";

@@ -5,24 +5,24 @@
  * A request has a limited number of calls, so the reads of many services share one. After a change in a large service,
  * only the affected instances are read again (SPEC S34).
  */
-import type { Revision } from "../../../src/support/brand.ts";
-import { Hash } from "../../../src/support/hash.ts";
-import { limits } from "../../../src/support/limits.ts";
-import * as keys from "../../../src/services/keys.ts";
-import { hasAlias } from "../../../src/services/health.ts";
-import { wholeService } from "../../../src/services/lookup.ts";
-import type { InstanceRef, InstanceView, ServiceName } from "../../../src/services/model.ts";
-import { startOf, type EventPosition, type StoreEvent } from "../../../src/store/engine/history/events.ts";
-import { covers, type KeyRange } from "../../../src/store/shared/transaction.ts";
-import type { RequestContext } from "../../context.ts";
-import { Problem } from "../../http/responses/problems.ts";
-import type { ServerEvent } from "../../http/streams/event-stream.ts";
-import { pagesOf } from "../../replica-client/pages.ts";
-import { read, readRevision, type Read } from "../../replica-client/reads.ts";
-import { readEvents } from "../../replica-client/watching/watching.ts";
-import { healthToJson, instanceToJson, locatedJson } from "./routes/service-json.ts";
-import { readEach } from "./send-many.ts";
-import { lookUp } from "./services.ts";
+import type { Revision } from "../../../../src/support/brand.ts";
+import { Hash } from "../../../../src/support/hash.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import * as keys from "../../../../src/services/keys.ts";
+import { hasAlias } from "../../../../src/services/health.ts";
+import { wholeService } from "../../../../src/services/lookup.ts";
+import type { InstanceRef, InstanceView, ServiceName } from "../../../../src/services/model.ts";
+import { startOf, type EventPosition, type StoreEvent } from "../../../../src/store/engine/history/events.ts";
+import { covers, type KeyRange } from "../../../../src/store/shared/transaction.ts";
+import type { RequestContext } from "../../../context.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import type { ServerEvent } from "../../../http/streams/event-stream.ts";
+import { pagesOf } from "../../../replica-client/pages.ts";
+import { read, readRevision, type Read } from "../../../replica-client/reads.ts";
+import { readEvents } from "../../../replica-client/watching/watching.ts";
+import { healthToJson, instanceToJson, locatedJson } from "./service-json.ts";
+import { readEach } from "../send-many.ts";
+import { lookUp } from "../services.ts";
 
 /** The services that are followed: one, or all whose names have a prefix. */
 export type Scope =
