@@ -19,6 +19,7 @@ import { limits } from "../../../src/support/limits.ts";
 import type { MemoryShare } from "../../../src/support/memory/memory-budget.ts";
 import { isTouched, startOf, type EventPosition, type EventQuery } from "../../../src/store/engine/history/events.ts";
 import type { TouchedKeys } from "../../../src/store/engine/history/change-log.ts";
+import { moveEnding } from "../../../src/store/settings/moves.ts";
 import type { Store } from "../../../src/store/store.ts";
 import { encodePosition, isBefore } from "../../../src/wire/watch-codec.ts";
 import { decodeWatchMessage } from "../../../src/wire/watch-message.ts";
@@ -52,7 +53,7 @@ const closeCodes = {
   givesWay: 1013,
   /** The client did not acknowledge for too long. */
   tooSlow: 4408,
-  /** The history no longer has the next events: they were compacted. */
+  /** The history no longer has the next events: they were compacted, or the keys have moved. */
   compacted: 4410,
 } as const;
 
@@ -312,7 +313,12 @@ export class WatchSockets {
    * Moves a watch on without events. Its attachment is updated by `savePositions`, or before the position is compacted.
    * Otherwise a restarted object would report a loss of events that never existed.
    */
-  #moveTo(watcher: Watcher, to: EventPosition, { revision, compactedRevision }: Store): void {
+  #moveTo(watcher: Watcher, to: EventPosition, { revision, compactedRevision, moves }: Store): void {
+    // O11: the close code makes the client read its keys again, and that read is refused.
+    const move = moves.length === 0 ? undefined : moveEnding(moves, watcher.window.query, to.revision);
+    if (move !== undefined)
+      return void this.#refuse(watcher, closeCodes.compacted, `the keys have moved to the namespace ${move.to}`);
+
     this.#setWindow(watcher, movedTo(watcher.window, to));
     const { saved } = watcher;
     if (saved.revision < compactedRevision) this.#save(watcher);

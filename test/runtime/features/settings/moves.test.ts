@@ -14,7 +14,7 @@ import {
 } from "../../api.ts";
 import { consulError, putText } from "../../compat/consul/client.ts";
 import { b64, etcd, etcdError, Lines, post } from "../../compat/etcd/client.ts";
-import { Stream } from "../../watching.ts";
+import { Socket, Stream } from "../../watching.ts";
 
 const move = async (ns: string, state: string, headers: Record<string, string> = {}): Promise<Response> =>
   putJson(`${ns}/moves?prefix=b/`, { to: "shop", state }, headers);
@@ -126,6 +126,22 @@ it("[O11] open and resumed watches of moved keys end after the last change, and 
   await put(`${ns}/kv/a`, "stays");
   expect((await wider.changes()).data).toMatchObject({ events: [{ key: "a" }] });
   await Promise.all([wider.close(), ofEtcd.close()]);
+});
+
+it("[O11] open and resumed WebSockets of moved keys are closed, and a wider one goes on", async () => {
+  const ns = freshNamespace();
+  await put(`${ns}/kv/b/1`, "old");
+  const [open, wider] = [await Socket.open(ns, "?key=b/1"), await Socket.open(ns)];
+  await move(ns, "moved");
+  const detail = "the keys have moved to the namespace shop";
+  expect([await open.next(), await open.closed]).toEqual([{ type: "error", detail }, [4410, detail]]);
+  const resumed = await Socket.open(ns, "?prefix=b/&place=2");
+  expect(await resumed.next()).toMatchObject({ events: [{ value: "old" }] });
+  expect(await resumed.closed).toEqual([4410, detail]);
+
+  await put(`${ns}/kv/a`, "stays");
+  expect(await wider.events()).toMatchObject({ events: [{ key: "a" }] });
+  wider.socket.close(1000, "done");
 });
 
 it("a frozen prefix asks for a retry, which succeeds after the move was deleted", async () => {
