@@ -114,6 +114,7 @@ it("[O11] open and resumed watches of moved keys end after the last change, and 
   expect(await open.next()).toMatchObject(ended);
   const cancelled = { canceled: true, cancel_reason: expect.stringContaining("have moved") as string };
   expect(await ofEtcd.result()).toMatchObject(cancelled);
+  await ofEtcd.close();
 
   const resumed = await Stream.open(ns, "?prefix=b/&place=2");
   expect((await resumed.changes()).data).toMatchObject({ events: [{ value: "old" }] });
@@ -122,10 +123,11 @@ it("[O11] open and resumed watches of moved keys end after the last change, and 
   const list = { key: b64("a"), synod_ranges: [{ key: b64("b/1") }], start_revision: "99" };
   const ofBridge = await Lines.open(`${ns}/v3/watch`, { create_request: list, synod_once: true });
   expect(await ofBridge.result()).toMatchObject(cancelled);
+  expect(await ofBridge.next()).toBeNull();
 
   await put(`${ns}/kv/a`, "stays");
   expect((await wider.changes()).data).toMatchObject({ events: [{ key: "a" }] });
-  await Promise.all([wider.close(), ofEtcd.close()]);
+  await wider.close();
 });
 
 it("[O11] open and resumed WebSockets of moved keys are closed, and a wider one goes on", async () => {
