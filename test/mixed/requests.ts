@@ -35,6 +35,19 @@ export const newerRequests: Readonly<Record<string, Requests>> = {
     await client.send("cancel", `DELETE ${run}`);
     await client.send("retry by force", `POST ${run}/retry`, { force: true });
   },
+  async "write.jobs.run.retry.ifEndedAt"(client) {
+    await client.send("store a workflow", "PUT /workflows/trip", { steps: { book: { queue: "book" } } });
+    const run = `/runs/${textIn((await client.send("start", "POST /workflows/trip/runs", {})).body, "id")}`;
+    await client.send("retry on a condition", `POST ${run}/retry`, { ifEndedAt: 1 });
+  },
+  async "write.jobs.schedule.start.mayCancel"(client) {
+    await client.send("set a schedule", "PUT /schedules/yearly", {
+      cron: "@yearly",
+      zone: "UTC",
+      job: { queue: "reports" },
+    });
+    await client.send("start on a condition", "POST /schedules/yearly/start", { mayCancel: null });
+  },
 };
 
 /** By part: why no request sends it. An entry also covers the parts below its own. */

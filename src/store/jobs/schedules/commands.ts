@@ -3,7 +3,7 @@ import { limits } from "../../../support/limits.ts";
 import { logSemantics } from "../../shared/semantics.ts";
 import { codecOf, fromStart, semanticsIn, variant } from "../../shared/variants.ts";
 import type { CodecTable, VersionTable } from "../../shared/variants.ts";
-import { isQueueName } from "../storage/keys.ts";
+import { isQueueName, jobOfId } from "../storage/keys.ts";
 import { isJson, isShort } from "../queues/shapes.ts";
 import {
   isCount,
@@ -40,14 +40,26 @@ export type ScheduleCommand = { readonly schedule: string } & (
   | { readonly type: "delete" }
   | { readonly type: "pause" }
   | { readonly type: "resume" }
-  /** Starts the job or run now, outside the planned times. */
-  | { readonly type: "start" }
+  /** Starts the job or run now, outside the planned times. `mayCancel`: the only job or run that it may cancel (J106). */
+  | { readonly type: "start"; readonly mayCancel?: string | null }
   /** Carries out a plan. It is ignored unless `seen` is still the mod revision of the schedule's record. */
   | ({ readonly type: "fire"; readonly seen: number } & SchedulePlan)
 );
 
-/** `missing`: the schedule does not exist. `overlap`: the last job or run has not ended, and the policy is `skip`. */
-const verdicts = ["created", "changed", "unchanged", "missing", "overlap", "workflow-not-found", "forbidden"] as const;
+/**
+ * `missing`: the schedule does not exist. `overlap`: the last job or run has not ended, and the policy is `skip`.
+ * `outdated`: the start would cancel a job or run that `mayCancel` does not name.
+ */
+const verdicts = [
+  "created",
+  "changed",
+  "unchanged",
+  "missing",
+  "overlap",
+  "workflow-not-found",
+  "forbidden",
+  "outdated",
+] as const;
 
 export interface ScheduleResult {
   readonly type: "schedule";
@@ -57,7 +69,7 @@ export interface ScheduleResult {
   readonly settledTo: number;
   /** The schedule's state after `set`, `pause` and `resume`. A stored outcome of semantics below 4 lacks it. */
   readonly state?: Pick<ScheduleRecord, "paused" | "started" | "skipped">;
-  /** After `start`: the new job or run. With `overlap`: the earlier one that has not ended. */
+  /** After `start`: the new job or run. With `overlap` or `outdated`: the earlier one that has not ended. */
   readonly last?: { readonly kind: ScheduleTarget["kind"]; readonly id: string };
 }
 
@@ -89,7 +101,18 @@ export const scheduleCommands: CodecTable<ScheduleCommand, null> & VersionTable<
   delete: variant("delete", "x", logSemantics.jobsAndAtomic, { schedule: isQueueName }),
   pause: variant("pause", "p", logSemantics.jobRows, { schedule: isQueueName }),
   resume: variant("resume", "r", logSemantics.jobRows, { schedule: isQueueName }),
-  start: variant("start", "n", logSemantics.jobRows, { schedule: isQueueName }),
+  start: {
+    tag: "n",
+    since: logSemantics.jobRows,
+    fields: { schedule: fromStart, mayCancel: logSemantics.rulesOf0150 },
+    pack: ({ schedule, mayCancel }) => (mayCancel === undefined ? [schedule] : [schedule, mayCancel]),
+    read: ([, schedule, mayCancel, ...others]) => {
+      if (!isQueueName(schedule) || others.length > 0) return null;
+      if (mayCancel === undefined) return { type: "start", schedule };
+      const isId = typeof mayCancel === "string" && jobOfId(mayCancel) !== null;
+      return mayCancel === null || isId ? { type: "start", schedule, mayCancel } : null;
+    },
+  },
   fire: variant("fire", "f", logSemantics.jobsAndAtomic, {
     schedule: isQueueName,
     seen: wholeIn(1),

@@ -43,7 +43,7 @@ export function applyToSchedule(work: JobWork, command: ScheduleCommand): Schedu
       return before.paused ? write(work, schedule, before, resumed) : resultWith(work, "unchanged", before);
     }
     case "start":
-      return startNow(work, schedule, before);
+      return startNow(work, schedule, before, command.mayCancel);
     case "fire": {
       if (command.seen !== entry?.modRevision) return result("unchanged");
       // The replica that computed the plan may have a clock that is ahead. A plan that reaches too far is ignored.
@@ -103,12 +103,21 @@ function fire(
 }
 
 /** Starts the job or run now. It gets no deduplication key, so it is never mistaken for that of a planned time. */
-function startNow(work: JobWork, schedule: string, before: ScheduleRecord): ScheduleResult | "queue-full" {
-  const after = occur(work, before, work.now, null);
+function startNow(
+  work: JobWork,
+  schedule: string,
+  before: ScheduleRecord,
+  mayCancel: string | null | undefined,
+): ScheduleResult | "queue-full" {
   const naming = (verdict: ScheduleResult["verdict"], { last }: ScheduleRecord): ScheduleResult => ({
     ...result(verdict),
     ...(last === null ? {} : { last: { kind: last.kind, id: last.id } }),
   });
+  const isForeseen = mayCancel === undefined || mayCancel === before.last?.id;
+  if (!isForeseen && before.overlap === "replace" && previousOf(work, before)?.isUnfinished === true)
+    return naming("outdated", before);
+
+  const after = occur(work, before, work.now, null);
   if (after === "queue-full") return after;
   if (after === "forbidden") return result(after);
   if (typeof after === "string") return after === "overlap" ? naming(after, before) : result("workflow-not-found");

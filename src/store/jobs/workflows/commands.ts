@@ -36,8 +36,15 @@ export type RunCommand =
   /** `data` is JSON text. */
   | ({ readonly type: "event"; readonly event: string; readonly data: string } & RunName)
   | ({ readonly type: "cancel" } & RunName)
-  /** `from`: this step and those that depend on it start from their beginning. `force` skips the check of J104. */
-  | ({ readonly type: "retry"; readonly from: string | null; readonly force?: true } & RunName)
+  | ({
+      readonly type: "retry";
+      /** This step and those that depend on it start from their beginning. */
+      readonly from: string | null;
+      /** Skips the check of J104. */
+      readonly force?: true;
+      /** J106: the run's `endedAt` as the client has seen it. */
+      readonly ifEndedAt?: number;
+    } & RunName)
   /** Continues the runs whose timers are due. Any replica may propose it at any time. */
   | { readonly type: "wake" };
 
@@ -45,8 +52,9 @@ export type RunCommand =
  * Only `changed` has an effect. `unchanged`: the same was done before. `conflict`: the key or event was used with other
  * contents, or a newer run has taken the key of the run to retry. `wrong-state`: the run's state does not allow the
  * command, or a retry would keep an undone step (J104). `unknown`: the run has no such step or event.
+ * `outdated`: the run has been retried since the client saw it (J106).
  */
-const verdicts = ["changed", "unchanged", "conflict", "wrong-state", "unknown"] as const;
+const verdicts = ["changed", "unchanged", "conflict", "wrong-state", "unknown", "outdated"] as const;
 export type RunVerdict = (typeof verdicts)[number];
 
 export interface RunResult {
@@ -94,13 +102,13 @@ export const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand
   cancel: variant("cancel", "x", logSemantics.jobsAndAtomic, runName),
   retry: {
     ...plainRetry,
-    fields: { ...plainRetry.fields, force: logSemantics.rulesOf0150 },
-    pack: (command) => [...plainRetry.pack(command), ...(command.force === true ? [true] : [])],
-    read: (parts) => {
-      if (parts.at(-1) !== true) return plainRetry.read(parts);
-      const retry = plainRetry.read(parts.slice(0, -1));
-      return retry === null ? null : { ...retry, force: true };
-    },
+    fields: { ...plainRetry.fields, force: logSemantics.rulesOf0150, ifEndedAt: logSemantics.rulesOf0150 },
+    pack: (command) => [
+      ...plainRetry.pack(command),
+      ...(command.ifEndedAt === undefined ? [] : [command.ifEndedAt]),
+      ...(command.force === true ? [true] : []),
+    ],
+    read: readRetry,
   },
   wake: variant("wake", "w", logSemantics.jobsAndAtomic, {}),
 };
@@ -113,6 +121,16 @@ export function defineCommand(workflow: string, plan: Workflow): RunCommand {
   const text = workflowText(plan);
   if (plan.steps.some((step) => step.undo !== undefined)) return { type: "defineWithUndo", workflow, text };
   return { type: plan.steps.some(hasOtherwise) ? "defineWithOtherwise" : "define", workflow, text };
+}
+
+function readRetry(parts: readonly unknown[]): OfType<RunCommand, "retry"> | null {
+  const force = parts.at(-1) === true;
+  const [ifEndedAt, ...others] = parts.slice(4, force ? -1 : undefined);
+  const plain = plainRetry.read(parts.slice(0, 4));
+  if (plain === null || others.length > 0) return null;
+  const retry = { ...plain, ...(force && { force }) };
+  if (ifEndedAt === undefined) return retry;
+  return isWhole(ifEndedAt, 1, Number.MAX_SAFE_INTEGER) ? { ...retry, ifEndedAt } : null;
 }
 
 function readStart(parts: readonly unknown[]): OfType<RunCommand, "start"> | null {

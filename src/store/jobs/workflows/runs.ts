@@ -40,6 +40,7 @@ export function applyToRun(work: JobWork, command: RunCommand): RunResult | "que
     case "cancel":
       return result(run, cancelRun(run));
     case "retry":
+      if ((command.ifEndedAt ?? run.record.endedAt) !== run.record.endedAt) return result(run, "outdated");
       return result(run, retry(run, command.from, command.force === true));
   }
 }

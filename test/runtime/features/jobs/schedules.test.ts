@@ -99,3 +99,19 @@ it.each([
   const problem = await problemIn(await putJson(`${freshNamespace()}/schedules/s`, { ...yearly, ...members }));
   expect(problem["detail"]).toContain(detail);
 });
+
+it("[J106] a start with mayCancel cancels no other job", async () => {
+  const ns = freshNamespace();
+  await putJson(`${ns}/schedules/yearly`, { ...yearly, overlap: "replace" });
+  const start = async (mayCancel: unknown) => postJson(`${ns}/schedules/yearly/start`, { mayCancel });
+  const stateOf = async (id: unknown) => (await jsonIn(await get(`${ns}/jobs/${String(id)}`)))["state"];
+  const { id: first } = await jsonIn(await start(null));
+  await expectProblem(await start(null), 409, "schedule-overlap", "not-applied");
+  const { id: second } = await jsonIn(await start(first));
+  await expectProblem(await start(first), 409, "schedule-overlap", "not-applied");
+  await expectProblem(await start("no id"), 400, "invalid-body", "not-applied");
+  expect([await stateOf(first), await stateOf(second)]).toEqual(["cancelled", "waiting"]);
+
+  await send("DELETE", `${ns}/jobs/${String(second)}`);
+  expect((await start(null)).status).toBe(201);
+});

@@ -140,6 +140,21 @@ describe("the clean-up of a run", () => {
     expect(await work(booked)).toMatchObject([{ data: { step: "hotel" } }]);
   });
 
+  it("[J106] refuses a retry with the endedAt from before another retry", async () => {
+    const { run, work } = await started({ mail: { queue: "q" } }, {});
+    const endedAt = async () => (await jsonIn(await get(run)))["endedAt"];
+    await work(broken);
+    const seen = { from: "mail", ifEndedAt: await endedAt() };
+    await expectProblem(await postJson(`${run}/retry`, { ifEndedAt: 0 }), 400, "invalid-body", "not-applied");
+    // The run must end in another millisecond.
+    await scheduler.wait(5);
+    expect((await postJson(`${run}/retry`, seen)).status).toBe(200);
+    await work(() => ({ done: "sent" }));
+    await expectProblem(await postJson(`${run}/retry`, seen), 409, "run-conflict", "not-applied");
+    expect(await shown(run)).toMatchObject({ state: "done" });
+    expect((await postJson(`${run}/retry`, { ...seen, ifEndedAt: await endedAt() })).status).toBe(200);
+  });
+
   it("[J5] [J40] gets a result whose follow-up jobs are refused", async () => {
     const { ns, work } = await started(order, {});
     await putJson(`${ns}/queues/pay`, { lease: 600 });

@@ -10,6 +10,7 @@ import {
   scheduleKey,
   schedulesPrefix,
 } from "../../../../src/store/jobs/schedules/record.ts";
+import { jobOfId } from "../../../../src/store/jobs/storage/keys.ts";
 import { jsonBody, jsonOrDefaults } from "../../../http/bodies/bodies.ts";
 import { about, cursorField, fields, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
@@ -281,7 +282,22 @@ const startRoute = route(
     about: "start the job or run of a schedule now, even if the schedule is paused",
     permission: starting,
     headers: writeHeaders,
-    body: noFields,
+    body: jsonOrDefaults(
+      v.strictObject({
+        mayCancel: about(
+          'With `overlap: "replace"`, a start cancels the previous job or run if that has not ended. If you pass an id, ' +
+            "Synod refuses a start that would cancel any other. With `null`, it refuses a start that would cancel anything",
+          v.optional(
+            v.nullable(
+              v.pipe(
+                v.string(),
+                v.check((id) => jobOfId(id) !== null, "must be the id of a job or run"),
+              ),
+            ),
+          ),
+        ),
+      }),
+    ),
     responses: { 201: { about: "The new job or run", json: startedSchema, headers: writeResponseHeaders } },
     problems: [...writeCodes, "schedule-not-found", "workflow-not-found", "schedule-overlap", "queue-full"],
     example: {
@@ -403,7 +419,11 @@ async function start(call: Call<typeof startRoute>): Responds<typeof startRoute>
   const { schedule } = call.params;
   await awaitPlans(call.context);
   await demandTarget(call.context, schedule);
-  const { verdict, last, headers } = await changeSchedule(call, { type: "start", schedule }, "/start");
+  const { mayCancel } = call.body.value;
+  const command = { type: "start", schedule, ...(mayCancel !== undefined && { mayCancel }) } as const;
+  // An empty body and `{}` are the same request for an idempotency key.
+  const body = mayCancel === undefined ? undefined : call.body.bytes;
+  const { verdict, last, headers } = await changeSchedule(call, command, "/start", body);
   if (verdict === "forbidden") {
     const detail =
       "the workflow has a queue to which the author of the schedule may not add jobs: set the schedule again";
@@ -412,6 +432,10 @@ async function start(call: Call<typeof startRoute>): Responds<typeof startRoute>
   if (last === undefined)
     throw new Problem("workflow-not-found", "the workflow of the schedule was deleted", { headers });
   if (verdict === "changed") return jsonResponse({ schedule, ...last }, 201, headers);
-  const detail = `the ${last.kind} ${last.id} has not ended, and overlap is skip: wait for it, or cancel it`;
+  const why =
+    verdict === "outdated"
+      ? "this start may not cancel it: look at it first"
+      : "overlap is skip: wait for it, or cancel it";
+  const detail = `the ${last.kind} ${last.id} has not ended, and ${why}`;
   throw new Problem("schedule-overlap", detail, { headers, extra: { id: last.id } });
 }
