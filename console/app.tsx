@@ -12,8 +12,9 @@ import { followShortcuts } from "./shortcuts.ts";
 import { useTokenName } from "./state/access.ts";
 import { address, linkTo, viewIdOf } from "./state/address.ts";
 import { nameOf } from "./state/names.ts";
-import { session, setToken, settings } from "./state/settings.ts";
+import { session, settings } from "./state/settings.ts";
 import { useShared } from "./state/shared.ts";
+import { signOut } from "./state/sign-in.ts";
 
 const Missing = (): VNode => (
   <View title="No such page" source={null}>
@@ -27,11 +28,6 @@ const Brand = (): VNode => (
     Synod
   </span>
 );
-
-function signOut(): void {
-  setToken(null);
-  location.reload();
-}
 
 export function App(): VNode {
   const { view, name, namespace } = useShared(address);
@@ -61,7 +57,6 @@ export function App(): VNode {
   return (
     <>
       {refusal !== null && <SignIn brand={<Brand />} refusal={refusal} />}
-      {/* The view stays mounted during a sign-in, so that unsaved text survives. */}
       <div class="app" hidden={refusal !== null}>
         <header class={hasMenu ? "side open" : "side"}>
           <button class="skip" onClick={focusTitle}>
@@ -107,7 +102,8 @@ export function App(): VNode {
             )}
           </div>
         </header>
-        <main key={viewId}>
+        {/* Another token must not see what this one has read. Only the drafts stay. */}
+        <main key={`${viewId} ${token}`}>
           <Boundary>{Detail === undefined ? <List /> : <Detail name={name ?? nameOf("")} />}</Boundary>
         </main>
       </div>

@@ -1,35 +1,44 @@
 /** The forms that belong to no view: sign-in, the choice of a namespace, and the settings. */
 import type { VNode } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { withTokenHint } from "../src/client/error.ts";
 import { Dialog, Form } from "./parts/controls.tsx";
 import { Icon } from "./parts/icon.tsx";
 import { shortcuts } from "./shortcuts.ts";
 import { useRules } from "./state/access.ts";
-import { refresh } from "./state/activity.ts";
 import { address, go, linkTo, serverUrl, sharesOrigin } from "./state/address.ts";
+import { idOfToken } from "./state/api.ts";
 import { capitalized } from "./state/format.ts";
 import { useJson } from "./state/resource.ts";
-import { choose, session, setToken, settings } from "./state/settings.ts";
+import { choose, session, settings } from "./state/settings.ts";
+import { signIn } from "./state/sign-in.ts";
 
 export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly refusal: string }): VNode {
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => field.current?.focus(), []);
+  const [failure, setFailure] = useState<string | null>(null);
+  // The page behind this form has what the last token has read, so it stays hidden until the server accepts the new one.
   const submit = (valueOf: (name: string) => string): void => {
-    setToken(valueOf("token").trim(), valueOf("remember") !== "");
-    refresh();
+    const [token, remember] = [valueOf("token").trim(), valueOf("remember") !== ""];
+    setFailure("");
+    idOfToken(token).then(
+      (id) => signIn(token, id, remember),
+      (error: Error) => setFailure(withTokenHint(error.message, "")),
+    );
   };
   // The first visit has no token. The server's 401 then advises a header, which is no error to show in a browser.
   const isExpected = session.value.token === null && refusal.includes("Authorization");
+  const reason = failure ?? (isExpected ? "" : refusal);
   return (
     <main class="sign-in">
       <Form class="panel form" submit={submit}>
         {brand}
         <h1>Sign in</h1>
         <p class="muted">{serverUrl} requires an API token.</p>
-        {!isExpected && (
+        {reason !== "" && (
           <p class="notice bad" role="alert">
             <Icon name="bad" />
-            {capitalized(refusal)}.
+            {capitalized(reason)}.
           </p>
         )}
         <label>
@@ -41,7 +50,7 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
         ) : (
           <label class="check">
             <input name="remember" type="checkbox" />
-            Remember it after this tab is closed
+            Remember it after the last tab is closed
           </label>
         )}
         <button class="primary">Sign in</button>

@@ -1,13 +1,14 @@
 /**
- * Buttons that send a write. They share one dialog, which asks for confirmation and shows failures. The dialog stays
- * open even if the button has disappeared.
+ * Buttons that send a write. Their dialogs ask for confirmation and show failures, one at a time. A dialog stays open
+ * even if its button has disappeared. `state/double-click.ts` drops the second click of a double click.
  */
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { SynodError } from "../../src/client/error.ts";
 import { useRefusal } from "../state/access.ts";
 import { address } from "../state/address.ts";
-import { failureOf, write, type Body, type Request } from "../state/api.ts";
+import { failureOf, mayRepeat, write, type Body, type Request } from "../state/api.ts";
+import { session } from "../state/settings.ts";
 import { Shared, useShared } from "../state/shared.ts";
 import { Button } from "./access.tsx";
 import { announce } from "./announcer.tsx";
@@ -18,6 +19,8 @@ import { Problem } from "./problem.tsx";
 
 interface Step {
   readonly label: string;
+  /** The name of the key, job or other row that the button acts on. The dialog and each message show it. */
+  readonly subject: string;
   readonly request: Request;
   /** Shown for confirmation before the request is sent. It names what will be lost or changed. */
   readonly question?: ComponentChildren;
@@ -33,73 +36,90 @@ interface Step {
   readonly kind?: "primary" | "danger";
 }
 
-interface Progress {
-  /** Null while no dialog is open. */
-  readonly step: Step | null;
+interface Prompt {
+  readonly step: Step;
+  /** Identifies the button, also after the view has rendered it again. */
+  readonly id: string;
   readonly error: SynodError | null;
-  readonly isSending: boolean;
 }
 
-const progress = new Shared<Progress>({ step: null, error: null, isSending: false });
-const close = (): void => progress.update({ step: null, error: null });
-// Navigation closes the dialog, because its request could otherwise go to another namespace.
-address.listen(close);
+interface Progress {
+  /** The first is shown. A write that fails while another dialog is open waits behind it. */
+  readonly prompts: readonly Prompt[];
+  /** The ids of the buttons whose requests are under way. */
+  readonly sending: readonly string[];
+}
 
-async function perform(step: Step, body: Body = {}): Promise<void> {
-  if (progress.value.isSending) return;
-  progress.update({ isSending: true });
+const progress = new Shared<Progress>({ prompts: [], sending: [] });
+
+const close = (id: string): void => progress.update({ prompts: progress.value.prompts.filter((one) => one.id !== id) });
+
+function show(prompt: Prompt): void {
+  const { prompts } = progress.value;
+  const at = prompts.findIndex(({ id }) => id === prompt.id);
+  progress.update({ prompts: at < 0 ? [...prompts, prompt] : prompts.with(at, prompt) });
+}
+
+// These close all dialogs, because a request could otherwise go to another namespace, or with another token.
+for (const state of [address, session]) state.listen(() => progress.update({ prompts: [] }));
+
+async function perform({ step, id, error: shown }: Prompt, body: Body = {}): Promise<void> {
+  if (progress.value.sending.includes(id)) return;
+  progress.update({ sending: [...progress.value.sending, id] });
   const from = address.value;
   try {
-    const response = await write({ ...step.request, ...body });
-    close();
-    announce(typeof step.done === "string" ? step.done : step.done(response));
+    const response = await write({ ...step.request, ...body }, shown);
+    close(id);
+    announce(`${step.subject}: ${typeof step.done === "string" ? step.done : step.done(response)}`);
     if (address.value === from) step.after?.(response);
   } catch (thrown) {
     const error = failureOf(thrown);
-    if (address.value !== from) announce(`${step.label} failed: ${error.message}`);
-    else if (error.status === 401) close();
-    else progress.update({ step, error });
+    if (address.value !== from) announce(`${step.subject}: ${step.label} failed: ${error.message}`);
+    else if (session.value.refusal === null) show({ step, id, error });
   } finally {
-    progress.update({ isSending: false });
+    progress.update({ sending: progress.value.sending.filter((other) => other !== id) });
   }
 }
 
-function begin(step: Step): void {
-  // One request at a time: the pending response would close this step's dialog, or replace it with its own error.
-  if (progress.value.isSending) return;
-  if (step.question === undefined && step.form === undefined) void perform(step);
-  else progress.update({ step });
+function begin(prompt: Prompt): void {
+  const { step, id } = prompt;
+  if (step.question === undefined && step.form === undefined) void perform(prompt);
+  else if (!progress.value.sending.includes(id)) show(prompt);
 }
 
-export const Action = (step: Step): VNode => (
-  <Button
-    class={step.kind}
-    refusal={useRefusal(step.label, step.request)}
-    isBusy={useShared(progress).isSending}
-    onClick={() => begin(step)}
-  >
-    {step.label}
-  </Button>
-);
+export function Action(step: Step): VNode {
+  const id = JSON.stringify([address.value.namespace, step.label, step.subject, step.request.path]);
+  return (
+    <Button
+      class={step.kind}
+      refusal={useRefusal(step.label, step.request)}
+      isBusy={useShared(progress).sending.includes(id)}
+      onClick={() => begin({ step, id, error: null })}
+    >
+      {step.label}
+    </Button>
+  );
+}
 
 export function ActionDialog(): VNode | null {
-  const { step, ...rest } = useShared(progress);
-  return step && <OpenDialog step={step} {...rest} />;
+  const { prompts, sending } = useShared(progress);
+  const [prompt] = prompts;
+  return prompt ? <OpenDialog key={prompt.id} prompt={prompt} isSending={sending.includes(prompt.id)} /> : null;
 }
 
-function OpenDialog({ step, error, isSending }: Progress & { readonly step: Step }): VNode {
+function OpenDialog({ prompt, isSending }: { readonly prompt: Prompt; readonly isSending: boolean }): VNode {
+  const { step, id, error } = prompt;
   const [mistake, setMistake] = useState<string | null>(null);
-  const mayRepeat = error !== null && (error.retryable || error.outcome === "unknown");
   // The user can correct a form that the server has refused.
-  const maySend = error === null || mayRepeat || step.form !== undefined;
+  const maySend = error === null || mayRepeat(error) || step.form !== undefined;
   const submit = (field: (name: string) => string): void => {
     const body = step.form?.bodyOf(field);
     if (typeof body === "string") return setMistake(body);
     setMistake(null);
-    void perform(step, body);
+    void perform(prompt, body);
   };
   return (
-    <Dialog title={step.label} close={close}>
+    <Dialog title={step.label} close={() => close(id)}>
       <Form class="fields" submit={submit}>
         {error === null && step.question !== undefined && <p>{step.question}</p>}
         {step.form?.fields}
@@ -110,18 +130,17 @@ function OpenDialog({ step, error, isSending }: Progress & { readonly step: Step
           </p>
         )}
         {error !== null && <Problem error={error} isWrite />}
-        {!step.request.path.startsWith("/tokens/") && (
-          <p class="muted">
-            In the namespace <Code of={address.value.namespace} />
-          </p>
-        )}
+        <p class="muted">
+          <Code of={step.subject} />
+          {!step.request.path.startsWith("/tokens/") && [" in the namespace ", <Code of={address.value.namespace} />]}
+        </p>
         <div class="buttons">
-          <button type="button" onClick={close}>
+          <button type="button" onClick={() => close(id)}>
             {error === null && !isSending ? "Back" : "Close"}
           </button>
           {maySend && (
             <button class={`primary ${step.kind ?? ""}`} aria-disabled={isSending}>
-              {mayRepeat ? "Retry" : step.label}
+              {mayRepeat(error) ? "Retry" : step.label}
             </button>
           )}
         </div>

@@ -3,13 +3,16 @@
  * failure at once. Polling repeats reads, and the user repeats writes.
  */
 import { invalid, SynodError, withTokenHint } from "../../src/client/error.ts";
+import type { CurrentTokenJson } from "../../src/client/json-types.ts";
 import { newIdentity } from "../../src/client/transport/identity.ts";
 import { keepDigits } from "../../src/support/json/json-numbers.ts";
 import { refresh } from "./activity.ts";
 import { address, serverUrl } from "./address.ts";
 import { Connection } from "./connection.ts";
+import { noteWrite } from "./double-click.ts";
 import { localState, noteLocal, noteMajority } from "./local-state.ts";
 import { session } from "./settings.ts";
+import { currentToken } from "./sign-in.ts";
 
 /** Longer than the server needs: it responds within 5 s, and waits 3 s more for a bulk change of jobs. */
 const timeoutMs = 20_000;
@@ -26,6 +29,8 @@ export interface Request {
   readonly isRead?: boolean;
   /** The route belongs to no namespace. */
   readonly isGlobal?: boolean;
+  /** Replaces the API token of the page. */
+  readonly token?: string;
 }
 
 export type Body = Pick<Request, "headers" | "body">;
@@ -35,8 +40,7 @@ export const jsonBody = (value: unknown): Body => ({
   body: JSON.stringify(value),
 });
 
-export const transportOf = (namespace: string = address.value.namespace): Connection =>
-  new Connection(session.value.token, namespace);
+export const transportOf = (): Connection => new Connection(currentToken(), address.value.namespace);
 
 /** Turns any failure into a `SynodError`, and asks for another API token after a 401. */
 export function failureOf(error: unknown): SynodError {
@@ -66,6 +70,10 @@ export async function send<Json>(request: Request, signal?: AbortSignal): Promis
   return sendOnce({ ...request, path: `${path}${path.includes("?") ? "&" : "?"}consistency=local` }, signal, noteLocal);
 }
 
+/** @throws {SynodError} unless the server accepts the token. */
+export const idOfToken = async (token: string): Promise<string> =>
+  (await send<CurrentTokenJson>({ method: "GET", path: "/tokens/self", isGlobal: true, token })).id;
+
 let isProbing = false;
 
 /** Tries a read with a majority in the background, because that takes seconds to fail. */
@@ -79,14 +87,14 @@ function probe(request: Request): void {
 
 /** @param served gets the headers of a response that a replica has served, even if the resource does not exist. */
 async function sendOnce<Json>(
-  { method, path, headers = {}, body, isGlobal = false }: Request,
+  { method, path, headers = {}, body, isGlobal = false, token }: Request,
   signal?: AbortSignal,
   served?: (headers: Headers) => void,
 ): Promise<Json> {
   // The browser would remove a path segment `.` or `..`, and send the request to another route.
   if (/^[^?]*\/\.\.?([/?]|$)/.test(path))
     throw invalid("a URL cannot contain the name . or .., so the console cannot change it");
-  const transport = isGlobal ? transportOf("default") : transportOf();
+  const transport = new Connection(token ?? currentToken(), isGlobal ? "default" : address.value.namespace);
   const deadline = AbortSignal.timeout(timeoutMs);
   try {
     const response = await transport.open(path, {
@@ -114,17 +122,24 @@ async function jsonWithDigits(transport: Connection, response: Response): Promis
   return keepDigits(await transport.jsonIn(response), await copy.text());
 }
 
-/** The last write that failed and may be retried. `key` is its idempotency key. */
-let unsettled: { readonly identity: string; readonly key: string; readonly isInDoubt: boolean } | null = null;
+/** The request and the idempotency key of each failure that the user may retry. */
+const unsettled = new WeakMap<SynodError, { readonly identity: string; readonly key: string }>();
+
+/** Whether a form offers Retry after this failure of `write`. */
+export const mayRepeat = (error: SynodError | null): boolean => error !== null && unsettled.has(error);
 
 /**
- * Sends a write, and then loads the view again. A retry of a failed write has the same idempotency key.
+ * Sends a write, and then loads the view again.
+ * @param shown the failure that the user sees, and retries. Only then is the idempotency key the same. Once the failure
+ * is closed, someone may have undone the write, and the old key would report a success without an effect.
  * @throws {SynodError} whose `outcome` covers this attempt and the earlier ones with that key.
  */
-export async function write<Json>(request: Request): Promise<Json> {
+export async function write<Json>(request: Request, shown: SynodError | null = null): Promise<Json> {
+  noteWrite();
   const identity = JSON.stringify([address.value.namespace, { ...request, body: String(request.body) }]);
-  const { key, isInDoubt } = unsettled?.identity === identity ? unsettled : { key: newIdentity(), isInDoubt: false };
-  unsettled = null;
+  const earlier = shown === null ? undefined : unsettled.get(shown);
+  const isRetry = earlier?.identity === identity;
+  const key = isRetry ? earlier.key : newIdentity();
   try {
     const keyed = { ...request, headers: { ...request.headers, "idempotency-key": key } };
     return await send(request.isUnkeyed === true ? request : keyed);
@@ -132,10 +147,9 @@ export async function write<Json>(request: Request): Promise<Json> {
     const failure = failureOf(thrown);
     // If an earlier attempt may have been applied, the outcome stays unknown. A 412 is the exception: it is the stored
     // result for this idempotency key, so it holds for all attempts.
-    const error = isInDoubt && failure.status !== 412 ? failure.withOutcome("unknown") : failure;
-    if (error.retryable || error.outcome === "unknown") {
-      unsettled = { identity, key, isInDoubt: error.outcome === "unknown" };
-    }
+    const isInDoubt = isRetry && shown?.outcome === "unknown" && failure.status !== 412;
+    const error = isInDoubt ? failure.withOutcome("unknown") : failure;
+    if (error.retryable || error.outcome === "unknown") unsettled.set(error, { identity, key });
     throw error;
   } finally {
     refresh();

@@ -51,6 +51,7 @@ export function Lease({ name }: { readonly name: Name }): VNode {
   const revoke = lease.data !== undefined && (
     <Action
       label="Revoke"
+      subject={name.text}
       kind="danger"
       request={{ method: "DELETE", path: path`/leases/${name}` }}
       question={`Revoke lease ${name.text}, and delete all keys tied to it (${count} at present)?`}

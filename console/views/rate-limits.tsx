@@ -28,6 +28,7 @@ const stateOf = ({ allowed, retryAfter }: Listed): VNode =>
 const resetOf = ({ name }: Listed): VNode => (
   <Action
     label="Reset"
+    subject={name}
     kind="danger"
     request={{ method: "DELETE", path: path`/limits/${nameOf(name)}` }}
     question={

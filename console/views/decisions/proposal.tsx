@@ -15,12 +15,13 @@ import { linkTo } from "../../state/address.ts";
 import { failureOf, write } from "../../state/api.ts";
 import { useDraft } from "../../state/drafts.ts";
 import { countText } from "../../state/format.ts";
-import { path } from "../../state/names.ts";
+import { path, utf8In } from "../../state/names.ts";
 import { Majority, useRegions } from "./majority.tsx";
 import { RegionSwitches } from "./switches.tsx";
 
 interface Result {
   readonly decision: DecisionJson;
+  readonly proposed: string;
   /** From the sending of the request to its response, as this browser has measured it. */
   readonly tookMs: number;
 }
@@ -56,9 +57,10 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
     setError(null);
     const sentAt = performance.now();
     try {
-      const decision = await write<DecisionJson>({ method: "PUT", path: path`/decisions/${id}`, body: value });
-      setResult({ decision, tookMs: Math.ceil(performance.now() - sentAt) });
-      if (output.current === null) announce(`${headlineOf(decision)} for ${id}`);
+      const decision = await write<DecisionJson>({ method: "PUT", path: path`/decisions/${id}`, body: value }, error);
+      const answered = { decision, proposed: value, tookMs: Math.ceil(performance.now() - sentAt) };
+      setResult(answered);
+      if (output.current === null) announce(`${id}: ${verdictOf(answered).headline}`);
       // A second click would send a new proposal, and report that it has lost against the first.
       setSentId(id);
       setTyped(undefined);
@@ -117,25 +119,45 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
   );
 }
 
-const headlineOf = ({ yours }: DecisionJson): string => (yours ? "Your proposal won" : "Another proposal won");
+const verdicts = {
+  won: {
+    tone: "good",
+    headline: "Your proposal won",
+    advice: "Propose another value for this id, and you get this one back.",
+  },
+  equal: {
+    tone: "good",
+    headline: "The chosen value equals yours",
+    advice: "An earlier proposal has won with the same value. It may have been your own, if its response was lost.",
+  },
+  lost: {
+    tone: "off",
+    headline: "Another proposal won",
+    advice:
+      "Your proposal has changed nothing: the regions below confirm the winner. For a new decision, use another id.",
+  },
+} as const;
 
-function Outcome({ decision, tookMs }: Result): VNode {
-  const { id, yours } = decision;
-  const tone = yours ? "good" : "off";
+/** `yours` holds only for the request that has won. After a reload, the winner's proposal is another request. */
+function verdictOf({ decision: { yours, value, encoding }, proposed }: Result) {
+  if (yours) return verdicts.won;
+  return utf8In(decodeValue(value, encoding)) === proposed ? verdicts.equal : verdicts.lost;
+}
+
+function Outcome(result: Result): VNode {
+  const { decision, tookMs } = result;
+  const { id } = decision;
+  const { tone, headline, advice } = verdictOf(result);
   return (
     <div class={`notice ${tone}`}>
       <Icon name={tone} />
       <div>
-        <strong>{headlineOf(decision)}</strong>
+        <strong>{headline}</strong>
         <p>
           The value of <Code of={id} href={linkTo("decisions", id)} /> is <ChosenValue of={decision} />, for ever. The
           answer took {countText(tookMs)}&nbsp;ms.
         </p>
-        <p>
-          {yours
-            ? "Propose another value for this id, and you get this one back."
-            : "Your proposal has changed nothing: the regions below confirm the winner. For a new decision, use another id."}
-        </p>
+        <p>{advice}</p>
       </div>
     </div>
   );

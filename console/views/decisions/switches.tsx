@@ -5,13 +5,10 @@ import { SynodError } from "../../../src/client/error.ts";
 import type { StatusJson } from "../../../src/client/json-types.ts";
 import { Badge } from "../../parts/inline.tsx";
 import { Problem } from "../../parts/problem.tsx";
-import { refresh } from "../../state/activity.ts";
 import { address } from "../../state/address.ts";
-import { failureOf, send } from "../../state/api.ts";
+import { failureOf, send, write } from "../../state/api.ts";
 import { path } from "../../state/names.ts";
 import { useJson, useResource } from "../../state/resource.ts";
-import { session } from "../../state/settings.ts";
-import { useShared } from "../../state/shared.ts";
 import { regionsOf } from "../overview/health.ts";
 
 interface Hangs {
@@ -30,8 +27,7 @@ async function loadHangs(signal: AbortSignal, previous: Hangs | null | undefined
 }
 
 export function RegionSwitches(): VNode | null {
-  const { token } = useShared(session);
-  const { data } = useResource(`hangs ${token}`, loadHangs);
+  const { data } = useResource("hangs", loadHangs);
   return data ? <Switches regions={data.regions} /> : null;
 }
 
@@ -43,15 +39,13 @@ function Switches({ regions }: Hangs): VNode {
   // The server initializes `default` before a hang.
   const needsFirstWrite = isNew && address.value.namespace !== "default";
 
-  // `write` would forget the idempotency key of a failed proposal, which the user repeats after the outage.
   async function turn(region: string, action: "hang" | "resume"): Promise<void> {
     setError(null);
     try {
-      await send({ method: "POST", path: path`/_local/regions/${region}/${action}`, isGlobal: true });
+      await write({ method: "POST", path: path`/_local/regions/${region}/${action}`, isGlobal: true, isUnkeyed: true });
     } catch (thrown) {
       setError(failureOf(thrown));
     }
-    refresh();
   }
 
   return (
@@ -81,7 +75,7 @@ function Switches({ regions }: Hangs): VNode {
           ? "Propose a value before you hang a region: the first write of a namespace needs all regions."
           : "Hang a region, and propose under a new id. Synod is not told, and finds out by itself."}
       </p>
-      {error !== null && <Problem error={error} />}
+      {error !== null && <Problem error={error} isWrite />}
     </fieldset>
   );
 }

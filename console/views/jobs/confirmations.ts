@@ -9,9 +9,9 @@ export function cancellationText(noun: "job" | "run", state: JobStateJson | RunS
 }
 
 /** After a retry or a promotion. @param effect what holds if the job now waits without a delay. */
-export function restartText({ id, state, readyAt }: JobChangedJson, effect: string): string {
-  if (state !== "waiting") return `${id} is ${state}`;
-  return readyAt === undefined ? `${id} ${effect}` : `${id} waits, and keeps its delay`;
+export function restartText({ state, readyAt }: JobChangedJson, effect: string): string {
+  if (state !== "waiting") return `The job is ${state}`;
+  return readyAt === undefined ? `The job ${effect}` : "The job waits, and keeps its delay";
 }
 
 export const leftOutOfRetry =

@@ -30,6 +30,7 @@ export function JobAction({ job }: { readonly job: Pick<JobJson, "id" | "state" 
     return (
       <Action
         label="Cancel job"
+        subject={id}
         kind="danger"
         request={request}
         question={`Cancel the job ${id}?`}
@@ -41,6 +42,7 @@ export function JobAction({ job }: { readonly job: Pick<JobJson, "id" | "state" 
     return (
       <Action
         label="Retry"
+        subject={id}
         request={{ method: "POST", path: path`/jobs/${id}/retry` }}
         done={(json) => restartText(json as JobChangedJson, "will run again")}
       />

@@ -13,6 +13,7 @@ import { path, type Name } from "../../state/names.ts";
 import { useList } from "../../state/lists.ts";
 import { useJson } from "../../state/resource.ts";
 import { JsonPanel } from "./job.tsx";
+import { StartNow } from "./start-now.tsx";
 
 type Listed = SchedulePageJson["schedules"][number];
 
@@ -87,16 +88,11 @@ export function Schedule({ name }: { readonly name: Name }): VNode {
     <>
       <Action
         label={data.paused ? "Resume schedule" : "Pause schedule"}
+        subject={name.text}
         request={{ method: "POST", path: `${at}/${data.paused ? "resume" : "pause"}` }}
         done={data.paused ? "The schedule is resumed" : "The schedule is paused"}
       />
-      <Action
-        label="Start now"
-        kind="primary"
-        request={{ method: "POST", path: `${at}/start` }}
-        question={`Start the ${data.job === undefined ? "run" : "job"} of ${name.text} now, besides its planned times?`}
-        done={data.job === undefined ? "The run has started" : "The job is added to its queue"}
-      />
+      <StartNow of={data} />
     </>
   );
   return (

@@ -41,6 +41,7 @@ export function SendEvent({ run, step }: { readonly run: RunJson; readonly step:
   return (
     <Action
       label="Send the event"
+      subject={run.id}
       request={{ method: "POST", path: path`/runs/${run.id}/events/${event}` }}
       form={{ fields, bodyOf: (field) => bodyOf(field("data").trim()) }}
       done="The event is sent"

@@ -61,6 +61,7 @@ export function WaitingNotice({ of, tools }: Props & { readonly tools?: Componen
         {reason === "backoff" && job !== undefined && (
           <Action
             label="Try now"
+            subject={job}
             request={{ method: "POST", path: path`/jobs/${job}/retry` }}
             done={(json) => restartText(json as JobChangedJson, "is ready")}
           />
@@ -68,6 +69,7 @@ export function WaitingNotice({ of, tools }: Props & { readonly tools?: Componen
         {reason === "delay" && job !== undefined && (
           <Action
             label="Run now"
+            subject={job}
             request={{ method: "POST", path: path`/jobs/${job}/promote` }}
             question={`Run the job ${job} now?`}
             done={(json) => restartText(json as JobChangedJson, "starts as soon as it can")}

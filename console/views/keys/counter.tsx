@@ -28,7 +28,12 @@ export function AddToCounter({ name }: { readonly name: Name }): VNode {
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
       {isInteger(text) ? (
-        <Action label="Add" request={{ method: "POST", path: "/txn", ...body }} done={`${text} is added`} />
+        <Action
+          label="Add"
+          subject={name.text}
+          request={{ method: "POST", path: "/txn", ...body }}
+          done={`${text} is added`}
+        />
       ) : (
         <button disabled>Add</button>
       )}

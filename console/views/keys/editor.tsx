@@ -12,7 +12,7 @@ import { Form } from "../../parts/controls.tsx";
 import { Empty } from "../../parts/panel.tsx";
 import { Problem } from "../../parts/problem.tsx";
 import { shownBytes, Value } from "../../parts/value.tsx";
-import { failureOf, write } from "../../state/api.ts";
+import { failureOf, mayRepeat, write } from "../../state/api.ts";
 import { useDraft } from "../../state/drafts.ts";
 import { bytesOfHex, bytesText, hexText, indented, plainText } from "../../state/format.ts";
 import type { Name } from "../../state/names.ts";
@@ -83,9 +83,9 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
     if (isSending) return;
     setSending(true);
     try {
-      await write(putRequest(name, bytesOf(draft), seen));
+      await write(putRequest(name, bytesOf(draft), seen), error);
       setEdit(undefined);
-      announce("The value is saved");
+      announce(`${name.text}: The value is saved`);
       if (isShown()) saved();
     } catch (thrown) {
       const failure = failureOf(thrown);
@@ -143,7 +143,7 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
             </label>
           )}
           {conflict !== null && <Other title="Stored now" name={name} stored={conflict.other} />}
-          {conflict === null && over !== null && error?.retryable === true && (
+          {conflict === null && over !== null && mayRepeat(error) && (
             <Other title="Last read" name={name} stored={over} />
           )}
         </div>
@@ -171,16 +171,16 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
         </button>
         {conflict === null && (
           <button class="primary" aria-disabled={isSending}>
-            {error?.retryable === true ? "Retry" : "Save"}
+            {mayRepeat(error) ? "Retry" : "Save"}
           </button>
         )}
-        {/* Replaces Save. A second Enter, or the second click of a double click, must not trigger this button. */}
+        {/* Replaces Save. A second Enter must not trigger this button. */}
         {conflict !== null && (
           <button
             type="button"
             class="primary danger"
             aria-disabled={isSending}
-            onClick={({ detail }) => void (detail < 2 && save(conflict.other))}
+            onClick={() => void save(conflict.other)}
           >
             Save over it
           </button>

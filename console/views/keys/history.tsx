@@ -102,9 +102,10 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
     revision !== stored?.modRevision && (
       <Action
         label="Restore"
+        subject={name.text}
         request={putRequest(name, bytes, stored)}
         question={`Write the value of revision ${revision} as a new version of this key?${stored === null ? " The key will be permanent, even if it had a ttl or a lease." : ""}`}
-        done="The value is restored"
+        done={`The value of revision ${revision} is restored`}
       />
     );
   return (

@@ -44,6 +44,7 @@ export function Key({ name }: { readonly name: Name }): VNode {
       {stored && editing === null && (
         <Action
           label="Delete"
+          subject={name.text}
           kind="danger"
           request={deleteRequest(name, stored)}
           question={

@@ -91,12 +91,29 @@ function delayResponses(ms: number): void {
   };
 }
 
+/**
+ * Gives each click a time that does not depend on the machine's speed. Clicks are a second apart, so that two at one
+ * place are no double click. `doubleClick` sets a shorter gap.
+ */
+function spaceClicks(): void {
+  let time = 0;
+  const space = (event: MouseEvent): void => {
+    time += Number(document.documentElement.dataset["clickGap"] ?? 1_000);
+    Object.defineProperty(event, "timeStamp", { value: time });
+  };
+  addEventListener("click", space, { capture: true });
+}
+
 /** A test fails if its page throws, or violates the content security policy. */
-export async function createFixture(options: BrowserContextOptions = {}, server?: string): Promise<Fixture> {
+export async function createFixture(
+  options: BrowserContextOptions = {},
+  server?: string,
+  browser?: Browser,
+): Promise<Fixture> {
   if (shared === undefined) throw new Error("the browser has not started");
   const [url, namespace] = [server ?? shared.server.url, `console-${(count += 1)}`];
   const synod = new Synod(url, { namespace, timeout: 120 });
-  const context = await shared.browser.newContext({
+  const context = await (browser ?? shared.browser).newContext({
     viewport: { width: 1400, height: 900 },
     timezoneId: "UTC",
     ...options,
@@ -115,6 +132,7 @@ export async function createFixture(options: BrowserContextOptions = {}, server?
   await context.addInitScript(
     `addEventListener("securitypolicyviolation", (e) => reportViolation(e.violatedDirective))`,
   );
+  await context.addInitScript(spaceClicks);
   if (delayMs > 0) await context.addInitScript(delayResponses, delayMs);
   const page = await context.newPage();
   const button: Fixture["button"] = (name, within) => (within ?? page).getByRole("button", { name, exact: true });

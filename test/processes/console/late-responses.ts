@@ -17,7 +17,7 @@ it("names the namespace in a question, and withdraws the question in another nam
   await synod.put("a", "");
   await show("keys/a");
   await button("Delete").click();
-  expect(await page.getByRole("dialog").innerText()).toContain(`In the namespace ${namespace}`);
+  expect(await page.getByRole("dialog").innerText()).toContain(`a in the namespace ${namespace}`);
   await show("keys/a?ns=unused");
   await sees("This key does not exist");
   expect(await page.getByRole("dialog").count()).toBe(0);
@@ -45,7 +45,7 @@ it("stays where the user has gone when a save ends late, and tells its outcome",
   expect((await synod.get("a"))?.text()).toBe("The value is saved");
 });
 
-it("asks no second question while a write is under way, and stays in the view after it", async () => {
+it("keeps a second question open when an earlier write ends, and stays in the view", async () => {
   const fixture = await createFixture();
   const { page, show, button, ask } = fixture;
   for (const id of ["7", "8"]) await ask("POST", "/leases", { id, ttl: 7_200 });
@@ -55,10 +55,10 @@ it("asks no second question while a write is under way, and stays in the view af
   await button("Revoke", page.getByRole("dialog")).click();
   await button("Close").click();
   await show("leases/8");
-  await button("Revoke").click({ force: true });
-  expect(await page.getByRole("dialog").count()).toBe(0);
+  await button("Revoke").click();
   release();
-  await expect.poll(announced).toContain("The lease is revoked");
+  await expect.poll(announced).toContain("7: The lease is revoked");
+  expect(await page.getByRole("dialog").innerText()).toContain("Revoke lease 8");
   expect(new URL(page.url()).hash).toBe("#/leases/8");
   expect(await ask("GET", "/leases")).toMatchObject({ leases: [{ id: "8" }] });
 });

@@ -37,6 +37,18 @@ it("recognises its own proposal after a lost response, and lists it", async () =
   await rows.filter({ hasText: "a/<b>?#%" }).waitFor();
 });
 
+it("tells the winner that the chosen value equals its own, after a lost response and a reload", async () => {
+  const fixture = await createFixture();
+  const { page, show, sees } = fixture;
+  await show("decisions");
+  await page.route(/\/decisions\/./, async (route) => route.fetch().then(async () => route.abort()), { times: 1 });
+  await propose(fixture, "lunch", "crêpes");
+  await sees("Propose the same value again");
+  await page.reload();
+  await propose(fixture, "lunch", "crêpes");
+  await sees("The chosen value equals yoursThe value of lunch is crêpes");
+});
+
 it("proposes with a token that may not read the regions, and shows a refusal", async () => {
   const fixture = await createFixture();
   const { url, namespace, page, sees, button, ask } = fixture;

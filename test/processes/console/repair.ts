@@ -10,7 +10,7 @@ async function startRun({ ask }: Fixture, steps: object, input: unknown = null):
 }
 
 const writesOf = ({ requests }: Fixture): readonly unknown[] =>
-  requests.filter((one) => one.method() === "POST").map((one) => one.postData());
+  requests.filter((one) => one.method() === "POST").map((one) => one.postData()?.replace(/,?"ifEndedAt":\d+/, ""));
 
 async function sendEvent({ page, button }: Fixture, text: string): Promise<void> {
   await page.getByLabel("Data (JSON)").fill(text);

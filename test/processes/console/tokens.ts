@@ -7,13 +7,14 @@ export async function signIn({ page, button }: Fixture, token: string): Promise<
   await button("Sign in").click();
 }
 
-async function tokenFor({ namespace, ask }: Fixture, rules: readonly object[]): Promise<string> {
+export async function tokenFor({ namespace, ask }: Fixture, rules: readonly object[]): Promise<string> {
   const body = { name: namespace, rules: rules.map((rule) => ({ ns: namespace, ...rule })) };
   return (await ask<{ secret: string }>("POST", "/tokens", body)).secret;
 }
 
 /** Makes Synod demand a token also without a prefix. */
-const guardOrigin = async ({ context }: Fixture): Promise<void> => context.setExtraHTTPHeaders({ "x-guarded": "true" });
+export const guardOrigin = async ({ context }: Fixture): Promise<void> =>
+  context.setExtraHTTPHeaders({ "x-guarded": "true" });
 
 it("asks for a token in the middle of an edit, and keeps the view, the text and then the token", async () => {
   const fixture = await createFixture();
@@ -34,7 +35,7 @@ it("asks for a token in the middle of an edit, and keeps the view, the text and 
   await button("Edit").waitFor();
   await page.reload();
   await sees("unsaved");
-  expect(await page.evaluate(() => localStorage.length)).toBe(0);
+  expect(await page.evaluate(() => JSON.stringify(localStorage))).not.toContain(rootToken);
   await button("Sign out").click();
   await sees("Sign in");
   expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
@@ -101,7 +102,7 @@ it("stores no token below a prefix, where an app's pages could read it, and dele
   expect(await page.getByLabel("Remember").count()).toBe(0);
   await signIn(fixture, rootToken);
   await button("Sign out").waitFor();
-  expect(await page.evaluate(() => localStorage.length + sessionStorage.length)).toBe(0);
+  expect(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage]))).not.toContain(rootToken);
 });
 
 it("works below a prefix with and without a slash", async () => {

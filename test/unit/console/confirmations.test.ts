@@ -10,11 +10,11 @@ it("counts the retried jobs only once the retry has finished", () => {
 });
 
 it("does not call a job ready that keeps its delay, or that no longer waits", () => {
-  expect(restartText({ id: "mail:1-0", state: "waiting" }, "is ready")).toBe("mail:1-0 is ready");
+  expect(restartText({ id: "mail:1-0", state: "waiting" }, "is ready")).toBe("The job is ready");
   expect(restartText({ id: "mail:1-0", state: "waiting", readyAt: 1 }, "is ready")).toBe(
-    "mail:1-0 waits, and keeps its delay",
+    "The job waits, and keeps its delay",
   );
-  expect(restartText({ id: "mail:1-0", state: "done" }, "is ready")).toBe("mail:1-0 is done");
+  expect(restartText({ id: "mail:1-0", state: "done" }, "is ready")).toBe("The job is done");
 });
 
 it("does not call a run cancelled that had ended before", () => {

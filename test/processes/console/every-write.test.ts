@@ -1,0 +1,78 @@
+/** Double-clicks every button of the console that writes, and loses its response. `clicks.ts` has the gate's cases. */
+import type { Locator } from "playwright-core";
+import { describe, expect } from "vitest";
+import { localWorker } from "../../../src/launcher/bundle.ts";
+import { startSingle } from "../../../src/launcher/single.ts";
+import { announcements, createFixture, it, undoAfterTest, type Fixture } from "./fixture.ts";
+import { doubleClick, loseNext, writesOf } from "./pointer.ts";
+import { writingButtons, type WritingButton } from "./writing-buttons.ts";
+
+/** Only a local server has switches. */
+async function serverFor({ file }: WritingButton): Promise<string | undefined> {
+  if (file !== "decisions/switches.tsx") return undefined;
+  const server = await startSingle({ dataDir: null, port: 0, ...localWorker });
+  undoAfterTest(server.stop);
+  return server.url;
+}
+
+async function prepared(one: WritingButton) {
+  const fixture = await createFixture({}, await serverFor(one));
+  const { page, button, requests } = fixture;
+  const subject = await one.prepare(fixture);
+  const first = button(one.label)
+    .or(page.getByRole("switch", { name: one.label }))
+    .first();
+  await first.waitFor();
+  requests.length = 0;
+  return { fixture, subject, first, dialog: page.getByRole("dialog"), announced: await announcements(fixture) };
+}
+
+const keysOf = (fixture: Fixture): readonly unknown[] =>
+  writesOf(fixture).map((one) => one.headers()["idempotency-key"]);
+
+describe.for(writingButtons)("$label in $file", (one) => {
+  it.for([100, 250, 350, 450])("writes once for a double click with a gap of %d ms", async (gapMs) => {
+    const { fixture, subject, first, dialog, announced } = await prepared(one);
+    if (one.kind === "dialog") {
+      await doubleClick(first, gapMs);
+      await one.fill?.(fixture);
+      expect([await dialog.count(), writesOf(fixture)]).toEqual([1, []]);
+    }
+    await doubleClick(one.kind === "dialog" ? fixture.button(one.label, dialog) : first, gapMs);
+    await expect.poll(async () => (await writesOf(fixture)[0]?.response())?.ok()).toBe(true);
+    if (one.kind !== "form") await expect.poll(announced).toContain(subject);
+    expect(writesOf(fixture)).toHaveLength(1);
+    // The only dialog that may be open shows a new secret.
+    expect(await dialog.filter({ hasNotText: "The secret" }).count()).toBe(0);
+  });
+
+  it("repeats a write only on Retry", async () => {
+    const { fixture, subject, first, dialog, announced } = await prepared(one);
+    const { page, button } = fixture;
+    const failure: Locator = page.locator(".problem", { hasText: "Synod is unreachable" });
+    const fail = async (lost: "request" | "response"): Promise<void> => {
+      await loseNext(fixture, lost);
+      await first.click();
+      await one.fill?.(fixture);
+      if (one.kind === "dialog") await button(one.label, dialog).click();
+      await failure.filter({ hasText: "may or may not have been applied" }).waitFor();
+    };
+
+    if (one.kind !== "form") {
+      await fail("request");
+      expect(await dialog.innerText()).toContain(subject);
+      await button("Close").click();
+    }
+    await fail("response");
+    if (one.isUnkeyed) return;
+    await button(one.repeatedBy ?? "Retry", one.kind === "form" ? undefined : dialog).click();
+    await failure.waitFor({ state: "detached" });
+    await expect.poll(async () => (await writesOf(fixture).at(-1)?.response())?.ok()).toBe(true);
+    if (one.kind !== "form") await expect.poll(announced).toContain(subject);
+    expect(await announced()).not.toMatch(/Nothing was|No job was/);
+
+    const [retried, lost, closed] = keysOf(fixture).toReversed();
+    expect(retried).toBe(lost);
+    expect(closed).not.toBe(lost);
+  });
+});
