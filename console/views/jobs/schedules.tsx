@@ -50,8 +50,22 @@ function targetOf({ job, run }: Listed): VNode {
 const lastOf = ({ last }: Listed): VNode =>
   last === undefined ? <Muted>never</Muted> : <Time at={Date.parse(last.at)} />;
 
-const nextOf = ({ nextAt, offset = 0 }: Listed): VNode =>
-  nextAt === undefined ? <Muted>none</Muted> : <Time at={Date.parse(nextAt) + offset * 1000} />;
+/** In ms since 1970. The jitter delays each planned time by `offset`. */
+const nextStart = ({ nextAt, offset = 0 }: Pick<Listed, "nextAt" | "offset">): number | undefined =>
+  nextAt === undefined ? undefined : Date.parse(nextAt) + offset * 1000;
+
+function nextOf(schedule: Listed): VNode {
+  const at = nextStart(schedule);
+  return at === undefined ? <Muted>none</Muted> : <Time at={at} />;
+}
+
+const stacked = (...lines: readonly (VNode | string)[]): VNode => (
+  <div class="stack">
+    {lines.map((line) => (
+      <span>{line}</span>
+    ))}
+  </div>
+);
 
 export function Schedules(): VNode {
   const list = useList("/schedules", { limit: 200 }, ({ schedules }: SchedulePageJson) => schedules);
@@ -63,14 +77,23 @@ export function Schedules(): VNode {
         empty={<Empty>This namespace has no schedules.</Empty>}
         idOf={({ schedule }) => schedule}
         troubles={[isFailing, ({ paused }) => paused]}
-        textOf={({ schedule, job, run, last }) =>
-          [schedule, job?.queue, run?.workflow, last && timeForms(Date.parse(last.at))].join(" ")
+        textOf={({ schedule, job, run, cron, zone, last, ...rest }) =>
+          [
+            schedule,
+            job?.queue,
+            run?.workflow,
+            cron,
+            zone,
+            last && timeForms(Date.parse(last.at)),
+            timeForms(nextStart(rest)),
+          ].join(" ")
         }
         columns={[
-          ["Schedule", ({ schedule }) => <Code of={schedule} href={linkTo("schedules", schedule)} />],
-          ["State", stateOf],
-          ["When", timingOf],
-          ["Starts", targetOf],
+          [
+            "Schedule",
+            (one) => stacked(<Code of={one.schedule} href={linkTo("schedules", one.schedule)} />, stateOf(one)),
+          ],
+          ["Starts", (one) => stacked(targetOf(one), timingOf(one)), "wide"],
           ["Started", ({ started }) => <Count of={started} />, "number"],
           ["Last start", lastOf],
           ["Next start", nextOf],

@@ -47,7 +47,9 @@ function versionOf(revision: number, entry: EntryJson | null, author?: string, a
 }
 
 /** Adds the versions after the known ones, up to the current revision. */
-async function readVersions(key: Name, signal: AbortSignal, { versions, wanted, next }: Versions): Promise<Versions> {
+async function readVersions(key: Name, signal: AbortSignal, known: Versions): Promise<Versions> {
+  const { wanted } = known;
+  let { versions, next } = known;
   let last = Infinity;
   const fail = (): never => {
     throw new SynodError("network", "the history could not be read to its end", { retryable: true });

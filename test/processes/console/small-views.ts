@@ -52,7 +52,7 @@ it("writes the examples of the reference for the open namespace", async () => {
 });
 
 it("lists the next start of each schedule that is not paused", async () => {
-  const { show, rows, ask } = await createFixture();
+  const { page, show, rows, ask } = await createFixture({ viewport: { width: 1100, height: 700 } });
   const settings = { cron: "30 2 1 1 *", zone: "UTC", jitter: 600, job: { queue: "reports" } };
   await Promise.all(["paused", "yearly"].map(async (name) => ask("PUT", `/schedules/${name}`, settings)));
   await ask("POST", "/schedules/paused/pause");
@@ -62,6 +62,11 @@ it("lists the next start of each schedule that is not paused", async () => {
   expect(await cells.first().innerText()).toBe("none");
   const start = new Date(Date.parse(next[0]?.at ?? "") + offset * 1000);
   expect(await cells.last().locator("time").getAttribute("datetime")).toBe(start.toISOString());
+  expect(
+    await page
+      .locator("table")
+      .evaluate((table: HTMLElement) => table.offsetWidth - (table.parentElement?.clientWidth ?? 0)),
+  ).toBe(0);
 });
 
 it("shows the time left only for the holder of a lock", async () => {
