@@ -4,7 +4,6 @@
  * Pure functions. Upholds F15-F17.
  */
 import { limits } from "../support/limits.ts";
-import { warningPhrases } from "../support/text/phrases.ts";
 import { isMajority, type AcceptorSet, type Members } from "./membership.ts";
 import type { RegionLists } from "./messages.ts";
 
@@ -34,7 +33,7 @@ export function wrongRegions(configured: RegionLists, set: AcceptorSet, remember
 export function describeWrongRegions({ set, correctedLists }: WrongRegions): string {
   const stored = set.members.map(({ region }) => region).join();
   const value = correctedLists.map((list) => list.join()).join(";");
-  return `${warningPhrases.wrongList}: data is stored in ${stored}. Deploy with SYNOD_REGIONS = "${value}", or undo the last change of that variable`;
+  return `SYNOD_REGIONS lacks a list: data is stored in ${stored}. Deploy with SYNOD_REGIONS = "${value}", or undo the last change of that variable`;
 }
 
 /** A set with most members in the listed regions has lost its data there. Its traces must not prevent a restore. */

@@ -4,7 +4,6 @@
  * failures are kept in variables of the isolate.
  */
 import { limits } from "../../src/support/limits.ts";
-import { warningPhrases } from "../../src/support/text/phrases.ts";
 
 /** What Cloudflare's errors say at each limit of an account. */
 const accountErrors = {
@@ -52,9 +51,8 @@ export function withRecentCauses(detail: string, now: number = Date.now()): stri
   const regions = Object.keys(fullDisks).toSorted().join(", ");
 
   const sentences = [detail];
-  if (regions !== "")
-    sentences.push(`A recent write in ${regions} failed, because its disk or its database ${warningPhrases.fullDisk}`);
+  if (regions !== "") sentences.push(`A recent write in ${regions} failed, because its disk or its database is full`);
   if (Object.keys(accountLimits).length > 0)
-    sentences.push(`A recent call failed, because ${warningPhrases.accountLimit}`);
+    sentences.push("A recent call failed, because the Cloudflare account has reached a limit");
   return sentences.join(". ");
 }

@@ -20,7 +20,7 @@ export const tokenLimits = {
   tokenChangeAttempts: 8,
 
   // --- warnings ---
-  /** Synod warns this long before a long-lived API token expires, in ms. */
+  /** Synod warns this long before a long-lived API token expires, and this long afterwards, in ms. */
   expiringMs: 14 * 86_400_000,
   /** A token is long-lived if it is valid for more than this time from its creation, in ms. */
   longLivedMs: 30 * 86_400_000,

@@ -4,11 +4,10 @@
  * the clocks have nearly reached its last write again. Upholds T8.
  */
 import { limits } from "../limits.ts";
-import { warningPhrases } from "./phrases.ts";
 
 /** @param clock the time that a majority of the regions' clocks have reached. @returns null if acceptors accept writes. */
 export function setBackText(logTime: number, clock: number): string | null {
   const waitMs = logTime - limits.store.stampAheadMs - clock;
   if (waitMs <= 0) return null;
-  return `${warningPhrases.setBack} behind the namespace's last write, so writes fail for another ${Math.ceil(waitMs / 1000)} s`;
+  return `the clocks were set back behind the namespace's last write, so writes fail for another ${Math.ceil(waitMs / 1000)} s`;
 }

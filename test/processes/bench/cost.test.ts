@@ -130,8 +130,8 @@ it("[Z33] a warm scrape by root with 500 API tokens reads at most 100 rows", { t
 });
 
 it.each([
-  { ns: "default", calls: 33, rowsRead: 350 },
-  { ns: "*", calls: 41, rowsRead: 480 },
+  { ns: "default", calls: 37, rowsRead: 360 },
+  { ns: "*", calls: 45, rowsRead: 490 },
 ])("a poll of /monitor for $ns that starts all objects has a bounded cost", async (usual) => {
   const dataDir = mkdtempSync(join(directory, "monitor-"));
   let own = await startCounted(dataDir, 600);

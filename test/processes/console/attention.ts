@@ -85,6 +85,10 @@ it("leads from a critical instance to the output of its check, on a phone too", 
   await sees(/payments-1.*critical.*all connections are in use/s);
   await confirm("Start maintenance");
   await show("");
+  await page.locator(".summary.bad").waitFor();
+  await sees("Every instance of the service payments is in maintenance");
+  await ask("PUT", "/services/payments/payments-2", { address: "192.0.2.2", port: 80, ttl: 600 });
+  await page.keyboard.press("r");
   await page.locator(".summary.good").waitFor();
 });
 

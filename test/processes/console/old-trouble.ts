@@ -1,8 +1,6 @@
 /** The overview on the morning after: old trouble beside what is wrong now. */
 import { expect } from "vitest";
-import { localWorker } from "../../../src/launcher/bundle.ts";
-import { startSingle } from "../../../src/launcher/single.ts";
-import type { AttentionJson } from "../../../src/client/json-types.ts";
+import { startStrict } from "../../strict/launcher.ts";
 import { steeredSynod } from "../../support/steered-synod.ts";
 import { addDead } from "./dead-jobs.ts";
 import { createFixture, it, sidewaysPixels, undoAfterTest, violationsOf } from "./fixture.ts";
@@ -63,24 +61,22 @@ it("shows a new incident and the regions on the first screen, and later that inc
 });
 
 it("leads with a region that hangs, although the only item is old", async () => {
-  const server = await startSingle({ dataDir: null, port: 0, ...localWorker });
+  const server = await startStrict();
   undoAfterTest(server.stop);
   const fixture = await createFixture({}, server.url);
   const { page, show, ask } = fixture;
   await addDead(fixture, "mail", 1, () => "last night");
-  // The server that can hang a region has no clock to move, so the test marks the item.
-  await page.route("**/attention", async (route) => {
-    const json = await ask<AttentionJson>("GET", "/attention");
-    const items = json.items.map((item) => (item.kind === "dead-jobs" ? { ...item, old: true } : item));
-    await route.fulfill({ json: { ...json, items } });
-  });
-  undoAfterTest(async () => page.unrouteAll({ behavior: "ignoreErrors" }));
-  const control = async (action: string): Promise<unknown> =>
-    (await fetch(`${server.url}/_local/regions/weur/${action}`, { method: "POST" })).json();
+  await server.skip(8 * 3_600_000);
+  // The jump can make a replica report its alarm as lost, until it restarts.
+  await expect
+    .poll(async () => server.evict("replica").then(async () => ask("GET", "/status")))
+    .toMatchObject({ warnings: [] });
 
-  await control("hang");
+  await server.set({ hung: ["weur"] });
   await show("");
   await page.locator(".summary.warn strong", { hasText: /^The region weur does not answer$/ }).waitFor();
-  await control("resume");
+  await page.locator(".summary p", { hasText: /^Writes go on with \w+ and \w+\.$/ }).waitFor();
+  await server.set({ hung: [] });
   await page.locator(".summary.idle", { hasText: "Nothing new, but 1 older item" }).waitFor();
+  expect(await page.locator(".older .age").textContent()).toBe("8 h ago");
 });

@@ -1,8 +1,8 @@
-/** All replicas stop at a committed command. The manual's page on monitoring says which URL shows that, and what to do. */
+/** All replicas stop at a committed command. Every object still answers, so only a read shows the outage. */
 import { expect, it, onTestFinished } from "vitest";
 import { steeredSynod } from "../../support/steered-synod.ts";
 
-it("gives 503 at /health but not at /monitor, and loses no write once the code is mended", async () => {
+it("[G58] the monitor, the gauge and the list report stopped replicas, and no write is lost once the code is mended", async () => {
   const lines: string[] = [];
   const { url, failAssertion, stop } = await steeredSynod((line) => lines.push(line));
   onTestFinished(stop);
@@ -16,12 +16,17 @@ it("gives 503 at /health but not at /monitor, and loses no write once the code i
 
   await failAssertion(true);
   expect(await statusOf("/kv/fatal", { method: "PUT", body: "" })).toBeGreaterThanOrEqual(500);
-  await expect.poll(async () => statusOf("/health")).toBe(503);
-  await expect.poll(async () => statusOf("/monitor")).toBe(200);
-  expect(await statusOf("/health")).toBe(503);
+  const signals = async () => Promise.all(["/monitor", "/metrics", "/attention"].map(async (path) => send(path)));
+  // A replica that has just stopped may also miss a request for its status, which gives another reason.
+  await expect.poll(signals).toEqual([
+    [503, expect.stringMatching(/reads and writes fail.*replica stops.*do not recover/)],
+    [200, expect.stringContaining('synod_needs_operator{namespace="default"} 1')],
+    [200, expect.stringContaining('"severity":"critical","stopsWrites":true,"warningKind":"stalled"')],
+  ]);
   expect(lines.join("\n")).toMatch(/replica stops.*InvariantError: the test's assertion/);
 
   await failAssertion(false);
   await expect.poll(async () => statusOf("/health")).toBe(200);
   await expect.poll(async () => send("/kv/before")).toEqual([200, "kept"]);
+  await expect.poll(async () => statusOf("/monitor")).toBe(200);
 });

@@ -1,6 +1,7 @@
 /** Cron runs over many namespaces on virtual time: at the platform's limits, with crashes, and while a region hangs. */
 import { createHash } from "node:crypto";
 import { expect, it, onTestFinished } from "vitest";
+import { messagesOf } from "../../../src/support/text/warnings.ts";
 import { backupName } from "../../../src/backup/archive.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { acceptorReport } from "../../../workers/features/backup/acceptor-report.ts";
@@ -171,7 +172,7 @@ it("[Y22] a namespace that gets the lock too late is postponed, and goes first i
   const { postponed } = await tenants.run();
   expect(postponed).toHaveLength(1);
   expect(await blamed(tenants)).toEqual([]);
-  expect(summaryWarnings(await tenants.summary())).toEqual([expect.stringContaining("it ran out of time")]);
+  expect(messagesOf(summaryWarnings(await tenants.summary()))).toEqual([expect.stringContaining("it ran out of time")]);
   expect((await tenants.run()).written).toEqual(postponed);
 });
 
@@ -182,7 +183,7 @@ it("[Y23] the summary names a failed namespace, whose lock the others get", asyn
     if (name === "t01") throw new Error("the bucket refuses the file");
   };
   expect((await tenants.run()).written).toEqual(["t00", "t02"]);
-  expect(summaryWarnings(await tenants.summary())).toEqual([
+  expect(messagesOf(summaryWarnings(await tenants.summary()))).toEqual([
     expect.stringContaining("failed for t01: `synod status --namespace t01`"),
   ]);
 });
@@ -193,10 +194,14 @@ it("[Y23] the summary counts the postponed namespaces, and its advice cures that
   const summary = await tenants.summary();
   expect(summary.saved + summary.postponed.count, "the counted namespaces").toBe(16);
   expect(summary.postponed.names).toHaveLength(10);
-  expect(summaryWarnings(summary).join()).toMatch(/postponed t.* and \d more: .* raise SYNOD_SUBREQUESTS to 1000$/);
-  expect(summaryWarnings({ ...summary, subrequests: 11_000 }).join()).toContain("limits.subrequests to 11000");
+  expect(messagesOf(summaryWarnings(summary)).join()).toMatch(
+    /postponed t.* and \d more: .* raise SYNOD_SUBREQUESTS to 1000$/,
+  );
+  expect(messagesOf(summaryWarnings({ ...summary, subrequests: 11_000 })).join()).toContain(
+    "limits.subrequests to 11000",
+  );
   await tenants.run(1_000);
-  expect(summaryWarnings(await tenants.summary())).toEqual([]);
+  expect(messagesOf(summaryWarnings(await tenants.summary()))).toEqual([]);
 });
 
 it("[Y23] a run keeps calls for its summary although all lanes delete old backups", async () => {
@@ -210,10 +215,12 @@ it("[Y23] the summary names the namespaces that have lost an acceptor", async ()
   await tenants.run();
   tenants.deployment.wipe("weur");
   expect((await tenants.run()).failed).toEqual([]);
-  expect(summaryWarnings(await tenants.summary())).toEqual([expect.stringContaining("a lost acceptor in t00, t01")]);
+  expect(messagesOf(summaryWarnings(await tenants.summary()))).toEqual([
+    expect.stringContaining("a lost acceptor in t00, t01"),
+  ]);
 });
 
-it("[Y23] the summary counts only the long-lived tokens that expire within 14 days", async () => {
+it("[Y23] the summary counts only the long-lived tokens that are within 14 days of their expiry", async () => {
   const tenants = await Tenants.create(1);
   const { now } = tenants.deployment;
   for (const days of [30, 31, 90])
@@ -221,7 +228,8 @@ it("[Y23] the summary counts only the long-lived tokens that expire within 14 da
   for (const [days, expiring] of [
     [16, 0],
     [18, 1],
-    [32, 0],
+    [32, 1],
+    [46, 0],
   ] as const) {
     tenants.clockAheadMs = days * day;
     await tenants.run();
@@ -271,7 +279,7 @@ it("the waits for a hanging region do not add up", async () => {
   onTestFinished(lower({ scheduledBackupsMs: 10 * limits.log.statusMs }));
   tenants.deployment.fate = ({ to }) => (to.region === "weur" ? 60_000 : 0);
   expect((await tenants.run()).written).toHaveLength(20);
-  expect(summaryWarnings(await tenants.summary())).toEqual([]);
+  expect(messagesOf(summaryWarnings(await tenants.summary()))).toEqual([]);
 });
 
 it("[F17] a run with a wrong list of regions fails, and leaves the bucket as it was", async () => {

@@ -74,5 +74,23 @@ it("[Z33] the warning is at most an hour late, names a token only to root, and e
   await deployment.world.run(14 * dayMs - hourMs - 60_000);
   expect(await reasonsFor(deployment)).toMatch(/^the API token shop expires/);
   await deployment.world.run(180_000);
+  expect(await reasonsFor(deployment)).toMatch(/^the API token shop has expired/);
+});
+
+it("[Z33] an expired token is reported until it is renewed or revoked, for at most 14 days", async () => {
+  const deployment = await MeteredDeployment.create();
+  await createToken(deployment, "ci", dayMs);
+  for (const name of ["billing", "mail", "shop"]) await createToken(deployment, name, 31 * dayMs);
+  await deployment.world.run(2 * dayMs);
+  expect(await reasonsFor(deployment), "a short-lived token is meant to expire").toBe("");
+  await deployment.world.run(30 * dayMs);
+  expect(await reasonsFor(deployment)).toMatch(/^the API token billing has expired .* 2 others.*synod token revoke/);
+  await deployment.must("DELETE /tokens/billing");
+  expect(await reasonsFor(deployment)).toMatch(/^the API token mail has expired/);
+  const expires = deployment.world.now + 90 * dayMs;
+  await deployment.must("PUT /tokens/mail", { name: "mail", rules: rulesFor("default"), expires });
+  await deployment.world.run(13 * dayMs - 120_000);
+  expect(await reasonsFor(deployment)).toMatch(/^the API token shop has expired/);
+  await deployment.world.run(180_000);
   expect(await reasonsFor(deployment)).toBe("");
 });

@@ -1,5 +1,6 @@
 /** What the overview of the console says about a response of `/status`. */
 import { expect, it } from "vitest";
+import { messagesOf, warning, type Warning } from "../../../src/support/text/warnings.ts";
 import { headlineOf, regionNotes, regionsOf, summaryOf } from "../../../console/views/overview/health.ts";
 import type { AcceptorStatusJson, AttentionItemJson, ReplicaStatusJson } from "../../../src/client/json-types.ts";
 
@@ -12,10 +13,11 @@ type Acceptor = Omit<AcceptorStatusJson, "region">;
 const statusOf = (
   acceptors: readonly Acceptor[],
   replica: Partial<ReplicaStatusJson> = {},
-  warnings: string[] = [],
+  warningDetails: Warning[] = [],
 ) => ({
   leader: "r0",
-  warnings,
+  warnings: messagesOf(warningDetails),
+  warningDetails,
   acceptors: acceptors.map((one, at) => ({ region: `r${at}`, ...one })),
   replicas: acceptors.map((_, at) => ({ region: `r${at}`, reachable: true, lag: 0, ...(at === 0 && replica) })),
 });
@@ -42,7 +44,10 @@ it("sums up, and shows no leader without a majority", () => {
   const empty = { ...voter, identity: "empty" } as const;
   expect(summaryOf(statusOf([empty, empty, empty]))).toMatchObject({ tone: "good", text: "All 3 regions work" });
   expect(regionsOf(statusOf([empty, empty, empty]))[0]?.tone).toBe("good");
-  expect(summaryOf(statusOf([voter, voter, silent], {}, ["a"]))).toMatchObject({ tone: "warn", hasMajority: true });
+  expect(summaryOf(statusOf([voter, voter, silent], {}, [warning("silent", "a")]))).toMatchObject({
+    tone: "warn",
+    hasMajority: true,
+  });
   expect(summaryOf(statusOf([voter, voter, voter], { closed: true })).tone).toBe("bad");
   const minority = statusOf([voter, voter, empty, silent, silent]);
   expect(summaryOf(minority)).toMatchObject({ tone: "bad", text: expect.stringContaining("2 of 5") as string });
@@ -64,12 +69,12 @@ it("is green only if the list is known to be complete and empty, and the regions
 
 it("asks for no attention while a region catches up", () => {
   const message = "r1 has missed decisions, and catches up by itself while it answers";
-  const status = statusOf([voter, voter, voter], {}, [message]);
+  const status = statusOf([voter, voter, voter], {}, [warning("missed-decisions", message, { region: "r1" })]);
   expect(regionsOf(status).map(({ state }) => state)).toEqual(["Up to date", "Catching up", "Up to date"]);
-  const item = { kind: "server", severity: "warning", message, command: "" } as const;
+  const item = { kind: "server", severity: "warning", warningKind: "missed-decisions", message, command: "" } as const;
   const attention = { items: [item], filtered: false, region: null, ageMs: null };
   expect(headlineOf(summaryOf(status), attention).text).toBe("A region is catching up");
-  const items = [item, { ...item, message: "a token expires" }];
+  const items = [item, { ...item, warningKind: "expiring-token" } as const];
   expect(headlineOf(summaryOf(status), { ...attention, items }).text).toBe(
     "A region is catching up, and 1 item needs attention",
   );
@@ -83,6 +88,7 @@ const unchecked = { ...dead, kind: "unchecked", severity: "notice" } as const;
 const lost = (name: string): AttentionItemJson => ({
   ...{ kind: "lost-region", severity: "warning", name, command: "" },
   message: `${name} does not answer. Writes go on with r0`,
+  notes: ["Writes go on with r0"],
 });
 
 it.each<[readonly AttentionItemJson[], string, string]>([
@@ -104,18 +110,19 @@ it("says below the headline, once, what silent regions mean for writes", () => {
 });
 
 it("shows a warning of the status that the list does not have yet", () => {
-  const regions = summaryOf(statusOf([voter, voter, voter], {}, ["something is wrong"]));
+  const regions = summaryOf(statusOf([voter, voter, voter], {}, [warning("configuration", "something is wrong")]));
   for (const attention of [undefined, listOf(), listOf(oldDead), { ...listOf(), filtered: true }]) {
     expect(headlineOf(regions, attention)).toMatchObject({ tone: "warn", text: "A majority works, with 1 warning" });
   }
 });
 
 it.each([
-  ["the disk in r1 is full", "bad"],
-  ["the clocks were set back", "bad"],
-  ["writes that add data are refused", "bad"],
-  ["writes that add data will soon be refused", "warn"],
-  ["the scheduled backup has failed: the disk is full", "warn"],
-])("is red only for a warning under which writes fail: %s", (warning, tone) => {
-  expect(headlineOf(summaryOf(statusOf([voter, voter, voter], {}, [warning])), listOf()).tone).toBe(tone);
+  ["full-disk", "bad"],
+  ["clocks-set-back", "bad"],
+  ["full-quota", "bad"],
+  ["little-room", "warn"],
+  ["backup", "warn"],
+] as const)("is red only for a warning under which writes fail: %s", (kind, tone) => {
+  const status = statusOf([voter, voter, voter], {}, [warning(kind, "the disk is full")]);
+  expect(headlineOf(summaryOf(status), listOf()).tone).toBe(tone);
 });

@@ -28,7 +28,7 @@ export async function cronRun(
   const run = await backUpAll(context, archive, namespaces, keptMs);
   const summary = summaryOf(context, run, expiring.length);
   // The warnings come first, because the platform cuts off a long log.
-  const head = { message: "scheduled backups", warnings: summaryWarnings(summary) };
+  const head = { message: "scheduled backups", warnings: summaryWarnings(summary).map(({ message }) => message) };
   const { written, unchanged, postponed, failed, damaged } = run;
   console.log(JSON.stringify({ ...head, failed, damaged, postponed, unchanged: unchanged.length, written }));
   await retried(context, async () => writeSummary(context, summary));

@@ -5,6 +5,7 @@
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { systemKey } from "../../../src/store/shared/key-space.ts";
 import { limits } from "../../../src/support/limits.ts";
+import { warning, type Warning } from "../../../src/support/text/warnings.ts";
 import type { RequestContext } from "../../context.ts";
 import { changeRecords, putRecord, readRecord } from "../../replica-client/system.ts";
 import type { ScheduledRun } from "./schedule.ts";
@@ -70,21 +71,25 @@ function advisedCalls(present: number, namespaces: number): number {
   return Math.ceil(wanted / 1000) * 1000;
 }
 
-/** One message for each kind of trouble, with its cure. The messages name namespaces, so no tenant may see them. */
-export function summaryWarnings({ time, failed, postponed, damaged, subrequests }: RunSummary): readonly string[] {
-  const run = `the scheduled backup of ${new Date(time).toISOString()}`;
-  const warnings: string[] = [];
-  if (failed.count > 0) warnings.push(`${run} failed for ${namesIn(failed)}: ${statusCommand(failed)} shows the cause`);
-  if (postponed.count > 0) warnings.push(`${run} postponed ${namesIn(postponed)}: ${cureOfPostponing(subrequests)}`);
-  if (damaged.count > 0)
-    warnings.push(`${run} found a lost acceptor in ${namesIn(damaged)}: ${statusCommand(damaged)} shows the repair`);
+/** One warning for each kind of trouble, with its cure. The messages name namespaces, so no tenant may see them. */
+export function summaryWarnings({ time, failed, postponed, damaged, subrequests }: RunSummary): readonly Warning[] {
+  const warnings: Warning[] = [];
+  const add = (text: string, command: string): void =>
+    void warnings.push(
+      warning("backup", `the scheduled backup of ${new Date(time).toISOString()} ${text}`, { command }),
+    );
+  const [cause, repair] = [statusCommand(failed), statusCommand(damaged)];
+  if (failed.count > 0) add(`failed for ${namesIn(failed)}: \`${cause}\` shows the cause`, cause);
+  if (postponed.count > 0)
+    add(`postponed ${namesIn(postponed)}: ${cureOfPostponing(subrequests)}`, "synod backup DIR --all");
+  if (damaged.count > 0) add(`found a lost acceptor in ${namesIn(damaged)}: \`${repair}\` shows the repair`, repair);
   return warnings;
 }
 
 const namesIn = ({ count, names }: Sample): string =>
   names.join(", ") + (count > names.length ? ` and ${count - names.length} more` : "");
 
-const statusCommand = ({ names }: Sample): string => `\`synod status --namespace ${names[0] ?? "NAME"}\``;
+const statusCommand = ({ names }: Sample): string => `synod status --namespace ${names[0] ?? "NAME"}`;
 
 function cureOfPostponing(subrequests: number | null): string {
   if (subrequests === null) return "it ran out of time. `synod backup DIR --all` has no time limit";

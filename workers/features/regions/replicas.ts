@@ -43,7 +43,7 @@ export async function loadReplicas(
     revision: highestRevision([...statuses.values()]),
     warnings: regions.flatMap((region) => {
       const failed = statuses.get(region)?.details.failedLoads;
-      return failed === undefined ? [] : [loadWarning(region, failed)];
+      return failed === undefined ? [] : [loadWarning(region, failed).message];
     }),
   });
   const detail = faultOf(statuses, current, planned);

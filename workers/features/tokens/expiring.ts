@@ -1,4 +1,4 @@
-/** Finds the long-lived API tokens that expire soon. A short-lived token is meant to expire, so it is left out. */
+/** Finds the long-lived API tokens that expire soon, or have just expired. A short-lived one is meant to expire. */
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { systemKey } from "../../../src/store/shared/key-space.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -14,6 +14,9 @@ export interface ExpiringToken {
   readonly expires: number;
 }
 
+/** The warning outlasts the expiry. Otherwise a monitor would turn green just when the token's clients begin to fail. */
+const isNear = (expires: number, now: number): boolean => Math.abs(expires - now) <= limits.tokens.expiringMs;
+
 /** Reads all tokens. @returns the earliest expiry first. @throws {Problem} like `read`. */
 export async function expiringTokens(
   context: RequestContext,
@@ -24,7 +27,7 @@ export async function expiringTokens(
   for await (const { value } of eachRecord<TokenRecord>(context, systemKey("token", ""), consistency)) {
     const { id, name, created, expires } = value;
     if (expires === null || expires - created <= limits.tokens.longLivedMs) continue;
-    if (expires > now && expires <= now + limits.tokens.expiringMs) found.push({ id, name, expires });
+    if (isNear(expires, now)) found.push({ id, name, expires });
   }
   return found.toSorted((a, b) => a.expires - b.expires);
 }
@@ -55,5 +58,5 @@ async function isStillExpiring(
 ): Promise<boolean> {
   const { records } = await readRecords<[TokenRecord]>(context, [systemKey("token", id)], consistency);
   const token = records[0]?.value;
-  return token?.name === name && token.expires === expires && expires > context.clock();
+  return token?.name === name && token.expires === expires && isNear(expires, context.clock());
 }

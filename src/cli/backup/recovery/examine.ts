@@ -5,7 +5,7 @@
 import { SynodError } from "../../../client/index.ts";
 import type { BackupPageJson, StatusJson } from "../../../client/json-types.ts";
 import { CommandError } from "../../../program/errors.ts";
-import { warningPhrases } from "../../../support/text/phrases.ts";
+import { olderServerAdvice, warningsIn } from "../../../support/text/warnings.ts";
 import { showProgress } from "../../progress.ts";
 import type { BackupSession } from "../session.ts";
 import type { PresentState } from "./history.ts";
@@ -43,10 +43,12 @@ export async function examine(session: BackupSession, namespace: string, looks =
 async function look(session: BackupSession, namespace: string): Promise<NamespaceCondition> {
   showProgress(`examining ${namespace}`);
   const status = await session.send<StatusJson>(namespace, { method: "GET", path: "/status" });
-  const { set, acceptors, replicas, warnings } = status;
+  const { set, acceptors, replicas } = status;
   // F17: with a wrong list of regions, a namespace can look empty or lost.
-  const wrongList = warnings.find((warning) => warning.startsWith(warningPhrases.wrongList));
-  if (wrongList !== undefined) throw new CommandError(wrongList);
+  for (const { kind, message } of warningsIn(status)) {
+    if (kind === "wrong-regions") throw new CommandError(message);
+    if (kind === null) throw new CommandError(`${message}. ${olderServerAdvice}`);
+  }
   const isMajority = (count: number): boolean => 2 * count > set.regions.length;
   const enrolled = acceptors.filter(({ identity }) => identity === "enrolled").map(({ region }) => region);
   const voters = enrolled.filter((region) => set.change?.waitingFor.includes(region) !== true);

@@ -1,5 +1,6 @@
 /** What `/status` says of full disks and of the limits of Cloudflare's plans. */
 import { expect, it, onTestFinished } from "vitest";
+import { messagesOf } from "../../../../src/support/text/warnings.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { exhaustedLimits, noteFailure, withRecentCauses } from "../../../../workers/adapters/exhausted-limits.ts";
 import { noMajority } from "../../../../workers/features/decisions/proposing/decide.ts";
@@ -13,7 +14,7 @@ it("a full disk is reported for a while after the last write that failed for it,
   noteFailure("weur", new Error("database or disk is full: SQLITE_FULL"), 1_000);
   noteFailure("enam", new Error("Network connection lost."), 1_000);
   expect(exhaustedLimits(3_000)).toEqual({ fullDisks: { weur: 2_000 }, accountLimits: {} });
-  expect(fullDiskWarnings([{ weur: 2_000 }, {}, { weur: 9_000 }])).toEqual([
+  expect(messagesOf(fullDiskWarnings([{ weur: 2_000 }, {}, { weur: 9_000 }]))).toEqual([
     expect.stringMatching(
       /^a write in weur failed 2 s ago, because its disk or its database is full\..* free plan 1 GB/,
     ),
@@ -32,7 +33,9 @@ it.each([
   // Each case begins after the failure of the one before is forgotten.
   const now = 2 * turn * limits.log.fullDiskMs;
   noteFailure("weur", new Error(error), now);
-  expect(accountWarnings([exhaustedLimits(now + 1_000).accountLimits])).toEqual([expect.stringContaining(explanation)]);
+  expect(messagesOf(accountWarnings([exhaustedLimits(now + 1_000).accountLimits]))).toEqual([
+    expect.stringContaining(explanation),
+  ]);
   expect(withRecentCauses("silence", now + 1_000)).toMatch(/^silence\. .*account has reached a limit$/);
   expect(withRecentCauses("silence", now + limits.log.fullDiskMs + 1)).toBe("silence");
   expect(withRecentCauses("silence", -2 * limits.log.fullDiskMs)).toBe("silence");

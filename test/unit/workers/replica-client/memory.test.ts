@@ -1,5 +1,6 @@
 /** The gateway's caches, its decoding of decisions, and the order in which it asks regions. */
 import { describe, expect, it } from "vitest";
+import { messagesOf } from "../../../../src/support/text/warnings.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import { bytesField } from "../../../../src/wire/bytes-field.ts";
 import { decodeProposal, encodeProposal } from "../../../../src/wire/decision-value.ts";
@@ -130,7 +131,7 @@ describe("the status summary", () => {
         { region: "b", reachable: true, halted: "slot 3" },
       ],
     );
-    expect(warnings).toEqual([
+    expect(messagesOf(warnings)).toEqual([
       expect.stringMatching(/a, b share the data centre CDG/),
       expect.stringMatching(/b is retired/),
       expect.stringMatching(/c is empty/),

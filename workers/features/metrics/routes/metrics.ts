@@ -1,7 +1,8 @@
-/** `GET /metrics`, for Prometheus. Like `/status`, it needs no majority, writes no row and initializes no namespace. */
+/** `GET /metrics`, for Prometheus. It needs no majority, initializes no namespace, and writes no row in an idle one. */
 import { answerWith } from "../../../http/responses/responses.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
+import { suspectedStallWarnings } from "../../status/routes/stall.ts";
 import { namespaceStatus } from "../../status/routes/status.ts";
 import { namespaceReasons, systemReasons } from "../../status/routes/verdict.ts";
 import { exposition, formatFor, mediaTypes } from "./exposition.ts";
@@ -38,7 +39,7 @@ async function metrics({ request, context, env }: Call<typeof metricsRoute>): Re
   const [status, queues, ...reasons] = await Promise.all([
     surveyed,
     surveyed.then(async (found) => scrapeQueues(context, found)),
-    surveyed.then(async (found) => namespaceReasons(context, env, found)),
+    surveyed.then(async (found) => namespaceReasons(context, env, found, suspectedStallWarnings)),
     systemReasons(context, env),
   ]);
   const families = familiesOf(status, queues, context.clock(), reasons.flat().length > 0);

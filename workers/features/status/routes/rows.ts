@@ -2,7 +2,7 @@
 import { limits } from "../../../../src/support/limits.ts";
 import type { ReplicaDetails } from "../../../../src/replica/messages.ts";
 import type { ReloadReason } from "../../../../src/store/engine/meta/reload.ts";
-import { warningPhrases } from "../../../../src/support/text/phrases.ts";
+import { warning, type Warning } from "../../../../src/support/text/warnings.ts";
 import { loadWarning } from "../../regions/load-warning.ts";
 import type { StatusJson } from "./schema.ts";
 
@@ -28,7 +28,7 @@ const causes: Readonly<Record<ReloadReason, string>> = {
 type ReplicaJson = DetailsJson & { readonly region: string };
 
 /** Warns if the replicas' hashes of their rows differ. Only replicas at the same slot and version are compared. */
-export function digestWarnings(replicas: StatusJson["replicas"]): readonly string[] {
+export function digestWarnings(replicas: StatusJson["replicas"]): readonly Warning[] {
   const hashed = replicas.filter((one) => one.digest !== undefined && one.version !== undefined && one.applied !== 0);
   return [...Map.groupBy(hashed, ({ version, applied }) => `${version} ${applied}`).values()].flatMap((comparable) => {
     const groups = [...Map.groupBy(comparable, ({ digest }) => digest)].map(
@@ -36,16 +36,19 @@ export function digestWarnings(replicas: StatusJson["replicas"]): readonly strin
         `${same.map(({ region }) => region).join(", ")} ${same.length === 1 ? "has" : "have"} the digest ${digest}`,
     );
     if (groups.length === 1) return [];
-    return [`after slot ${comparable[0]?.applied} the replicas have different rows: ${groups.join("; ")}`];
+    const message = `after slot ${comparable[0]?.applied} the replicas have different rows: ${groups.join("; ")}`;
+    return [warning("different-digests", message, { command: "synod status --digest" })];
   });
 }
 
-export function rowWarnings(replicas: readonly ReplicaJson[], now: number): readonly string[] {
-  const warnings = new Set<string>();
-  for (const { region, reloading, lastReload, disputed, failedLoads } of replicas) {
-    if (failedLoads !== undefined) warnings.add(loadWarning(region, failedLoads));
-    if (reloading !== undefined)
-      warnings.add(`the replica in ${region} answers no reads until it has loaded a snapshot: ${causes[reloading]}`);
+export function rowWarnings(replicas: readonly ReplicaJson[], now: number): readonly Warning[] {
+  const warnings: Warning[] = [];
+  for (const { region, reloading, lastReload, failedLoads } of replicas) {
+    if (failedLoads !== undefined) warnings.push(loadWarning(region, failedLoads));
+    if (reloading !== undefined) {
+      const message = `the replica in ${region} answers no reads until it has loaded a snapshot: ${causes[reloading]}`;
+      warnings.push(warning("reload", message, { region }));
+    }
     if (
       lastReload !== undefined &&
       lastReload.reason !== "rolled-back" &&
@@ -53,10 +56,12 @@ export function rowWarnings(replicas: readonly ReplicaJson[], now: number): read
       now - lastReload.at < limits.digests.reloadWarningMs
     ) {
       const end = lastReload.keptRows ? "kept its rows, because no replica had better ones" : "has loaded a snapshot";
-      warnings.add(`the replica in ${region} ${end}, and may have given wrong answers: ${causes[lastReload.reason]}`);
+      const message = `the replica in ${region} ${end}, and may have given wrong answers: ${causes[lastReload.reason]}`;
+      warnings.push(warning("reload", message, { region }));
     }
-    if (disputed !== undefined)
-      warnings.add(`the rows of the replicas in ${disputed.regions.join(", ")} ${warningPhrases.disputed} agrees`);
   }
-  return [...warnings];
+  // Several replicas report the same dispute.
+  for (const regions of new Set(replicas.flatMap(({ disputed }) => disputed?.regions.join(", ") ?? [])))
+    warnings.push(warning("disputed-rows", `the rows of the replicas in ${regions} differ, and no majority agrees`));
+  return warnings;
 }

@@ -1,6 +1,7 @@
 /** The response of `GET /status`. The tables of docs/reference/metrics.md are generated from it. */
 import * as v from "valibot";
 import { version } from "../../../../src/support/version.ts";
+import { warningKinds, type Warning } from "../../../../src/support/text/warnings.ts";
 import { about, fields, integer, named, timestamp, type Json } from "../../../http/bodies/schemas.ts";
 import { setExample, setSchema } from "../../regions/routes/schemas.ts";
 import { storageSchema } from "./storage.ts";
@@ -128,6 +129,23 @@ const checkerSchema = part("CheckerStatus", {
   lateMs: about("The longest delay with which a health check runs, in ms", number),
 });
 
+export const warningKindSchema = v.picklist(warningKinds());
+
+const warningSchema = named(
+  "Warning",
+  fields({
+    kind: about("What is wrong. Later versions can add kinds", warningKindSchema),
+    region: about("The region that has the problem. Null unless it is a single one", v.nullable(text)),
+    severity: about(
+      "A `critical` warning makes `/monitor` return 503, and `synod doctor` fail",
+      v.picklist(["critical", "warning"]),
+    ),
+    stopsWrites: about("True if writes fail, or at least those that add data", v.boolean()),
+    message: about("The sentence in `warnings`. Its wording can change, so do not search it", text),
+    command: about("The command line that shows the cause, or repairs it", text),
+  }),
+);
+
 export const namespaceStatusSchema = named(
   "Status",
   fields({
@@ -166,6 +184,10 @@ export const namespaceStatusSchema = named(
     ),
     backup: backupSchema,
     warnings: about("The problems that Synod has found, in words. The list is empty if all is well", v.array(text)),
+    warningDetails: about(
+      "The same problems as records, for programs. Missing only during an upgrade, if the previous version responds",
+      v.optional(v.array(warningSchema)),
+    ),
     counters: about(
       "Counts of events, such as cache hits. They cover only the gateway (the running Worker) that served this request, since that gateway started",
       v.record(text, integer),
@@ -174,6 +196,9 @@ export const namespaceStatusSchema = named(
 );
 
 export type StatusJson = Json<typeof namespaceStatusSchema>;
+
+/** The status as this gateway builds it. */
+export type Status = Omit<StatusJson, "warningDetails"> & { readonly warningDetails: readonly Warning[] };
 
 const regions = ["wnam", "enam", "weur"];
 
@@ -190,5 +215,6 @@ export const statusExample = {
   storage: { usedBytes: 4096, quotaBytes: 9_000_000_000, state: "ok" },
   backup: null,
   warnings: [],
+  warningDetails: [],
   counters: { replicasGivenUp: 0 },
 };

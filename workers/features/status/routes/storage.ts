@@ -4,7 +4,7 @@ import type { ReplicaStatus } from "../../../../src/replica/messages.ts";
 import { sizeText, stateOf, usageStates, usageText } from "../../../../src/store/settings/usage.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { about, fields, integer, named, type Json } from "../../../http/bodies/schemas.ts";
-import { warningPhrases } from "../../../../src/support/text/phrases.ts";
+import { quoted, warning, type Warning } from "../../../../src/support/text/warnings.ts";
 import type { AcceptorStatus } from "../../../replica-client/objects.ts";
 
 export const storageSchema = named(
@@ -51,34 +51,45 @@ export function storageOf(
   return { ...usage, state: stateOf(usage), ...(decisionBytes !== null && { decisionBytes }) };
 }
 
-export function storageWarnings(storage: Storage | null): readonly string[] {
+const refusals = { near: "will soon be refused", exceeded: "are refused" };
+
+export function storageWarnings(storage: Storage | null): readonly Warning[] {
   if (storage === null) return [];
   const { state, usedBytes } = storage;
-  const ofQuota = `${usageText(storage)}: ${warningPhrases.quota} ${state === "near" ? "will soon be refused" : warningPhrases.refused}`;
   const ofSize = `a replica stores more than ${sizeText(limits.store.reloadableBytes)}: if its rows are ever wrong, it may have no room to reload them`;
-  return [...(state === "ok" ? [] : [ofQuota]), ...(usedBytes > limits.store.reloadableBytes ? [ofSize] : [])];
+  const ofReload = usedBytes > limits.store.reloadableBytes ? [warning("little-room", ofSize)] : [];
+  if (state === "ok") return ofReload;
+  const ofQuota = `${usageText(storage)}: writes that add data ${refusals[state]}`;
+  return [warning(state === "near" ? "little-room" : "full-quota", ofQuota, { command: "synod quota" }), ...ofReload];
 }
 
 /** Warns of the two limits at which new decisions are refused: the quota (O10), and the size of an acceptor (O9). */
-export function decisionWarnings(storage: Storage | null, acceptors: AcceptorSizes): readonly string[] {
+export function decisionWarnings(
+  storage: Storage | null,
+  acceptors: AcceptorSizes,
+  namespace: string,
+): readonly Warning[] {
   const bounds = [
     {
       subject: "the decisions take",
       usedBytes: storage?.decisionBytes ?? 0,
       quotaBytes: storage?.quotaBytes ?? Infinity,
-      remedy: "Raise the quota with `synod quota SIZE`",
+      remedy: `Raise the quota with ${quoted("synod quota SIZE", namespace)}`,
+      command: "synod quota SIZE",
     },
     {
       subject: "an acceptor stores",
       usedBytes: Math.max(0, ...acceptors.map((one) => one?.databaseBytes ?? 0)),
       quotaBytes: limits.store.fullAcceptorBytes,
       remedy: "Use another namespace for them",
+      command: "synod status",
     },
   ];
-  return bounds.flatMap(({ subject, remedy, ...usage }) => {
+  return bounds.flatMap(({ subject, remedy, command, ...usage }) => {
     const state = stateOf(usage);
     if (state === "ok") return [];
     const size = `${subject} ${sizeText(usage.usedBytes)} of ${sizeText(usage.quotaBytes)} allowed`;
-    return [`${size}: new decisions ${state === "near" ? "will soon be refused" : warningPhrases.refused}. ${remedy}`];
+    const message = `${size}: new decisions ${refusals[state]}. ${remedy}`;
+    return [warning(state === "near" ? "little-room" : "full-decisions", message, { command })];
   });
 }

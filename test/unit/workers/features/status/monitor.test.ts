@@ -17,6 +17,8 @@ interface Incident {
   readonly isHidden?: true;
   /** True if a scrape notices it only through the check of its API token. */
   readonly needsApiToken?: true;
+  /** True if a scrape misses it, because no replica is behind the votes. */
+  readonly needsRead?: true;
   /** True if `npm test` causes the incident. The gate causes the others. */
   readonly isQuick?: true;
 }
@@ -42,7 +44,7 @@ const incidents: readonly Incident[] = [
     name: "the regions cannot reach each other",
     cause: (site) => (site.loses = ({ by, from, to }) => by !== "gateway" && from !== to.region),
     repair: (site) => (site.loses = () => false),
-    reason: /^_system cannot confirm API tokens/,
+    reason: /^_system cannot confirm API tokens/m,
     needsApiToken: true,
   },
   {
@@ -50,6 +52,13 @@ const incidents: readonly Incident[] = [
     cause: (site) => (site.loses = ({ port, to }) => port === "client" && to.namespace === "n"),
     repair: (site) => (site.loses = () => false),
     reason: /no replica serves requests: run `synod status --namespace n`/,
+  },
+  {
+    name: "the replicas of one namespace reach no acceptor",
+    cause: (site) => (site.loses = ({ by, to }) => by !== "gateway" && to.namespace === "n"),
+    repair: (site) => (site.loses = () => false),
+    reason: /^in n: reads and writes fail, although a majority of the regions answers/,
+    needsRead: true,
   },
   {
     name: "the quota is full",
@@ -170,13 +179,14 @@ const incidents: readonly Incident[] = [
 ];
 
 /** @param secret null for root. */
-async function expectVerdict(site: Site, secret: string | null, reason?: RegExp): Promise<void> {
+async function expectVerdict(site: Site, secret: string | null, reason?: RegExp, needsRead = false): Promise<void> {
   const polled = await site.poll("GET /ns/n/monitor", secret);
   expect(polled.status, polled.text).toBe(reason === undefined ? 200 : 503);
   expect((JSON.parse(polled.text) as { reasons: string[] }).reasons.join("\n")).toMatch(reason ?? /^$/);
   expect(polled.tookMs, "the timeout that the manual advises").toBeLessThan(15_000);
   expect(polled.text, "that command is slow in an outage, and repeats the reason").not.toContain("synod doctor");
   if (secret !== null) expect(polled.text).not.toContain("billing");
+  if (needsRead) return;
 
   const scraped = await site.poll("GET /ns/n/metrics", secret);
   expect(scraped.status).toBe(200);
@@ -192,7 +202,14 @@ async function expectRootIsWarned(site: Site, reason: RegExp): Promise<void> {
   expect(warnings.join("\n")).toMatch(reason);
 }
 
-async function expectVerdictsOn({ cause, repair, reason, isHidden, needsApiToken }: Incident): Promise<void> {
+async function expectVerdictsOn({
+  cause,
+  repair,
+  reason,
+  isHidden,
+  needsApiToken,
+  needsRead,
+}: Incident): Promise<void> {
   onTestFinished(digestAtOnce());
   const site = new Site();
   for (const namespace of ["n", "other"]) await site.must(`PUT /ns/${namespace}/kv/a`, "1");
@@ -201,9 +218,9 @@ async function expectVerdictsOn({ cause, repair, reason, isHidden, needsApiToken
   for (const secret of [tenant, operator]) await expectVerdict(site, secret);
 
   await cause(site);
-  await expectVerdict(site, tenant, isHidden ? undefined : reason);
-  await expectVerdict(site, operator, reason);
-  if (!needsApiToken) await expectVerdict(site, null, reason);
+  await expectVerdict(site, tenant, isHidden ? undefined : reason, needsRead);
+  await expectVerdict(site, operator, reason, needsRead);
+  if (!needsApiToken) await expectVerdict(site, null, reason, needsRead);
   const head = await site.poll("HEAD /ns/n/monitor", operator);
   expect(head).toMatchObject({ status: reason === undefined ? 200 : 503, text: "" });
   if (isHidden && reason !== undefined) await expectRootIsWarned(site, reason);
@@ -220,6 +237,23 @@ it("[Z4] [G58] a poll reports a namespace that was never written, and does not i
   const site = new Site();
   await expectVerdict(site, await site.createToken("operator", "*"), /^nothing was ever written to the namespace n: /);
   expect(await site.must("GET /ns/n/status")).toMatchObject({ set: { epoch: null } });
+});
+
+it("[G58] a full quota is critical for every signal, and ranks above a dead job", async () => {
+  onTestFinished(digestAtOnce());
+  const site = new Site();
+  for (const name of ["a job is dead", "the quota is full"])
+    await incidents.find((one) => one.name === name)?.cause(site);
+  const shared = { severity: "critical", stopsWrites: true, command: "synod quota --namespace n" };
+  const { warnings, warningDetails } = await site.must<StatusJson>("GET /ns/n/status");
+  expect(warningDetails).toEqual([{ ...shared, kind: "full-quota", region: null, message: warnings[0] }]);
+  expect(await site.must("GET /ns/n/attention")).toMatchObject({
+    items: [
+      { ...shared, kind: "server", warningKind: "full-quota" },
+      { kind: "dead-jobs", severity: "critical" },
+    ],
+  });
+  await expectVerdict(site, null, /are refused/);
 });
 
 it("a new deployment stays quiet while one region hangs", async () => {

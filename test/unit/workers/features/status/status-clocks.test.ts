@@ -1,5 +1,6 @@
 /** How `/status` evaluates the regions' clocks. */
 import { describe, expect, it } from "vitest";
+import { messagesOf } from "../../../../../src/support/text/warnings.ts";
 import { leadsOf, setBackWarnings } from "../../../../../workers/features/status/routes/clocks.ts";
 
 const clock = (region: string, offsetMs: number, delayMs = 10) => ({ region, reachable: true, offsetMs, delayMs });
@@ -10,7 +11,8 @@ describe("the clocks of regions and gateway", () => {
     const { gateway, clocks, warnings } = leadsOf([clock("wnam", 0), clock("enam", 60_000), clock("weur", 60_100)]);
     expect(gateway).toEqual({ clockLeadMs: -60_000 });
     expect(clocks).toMatchObject([{ leadMs: -60_000 }, { leadMs: 0 }, { leadMs: 100 }]);
-    expect(warnings).toEqual([
+    expect(warnings).toMatchObject([{ kind: "wrong-clock", region: "wnam" }, { region: null }]);
+    expect(messagesOf(warnings)).toEqual([
       "the clock in wnam is 60.0 s behind the median of the regions",
       "this gateway's clock is 60.0 s behind the median of the regions",
     ]);
@@ -43,6 +45,8 @@ it.each([
     reachable: ms !== null,
     ...(ms !== null && { offsetMs: dayMs - ms }),
   }));
-  const warnings = setBackWarnings([{ logTime: 0 }, null, { logTime }], leadsOf(clocks).gateway, logTime - dayMs);
+  const warnings = messagesOf(
+    setBackWarnings([{ logTime: 0 }, null, { logTime }], leadsOf(clocks).gateway, logTime - dayMs),
+  );
   expect(warnings).toEqual(wait === null ? [] : [expect.stringContaining(`writes fail for another ${wait}`)]);
 });

@@ -1,14 +1,17 @@
 /** The warning of `/status?digest=true` about replicas whose complete digests differ. */
 import { expect, it } from "vitest";
+import { messagesOf } from "../../../../../src/support/text/warnings.ts";
 import { digestWarnings } from "../../../../../workers/features/status/routes/rows.ts";
 
 const sound = { version: "0.3.0", applied: 7, digest: "a" };
 const warningsWith = (third: object): readonly string[] =>
-  digestWarnings([
-    { region: "wnam", reachable: true, ...sound },
-    { region: "enam", reachable: true, ...sound },
-    { region: "weur", reachable: true, ...third },
-  ]);
+  messagesOf(
+    digestWarnings([
+      { region: "wnam", reachable: true, ...sound },
+      { region: "enam", reachable: true, ...sound },
+      { region: "weur", reachable: true, ...third },
+    ]),
+  );
 
 it("[L2] names the replicas that have other rows after the same slot", () => {
   expect(warningsWith({ ...sound, digest: "b" })).toEqual([
@@ -28,6 +31,6 @@ it.for([
 it("does not compare replicas without data, or those that report no version", () => {
   for (const same of [{ version: "0.3.0", applied: 0 }, { applied: 7 }]) {
     const replicas = ["wnam", "enam"].map((region) => ({ region, reachable: true, digest: region, ...same }));
-    expect(digestWarnings(replicas)).toEqual([]);
+    expect(messagesOf(digestWarnings(replicas))).toEqual([]);
   }
 });

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { messagesOf } from "../../../../../src/support/text/warnings.ts";
 import { slot } from "../../../../../src/support/brand.ts";
 import { decisionWarnings, storageOf, storageWarnings } from "../../../../../workers/features/status/routes/storage.ts";
 
@@ -19,11 +20,11 @@ it.each([
   [9e6, ["the namespace stores 9 MB, and its quota is 10 MB: writes that add data will soon be refused"]],
   [1e7, ["the namespace stores 10 MB, and its quota is 10 MB: writes that add data are refused"]],
 ])("%i of 10,000,000 bytes give the warnings %j", (usedBytes, warnings) => {
-  expect(storageWarnings(storageOf([replica(1, usedBytes, 1e7)]))).toEqual(warnings);
+  expect(messagesOf(storageWarnings(storageOf([replica(1, usedBytes, 1e7)])))).toEqual(warnings);
 });
 
 it("a replica that may have no room for a snapshot gives a warning, also below its quota", () => {
-  const warnings = (usedBytes: number) => storageWarnings(storageOf([replica(1, usedBytes, 9e9)]));
+  const warnings = (usedBytes: number) => messagesOf(storageWarnings(storageOf([replica(1, usedBytes, 9e9)])));
   expect([4.7e9, 4.7e9 + 1].map(warnings)).toEqual([[], [expect.stringContaining("more than 4.7 GB")]]);
 });
 
@@ -37,5 +38,5 @@ it.each([
   const usage = { usedBytes: 1, quotaBytes: 1e7, boundsDecisions: true } as const;
   const replicas = [replica(1, 1, 9e9), { applied: slot(2), details: { ...details, usage } }];
   const acceptors = [{ decisionBytes: 1, databaseBytes: 1 }, null, largest];
-  expect(decisionWarnings(storageOf(replicas, acceptors), acceptors).join()).toMatch(warning);
+  expect(messagesOf(decisionWarnings(storageOf(replicas, acceptors), acceptors, "default")).join()).toMatch(warning);
 });

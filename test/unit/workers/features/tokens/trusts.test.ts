@@ -1,5 +1,6 @@
 /** Trusts at issuers that strangers share, and changes that widen a trust. No test here contacts an issuer. */
 import { describe, expect, it, onTestFinished } from "vitest";
+import { messagesOf } from "../../../../../src/support/text/warnings.ts";
 import type { TokenRecord, Trust } from "../../../../../src/tokens/token-record.ts";
 import { systemKey } from "../../../../../src/store/shared/key-space.ts";
 import type { ByteString } from "../../../../../src/support/brand.ts";
@@ -43,7 +44,7 @@ describe("[Z17] a new trust", () => {
     const { code, message } = await problemFrom(() => synod.create({ trust }));
     expect([code, message, synod.keys]).toEqual(["invalid-body", expect.stringContaining("--any-owner"), []]);
     await synod.create({ trust: { ...trust, anyOwner: true } });
-    expect(await trustWarnings(synod.root)).toEqual([]);
+    expect(messagesOf(await trustWarnings(synod.root))).toEqual([]);
   });
 
   it.each([
@@ -62,7 +63,7 @@ describe("[Z17] a new trust", () => {
   ])("of %s with %s is accepted", async (issuer, claims) => {
     const synod = new Deployment();
     await synod.create({ trust: trustOf(issuer, claims) });
-    expect(await trustWarnings(synod.root)).toEqual([]);
+    expect(messagesOf(await trustWarnings(synod.root))).toEqual([]);
   });
 });
 
@@ -87,17 +88,19 @@ async function stored(trust: Trust) {
 
 it("a stored trust without an owner is reported to root, and can be changed unless that widens it", async () => {
   const { synod, change } = await stored(trustOf(github, "ref=refs/heads/*"));
-  expect(await trustWarnings(synod.root)).toEqual([expect.stringContaining("strangers can use the trust ci")]);
-  expect(await trustWarnings(await synod.as((await synod.create()).secret))).toEqual([]);
+  expect(messagesOf(await trustWarnings(synod.root))).toEqual([
+    expect.stringContaining("strangers can use the trust ci"),
+  ]);
+  expect(messagesOf(await trustWarnings(await synod.as((await synod.create()).secret)))).toEqual([]);
   await change(trustOf(github, "ref=refs/heads/*"));
   await change(trustOf(github, "ref=refs/heads/main"));
   await rotateToken(synod.root, "ci", { overlap: 0, replace: false, format: "synod" }, always);
   expect(await codeFrom(() => change(trustOf(github, "ref=refs/heads/*")))).toBe("invalid-body");
   synod.majority = "silent";
-  expect(await trustWarnings(synod.root)).toHaveLength(1);
+  expect(messagesOf(await trustWarnings(synod.root))).toHaveLength(1);
   synod.majority = "answers";
   await change(trustOf(github, "ref=refs/heads/main repository_id=1"));
-  expect(await trustWarnings(synod.root)).toEqual([]);
+  expect(messagesOf(await trustWarnings(synod.root))).toEqual([]);
   expect(await codeFrom(() => change(trustOf(github, "ref=refs/heads/main")))).toBe("invalid-body");
   await revokeToken(synod.root, "ci", always);
 });
