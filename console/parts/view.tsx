@@ -4,9 +4,10 @@ import { useEffect, useState } from "preact/hooks";
 import { activity, checkHold, refreshForUser, togglePause } from "../state/activity.ts";
 import { address, linkTo } from "../state/address.ts";
 import { relativeText, timeText, visible } from "../state/format.ts";
-import { localState } from "../state/local-state.ts";
+import { send } from "../state/api.ts";
+import { localState, noteMajority } from "../state/local-state.ts";
 import type { Name } from "../state/names.ts";
-import type { Resource } from "../state/resource.ts";
+import { useResource, type Resource } from "../state/resource.ts";
 import { settings } from "../state/settings.ts";
 import { useShared } from "../state/shared.ts";
 import { Refusals } from "./access.tsx";
@@ -79,8 +80,18 @@ export function View({ title, above = [], about, tools, source, updates = "polle
   );
 }
 
+/** These views also depend on the system namespace, of which `/health` says nothing. They find an outage's end themselves. */
+const selfChecking = ["", "tokens"];
+
 function LocalState(): VNode | null {
   const { isLocal, region, currentAt } = useShared(localState);
+  // A view that reads nothing more, such as that of a chosen decision, would never learn that the outage has ended.
+  const asks = isLocal && !selfChecking.includes(address.value.view);
+  useResource(
+    `${asks}`,
+    async (signal) => asks && send({ method: "GET", path: "/health" }, signal).then(noteMajority),
+    asks ? undefined : Infinity,
+  );
   if (!isLocal) return null;
   return (
     <div class="notice warn local">

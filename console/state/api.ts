@@ -50,7 +50,7 @@ export function failureOf(error: unknown): SynodError {
 }
 
 /** These routes take no consistency level. They need no majority, or cannot be answered by one replica. */
-const withoutLevel = /^\/(_local|status|attention|time|openapi|decisions|quota|tokens\/self(\?|$))/;
+const withoutLevel = /^\/(_local|status|attention|health|time|openapi|decisions|quota|tokens\/self(\?|$))/;
 
 /**
  * Sends a request. A read that finds no majority is answered from the state of one replica instead.

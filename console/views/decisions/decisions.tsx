@@ -1,6 +1,6 @@
 /** The list of decisions with the form for a proposal, and one decision, which the view awaits if it has no value yet. */
 import type { VNode } from "preact";
-import { useEffect, useMemo } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import type { DecisionJson, DecisionPageJson, QuotaJson } from "../../../src/client/json-types.ts";
 import { decodeValue } from "../../../src/client/keys/encoding.ts";
 import { Readable } from "../../parts/access.tsx";
@@ -14,7 +14,6 @@ import { useRules } from "../../state/access.ts";
 import { linkTo, parameter } from "../../state/address.ts";
 import { send } from "../../state/api.ts";
 import { storageText } from "../../state/format.ts";
-import { noteMajority } from "../../state/local-state.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useList, type Page } from "../../state/lists.ts";
 import { defaultIntervalMs, useJson, useResource, type Resource } from "../../state/resource.ts";
@@ -55,10 +54,6 @@ export function Decisions(): VNode {
   const list = useList("/decisions", { prefix, limit: 100 }, ({ decisions }: DecisionPageJson) => decisions, {
     intervalMs: intervalOf,
   });
-  // Only a majority can list decisions, so a new list ends an outage that another view has noted.
-  useEffect(() => {
-    if (list.data !== undefined) noteMajority();
-  }, [list.data]);
   return (
     <View title="Decisions" about={[about, mayReadSize && <Size />]} tools={lookup("")} source={list}>
       <Panel title="Propose a value">
@@ -89,11 +84,11 @@ export function Decisions(): VNode {
 /** In seconds, and below the timeout of the console's requests. */
 const wait = 10;
 
-/** Reads the decision, and then waits while it has no value. A chosen value is not requested again. */
+/** Reads the decision, and then waits while it has no value, or while no majority answers. A chosen value is not requested again. */
 function useDecision(name: Name): Resource<DecisionJson> {
   const own = path`/decisions/${name}`;
   const first = useJson<DecisionJson>(own, Infinity);
-  const isOpen = first.error?.code === "decision-not-found";
+  const isOpen = first.error?.code === "decision-not-found" || first.error?.retryable === true;
   const awaited = useResource<DecisionJson | undefined>(
     `${own} ${isOpen}`,
     async (signal, chosen) =>

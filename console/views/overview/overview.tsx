@@ -20,6 +20,8 @@ import { Attention } from "./attention.tsx";
 import { Clocks } from "./clocks.tsx";
 import { headlineOf, regionsOf, summaryOf, type Region } from "./health.ts";
 
+const unreadable = { tone: "bad", text: "The status of Synod cannot be read" } as const;
+
 export function Overview(): VNode {
   const status = useJson<StatusJson>("/status", 2_000);
   const { data } = status;
@@ -28,7 +30,12 @@ export function Overview(): VNode {
   const trouble = regions?.tone === "good" ? undefined : regions?.text;
   const query = queryOf({ "long-wait": parameter("long-wait") });
   const attention = useJson<AttentionJson>(`/attention${query}`, 10_000, trouble);
-  const headline = headlineOf(regions, attention.error === undefined ? attention.data : undefined);
+  const source = status.error?.status === 403 ? attention : status;
+  const hasFailed = source.error !== undefined && source.error.status !== 403;
+  const headline = headlineOf(
+    hasFailed ? unreadable : regions,
+    attention.error === undefined ? attention.data : undefined,
+  );
   useAnnounced(attention.data === undefined ? null : headline.text);
   useEffect(() => noteSource(attention.data), [attention.data]);
   // The welcome stays after the first proposal, because it shows the result.
@@ -37,9 +44,9 @@ export function Overview(): VNode {
   const about =
     data === undefined ? "Regions, leader and clocks" : `Synod ${data.version}, cluster ${shortened(data.cluster, 16)}`;
   return (
-    <View title="Overview" about={about} source={status.error?.status === 403 ? attention : status}>
+    <View title="Overview" about={about} source={source}>
       {wasEmpty.current && <Welcome />}
-      {attention.data !== undefined || regions?.tone === "bad" ? (
+      {attention.data !== undefined || headline.tone === "bad" ? (
         <Attention headline={headline} regions={regions?.text} attention={attention.data} />
       ) : (
         attention.error === undefined && <p class="empty loading">Loading…</p>
@@ -52,7 +59,7 @@ export function Overview(): VNode {
           <Loaded from={status}>{() => null}</Loaded>
         </Panel>
       ) : (
-        <Loaded from={status}>{(json) => <Cluster status={json} />}</Loaded>
+        <Loaded from={status}>{(json) => <Cluster status={json} isStale={hasFailed} />}</Loaded>
       )}
       <Clocks silent={data?.clocks.flatMap(({ region, reachable }) => (reachable ? [] : region)).join() ?? ""} />
     </View>
@@ -86,7 +93,7 @@ function useAnnounced(text: string | null): void {
   }, [text]);
 }
 
-function Cluster({ status }: { readonly status: StatusJson }): VNode {
+function Cluster({ status, isStale }: { readonly status: StatusJson; readonly isStale: boolean }): VNode {
   const [regions, { hasMajority }] = [regionsOf(status), summaryOf(status)];
   const revisions = status.replicas.flatMap(({ revision }) => revision ?? []);
   const reachable = regions.filter(({ acceptor, replica }) => acceptor?.reachable && replica?.reachable).length;
@@ -106,7 +113,10 @@ function Cluster({ status }: { readonly status: StatusJson }): VNode {
       <h2 class="unseen">Regions</h2>
       <div class="regions">
         {regions.map((region) => (
-          <RegionCard key={region.name} region={region} />
+          <RegionCard
+            key={region.name}
+            region={isStale ? { ...region, tone: "idle", state: "Unknown", isLeader: false } : region}
+          />
         ))}
       </div>
     </>

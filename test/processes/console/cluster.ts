@@ -14,6 +14,7 @@ it("shows the leader and failing regions, and repeats a refused save under its k
   undoAfterTest(async () => synod.close());
   const card = (region: string) => page.locator(".region", { has: page.getByRole("heading", { name: region }) });
   await synod.put("colour", "red");
+  await synod.decide("lunch", "pizza");
   const job = await synod.enqueue("mail", "for ada", { delay: 3_600 });
   await synod.limit("login/ada", { limit: 5, per: 86_400 });
   await synod.workflow("order").put({ review: { event: "approved" } });
@@ -84,6 +85,14 @@ it("shows the leader and failing regions, and repeats a refused save under its k
   await overview.reload();
   await overview.getByRole("button", { name: "Remove", disabled: true }).waitFor();
 
+  // The page of a decision has no read that could fall back to the local state, and finds the outage's end otherwise.
+  const decision = await page.context().newPage();
+  await decision.goto(page.url().replace(/#.*/, ""));
+  await decision.locator(".local").waitFor();
+  await decision.goto(page.url().replace(/#.*/, "#/decisions/lunch"));
+  await loaded(decision);
+  expect(await decision.locator(".local").count()).toBe(1);
+
   await Promise.all([cluster.restart("wnam"), cluster.restart("weur")]);
   await synod.put("wake", "");
   // The gateway may not have reached the restarted regions yet.
@@ -91,6 +100,7 @@ it("shows the leader and failing regions, and repeats a refused save under its k
   await sees(/Version2.*blue/s);
   await overview.getByRole("button", { name: "Remove", disabled: false }).waitFor();
   expect(await overview.locator(".local").count()).toBe(0);
+  await decision.locator("main:not(:has(.local))", { hasText: "pizza" }).waitFor();
   const keys = requests.filter((one) => one.method() === "PUT").map((one) => one.headers()["idempotency-key"]);
   expect([...new Set(keys)]).toEqual([expect.stringMatching(/^\w{20,}$/)]);
   expect(await ask("GET", "/kv?prefix=colour")).toMatchObject({ keys: [{ value: "blue", version: 2 }] });

@@ -6,7 +6,9 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { expect } from "vitest";
 import type { ClocksJson, StatusJson } from "../../../src/client/json-types.ts";
-import { createFixture, it } from "./fixture.ts";
+import { startStrict } from "../../strict/launcher.ts";
+import { addDead } from "./dead-jobs.ts";
+import { createFixture, it, undoAfterTest } from "./fixture.ts";
 
 const command = resolve(import.meta.dirname, "../../../src/cli/main.ts");
 
@@ -39,9 +41,9 @@ it("shows the leader, the revision, the storage and the last backup", async () =
   await expect.poll(showsLeader, { interval: 500 }).toBe(true);
 });
 
-it("draws each clock as its interval, and names a wrong one", async () => {
+it("draws each clock as its interval", async () => {
   const { page, show, rows, ask } = await createFixture();
-  // All local regions have one clock, so the test moves the measured figures.
+  // Real figures vary, so the test of the drawing sets them.
   const real = await ask<ClocksJson>("GET", "/time/regions");
   const regions = real.regions.map((clock, at) => ({
     ...clock,
@@ -58,4 +60,39 @@ it("draws each clock as its interval, and names a wrong one", async () => {
     .evaluateAll((all) => all.map((one) => `${one.getAttribute("x")} ${one.getAttribute("width")}`));
   expect(spans).toEqual(["40% 15%", "40% 20%", "40% 15%", "35% 20%", "40% 15%", "75% 20%"]);
   expect(await rows.last().textContent()).toBe("weurWrong70 ms± 20 ms");
+});
+
+it("names a region whose clock is wrong, and turns red when the server stops", async () => {
+  const server = await startStrict({ switches: { clockOffsetMs: { weur: 60_000 } } });
+  let stopped: Promise<void> | undefined;
+  const stop = async (): Promise<void> => (stopped ??= server.stop());
+  undoAfterTest(stop);
+  const { page, show, sees, rows, ask, button } = await createFixture({}, server.url);
+  await show("");
+  await rows.filter({ hasText: /^weurWrong/ }).waitFor();
+  await sees(/1 item needs attention.*The clock in weur is (59|60)\.\d s ahead.*synod time --regions/s);
+  expect(await ask("GET", "/status")).toMatchObject({
+    warningDetails: [{ kind: "wrong-clock", region: "weur", severity: "warning", stopsWrites: false }],
+  });
+
+  await server.set({ clockOffsetMs: {} });
+  await button("Refresh").click();
+  await page.locator(".summary.good").waitFor();
+  await stop();
+  await page.locator(".state", { hasText: "Not updating" }).waitFor();
+  expect(await page.locator(".summary.bad").innerText()).toBe("The status of Synod cannot be read");
+  expect(await page.locator(".regions .good").count()).toBe(0);
+});
+
+it("leads with a full quota, before a dead job", async () => {
+  const fixture = await createFixture();
+  const { synod, page, show, ask } = fixture;
+  await addDead(fixture, "mail", 1, () => "no such address");
+  await synod.put("large", "x".repeat(1_000_000));
+  await ask("PUT", "/quota", { bytes: 1_000_000 });
+  await show("");
+  await page.locator(".summary.bad", { hasText: "writes can fail" }).waitFor();
+  const items = page.locator(".attention li.bad");
+  await items.last().filter({ hasText: "Dead jobs: mail" }).waitFor();
+  expect(await items.first().innerText()).toMatch(/writes that add data are refused.*synod quota --namespace/s);
 });
