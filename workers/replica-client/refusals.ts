@@ -10,7 +10,6 @@ import { tagOf } from "../http/conditions.ts";
 import { outcomeOf, type WriteOutcome } from "../http/responses/outcome.ts";
 import { Problem, withOutcome } from "../http/responses/problems.ts";
 import type { FailedReply } from "./stages/stage.ts";
-import { recoverCommand } from "../../src/support/text/phrases.ts";
 
 /** Failures after which no other replica is asked, because it would answer the same, or would only get more load. */
 const final: readonly Failure[] = [
@@ -135,7 +134,7 @@ export function refusedProblem(
     case "attempt-lost":
       return new Problem(why, "the attempt has ended, or another one has begun", { headers });
     case "awaits-restore":
-      return new Problem(why, `the namespace has lost its majority, and waits for ${recoverCommand}`, { headers });
+      return new Problem(why, "the namespace has lost its majority, and waits for synod recover", { headers });
     case "jobs-full":
       return new Problem("queue-full", `nothing was added: a queue may have ${limits.jobs.waitingJobs} waiting jobs`, {
         headers,

@@ -8,7 +8,6 @@ import { address, linkTo } from "../../state/address.ts";
 import { commandIn, relativeText, timeText } from "../../state/format.ts";
 import { path } from "../../state/names.ts";
 import { settings } from "../../state/settings.ts";
-import { missingHandlerPhrase } from "../../../src/support/text/phrases.ts";
 import { restartText } from "./confirmations.ts";
 
 interface Props {
@@ -49,7 +48,7 @@ export function WaitingNotice({ of, tools }: Props & { readonly tools?: Componen
       <Icon name={toneOf(of)} />
       <div>
         <bdi>{wordsOf(of)}</bdi>
-        {reason === "no-worker" && !of.message.includes(missingHandlerPhrase) && (
+        {reason === "no-worker" && of.lacksHandler !== true && (
           <p class="muted">
             Start a worker with <code>synod.work("{queue}", …)</code> or{" "}
             <code>{commandIn(namespace, `synod work ${queue} -- COMMAND`)}</code>.

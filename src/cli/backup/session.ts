@@ -7,7 +7,6 @@ import { backOff, type Request, type Transport } from "../../client/transport/tr
 import { limits } from "../../support/limits.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
 import { skippedAsDeleted } from "../../support/text/deletion.ts";
-import { handoverPhrase } from "../../support/text/phrases.ts";
 import type { Invocation } from "../command.ts";
 import { explained, line, transportOf } from "../verbs/client.ts";
 import { CommandError, explain, UsageError } from "../../program/errors.ts";
@@ -56,7 +55,7 @@ export class BackupSession {
         return await this.send<Json>(namespace, { ...request, final: [...(request.final ?? []), "catching-up"] });
       } catch (error) {
         if (!SynodError.is(error, "catching-up")) throw error;
-        const isHandover = error.message.includes(handoverPhrase);
+        const isHandover = error.details["handover"] === true;
         const waitMs = isHandover ? limits.backup.handoverWaitMs : this.transport(namespace).timeoutMs;
         if (performance.now() > began + waitMs) throw error;
         if (isHandover && failures === 0) this.note(`waiting for ${namespace}: ${error.message}`);

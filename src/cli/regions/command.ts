@@ -14,7 +14,6 @@ import { clearProgress, counted, showProgress } from "../progress.ts";
 import { pages } from "../tokens/requests.ts";
 import { changeSet, describeProgress, readSet, regionsAfter, type ChangeOptions, type Wanted } from "./change.ts";
 import { skippedAsDeleted } from "../../support/text/deletion.ts";
-import { recoverCommand } from "../../support/text/phrases.ts";
 
 const changeFlags = "[--force] [--allow-shared-data-centre] [--wait SECONDS]";
 const forms = [`replace REGION [--with REGION] ${changeFlags}`, `set A,B,C ${changeFlags}`] as const;
@@ -135,6 +134,8 @@ async function forEach(names: readonly string[], work: (name: string) => Promise
   await Promise.all(Array.from({ length: namespacesAtOnce }, worker));
 }
 
+class LostMajority extends CommandError {}
+
 async function handle(
   transport: Transport,
   namespace: string,
@@ -144,7 +145,7 @@ async function handle(
   const before = await readSet(transport);
   const next = wanted === null ? null : regionsAfter(before, wanted);
   if (next !== null && 2 * before.lost.length > before.regions.length)
-    throw new CommandError(notesOf(before).join("; "));
+    throw new LostMajority(notesOf(before).join("; "));
   if (before.epoch !== null && next !== null) await changeSet(transport, before.epoch, next, options);
   const { revision: _, ...set } = next === null ? before : await readSet(transport);
   return { namespace, changed: next !== null, ...set };
@@ -154,7 +155,7 @@ type State = Pick<Row, "regions" | "lost" | "silent" | "change">;
 
 /** G42: a region that does not answer may still have its data. */
 function majorityNotes({ regions: names, lost, silent }: State): readonly string[] {
-  if (2 * lost.length > names.length) return [`the majority is lost: run ${recoverCommand} DIR`];
+  if (2 * lost.length > names.length) return [`the majority is lost: run synod recover DIR`];
   if (2 * (lost.length + silent.length) <= names.length) return [];
   return ["no majority answers in time: reduce the load, or bring a region back"];
 }
@@ -182,7 +183,7 @@ function summaryOf(
   isAll: boolean,
 ): readonly string[] {
   const failures = errors.length;
-  const next = errors.some(({ message }) => message.includes(recoverCommand))
+  const next = errors.some((error) => error instanceof LostMajority || SynodError.is(error.cause, "awaits-restore"))
     ? "Regions cannot be changed without a majority: see synod recover --help"
     : "Run the command again";
   const changed = rows.filter((row) => row.changed).length;

@@ -94,7 +94,9 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
       (status >= 500 && code !== "quota-exceeded") ||
       (retryable && status === 429);
     // An unknown outcome gets exit code 3, because a script would read exit code 1 as "nothing was written".
-    throw isAway || outcome === "unknown" ? new Unavailable(text) : new CommandError(text, { cause: error });
+    throw isAway || outcome === "unknown"
+      ? new Unavailable(text, { cause: error })
+      : new CommandError(text, { cause: error });
   }
 }
 

@@ -6,7 +6,6 @@ it("the phrases keep the words that stored data and other versions of Synod have
   const texts = Object.values(phrases).flatMap((one) => (typeof one === "string" ? one : Object.values<string>(one)));
   expect(texts.toSorted()).toEqual([
     "HTTP ",
-    "Jobs has no handler",
     "expired: ",
     "has no handler for the queue",
     "job-key-reused: ",
@@ -19,9 +18,7 @@ it("the phrases keep the words that stored data and other versions of Synod have
     "push: ",
     "quotes",
     "replaced: ",
-    "still copying the decisions",
     "synod check",
-    "synod recover",
     "the result has more than",
     "with error 1042",
   ]);

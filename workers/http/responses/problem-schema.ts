@@ -61,6 +61,10 @@ export const problemSchema = named(
       "For the error `precondition-failed`, the revision that last changed the key or other resource. The field is absent or null if the resource does not exist",
       v.optional(v.nullable(integer)),
     ),
+    handover: about(
+      "For the error `catching-up`, present if new regions are still copying the decisions, which can take minutes",
+      v.optional(v.literal(true)),
+    ),
     compactedRevision: about(
       "For the error `revision-compacted`, the oldest revision that you can still read",
       v.optional(integer),

@@ -13,6 +13,8 @@ export interface Wait {
   readonly message: string;
   /** The wait will not end until a person acts. */
   readonly stalled?: true;
+  /** The app has handlers, but none for this queue. Only the gateway knows that. */
+  readonly lacksHandler?: true;
   /** Log times, in ms: since when no worker has asked, and when the wait ends. */
   readonly since?: number;
   readonly until?: number;

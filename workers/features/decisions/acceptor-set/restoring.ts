@@ -10,7 +10,6 @@ import type { KnownSet } from "../../../replica-client/memory.ts";
 import { read } from "../../../replica-client/reads.ts";
 import { findSet } from "./acceptors.ts";
 import type { PendingIdentities } from "./search.ts";
-import { recoverCommand } from "../../../../src/support/text/phrases.ts";
 
 /** The sets of acceptors that are known not to wait for a restore. Only a new log waits, so one check is enough. */
 const restored = new WeakSet<KnownSet>();
@@ -36,7 +35,7 @@ export async function requireRestored(context: RequestContext, set: KnownSet): P
   });
   // A replica that reports slot 0 has not found the new log.
   if (result.isClosed || result.slot === 0) {
-    const detail = `the namespace has lost its majority, and waits for ${recoverCommand}`;
+    const detail = "the namespace has lost its majority, and waits for synod recover";
     throw new Problem("awaits-restore", detail, { outcome: "not-applied" });
   }
   restored.add(set);

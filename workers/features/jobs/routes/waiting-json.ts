@@ -20,6 +20,10 @@ const waitingSchema = named(
       "Present if the wait will not end until a person acts, for example by resuming the queue or starting a worker",
       v.optional(v.literal(true)),
     ),
+    lacksHandler: about(
+      "With the reason `no-worker`, present if the app has job handlers, but none for this queue",
+      v.optional(v.literal(true)),
+    ),
     since: about(
       "The time since which no worker has asked the queue for a job, in milliseconds since 1970. Present only with " +
         "the reasons `no-worker`, `workers-busy` and `ready`",

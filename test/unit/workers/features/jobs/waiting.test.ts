@@ -40,6 +40,7 @@ it("[J50] a queue with a handler blames no worker", async () => {
   expect(await root.must(run)).toMatchObject({ waiting: { reason: "no-worker", stalled: true } });
   declare(gateway, { queues: { mial: {} } });
   expect(JSON.stringify(await root.must(run))).toContain("Step b: Jobs has no handler mail.");
+  expect(await root.must(run)).toMatchObject({ waiting: { reason: "no-worker", lacksHandler: true } });
   declare(gateway, { queues: { mail: {} } });
   for (const line of [run, "GET /queues/mail"]) {
     const { waiting } = await root.must(line);
