@@ -101,8 +101,7 @@ describe("synod import and export", () => {
     for (const counts of ["1 created", "1 unchanged"]) {
       expect((await synod("import --namespace imports", secret, lines(own))).stdout).toContain(counts);
     }
-    const exported = await synod("export a/ --namespace imports", secret);
-    expect([exported.code, exported.stdout.trim()]).toEqual([0, lines(own).trim()]);
+    expect(await synod("export a/ --namespace imports", secret)).toMatchObject({ code: 0, stdout: lines(own) });
     expect(await synod("export --namespace imports", secret)).toMatchObject({ ...refusal("keys:read"), stdout: "" });
   });
 

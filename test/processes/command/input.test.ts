@@ -37,6 +37,6 @@ it("an import refuses no bytes and a cut export, and accepts a complete export w
     });
   }
   const { stdout: ofSynod } = await run(["export", "cut"]);
-  expect(ofSynod).toMatch(/^\s+$/);
+  expect(ofSynod).toBe("\n");
   for (const input of [ofSynod, "[]"]) expect(await run(["import"], { input })).toMatchObject({ code: 0, stderr: "" });
 });

@@ -33,5 +33,5 @@ it("[F7] synod export fails, and the earlier file stays", async () => {
   deployment.down.clear();
   deployment.wipe("weur");
   expect(await exporting("600")).toBe(0);
-  expect(readFileSync(file, "utf8")).toMatch(/^\s+$/);
+  expect(readFileSync(file, "utf8")).toBe("\n");
 });
