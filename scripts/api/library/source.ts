@@ -25,7 +25,7 @@ export interface Item {
   readonly module: Module;
   /** The file and the line, for messages. */
   readonly place: string;
-  /** The text of the doc comment, or "". */
+  /** The text of the doc comment, or "". Its example, which is the last tag, is left to the editor. */
   readonly comment: string;
   /** The type of a property, or the definition of a type alias. */
   readonly type: TSType | undefined;
@@ -65,7 +65,7 @@ export const textOf = ({ text }: Module, { start, end }: Span): string => text.s
 function itemAt(module: Module, { start }: Span, name: string): Item {
   const last = module.comments.findLast(({ end }) => end <= start);
   const isDoc = last?.value.startsWith("*") === true && module.text.slice(last.end, start).trim() === "";
-  const comment = isDoc ? last.value.replaceAll(/^ *\* ?/gm, "").trim() : "";
+  const comment = isDoc ? last.value.replaceAll(/^ *\* ?|@example[^]*/gm, "").trim() : "";
   const place = `${module.path}:${module.text.slice(0, start).split("\n").length}`;
   return { name, module, place, comment, type: undefined, signatures: [] };
 }
