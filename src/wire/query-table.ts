@@ -43,7 +43,10 @@ function plainQuery<const Type extends string, const Entries extends v.ObjectEnt
   return { since, fields: fields as RequiredFields<v.InferOutput<typeof schema>>, schema, pack: unchanged };
 }
 
-const { original, jobsAndAtomic, administration, jobRulesOf040 } = logSemantics;
+const { original, jobsAndAtomic, administration, jobRulesOf040, rulesOf0150 } = logSemantics;
+
+/** The beginning of a service's name in DNS. Replicas with earlier semantics refuse any other prefix as malformed. */
+const dnsPrefix = /^([a-z0-9_][a-z0-9_-]{0,62})?$/;
 
 const limitName = text(limits.rateLimits.nameBytes);
 
@@ -170,7 +173,7 @@ export const queryTable: { readonly [Type in Query["type"]]: QueryKind<OfType<Qu
     fields: {
       after: fromStart,
       limit: fromStart,
-      prefix: fromStart,
+      prefix: (prefix = "") => (dnsPrefix.test(prefix) ? fromStart : rulesOf0150),
       counts: administration,
       withoutMaintenance: jobRulesOf040,
     },

@@ -15,10 +15,11 @@ it("[L10] queries keep the semantics of their release", () => {
   expect(since(5)).toMatch(/outline.* wait-lists/);
 });
 
-it("[L10] only a list of services with counts needs an upgraded replica", () => {
+it("[L10] only a list of services with counts, or with a prefix outside DNS, needs an upgraded replica", () => {
   const query = { type: "services", after: null, limit: 1 } as const;
   expect([semanticsOfQuery(query), semanticsOfQuery({ ...query, counts: true })]).toEqual([1, 5]);
   expect(semanticsOfQuery({ ...query, counts: true, withoutMaintenance: true })).toBe(7);
+  expect(["", "billing-", "billing."].map((prefix) => semanticsOfQuery({ ...query, prefix }))).toEqual([1, 1, 11]);
 });
 
 it("gateways coalesce only the queries whose results are short", () => {
