@@ -72,7 +72,7 @@ describe("synod backup", { timeout: 300_000 }, () => {
     const added = git("add", "--all", "--dry-run");
     expect(added).toMatch(/committed\/shop\/.*manifest/);
     expect(added).not.toMatch(/new\/|empty\//);
-    expect((await run("backup monday")).text).toContain("To commit them, delete monday/.gitignore");
+    expect((await run("backup monday")).text).toContain("To commit them anyway, delete monday/.gitignore");
     expect((await run("backup monday")).text).not.toContain(".gitignore");
   });
 });
