@@ -2,11 +2,8 @@
 import { Synod } from "synod";
 
 const synod = new Synod(process.env["SYNOD_URL"] ?? "http://127.0.0.1:8787", { token: process.env["SYNOD_TOKEN"] });
-const configuration = new Map<string, string>();
+const configuration = await synod.mirror("config/");
 
-for await (const change of synod.watch({ prefix: "config/" }, { initial: true, relist: true })) {
-  if (change.type === "reset") configuration.clear();
-  else if (change.type === "put") configuration.set(change.key, change.entry.text());
-  else configuration.delete(change.key);
-  console.log(JSON.stringify(Object.fromEntries(configuration)));
+for await (const _ of configuration.changes()) {
+  console.log(JSON.stringify(Object.fromEntries([...configuration].map(([key, entry]) => [key, entry.text()]))));
 }

@@ -147,3 +147,26 @@ describe("a watch", () => {
     expect(proxy.to("/watch")).toHaveLength(2);
   });
 });
+
+it("[G64] a mirror shows whole transactions, also one that the server splits, and follows after a compaction", async () => {
+  const { client, other, proxy } = await createFixture();
+  const keys = ["f/a", "f/b", "f/c"];
+  const write = async (value: string): Promise<void> =>
+    other.transact(async (transaction) => keys.forEach((key) => transaction.put(key, value)));
+  await write("first");
+  await using flags = await client.mirror("f/");
+  const changes = flags.changes();
+  const nextValues = async (): Promise<readonly string[]> =>
+    changes.next().then(() => [...flags.values()].map((entry) => entry.text().slice(0, 5)));
+  expect(await nextValues()).toEqual(["first", "first", "first"]);
+  await write("large".padEnd(400_000));
+  expect(await nextValues()).toEqual(["large", "large", "large"]);
+
+  proxy.faultOf = () => "refuse";
+  proxy.cut();
+  await other.delete("f/a");
+  const { revision } = await other.put("f/b", "later");
+  await other.compact(revision);
+  proxy.faultOf = () => undefined;
+  expect([await nextValues(), flags.revision]).toEqual([["later", "large"], revision]);
+});

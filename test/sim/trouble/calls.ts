@@ -82,6 +82,7 @@ const keys = [
       synod.transact(async (keys) => keys.put(name, (await keys.get(name))?.text() ?? "1"), options),
     "transaction.list": (synod, options, name) => synod.transact(async (keys) => keys.list(name), options),
     "synod.watch": (synod, options, key) => all(synod.watch({ key }, options)),
+    "synod.mirror": async (synod, options, name) => (await synod.mirror(name, options)).close(),
     "watch.ready": async (synod, options, key) => {
       await using watch = synod.watch({ key }, options);
       await watch.ready;

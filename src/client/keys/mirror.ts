@@ -1,0 +1,270 @@
+/**
+ * A live copy of a prefix (SPEC G64). It lists the keys, and then watches from the listing's revision. A watch yields
+ * the changes of a transaction one by one, so the copy collects them until the watch's place is a whole revision.
+ */
+import { textOf } from "../../support/bytes.ts";
+import { callRules, checkArgument, knownOptions, type CallOptions } from "../arguments/options.ts";
+import { invalid, SynodError } from "../error.ts";
+import { warnOfFailure } from "../errors/warning.ts";
+import { asyncDispose } from "../lifetime/dispose.ts";
+import { limited, onEnd, pause } from "../lifetime/limited.ts";
+import { isInWorker } from "../transport/runtime.ts";
+import { Stream } from "../transport/stream.ts";
+import type { Transport } from "../transport/transport.ts";
+import { listPages } from "./listing.ts";
+import type { Entry } from "./value.ts";
+import { currentRevision, Watch } from "./watch.ts";
+
+const most = { keys: 100_000, bytes: 64 * 2 ** 20 } as const;
+/** A region that is cut off still reports progress. So the copy asks a majority for the newest revision this often. */
+const confirmMs = 10_000;
+
+/**
+ * The result of `mirror`: a map from whole keys, with their prefix, to entries. Reading it never waits. Each loop over
+ * it shows one revision, in no fixed order. After `close` it keeps its last values.
+ *
+ * If the copy can no longer follow the keys, as after its token was revoked, each read throws that `SynodError`.
+ */
+export class Mirror implements ReadonlyMap<string, Entry> {
+  readonly #transport: Transport;
+  readonly #prefix: string;
+  readonly #ending = new AbortController();
+  readonly #listeners = new Set<() => void>();
+  #entries = new Map<string, Entry>();
+  /** True if a loop may still read `#entries`. The next change then goes to a new map. */
+  #isShared = false;
+  #bytes = 0;
+  #revision = 0;
+  #changeCount = 0;
+  #confirmedAt = 0;
+  /** The newest revision at some time, until the copy has reached it. */
+  #newest: { readonly revision: number; readonly at: number } | null = null;
+  #tickedAt = Date.now();
+  #failure: unknown;
+
+  private constructor(transport: Transport, prefix: string) {
+    this.#transport = transport;
+    this.#prefix = prefix;
+  }
+
+  /** @internal */
+  static async open(transport: Transport, prefix: string, given: CallOptions | undefined): Promise<Mirror> {
+    checkArgument("mirror: the prefix", prefix, ["a string", (value) => typeof value === "string"]);
+    const { signal } = knownOptions("mirror", given, callRules);
+    const mirror = new Mirror(transport, prefix);
+    await mirror.#list(signal);
+    signal?.throwIfAborted();
+
+    const remove = onEnd(transport.lifetime, signal, () => mirror.close());
+    mirror.#ending.signal.addEventListener("abort", remove);
+    for (const loop of [mirror.#follow(), mirror.#confirm()]) loop.catch((error: unknown) => mirror.#fail(error));
+    return mirror;
+  }
+
+  /** The revision that the copy shows. It includes a write once it has reached that write's `revision`. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /**
+   * The copy has every write that was complete at this time, in milliseconds since 1970 by this machine's clock. It is
+   * at most about 20 seconds ago, unless Synod is unreachable.
+   */
+  get confirmedAt(): number {
+    return this.#confirmedAt;
+  }
+
+  /** The number of keys. */
+  get size(): number {
+    return this.#current().size;
+  }
+
+  /**
+   * Returns the entry of a key, or undefined if the key does not exist.
+   * @throws {SynodError} `invalid-argument` if you have left out the prefix of a key that exists.
+   */
+  get(key: string): Entry | undefined {
+    checkArgument("get: the key", key, ["a string", (value) => typeof value === "string"]);
+    const [entries, prefix] = [this.#current(), this.#prefix];
+    if (!key.startsWith(prefix) && entries.has(prefix + key))
+      throw invalid(`the keys of a mirror have their prefix: pass ${JSON.stringify(prefix + key)}`);
+    return entries.get(key);
+  }
+
+  /** Tells whether a key exists. */
+  has(key: string): boolean {
+    return this.get(key) !== undefined;
+  }
+
+  /** Iterates the keys. */
+  keys(): ReturnType<ReadonlyMap<string, Entry>["keys"]> {
+    return this.#snapshot().keys();
+  }
+
+  /** Iterates the entries. */
+  values(): ReturnType<ReadonlyMap<string, Entry>["values"]> {
+    return this.#snapshot().values();
+  }
+
+  /** Iterates pairs of a key and its entry. */
+  entries(): ReturnType<ReadonlyMap<string, Entry>["entries"]> {
+    return this.#snapshot().entries();
+  }
+
+  /** Iterates pairs of a key and its entry. */
+  [Symbol.iterator](): ReturnType<ReadonlyMap<string, Entry>["entries"]> {
+    return this.entries();
+  }
+
+  /** Calls the function for each entry. */
+  forEach(visit: (entry: Entry, key: string, mirror: ReadonlyMap<string, Entry>) => void, self?: unknown): void {
+    for (const [key, entry] of this.#current()) visit.call(self, entry, key, this);
+  }
+
+  /**
+   * Yields the copy's `revision` at once, and again after each change of its keys. Changes that arrive while the body of
+   * your loop runs are reported together. The loop ends when the mirror ends.
+   * @example
+   * ```ts
+   * const flags = await synod.mirror("flags/");
+   * for await (const revision of flags.changes()) console.log(revision, [...flags.keys()]);
+   * ```
+   */
+  changes(options?: CallOptions): Stream<number> {
+    const { signal } = knownOptions("changes", options, callRules);
+    return new Stream(this.#transport.lifetime, signal, (leaving) => this.#revisions(leaving));
+  }
+
+  /** Stops following the keys. An open mirror keeps the process alive. */
+  close(): void {
+    this.#ending.abort(new SynodError("closed", "the mirror was closed"));
+    this.#wake();
+  }
+
+  /** Closes the mirror at the end of an `await using` block. */
+  async [asyncDispose](): Promise<void> {
+    this.close();
+  }
+
+  #current(): ReadonlyMap<string, Entry> {
+    if (this.#failure !== undefined) throw this.#failure;
+    // A Worker's timers and connections end with their request, and no code learns of that.
+    if (isInWorker() && !this.#ending.signal.aborted && Date.now() - this.#tickedAt > 3 * confirmMs)
+      throw new SynodError("closed", "the mirror has ended with its request. In a Worker, call list in each request");
+    return this.#entries;
+  }
+
+  #snapshot(): ReadonlyMap<string, Entry> {
+    this.#isShared = true;
+    return this.#current();
+  }
+
+  async *#revisions(signal: AbortSignal): AsyncGenerator<number, void> {
+    const limits = { lifetime: this.#transport.lifetime, signal, ms: Infinity, late: () => undefined };
+    for (let seen = 0; ;) {
+      if (this.#failure !== undefined) throw this.#failure;
+      if (this.#ending.signal.aborted) return;
+      if (seen < this.#changeCount) {
+        seen = this.#changeCount;
+        yield this.#revision;
+      } else {
+        let wake = (): void => undefined;
+        const woken = async (): Promise<void> => new Promise((resolve) => this.#listeners.add((wake = resolve)));
+        await limited(limits, woken).finally(() => this.#listeners.delete(wake));
+      }
+    }
+  }
+
+  /** Replaces the copy, and only when the last page has arrived. */
+  async #list(signal: AbortSignal | undefined, timeoutMs?: number): Promise<void> {
+    const at = Date.now();
+    const entries = new Map<string, Entry>();
+    let [bytes, revision] = [0, 0];
+    for await (const page of listPages(this.#transport, this.#prefix, { signal, timeoutMs })) {
+      for (const entry of page.entries) entries.set(nameOf(entry), entry);
+      bytes += page.entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
+      refuseExcess(entries.size, bytes);
+      ({ revision } = page);
+    }
+    [this.#entries, this.#bytes, this.#revision] = [entries, bytes, revision];
+    [this.#confirmedAt, this.#newest] = [at, null];
+    this.#changeCount += 1;
+    this.#wake();
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#ending;
+    for (let lists = false; !signal.aborted; lists = true) {
+      const pending = new Map<string, Entry | undefined>();
+      // A place with a dot lies within a revision.
+      const onProgress = (place: string): void =>
+        place.includes(".") ? undefined : this.#advance(pending, Number(place) - 1);
+      try {
+        if (lists) await this.#list(signal, Infinity);
+        const options = { after: this.#revision, onProgress, signal };
+        for await (const change of new Watch(this.#transport, { prefix: this.#prefix }, options)) {
+          if (change.type !== "reset") pending.set(nameOf(change), change.type === "put" ? change.entry : undefined);
+        }
+      } catch (error) {
+        if (!SynodError.is(error, "revision-compacted") && !SynodError.is(error, "reset")) throw error;
+      }
+    }
+  }
+
+  /** @param pending the new entry of each changed key, or undefined for a deleted key. It is emptied. */
+  #advance(pending: Map<string, Entry | undefined>, revision: number): void {
+    if (pending.size > 0) {
+      if (this.#isShared) [this.#entries, this.#isShared] = [new Map(this.#entries), false];
+      for (const [name, entry] of pending) {
+        this.#bytes += sizeOf(entry) - sizeOf(this.#entries.get(name));
+        if (entry === undefined) this.#entries.delete(name);
+        else this.#entries.set(name, entry);
+      }
+      pending.clear();
+      refuseExcess(this.#entries.size, this.#bytes);
+      this.#changeCount += 1;
+      this.#wake();
+    }
+    this.#revision = revision;
+    if (this.#newest !== null && revision >= this.#newest.revision)
+      [this.#confirmedAt, this.#newest] = [Math.max(this.#confirmedAt, this.#newest.at), null];
+  }
+
+  async #confirm(): Promise<never> {
+    const { signal } = this.#ending;
+    for (;;) {
+      await pause(confirmMs, this.#transport.lifetime, signal);
+      const at = (this.#tickedAt = Date.now());
+      const note = (revision: number): void => {
+        this.#newest ??= { revision, at };
+        this.#advance(new Map(), this.#revision);
+      };
+      // The watch reports outages and refusals.
+      currentRevision(this.#transport, { signal, timeoutMs: confirmMs }).then(note, () => undefined);
+    }
+  }
+
+  #fail(error: unknown): void {
+    if (this.#ending.signal.aborted) return;
+    this.#failure = error;
+    warnOfFailure(`the mirror of ${JSON.stringify(this.#prefix)} has ended`, error);
+    this.close();
+  }
+
+  #wake(): void {
+    for (const wake of this.#listeners) wake();
+  }
+}
+
+const sizeOf = (entry: Entry | undefined): number => (entry ? entry.keyBytes.length + entry.bytes.length : 0);
+
+/** Keys that are not UTF-8 can have the same text. In their names, each byte above 127 is a lone surrogate. */
+const nameOf = ({ key, keyBytes }: Pick<Entry, "key" | "keyBytes">): string =>
+  key.includes("\ufffd") && textOf(keyBytes) === null
+    ? String.fromCharCode(...Array.from(keyBytes, (byte) => (byte < 128 ? byte : 0xdc00 + byte)))
+    : key;
+
+function refuseExcess(keys: number, bytes: number): void {
+  if (keys <= most.keys && bytes <= most.bytes) return;
+  throw invalid("a mirror holds at most 100,000 keys and 64 MiB. Choose a longer prefix, or use pages and watch");
+}
