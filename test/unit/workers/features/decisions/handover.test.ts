@@ -137,7 +137,10 @@ it("[P12] after a restart, a page waits until the survivor's votes are inherited
   const { context } = deployment.gateway("wnam");
   const batch = encodeBatch(logTime(deployment.now), [], 1);
   await deployment.until(Promise.allSettled([forceSuccessor(context, first, batch)]));
-  await expect(deployment.until(decisionPage(context, null))).rejects.toMatchObject({ code: "catching-up" });
+  await expect(deployment.until(decisionPage(context, null))).rejects.toMatchObject({
+    code: "catching-up",
+    options: { extra: { handover: true } },
+  });
 });
 
 it("[M21] a refusal during the handover does not make a later ballot that fails hand its decision over", async () => {
