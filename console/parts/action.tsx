@@ -131,7 +131,7 @@ function OpenDialog({ prompt, isSending }: { readonly prompt: Prompt; readonly i
         )}
         {error !== null && <Problem error={error} isWrite />}
         <p class="muted">
-          <Code of={step.subject} />
+          For <Code of={step.subject} />
           {!step.request.path.startsWith("/tokens/") && [" in the namespace ", <Code of={address.value.namespace} />]}
         </p>
         <div class="buttons">

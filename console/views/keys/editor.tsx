@@ -182,7 +182,7 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
             aria-disabled={isSending}
             onClick={() => void save(conflict.other)}
           >
-            Save over it
+            {mayRepeat(error) ? "Retry" : "Save over it"}
           </button>
         )}
       </div>

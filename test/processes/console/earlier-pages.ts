@@ -52,3 +52,32 @@ it.for(["", guardedPrefix])("signs out a frozen tab and a page of the back butto
   for (const page of [frozen, left]) await expectSignedOut(page);
   expect(requests.filter((one) => "authorization" in one.headers())).toEqual([]);
 });
+
+it("below a prefix, ends the other tabs' token without showing any token to the app's pages", async () => {
+  const fixture = await createFixture();
+  const { url, synod, page } = fixture;
+  await synod.put("a", "private");
+  await page.goto(`${url}/time`);
+  const heard = await page.evaluateHandle((name) => {
+    const [messages, channel] = [[] as unknown[], new BroadcastChannel(name)];
+    channel.addEventListener("message", ({ data }) => messages.push(data));
+    addEventListener("storage", ({ newValue }) => messages.push(newValue));
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a channel has only its own origin
+    setInterval(() => channel.postMessage({ type: "ask" }), 50);
+    return messages;
+  }, `synod ${url}${guardedPrefix}`);
+
+  const [first, second] = [
+    await openTab(fixture, guardedPrefix, rootToken),
+    await openTab(fixture, guardedPrefix, rootToken),
+  ];
+  await named(first, "Edit").click();
+  await named(first, "Save").click();
+  await named(first, "Edit").waitFor();
+
+  const reader = await tokenFor(fixture, [{ on: "keys", may: ["read"] }]);
+  await openTab(fixture, guardedPrefix, reader);
+  for (const tab of [first, second]) await expectSignedOut(tab);
+  const text = JSON.stringify(await heard.jsonValue());
+  expect([text.length > 2, text.includes(rootToken), text.includes(reader)]).toEqual([true, false, false]);
+});

@@ -3,7 +3,7 @@ import type { Locator } from "playwright-core";
 import { describe, expect } from "vitest";
 import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
-import { announcements, createFixture, it, undoAfterTest, type Fixture } from "./fixture.ts";
+import { announcements, createFixture, guardedPrefix, it, undoAfterTest, type Fixture } from "./fixture.ts";
 import { doubleClick, loseNext, writesOf } from "./pointer.ts";
 import { writingButtons, type WritingButton } from "./writing-buttons.ts";
 
@@ -75,4 +75,29 @@ describe.for(writingButtons)("$label in $file", (one) => {
     expect(retried).toBe(lost);
     expect(closed).not.toBe(lost);
   });
+});
+
+it("replaces a secret whose response was lost, and keeps the one in use", async () => {
+  const fixture = await createFixture();
+  const { url, namespace, page, show, button } = fixture;
+  const dialog = page.getByRole("dialog");
+  const rules = [{ ns: namespace, on: "keys", may: ["read"] }];
+  const { secret } = await fixture.ask<{ secret: string }>("POST", "/tokens", { name: namespace, rules });
+  await show(`tokens/${namespace}`);
+  await loseNext(fixture, "response");
+  await button("Rotate").click();
+  await dialog.getByRole("combobox").selectOption("3600");
+  await button("Rotate", dialog).click();
+  await button("Retry").click();
+  await dialog.getByText("the newer one was lost").waitFor();
+  await button("Close").click();
+
+  await page.getByRole("table", { name: "Secrets" }).locator("tbody tr").nth(1).waitFor();
+  await button("Rotate").click();
+  await dialog.getByRole("combobox").selectOption("3600");
+  await dialog.getByLabel("Replace the newer").check();
+  await button("Rotate", dialog).click();
+  await button("Done").waitFor();
+  const self = await fetch(`${url}${guardedPrefix}/tokens/self`, { headers: { authorization: `Bearer ${secret}` } });
+  expect(self.status).toBe(200);
 });

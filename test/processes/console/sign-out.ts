@@ -1,8 +1,8 @@
 /** A sign-in and a sign-out hold for the whole browser. */
 import type { Page } from "playwright-core";
 import { expect } from "vitest";
-import { createFixture, guardedPrefix, it, rootToken, type Fixture } from "./fixture.ts";
-import { guardOrigin, signIn, tokenFor } from "./tokens.ts";
+import { createFixture, it, rootToken, type Fixture } from "./fixture.ts";
+import { guardOrigin, signIn } from "./tokens.ts";
 
 export const named = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 const showsKey = async (page: Page): Promise<void> =>
@@ -36,33 +36,4 @@ it("signs all tabs in and out, also one that was away", async () => {
   await first.getByLabel("API token").fill(rootToken);
   await named(first, "Sign in").click();
   for (const page of [second, away]) await showsKey(page);
-});
-
-it("below a prefix, ends the other tabs' token without showing any token to the app's pages", async () => {
-  const fixture = await createFixture();
-  const { url, synod, page } = fixture;
-  await synod.put("a", "private");
-  await page.goto(`${url}/time`);
-  const heard = await page.evaluateHandle((name) => {
-    const [messages, channel] = [[] as unknown[], new BroadcastChannel(name)];
-    channel.addEventListener("message", ({ data }) => messages.push(data));
-    addEventListener("storage", ({ newValue }) => messages.push(newValue));
-    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a channel has only its own origin
-    setInterval(() => channel.postMessage({ type: "ask" }), 50);
-    return messages;
-  }, `synod ${url}${guardedPrefix}`);
-
-  const [first, second] = [
-    await openTab(fixture, guardedPrefix, rootToken),
-    await openTab(fixture, guardedPrefix, rootToken),
-  ];
-  await named(first, "Edit").click();
-  await named(first, "Save").click();
-  await named(first, "Edit").waitFor();
-
-  const reader = await tokenFor(fixture, [{ on: "keys", may: ["read"] }]);
-  await openTab(fixture, guardedPrefix, reader);
-  for (const tab of [first, second]) await expectSignedOut(tab);
-  const text = JSON.stringify(await heard.jsonValue());
-  expect([text.length > 2, text.includes(rootToken), text.includes(reader)]).toEqual([true, false, false]);
 });

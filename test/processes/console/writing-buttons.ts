@@ -37,7 +37,7 @@ const instances =
   (inMaintenance: boolean): Prepare =>
   async (fixture) => {
     for (const name of ["web-0", "web-1", "web-2"]) {
-      await fixture.ask("PUT", `/services/web/${name}`, { address: "10.0.0.1", port: 80 });
+      await fixture.ask("PUT", `/services/web/${name}`, { address: "10.0.0.1", port: 80, ttl: 600 });
       if (inMaintenance) await fixture.ask("PUT", `/services/web/${name}/maintenance`, { reason: "repair" });
     }
     await fixture.show("services/web");
@@ -114,13 +114,19 @@ export const writingButtons: readonly WritingButton[] = [
   { file: "jobs/start-now.tsx", label: "Start now", kind: "dialog", prepare: schedule(false) },
   { file: "jobs/run.tsx", label: "Cancel run", kind: "dialog", prepare: run({ queue: "ship" }) },
   { file: "jobs/retry-run.tsx", label: "Retry run", kind: "dialog", prepare: run({ queue: "ship" }, true) },
-  { file: "jobs/send-event.tsx", label: "Send the event", kind: "dialog", prepare: run({ event: "paid" }) },
+  {
+    file: "jobs/send-event.tsx",
+    label: "Send the event",
+    kind: "dialog",
+    prepare: run({ event: "paid" }),
+    fill: async (fixture) => fixture.page.getByLabel("Data (JSON)").fill("1"),
+  },
   { file: "keys/counter.tsx", label: "Add", kind: "direct", prepare: counter },
   { file: "keys/key.tsx", label: "Delete", kind: "dialog", prepare: counter },
   { file: "keys/history.tsx", label: "Restore", kind: "dialog", prepare: counter },
   { file: "keys/editor.tsx", label: "Save", kind: "form", prepare: edit },
   {
-    ...{ file: "keys/editor.tsx", label: "Save over it", kind: "form", repeatedBy: "Save over it" },
+    ...{ file: "keys/editor.tsx", label: "Save over it", kind: "form" },
     async prepare(fixture) {
       const name = await edit(fixture);
       await fixture.synod.put(name, "theirs");
