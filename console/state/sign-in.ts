@@ -23,7 +23,6 @@ type Message =
 const channel = new BroadcastChannel(`synod ${serverUrl}`);
 
 function post(message: Message): void {
-  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a channel has only its own origin
   if (!sharesOrigin || message.type === "end") channel.postMessage(message);
 }
 

@@ -62,7 +62,6 @@ it("below a prefix, ends the other tabs' token without showing any token to the 
     const [messages, channel] = [[] as unknown[], new BroadcastChannel(name)];
     channel.addEventListener("message", ({ data }) => messages.push(data));
     addEventListener("storage", ({ newValue }) => messages.push(newValue));
-    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a channel has only its own origin
     setInterval(() => channel.postMessage({ type: "ask" }), 50);
     return messages;
   }, `synod ${url}${guardedPrefix}`);

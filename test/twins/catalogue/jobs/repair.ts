@@ -36,7 +36,7 @@ export const repair: readonly Twin[] = [
     file: "src/store/jobs/workflows/runs.ts",
     find: "(command.ifEndedAt ?? run.record.endedAt) !== run.record.endedAt",
     replace: "command.ifEndedAt !== undefined && run.record.endedAt === 0",
-    check: "test/unit/store/jobs/workflows/conditions.test.ts",
+    check: "test/property/job-conditions.test.ts",
     expected: /\[J106\]/,
   },
   {
@@ -47,7 +47,7 @@ export const repair: readonly Twin[] = [
     file: "src/store/jobs/schedules/schedules.ts",
     find: "mayCancel === undefined || mayCancel === before.last?.id",
     replace: "mayCancel !== null",
-    check: "test/unit/store/jobs/workflows/conditions.test.ts",
+    check: "test/property/job-conditions.test.ts",
     expected: /\[J106\]/,
   },
   {
