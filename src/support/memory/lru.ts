@@ -1,3 +1,5 @@
+import { assert } from "../assert.ts";
+
 /** A cache that evicts the least recently used entry. Limited in entries and in total weight. Entries do not expire. */
 export class Lru<Value> {
   readonly #maxEntries: number;
@@ -7,6 +9,11 @@ export class Lru<Value> {
   #weight = 0;
   /** The key that was set or read last. */
   #newest: string | null = null;
+  /**
+   * Stands before the oldest key. A new iterator would first skip all evicted entries of the map. This one is dropped
+   * when another entry is removed, because a resting iterator keeps all earlier tables of its map in memory.
+   */
+  #oldest: Iterator<string, undefined> | null = null;
 
   /** @param onGrowth is called after an entry was stored. It may shrink the cache. */
   constructor(most: number, mostWeight = Infinity, onGrowth: () => void = () => undefined) {
@@ -28,6 +35,7 @@ export class Lru<Value> {
     if (entry === undefined) return null;
     if (key === this.#newest) return entry.value;
     // A map keeps the order of insertion: the entry used last is moved to the end.
+    this.#oldest = null;
     this.#entries.delete(key);
     this.#entries.set(key, entry);
     this.#newest = key;
@@ -41,34 +49,28 @@ export class Lru<Value> {
     this.#entries.set(key, { value, weight });
     this.#newest = key;
     this.#weight += weight;
-    this.#evictExcess();
+    while (this.#entries.size > this.#maxEntries) this.#evictOldest();
+    this.shrinkTo(this.#maxWeight);
     this.#onGrowth();
-  }
-
-  #evictExcess(): void {
-    // Return before creating an iterator, which is slow because it first skips all deleted entries of the map.
-    if (this.#fits()) return;
-    for (const oldest of this.#entries.keys()) {
-      this.delete(oldest);
-      if (this.#fits()) return;
-    }
   }
 
   /** Evicts entries until the rest weighs at most `weight`. */
   shrinkTo(weight: number): void {
-    if (this.#weight <= weight) return;
-    for (const oldest of this.#entries.keys()) {
-      this.delete(oldest);
-      if (this.#weight <= weight) return;
-    }
+    while (this.#weight > weight && this.#entries.size > 0) this.#evictOldest();
   }
 
-  #fits(): boolean {
-    return this.#entries.size <= this.#maxEntries && this.#weight <= this.#maxWeight;
+  #evictOldest(): void {
+    const { value: key } = (this.#oldest ??= this.#entries.keys()).next();
+    assert(key !== undefined, "the iterator has passed only evicted keys");
+    this.#remove(key);
   }
 
   delete(key: string): void {
+    if (this.#remove(key)) this.#oldest = null;
+  }
+
+  #remove(key: string): boolean {
     this.#weight -= this.#entries.get(key)?.weight ?? 0;
-    this.#entries.delete(key);
+    return this.#entries.delete(key);
   }
 }

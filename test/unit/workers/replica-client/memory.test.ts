@@ -18,6 +18,19 @@ describe("a bounded cache", () => {
     expect([lru.get("a"), lru.get("b"), lru.get("c")]).toEqual([1, null, 3]);
   });
 
+  it("keeps that order through many evictions, reads and an empty state", () => {
+    const lru = new Lru<number>(3);
+    const fill = (from: number, to: number): void => {
+      for (let at = from; at <= to; at += 1) lru.set(String(at), at);
+    };
+    fill(1, 50);
+    lru.shrinkTo(0);
+    fill(51, 100);
+    lru.get("98");
+    fill(101, 101);
+    expect(["98", "99", "100", "101"].map((key) => lru.get(key))).toEqual([98, null, 100, 101]);
+  });
+
   it("keeps within its weight, and lets nothing too heavy in", () => {
     const lru = new Lru<string>(10, 10);
     lru.set("a", "a", 6);
