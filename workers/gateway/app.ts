@@ -10,7 +10,9 @@ import { answerProblem } from "../http/responses/problems.ts";
 import type { RequestContext } from "../context.ts";
 import { addConsulRoutes } from "../compat/consul/routes.ts";
 import { addEtcdRoutes } from "../compat/etcd/routes.ts";
+import { decisionPath, proposalServed } from "../features/decisions/routes/decisions.ts";
 import { keyPath, oneKeyRoutes } from "../features/keys/routes/kv.ts";
+import { orDeleted } from "../replica-client/tombstones.ts";
 import { routedRoutes, routes } from "./routes.ts";
 import { errorResponse } from "./error-response.ts";
 
@@ -55,14 +57,17 @@ function createRouter(enter: Enter): App {
 /** @param page serves the web console at `/`, before `enter`. It returns null to leave the request to the API. */
 export function createHandler(enter: Enter, page?: (request: Request) => Response | null): Handler {
   const answerKeyRequest = serveDirectly(oneKeyRoutes);
+  const answerProposal = serveDirectly([proposalServed], orDeleted);
   // The first request that needs the router creates it. An isolate that runs only Durable Objects never does.
   let router: App | undefined;
 
   return (request, env, execution) => {
     const { path } = partsOf(request.url);
 
-    // Requests for one key are the most frequent ones. They skip the router, to save its time.
+    // Requests for one key and proposals are the most frequent ones. They skip the router, to save its time.
     if (path.startsWith(keyPath)) return answerKeyRequest(request, path, env, () => enter(request, env, execution));
+    if (path.startsWith(decisionPath) && request.method === "PUT")
+      return answerProposal(request, path, env, () => enter(request, env, execution));
 
     const pageResponse = path === "/" ? page?.(request) : null;
     return pageResponse ?? (router ??= createRouter(enter)).fetch(request, env, execution);

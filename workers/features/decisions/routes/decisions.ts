@@ -26,7 +26,8 @@ import {
 import { listServed } from "./list.ts";
 import { proposalsServed } from "./proposals.ts";
 
-const path = "/decisions/{+id}";
+export const decisionPath = "/decisions/";
+const path = `${decisionPath}{+id}` as const;
 const segments = {
   id: {
     about: "The decision's id, which is a text of 1 to 256 bytes",
@@ -87,12 +88,9 @@ const putRoute = route({
   },
 });
 
-export const decisionRoutes: readonly Served[] = [
-  served(getRoute, get),
-  served(putRoute, put),
-  listServed,
-  proposalsServed,
-];
+export const proposalServed: Served = served(putRoute, put);
+
+export const decisionRoutes: readonly Served[] = [served(getRoute, get), proposalServed, listServed, proposalsServed];
 
 async function put({
   params: { id },
