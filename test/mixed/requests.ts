@@ -2,6 +2,7 @@
  * What the test of mixed versions sends besides the recorded requests of `test/released`. Together they must use each
  * part of the gateway's messages to replicas. `parts.ts` explains the names of the parts.
  */
+import assert from "node:assert/strict";
 import type { Client, Headers } from "../released/client.ts";
 import { listIn, numberIn, textIn } from "../released/json.ts";
 
@@ -10,6 +11,7 @@ export type Requests = (client: Client, holder: Headers) => Promise<unknown>;
 
 /** Each of these requests must succeed, whichever side has the older version. */
 export const furtherRequests: Readonly<Record<string, Requests>> = {
+  decisions,
   lookups,
   registrations,
   locks,
@@ -163,6 +165,17 @@ async function jobs(client: Client, holder: Headers): Promise<void> {
     holder,
   );
   await client.send("wait for a job", "POST /queues/own-empty/claims", { wait: 1 }, holder);
+}
+
+/** A gateway learns from one group in which form it may send the next (SPEC W4). The last one meets chosen values. */
+async function decisions(client: Client): Promise<void> {
+  for (const [round, ids] of ["abc", "def", "ghi", "jad"].entries()) {
+    const proposals = Array.from(ids, (id) => ({ id, value: `${id}${round}` }));
+    const { body } = await client.send(`propose ${ids}`, "POST /decisions", { proposals });
+    const values = listIn(body, "results").map((result) => textIn(result, "value"));
+    assert.deepEqual(values, ids === "jad" ? ["j3", "a0", "d1"] : proposals.map(({ value }) => value));
+  }
+  assert.equal(listIn((await client.send("list", "GET /decisions")).body, "decisions").length, 10);
 }
 
 async function timesOfChanges(client: Client): Promise<void> {

@@ -41,7 +41,7 @@ export const losing =
   ({ request, region }) =>
     request.body.type === type && (regions.length === 0 || regions.includes(region)) ? "lost" : "delivered";
 
-function bodyOf<Body>(decoded: Decoded<Body>): Body {
+export function bodyOf<Body>(decoded: Decoded<Body>): Body {
   if (!decoded.ok) throw new Error(JSON.stringify(decoded.why));
   return decoded.body;
 }

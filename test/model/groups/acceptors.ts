@@ -6,6 +6,9 @@ import { mergePages } from "../../../src/paxos/change/pages.ts";
 import { setDigest, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import type { ProtocolReply, ProtocolRequest, Subject } from "../../../src/paxos/messages.ts";
 import { slot } from "../../../src/support/brand.ts";
+import { decodeAcceptorReply, decodeAcceptorRequest } from "../../../src/wire/acceptor-codec.ts";
+import { encodeAcceptorReply, encodeAcceptorRequest } from "../../../src/wire/acceptor-codec.ts";
+import { bodyOf } from "../../support/acceptor-objects.ts";
 import { lower } from "../../support/lower-limits.ts";
 import { addressOf, namespace, type AcceptorStorage } from "../../support/memory-acceptor.ts";
 import { protocolRequest, receive } from "../change/acceptors.ts";
@@ -50,11 +53,10 @@ function together(
   isCut: boolean,
 ): readonly [AcceptorStorage, Replies] {
   const restore = lower(isCut ? { groupReplyBytes: 1 } : {});
-  const [storage, reply] = receive(before, {
-    type: "group",
-    address: addressOf(set.members, "a"),
-    body: { type: "steps", steps },
-  });
+  // Both messages travel in runs (W4).
+  const request = { type: "group", address: addressOf(set.members, "a"), body: { type: "steps", steps } } as const;
+  const [storage, sent] = receive(before, bodyOf(decodeAcceptorRequest(encodeAcceptorRequest(request, true))));
+  const reply = bodyOf(decodeAcceptorReply(encodeAcceptorReply(sent, null, true)));
   restore();
   assert(reply.type === "group");
   const [alone, replies] = oneByOne(set, before, steps.slice(0, reply.replies.length));

@@ -2,13 +2,16 @@ import { describe, expect, it } from "vitest";
 import { forRows, type SqlValue } from "../../../src/support/storage/sql.ts";
 
 /** Runs `forRows` on a database that returns one row for each statement: its text and its bound values. */
-function statementsFor(rows: readonly (readonly SqlValue[])[]) {
+function statementsFor(rows: readonly (readonly SqlValue[])[], shared: readonly SqlValue[] = []) {
   const bound: SqlValue[][] = [];
   const all = (statement: string, ...bindings: readonly SqlValue[]) => {
     bound.push([...bindings]);
     return [{ statement }];
   };
-  return { texts: forRows({ all }, rows, (values) => `VALUES ${values}`).map((row) => row["statement"]), bound };
+  return {
+    texts: forRows({ all }, rows, (values) => `VALUES ${values}`, shared).map((row) => row["statement"]),
+    bound,
+  };
 }
 
 describe("a statement for many rows", () => {
@@ -22,6 +25,13 @@ describe("a statement for many rows", () => {
     expect(bound.map(({ length }) => length)).toEqual([99, 99, 6]);
     expect(bound.flat()).toEqual(rows.flat());
     expect(texts.at(-1)).toBe("VALUES (?, ?, ?), (?, ?, ?)");
+  });
+
+  it("binds shared values once for each statement, within the 100", () => {
+    const rows = Array.from({ length: 51 }, (_, at) => [at, "v"]);
+    const { texts, bound } = statementsFor(rows, ["a", "b"]);
+    expect([bound[0]?.length, bound[1]]).toEqual([100, ["a", "b", 49, "v", 50, "v"]]);
+    expect(texts[1]).toBe("VALUES (?1, ?2, ?, ?), (?1, ?2, ?, ?)");
   });
 
   it.each(["x".repeat(200_000), new Uint8Array(200_000)])("ends early after large values (%#)", (value) => {

@@ -30,7 +30,7 @@ export class ProposalLane extends Lane<EncodedProposal, Learned | Error> {
   readonly #inProgress = new Map<Subject, LaneEntry>();
 
   constructor() {
-    super(limits.decisions.groupDecisions, sendGroup);
+    super(limits.decisions.laneDecisions, sendGroup);
   }
 
   /** @returns the entry to wait for: a new one, or that of an earlier proposal for the same decision. */

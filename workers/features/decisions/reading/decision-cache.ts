@@ -9,20 +9,19 @@ import type { Decided } from "../../../../src/wire/decision-value.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import type { RequestContext } from "../../../context.ts";
 
-function keyOf({ config, namespace }: RequestContext, { current }: KnownSet, id: string): string {
-  return JSON.stringify([config.cluster, current.lineage, namespace, id]);
-}
+/** A lineage has no zero character. */
+const keyOf = ({ current }: KnownSet, id: string): string => `${current.lineage}\0${id}`;
 
 export function rememberedDecision(context: RequestContext, set: KnownSet, id: string): Decided | null {
   const { decisions, counters } = context.memory;
-  const kept = decisions.get(context, keyOf(context, set, id));
+  const kept = decisions.get(context, keyOf(set, id));
   if (kept === null) counters.decisionCacheMisses += 1;
   else counters.decisionCacheHits += 1;
   return kept;
 }
 
 export function rememberDecision(context: RequestContext, set: KnownSet, id: string, decided: Decided): void {
-  context.memory.decisions.set(context, keyOf(context, set, id), decided, weightOf(decided));
+  context.memory.decisions.set(context, keyOf(set, id), decided, weightOf(decided));
 }
 
 const weightOf = ({ proposal }: Decided): number => proposal.value.length + 1024;

@@ -1,9 +1,11 @@
 /** Each proposal of a request has its own permission check, audit line and idempotency key. */
 import { expect, it, onTestFinished, vi } from "vitest";
+import { limits } from "../../../../../src/support/limits.ts";
 import type { Transport } from "../../../../../workers/adapters/port.ts";
 import { charge } from "../../../../../workers/http/permissions/token-limits.ts";
 import { AcceptorObjects } from "../../../../support/acceptor-objects.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
+import { idsOf } from "./observing.ts";
 
 function createGateway(): { readonly gateway: Gateway; readonly lines: readonly unknown[] } {
   const [gateway, lines] = [new Gateway(), [] as unknown[]];
@@ -39,6 +41,18 @@ it("[Z2] [Z19] each proposal is permitted and logged by itself", async () => {
   ]);
   expect(JSON.stringify(lines)).not.toContain("secret");
   expect((await app.send("GET /decisions/b/1")).status).toBe(404);
+});
+
+it("[Z19] the lines of a full request fit its log, also with the longest ids", async () => {
+  const { gateway, lines } = createGateway();
+  // JSON doubles each quotation mark.
+  const ids = idsOf(limits.decisions.groupDecisions).map((id) => id.padEnd(limits.requests.decisionIdBytes, '"'));
+  expect(await statusesOf(gateway.token(rule("decisions", "write")), ...ids)).toEqual(ids.map(() => 201));
+  await gateway.store.pass(2_000);
+  expect(lines).toMatchObject(ids.map((id) => ({ resources: [need(id)] })));
+  // The names of token, subject and namespace may be longer than here, and other requests' lines may be added.
+  const spareBytes = ids.length * 3 * limits.tokens.auditTextCharacters + limits.tokens.auditEventCharacters;
+  expect(JSON.stringify(lines).length + spareBytes).toBeLessThan(256 * 1024);
 });
 
 it("[F14] a refused proposal calls no acceptor, and a failed search for the set writes no audit line", async () => {
