@@ -40,7 +40,7 @@ export class Mirror implements ReadonlyMap<string, Entry> {
   /** The newest revision at some time, until the copy has reached it. */
   #newest: { readonly revision: number; readonly at: number } | null = null;
   #tickedAt = Date.now();
-  #failure: unknown;
+  #failure: Error | undefined;
 
   private constructor(transport: Transport, prefix: string) {
     this.#transport = transport;
@@ -57,7 +57,8 @@ export class Mirror implements ReadonlyMap<string, Entry> {
 
     const remove = onEnd(transport.lifetime, signal, () => mirror.close());
     mirror.#ending.signal.addEventListener("abort", remove);
-    for (const loop of [mirror.#follow(), mirror.#confirm()]) loop.catch((error: unknown) => mirror.#fail(error));
+    for (const loop of [mirror.#follow(), mirror.#confirm()])
+      loop.catch((error: unknown) => mirror.#fail(error as Error));
     return mirror;
   }
 
@@ -244,7 +245,7 @@ export class Mirror implements ReadonlyMap<string, Entry> {
     }
   }
 
-  #fail(error: unknown): void {
+  #fail(error: Error): void {
     if (this.#ending.signal.aborted) return;
     this.#failure = error;
     warnOfFailure(`the mirror of ${JSON.stringify(this.#prefix)} has ended`, error);

@@ -157,7 +157,7 @@ describe("a mirror", () => {
     if (way === "close") flags.close();
     if (way === "dispose") await flags[Symbol.asyncDispose]();
     if (way === "signal") stopping.abort();
-    if (way === "client") await site.client.close();
+    if (way === "client") site.client.close();
     expect(await within(0, next)).toEqual({ done: true, value: undefined });
     expect([vi.getTimerCount(), site.requests.at(-1)?.signal.aborted, flags.size]).toEqual([0, true, 2]);
   });
