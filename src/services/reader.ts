@@ -39,7 +39,7 @@ export function basisOf(reads: RegistryReads, ranges: readonly KeyRange[]): Look
   return { index: revision(Math.max(1, ...ranges.map((range) => reads.lastChange(range)))), ranges };
 }
 
-export interface NodeWithChecks {
+interface NodeWithChecks {
   /** Null if the node does not exist. */
   readonly view: NodeView | null;
   readonly checks: readonly CheckView[];

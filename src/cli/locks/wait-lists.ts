@@ -18,7 +18,7 @@ import {
 } from "../verbs/client.ts";
 import { consistencyFlags, consistencyForm, consistencyOf } from "../verbs/reads.ts";
 import { noteFiltering } from "../verbs/filtered.ts";
-import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts";
+import { checkForm, printEach, printLive, printResponse, verbsOf } from "../verbs/verbs.ts";
 
 const lockForms = [`list [PREFIX] ${consistencyForm}`, `get NAME ${consistencyForm}`, "break NAME [TOKEN]"];
 const electionForms = [...lockForms, "watch NAME"];
@@ -75,7 +75,7 @@ export const elections = command({
         );
       const synod = clientOf(values);
       if (verb === "break") return printRemoved(name, await synod.breakElection(name, breakOptionsOf(token)));
-      if (verb === "watch") return printEach(synod.leader(name), (one) => line({ name, leader: candidateToJson(one) }));
+      if (verb === "watch") return printLive(synod.leader(name), (one) => line({ name, leader: candidateToJson(one) }));
       const { leader, waiting } = await synod.electionInfo(name, consistencyOf(values));
       const election = { name, leader: candidateToJson(leader), waiting: waiting?.map(candidateToJson) ?? null };
       return printResponse(election, leader !== null);

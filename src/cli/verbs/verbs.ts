@@ -28,11 +28,31 @@ export function printResponse(response: unknown, isYes = true): number {
   return isYes ? 0 : 1;
 }
 
-/** Prints each item as it arrives, no faster than the output is read. Stops if the output closes, as with `| head`. */
+/** A write for each line of a long list would cost more than fetching the list. */
+const charactersPerWrite = 16 * 1024;
+
+/** Prints a list that ends, with many items in one write. If the list fails, its earlier items are still printed. */
 export async function printEach<Item>(
   items: AsyncIterable<Item>,
   textOf: (item: Item) => string = line,
 ): Promise<number> {
+  let text = "";
+  try {
+    for await (const item of items) {
+      text += textOf(item);
+      if (text.length < charactersPerWrite) continue;
+      const isRead = await deliver(text);
+      text = "";
+      if (!isRead) break;
+    }
+  } finally {
+    if (text !== "") await deliver(text);
+  }
+  return 0;
+}
+
+/** Prints each item as it arrives, no faster than the output is read. Stops if the output closes, as with `| head`. */
+export async function printLive<Item>(items: AsyncIterable<Item>, textOf: (item: Item) => string): Promise<number> {
   for await (const item of items) if (!(await deliver(textOf(item)))) break;
   return 0;
 }

@@ -76,6 +76,8 @@ const overwriteBatch = `UPDATE batches SET (${columns}) = (?, ?, ?, ?, ?, ?, ?, 
 const selectPositions = "SELECT slot, stamp, before, revision FROM batches";
 
 export class History {
+  /** The batch that `timeOf` has found last. Only a hint, so it need not exist. */
+  #timedSlot = 0;
   readonly #sql: Sql;
   readonly #limits: StoreLimits;
   #oldest: BatchPosition | null = null;
@@ -411,9 +413,21 @@ export class History {
 
   /** The log time of the batch that made this revision. Null if that batch was cleared, or does not exist yet. */
   timeOf(at: Revision): LogTime | null {
+    if (this.#oldest === null) return null;
+    const hasMade = (batch: BatchPosition): boolean => batch.before < at && at <= batch.revision;
+
+    // A reader of the history asks for one revision after the other, so the last batch or the next one has most of them.
+    const from = Math.max(this.#oldest.slot, this.#timedSlot);
+    const near = this.#sql.all(`${selectPositions} WHERE slot >= ? ORDER BY slot LIMIT 2`, from).map(positionIn);
+    const batch = near.find(hasMade) ?? this.#search(at);
+    if (batch === null || !hasMade(batch)) return null;
+    this.#timedSlot = batch.slot;
+    return batch.stamp;
+  }
+
+  #search(at: Revision): BatchPosition | null {
     const found = this.batchOf(at);
-    const batch = found && this.#position(`${selectPositions} WHERE slot <= ? ORDER BY slot DESC LIMIT 1`, found.slot);
-    return batch !== null && batch.before < at ? batch.stamp : null;
+    return found && this.#position(`${selectPositions} WHERE slot <= ? ORDER BY slot DESC LIMIT 1`, found.slot);
   }
 
   #revisionAfter(batch: number): Revision {
