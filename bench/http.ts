@@ -1,20 +1,26 @@
 /** `npm run bench -- http`: the rates of Synod and etcd under plain HTTP requests, and through the gRPC bridge. */
 import { startEtcdMembers } from "../test/support/measuring/etcd.ts";
-import { used, type System } from "../test/support/measuring/system.ts";
+import { used } from "../test/support/measuring/system.ts";
 import { Comparison } from "./comparison.ts";
 import { compareBridge } from "./http/bridge.ts";
 import { Watchers } from "./http/fan-out.ts";
-import { keyCount, loads, manyConnections, valueBytes, type Load } from "./http/loads.ts";
-import { prepare, send } from "./http/send.ts";
+import { keyCount, loads, manyConnections, valueBytes } from "./http/loads.ts";
+import { prepare, turnOf } from "./http/send.ts";
 import { keysOf, progress, runBenchmark, whole, type Report, type Run } from "./run.ts";
 import { installedEtcd } from "./servers/etcd.ts";
 import { startSynodCluster } from "./servers/synod.ts";
 
 const parts = [...keysOf(loads), "events", "bridge"] as const;
-const flags = { only: `of ${parts.join(", ")} (all but mixed)`, watchers: "the streams that get the events (500)" };
+/** The manual has the decisions from `writes.ts`. */
+const onRequest: readonly string[] = ["decisions", "random-ids", "mixed"];
+const flags = {
+  only: `of ${parts.join(", ")} (all but ${onRequest.join(", ")})`,
+  watchers: "the streams that get the events (500)",
+};
 
-async function measure({ resources, isQuick, rounds, integer, choices }: Run<keyof typeof flags>): Promise<Report> {
-  const only = choices("only", parts) ?? parts.filter((part) => part !== "mixed");
+async function measure(run: Run<keyof typeof flags>): Promise<Report> {
+  const { resources, isQuick, rounds, integer, choices } = run;
+  const only = choices("only", parts) ?? parts.filter((part) => !onRequest.includes(part));
   const [watcherCount, programs] = [integer("watchers", 500), [installedEtcd()]];
   const [synod, etcd] = [await startSynodCluster(resources), await startEtcdMembers(resources)];
   const systems = [synod, etcd];
@@ -24,15 +30,10 @@ async function measure({ resources, isQuick, rounds, integer, choices }: Run<key
   for (const system of systems) await prepare(resources, system, isQuick ? 0 : 10);
 
   const [http, bridge] = [new Comparison("http", "etcd", rounds), new Comparison("bridge", "etcd", rounds)];
-  const turn = (system: System, load: Load, connections: number) => async (round: number) => {
-    // The runtime evicts objects that are idle during the rival's turn.
-    if (!isQuick) await send(resources, system, load, { connections, seconds: 1, round });
-    return (await send(resources, system, load, { connections, seconds: isQuick ? 1 : 2, round })).perSecond;
-  };
   for (const load of keysOf(loads).filter((one) => only.includes(one))) {
     for (const connections of load === "batch" || load === "pipeline" ? [1] : [1, manyConnections]) {
-      const rival = turn(etcd, load === "pipeline" ? "batch" : load, connections);
-      await http.add(loads[load], connections, [turn(synod, load, connections), rival]);
+      const rival = turnOf(run, etcd, load === "pipeline" ? "batch" : load, connections);
+      await http.add(loads[load], connections, [turnOf(run, synod, load, connections), rival]);
     }
   }
   if (only.includes("events")) {

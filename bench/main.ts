@@ -4,7 +4,8 @@ import { node, runMenu } from "../scripts/menu.ts";
 const entry = (args: string, summary: string) => ({ summary, command: node(args) });
 
 runMenu("bench", {
-  library: entry("bench/library.ts", "calls per second through the library, beside etcd3 and BullMQ"),
+  writes: entry("bench/writes.ts", "decisions, puts and batches per second, beside etcd"),
+  library: entry("bench/library.ts", "other calls per second through the library, beside etcd3 and BullMQ"),
   http: entry("bench/http.ts", "requests per second over HTTP and through the gRPC bridge, beside etcd"),
   lookups: entry("bench/lookups.ts", "lookups, undecided ids and the time over HTTP, beside etcd and Consul"),
   jobs: entry("bench/jobs.ts", "jobs per second, beside BullMQ"),

@@ -16,6 +16,7 @@ import { progress, timed, whole, type Report } from "./run.ts";
 /** Those that need other programs come first, so that a missing one is noticed early. */
 const parts = [
   "library",
+  "writes",
   "http",
   "lookups",
   "jobs",

@@ -17,6 +17,7 @@ const stride = 7;
 
 export const loads = {
   decisions: "decisions",
+  "random-ids": "decisions with random ids",
   puts: "puts",
   linearizable: "linearizable gets",
   local: "local gets",
@@ -36,7 +37,8 @@ export function requestsOf(load: HttpLoad, language: Api): readonly string[] {
 
 function requestOf(load: HttpLoad, language: Api, index: number): string {
   const key = keyOf((index * stride) % keyCount);
-  if (load === "decisions") return decision(language, valueOf(key));
+  if (load === "decisions") return decision(language, freshName, valueOf(key));
+  if (load === "random-ids") return decision(language, randomName, valueOf(key));
   if (load === "batch") return batch(language, index * putsPerRequest);
   if (load === "puts" || (load === "mixed" && index % mixedEvery === 0)) return put(language, key);
   return get(language, key, load === "local");
@@ -54,6 +56,8 @@ function put(language: Api, key: string): string {
 
 /** wrk replaces this text in each request with 16 hexadecimal digits that it has not used before. They are valid base64. */
 export const freshName = "FRESHNAMEOF16HEX";
+/** The same, but the names are scattered instead of rising, so that they fall on different pages of a database. */
+export const randomName = "RANDOMNAMEOF16HX";
 
 /** etcd's counterpart of a decision creates a key if it is absent, and otherwise reads it. @param key in base64. */
 export const createIfAbsent = (key: string, value: string): object => ({
@@ -62,9 +66,9 @@ export const createIfAbsent = (key: string, value: string): object => ({
   failure: [{ request_range: { key } }],
 });
 
-function decision(language: Api, value: string): string {
-  if (language === "synod") return http("PUT", `/decisions/${freshName}`, value);
-  return http("POST", "/v3/kv/txn", JSON.stringify(createIfAbsent(freshName, value)));
+function decision(language: Api, id: string, value: string): string {
+  if (language === "synod") return http("PUT", `/decisions/${id}`, value);
+  return http("POST", "/v3/kv/txn", JSON.stringify(createIfAbsent(id, value)));
 }
 
 function get(language: Api, key: string, local: boolean): string {

@@ -1,6 +1,7 @@
 /** Prepares a system for the loads of `loads.ts`, and sends them. */
 import type { Resources } from "../../test/support/measuring/resources.ts";
 import type { System } from "../../test/support/measuring/system.ts";
+import type { Run } from "../run.ts";
 import { base64 } from "../servers/etcd.ts";
 import { keyCount, keyOf, manyConnections, putsPerRequest, requestsOf, valueOf, type Load } from "./loads.ts";
 import { pipeline } from "./pipeline.ts";
@@ -17,6 +18,14 @@ export async function send(resources: Resources, system: System, load: Load, tur
   const each = load === "batch" ? putsPerRequest : 1;
   return { operations: each * operations, perSecond: each * perSecond, p50Ms };
 }
+
+/** A turn of one system in a comparison. Its first second is not measured, as the runtime has evicted idle objects. */
+export const turnOf =
+  ({ resources, isQuick }: Pick<Run, "resources" | "isQuick">, system: System, load: Load, connections: number) =>
+  async (round: number): Promise<number> => {
+    if (!isQuick) await send(resources, system, load, { connections, seconds: 1, round });
+    return (await send(resources, system, load, { connections, seconds: isQuick ? 1 : 2, round })).perSecond;
+  };
 
 /**
  * Writes every key through one gateway and reads through another, to verify that the system does the work. Then runs

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Resources } from "../../test/support/measuring/resources.ts";
-import { freshName } from "./loads.ts";
+import { freshName, randomName } from "./loads.ts";
 
 const timeLimitSeconds = 10;
 
@@ -73,14 +73,19 @@ ${requests.map((request) => JSON.stringify(request)).join(",\n")}
 local size = #requests
 local last = 0
 local needsNames = requests[1]:find("${freshName}") ~= nil
+local needsRandomNames = requests[1]:find("${randomName}") ~= nil
 local names = 0
 function init(args)
   last = offset % size
 end
 function request()
   last = last % size + 1
-  if not needsNames then return requests[last] end
+  if not (needsNames or needsRandomNames) then return requests[last] end
   names = names + 1
+  if needsRandomNames then
+    -- An odd factor gives each number below 2^28 once.
+    return (requests[last]:gsub("${randomName}", string.format("%07x%s", names * 165902235 % 2^28, prefix)))
+  end
   return (requests[last]:gsub("${freshName}", string.format("%s%07x", prefix, names)))
 end
 local expected = ${status ?? "nil"}

@@ -1,13 +1,15 @@
 /** The calls of each measured library, with the library's default options. Runs in `caller.ts`. */
+import { randomUUID } from "node:crypto";
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import type * as Library from "../../src/client/index.ts";
-import { keyCount, keyOf, valueOf } from "../http/loads.ts";
+import { keyCount, keyOf, putsPerRequest, valueOf } from "../http/loads.ts";
 import type { BullMq } from "../jobs/bullmq.ts";
 import { data } from "../jobs/contender.ts";
 import { times } from "../run.ts";
 
-export type LibraryLoad = "decisions" | "puts" | "linearizable" | "locks" | "add" | "limit" | "reserve" | "enqueue";
+export type WriteLoad = "decisions" | "random-ids" | "puts" | "new-keys" | "batch" | "new-batch";
+export type LibraryLoad = WriteLoad | "linearizable" | "locks" | "add" | "limit" | "reserve" | "enqueue";
 
 /** A library and its server. `module` is the path from which the library is loaded. */
 export type Target =
@@ -29,33 +31,51 @@ const keys = times(keyCount, keyOf);
 const keyAt = (index: number): string => keys[index % keyCount] ?? "";
 const sum = (values: readonly number[]): number => values.reduce((left, right) => left + right, 0);
 
+/** The key or id of a load's nth write. */
+function namesOf(load: LibraryLoad, prefix: string): (index: number) => string {
+  if (load === "random-ids" || load === "new-keys" || load === "new-batch") return () => `${prefix}/${randomUUID()}`;
+  return (index) => `${prefix}/${load === "decisions" ? index : keyAt(index)}`;
+}
+
+/** The puts of a load's nth batch. */
+const batchOf = <Put>(index: number, put: (index: number) => Put): Put[] =>
+  times(putsPerRequest, (at) => put(index * putsPerRequest + at));
+
 /** @param name the prefix of the written keys, or the name of the queue. No other client may use it. */
 export async function openClient(target: Target, load: LibraryLoad, name: string): Promise<Client> {
   if (target.type === "etcd3") return etcd3Client(target.url, load, name);
   if (target.type === "bullmq") return bullMqClient(target.module, target.port, name);
-  const { Synod } = (await import(pathToFileURL(target.module).href)) as typeof Library;
-  return synodClient(new Synod(target.url), load, name);
+  const library = (await import(pathToFileURL(target.module).href)) as typeof Library;
+  return synodClient(library, target.url, load, name);
 }
 
-function synodClient(synod: Library.Synod, load: LibraryLoad, name: string): Client {
+function synodClient({ Synod, op }: typeof Library, url: string, load: LibraryLoad, name: string): Client {
+  const [synod, nameAt] = [new Synod(url), namesOf(load, name)];
   if (load === "linearizable") return reader(async (key) => (await synod.get(key))?.text());
-  if (load === "decisions") {
+  if (load === "decisions" || load === "random-ids") {
     const applied = async (): Promise<number> => {
       let count = 0;
       for await (const _ of synod.decisions({ prefix: `${name}/` })) count += 1;
       return count;
     };
-    return { ...proposer(name, async (id, value) => (await synod.decide(id, value)).yours), applied };
+    return { ...proposer(nameAt, async (id, value) => (await synod.decide(id, value)).yours), applied };
   }
   if (load === "locks") {
     return locker(name, async (lock) => {
       if (!(await (await synod.lock(lock)).release())) throw new Error("a release was not confirmed");
     });
   }
-  if (load === "puts") {
+  const versions = async (): Promise<number> => {
+    let count = 0;
+    for await (const { entries } of synod.pages(`${name}/`)) count += sum(entries.map(({ version }) => version));
+    return count;
+  };
+  if (load === "puts" || load === "new-keys")
+    return { call: async (index) => synod.put(nameAt(index), valueOf(keyAt(index))), applied: versions };
+  if (load === "batch" || load === "new-batch") {
     return {
-      call: async (index) => synod.put(`${name}/${keyAt(index)}`, valueOf(keyAt(index))),
-      applied: async () => sum((await synod.list(`${name}/`)).entries.map(({ version }) => version)),
+      call: async (index) => synod.batch(batchOf(index, (at) => op.put(nameAt(at), valueOf(keyAt(at))))),
+      applied: async () => (await versions()) / putsPerRequest,
     };
   }
   if (load === "add") {
@@ -83,21 +103,37 @@ function synodClient(synod: Library.Synod, load: LibraryLoad, name: string): Cli
 
 async function etcd3Client(url: string, load: LibraryLoad, name: string): Promise<Client> {
   const { Etcd3 } = await import("etcd3");
-  const etcd = new Etcd3({ hosts: url });
+  const [etcd, nameAt] = [new Etcd3({ hosts: url }), namesOf(load, name)];
   if (load === "linearizable") return reader(async (key) => etcd.get(key).string());
   if (load === "locks") return locker(name, async (lock) => (await etcd.lock(lock).acquire()).release());
-  if (load === "decisions") {
+  if (load === "decisions" || load === "random-ids") {
     const create = async (key: string, value: string): Promise<boolean> =>
       (await etcd.if(key, "Create", "==", 0).then(etcd.put(key).value(value)).else(etcd.get(key)).commit()).succeeded;
-    return { ...proposer(name, create), applied: async () => etcd.getAll().prefix(`${name}/`).count() };
+    return { ...proposer(nameAt, create), applied: async () => etcd.getAll().prefix(`${name}/`).count() };
+  }
+  // New keys are only counted, because one response could not hold them all.
+  const versions = async (): Promise<number> => {
+    const all = etcd.getAll().prefix(`${name}/`);
+    if (load === "new-keys" || load === "new-batch") return all.count();
+    return sum((await all.exec()).kvs.map(({ version }) => Number(version)));
+  };
+  if (load === "batch" || load === "new-batch") {
+    // The plain call of gRPC is faster than the builders of `etcd3`.
+    const put = (at: number) => ({
+      request_put: { key: Buffer.from(nameAt(at)), value: Buffer.from(valueOf(keyAt(at))) },
+    });
+    return {
+      call: async (index) => etcd.kv.txn({ success: batchOf(index, put) }),
+      applied: async () => (await versions()) / putsPerRequest,
+    };
   }
   return {
     call: async (index) =>
       etcd
-        .put(`${name}/${keyAt(index)}`)
+        .put(nameAt(index))
         .value(valueOf(keyAt(index)))
         .exec(),
-    applied: async () => sum((await etcd.getAll().prefix(`${name}/`).exec()).kvs.map(({ version }) => Number(version))),
+    applied: versions,
   };
 }
 
@@ -108,10 +144,12 @@ function bullMqClient(module: string, port: number, name: string): Client {
 }
 
 /** Proposes a value for a new id in each call. @param propose returns whether its value was chosen. */
-const proposer = (name: string, propose: (id: string, value: string) => Promise<boolean>): Client => ({
+const proposer = (
+  idAt: (index: number) => string,
+  propose: (id: string, value: string) => Promise<boolean>,
+): Client => ({
   async call(index) {
-    if (!(await propose(`${name}/${index}`, valueOf(keyAt(index)))))
-      throw new Error("a proposal without a rival has lost");
+    if (!(await propose(idAt(index), valueOf(keyAt(index))))) throw new Error("a proposal without a rival has lost");
   },
 });
 

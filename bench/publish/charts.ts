@@ -35,8 +35,8 @@ function card(title: string, notes: readonly string[], parts: readonly string[],
 }
 
 const groups = [
-  { heading: "The library, against etcd3", names: ["library"] },
-  { heading: "Plain HTTP, against etcd", names: ["http"] },
+  { heading: "The library, against etcd3", names: ["writes", "library"] },
+  { heading: "Plain HTTP, against etcd", names: ["http-decisions", "http"] },
   { heading: "The gRPC bridge, against etcd", names: ["bridge"] },
   { heading: "The library, against BullMQ", names: ["enqueue", "jobs"] },
 ];

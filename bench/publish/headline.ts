@@ -54,7 +54,8 @@ export function headlineOf(page: string, ratesPage: string): string {
   const [farLock, , farEtcdLock] = rowIn(page, "distant-writes", far);
   const [hungProposal = "", hungCreate = ""] = rowIn(page, "outage", "decision").slice(3);
   const [lookupRate = "", readRate = ""] = rowIn(ratesPage, "lookups", "lookups of 100 instances", "63");
-  const [proposalRate = "", createRate = ""] = rowIn(ratesPage, "http", "decisions", "63");
+  const [proposalRate = "", createRate = ""] = rowIn(ratesPage, "http-decisions", "decisions", "63");
+  const [libraryRate = "", etcd3Rate = ""] = rowIn(ratesPage, "writes", "decisions", "512");
 
   return markdownOf([
     ["The winner is in bold", "Synod", "etcd"],
@@ -63,8 +64,15 @@ export function headlineOf(page: string, ratesPage: string): string {
       "The slowest decision while the leader's region hangs",
       ...withWinner("lower", medianIn(hungProposal), medianIn(hungCreate)),
     ],
-    ["Lookups a second, of one service with 100 instances", ...withWinner("higher", lookupRate, readRate)],
-    ["Decisions a second", ...withWinner("higher", proposalRate, createRate)],
+    [
+      "Lookups a second, of one service with 100 instances, over plain HTTP",
+      ...withWinner("higher", lookupRate, readRate),
+    ],
+    [
+      "Decisions a second, from 512 callers of the library (etcd: npm's `etcd3`)",
+      ...withWinner("higher", libraryRate, etcd3Rate),
+    ],
+    ["Decisions a second, over plain HTTP", ...withWinner("higher", proposalRate, createRate)],
     [`A lock from ${far}`, ...withWinner("lower", `${farLock} ms`, `${farEtcdLock} ms`)],
     [
       `A decision from ${far}, with an API token that Synod must first check (simulated)`,

@@ -18,7 +18,7 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
   ),
 );
 const names =
-  "region-sets doctor proposal-work sales clock other-outages library resident bridge enqueue jobs bursts local-bursts isolates first-requests binding lookup-costs command growth limits backup fleet";
+  "region-sets doctor proposal-work sales clock other-outages http library resident bridge enqueue jobs bursts local-bursts isolates first-requests binding lookup-costs command growth limits backup fleet";
 const rowsOf = (...rows: readonly string[]): readonly (readonly string[])[] =>
   ["Name", ...rows].map((row) => row.split(";"));
 const tables = {
@@ -36,7 +36,8 @@ const tables = {
   ),
   cold: rowsOf("proposal;170;250;860", "lookup;90;180;470"),
   outage: rowsOf("decision;1;2 (3);4 (5);500 (900);1,500 (2,000)", "lookup;1;2 (3);;120 (130);"),
-  http: rowsOf("puts;63;1;2", "decisions;1;80;280", ";63;510;1,100"),
+  writes: rowsOf("puts;512;1;2", "decisions;1;70;270", ";512;900;400"),
+  "http-decisions": rowsOf("decisions;1;80;280", ";63;510;1,100"),
   lookups: rowsOf(
     "lookups of 3 instances;1;3;4",
     "lookups of 3 instances;63;5;6",
@@ -69,8 +70,9 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
   for (const figures of [
     "western Europe | **95 ms** | 160 ms |",
     "region hangs | **0.50 s** | 1.5 s |",
-    "100 instances | 8 | **9** |",
-    "| Decisions a second | 510 | **1,100** |",
+    "100 instances, over plain HTTP | 8 | **9** |",
+    "(etcd: npm's `etcd3`) | **900** | 400 |",
+    "| Decisions a second, over plain HTTP | 510 | **1,100** |",
     "| A lock from Sydney | 440 ms | **278 ms** |",
     "(simulated) | 669 ms | **270 ms** |",
   ]) {
@@ -126,7 +128,7 @@ test("the pages and the charts say if the machine was busy", () => {
 test.each<[Partial<Report>, string]>([
   [{ tables: {} }, "has not measured the block"],
   [{ tables: { ...tables, other: [] } }, "no page has a block for other"],
-  [{ tables: { ...tables, http: rowsOf() } }, "has no row for decisions"],
+  [{ tables: { ...tables, "http-decisions": rowsOf() } }, "has no row for decisions"],
 ])("nothing is written if results and pages do not match (%#)", (changes, message) => {
   expect(() => publish(changes)).toThrow(message);
 });
