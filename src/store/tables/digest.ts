@@ -31,10 +31,11 @@ const rowSizes = {
 };
 
 /** True if the store is small enough to be hashed at once, without blocking the replica for too long. */
-export function isDigestible({ sql, keys }: StoreTables, at: Revision): boolean {
+export function isDigestible({ sql, keys, outcomes }: StoreTables, at: Revision): boolean {
   const most = limits.store.digestRows;
   if (keys.scan(allKeys, at, most, most).deleted > most) return false;
   let { keys: rows, bytes } = keys.measure(allKeys, at, most + 1);
+  rows += outcomes.groups.count(most);
   for (const [table, size] of Object.entries(rowSizes)) {
     const sizes = `SELECT ${size} AS size FROM ${table} LIMIT ? + 0`;
     for (const row of sql.all(`SELECT count(*) AS n, total(size) AS bytes FROM (${sizes})`, most + 1)) {

@@ -14,6 +14,7 @@ import { compareEntries, type ListEntry } from "../jobs/storage/order-table.ts";
 import { currentPage } from "../engine/keys/current-page.ts";
 import type { KeySpan } from "../engine/keys/key-spans.ts";
 import { logSemantics } from "../shared/semantics.ts";
+import { withGrouped } from "./outcome-groups.ts";
 import type { StoreTables } from "./tables.ts";
 
 /** The primary key of a row. Null is before the first row at the start of a range, and after the last one at its end. */
@@ -46,6 +47,15 @@ interface Table {
 /** Replicas may group this table's entries into rows differently, so the entries are hashed instead of the rows. */
 const orderTable: Table = { name: "job_order", primaryKey: ["queue", "list", "grp", "rank", "name"], others: [] };
 
+/** One replica may have an outcome in this table, and another one in a group. So both are hashed as rows of this table. */
+const outcomeTable: Table = {
+  name: "stored_outcomes",
+  primaryKey: ["id"],
+  others: ["deadline", "fingerprint", "outcome"],
+  weight: 4,
+  valid: "fingerprint IS NOT NULL AND deadline >= ?",
+};
+
 /** The tables besides that of the keys. In a list of ranges, the keys come first, and these follow in order. */
 const otherTables: readonly Table[] = [
   { name: "leases", primaryKey: ["id"], others: ["ttl_ms", "renewal", "renewed_at", "granted", "herd", "held_until"] },
@@ -53,13 +63,7 @@ const otherTables: readonly Table[] = [
   orderTable,
   { name: "job_rows", primaryKey: ["key"], others: ["mod", "value"], weight: 2 },
   { name: "sessions", primaryKey: ["id"], others: ["next", "expires"], valid: "expires >= ?" },
-  {
-    name: "stored_outcomes",
-    primaryKey: ["id"],
-    others: ["deadline", "fingerprint", "outcome"],
-    weight: 4,
-    valid: "fingerprint IS NOT NULL AND deadline >= ?",
-  },
+  outcomeTable,
   {
     name: "rate_limits",
     primaryKey: ["id"],
@@ -86,7 +90,7 @@ export const fitTables = (ranges: readonly RowRange[]): boolean =>
 
 /** The ranges with the next `rows` rows of each table. @param cursors `next` of the previous page, or an empty list. */
 export function rangesAfter(tables: StoreTables, cursors: readonly RowCursor[], rows: number): readonly RowRange[] {
-  const { sql, keys, leases } = tables;
+  const { sql, keys, leases, outcomes } = tables;
   leases.settle();
   const compared = comparedTables(tables);
   // Cursors that do not match the tables are ignored. A version with other tables may have stored them.
@@ -99,7 +103,10 @@ export function rangesAfter(tables: StoreTables, cursors: readonly RowCursor[], 
     const [where, bindings] = conditionOf(table, { after, upTo: null });
     const columns = table.primaryKey.join();
     const statement = `SELECT ${columns} FROM ${table.name} WHERE ${where} ORDER BY ${columns} LIMIT 1 OFFSET ?`;
-    const [last] = sql.all(statement, ...bindings, limitOf(table, rows) - 1);
+    const limit = limitOf(table, rows);
+    const stored = sql.all(statement, ...bindings, limit - 1);
+    const grouped = table === outcomeTable ? outcomes.groups.after(String(after?.[0] ?? ""), limit) : [];
+    const [last] = withGrouped(stored, grouped.slice(limit - 1), 1);
     return { after, upTo: last === undefined ? null : cursorOf(table, last) };
   });
   return [{ after: afterKey, upTo: lastKey === null ? null : [lastKey] }, ...ranges];
@@ -171,7 +178,7 @@ function orderEntries({ jobOrder }: StoreTables, range: RowRange, limit: number)
 
 function addRows(
   hash: Hash,
-  { sql, history, leases }: StoreTables,
+  { sql, history, leases, outcomes }: StoreTables,
   table: Table,
   range: RowRange,
   limit: number,
@@ -179,14 +186,18 @@ function addRows(
   const { name, primaryKey, others, valid } = table;
   const [source, first] = name === "leases" ? leases.table : [name, []];
   const [where, bindings] = conditionOf(table, range);
-  const rows = sql.all(
+  const now = history.newest?.stamp ?? 0;
+  const stored = sql.all(
     `SELECT ${[...primaryKey, ...others].join()} FROM ${source} WHERE ${where} AND ${valid ?? "1"}
      ORDER BY ${primaryKey.join()} LIMIT ? + 0`,
     ...first,
     ...bindings,
-    ...(valid === undefined ? [] : [history.newest?.stamp ?? 0]),
+    ...(valid === undefined ? [] : [now]),
     limit,
   );
+  const grouped = table === outcomeTable ? outcomes.groups.after(String(range.after?.[0] ?? ""), limit, now) : [];
+  const isInRange = ({ id }: SqlRow): boolean => range.upTo === null || String(id) <= String(range.upTo[0]);
+  const rows = withGrouped(stored, grouped.filter(isInRange), limit);
   for (const row of rows) hash.add(...Object.values(withCurrentEncoding(row)).map(plain));
   const last = rows[limit - 1];
   return last === undefined ? range.upTo : cursorOf(table, last);

@@ -15,7 +15,7 @@ interface SweptTable {
   /** The column with the last log time at which a row is valid. */
   readonly expiry: string;
   /** The note that stores the position. */
-  readonly note: "swept-limits" | "swept-outcomes" | "swept-sessions";
+  readonly note: "swept-groups" | "swept-limits" | "swept-outcomes" | "swept-sessions";
   /** The least number of rows that one step checks. */
   readonly limit: number;
   /** The least log time between two passes ("rounds") over the table, because reads are billed, too. */

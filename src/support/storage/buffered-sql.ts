@@ -1,7 +1,7 @@
 /**
  * Buffers the SQL writes of several events (requests or timers of the leader), to commit them together later. The
- * writes reach the tables in order and in one transaction, at the latest before a statement reads a table that they
- * change. A crash loses the buffered writes, and leaves the tables as they were after an earlier event.
+ * writes reach the tables in order and in one transaction, at the latest before a statement reads a row that they
+ * may change. A crash loses the buffered writes, and leaves the tables as they were after an earlier event.
  *
  * A chosen batch is durable by its votes. So outcomes and linearizable reads of a key may leave before the commit, and
  * everything else waits for it (SPEC D1, L5). Until a killed leader has caught up, a `local` read there can miss
@@ -18,8 +18,8 @@ export class BufferedSql implements Sql {
   readonly #atomically: (work: () => void) => void;
   #buffered: { readonly statement: string; readonly bindings: readonly SqlValue[] }[] = [];
   #bound = 0;
-  /** The tables that the buffered statements change. */
-  readonly #tables = new Set<string>();
+  /** The tables that the buffered statements change, with the ids of the changed rows. Null: any row may change. */
+  readonly #tables = new Map<string, Set<SqlValue> | null>();
   /** The current event: whether one of its writes is buffered, and whether one has reached the tables. */
   #event: { holds: boolean; wrote: boolean } | null = null;
 
@@ -48,24 +48,38 @@ export class BufferedSql implements Sql {
   all(statement: string, ...bindings: readonly SqlValue[]): readonly SqlRow[] {
     const table = this.#event === null ? null : changedTable(statement);
     if (this.#event === null || table === null) {
-      if (!this.#readsOtherTables(statement)) this.flush();
+      if (!this.#readsOtherRows(statement, bindings)) this.flush();
       return this.#sql.all(statement, ...bindings);
     }
     this.#event.holds = true;
-    this.#tables.add(table);
+    this.#noteChange(table, statement, bindings);
     this.#buffered.push({ statement, bindings });
     this.#bound += bindings.reduce<number>((sum, value) => sum + sizeOf(value), 0);
     if (this.#buffered.length > maxStatements || this.#bound > maxBoundCharacters) this.flush();
     return [];
   }
 
-  /** True for a statement that reads only tables that the buffered writes do not change. */
-  #readsOtherTables(statement: string): boolean {
+  #noteChange(table: string, statement: string, bindings: readonly SqlValue[]): void {
+    const ids = this.#tables.has(table) ? this.#tables.get(table) : new Set<SqlValue>();
+    const inserted = ids ? insertedIds(statement, bindings) : null;
+    if (!ids || inserted === null) return void this.#tables.set(table, null);
+    for (const id of inserted) ids.add(id);
+    this.#tables.set(table, ids);
+  }
+
+  /**
+   * True for a statement that reads only rows that the buffered writes do not change. Each write with an idempotency key
+   * looks up its id. If that flushed the previous outcome, the write would wait for a commit.
+   */
+  #readsOtherRows(statement: string, [id]: readonly SqlValue[]): boolean {
     if (!/^\s*(SELECT|WITH)\b/.test(statement)) {
       if (this.#event !== null) this.#event.wrote = true;
       return false;
     }
-    for (const table of this.#tables) if (statement.includes(table)) return false;
+    for (const [table, ids] of this.#tables) {
+      if (!statement.includes(table)) continue;
+      if (ids === null || typeof id !== "string" || ids.has(id) || !readsById.test(statement)) return false;
+    }
     return true;
   }
 
@@ -88,6 +102,15 @@ export class BufferedSql implements Sql {
 /** @returns the table, if the statement only changes rows and returns none. No statement uses `RETURNING`. */
 const changedTable = (statement: string): string | null =>
   /^\s*(?:INSERT(?: OR [A-Z]+)? INTO|UPDATE|DELETE FROM) (\w+)/.exec(statement)?.[1] ?? null;
+
+const readsById = /^SELECT [\w, ]+ FROM \w+ WHERE id = \?$/;
+
+/** @returns null unless the statement only inserts or replaces rows whose first column is the text `id`. */
+function insertedIds(statement: string, bindings: readonly SqlValue[]): readonly SqlValue[] | null {
+  const columns = /^INSERT OR REPLACE INTO \w+ \((id, [\w, ]+)\) VALUES [(?, )]+$/.exec(statement)?.[1]?.split(",");
+  const ids = columns && bindings.filter((_, at) => at % columns.length === 0);
+  return ids?.every((id) => typeof id === "string") === true ? ids : null;
+}
 
 const sizeOf = (value: SqlValue): number =>
   typeof value === "string" || value instanceof Uint8Array ? value.length : 0;

@@ -28,6 +28,28 @@ describe("buffered writes", () => {
     expect(sql.hasBuffered).toBe(false);
   });
 
+  test("stay buffered while another id of their table is read, and only then", () => {
+    const insert = "INSERT OR REPLACE INTO a (id, x) VALUES (?, ?), (?, ?)";
+    const staysAfter = (read: string, id: string | number, ...writes: readonly string[]): boolean => {
+      const { sql } = open();
+      for (const write of writes) sql.buffer(() => sql.all(write, "1", "value", "2", "value"));
+      sql.all(read, id);
+      return sql.hasBuffered;
+    };
+    const read = "SELECT x FROM a WHERE id = ?";
+    expect(["1", "2", 1, "3", "value"].map((id) => staysAfter(read, id, insert))).toEqual([
+      false,
+      false,
+      false,
+      true,
+      true,
+    ]);
+    for (const other of ["SELECT x FROM a WHERE id > ?", "SELECT x FROM a WHERE x = ?", `${read} OR x = 1`])
+      expect(staysAfter(other, "3", insert)).toBe(false);
+    for (const other of ["DELETE FROM a WHERE x < ?", insert.replace("id, x", "x, id"), insert.replace("(?,", "('3',")])
+      expect([staysAfter(read, "3", other, insert), staysAfter(read, "3", insert, other)]).toEqual([false, false]);
+  });
+
   test("of several steps are written together and in order", () => {
     const { sql, said } = open();
     sql.buffer(() => sql.all("INSERT OR REPLACE INTO a VALUES (?)", 1));

@@ -14,7 +14,7 @@ const formats = [
   { name: "store", format: 9, from: logSemantics.rulesOf050 },
   { name: "store", format: 10, from: logSemantics.rulesOf060 },
   { name: "store", format: 11, from: logSemantics.rulesOf080 },
-  // Code for semantics 10 would free kept keys, and ignore `undo`.
+  // Code for semantics 10 would free kept keys, and ignore `undo` and the groups of outcomes (X7).
   { name: "store", format: 12, from: logSemantics.rulesOf0150 },
 ] as const;
 

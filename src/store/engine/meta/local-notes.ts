@@ -16,6 +16,7 @@ type Name =
   | "unfinished-copies"
   | "vote-floor"
   | "freed-revision"
+  | "swept-groups"
   | "swept-limits"
   | "swept-outcomes"
   | "swept-sessions";
