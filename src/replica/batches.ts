@@ -1,6 +1,5 @@
 /** Splits a `batch` message into its requests, and returns their replies together. A handle is a request's number. */
 import { limits } from "../support/limits.ts";
-import { bytesRead } from "./entries.ts";
 import type { BatchRequest, ClientReply, ClientRequest, ReadRequest, WriteRequest } from "./messages.ts";
 import type { Step } from "./step.ts";
 
@@ -11,16 +10,20 @@ interface Open {
   readonly handle: number;
   readonly replies: (ClientReply | null)[];
   missing: number;
-  /** The total size of the read results that this batch has collected so far. `bounded` limits it. */
+  /** The total size of the read results that this batch has got so far. */
   bytes: number;
+  /** True once a result has not fitted. */
+  hasOverflowed: boolean;
 }
 
 /** True for a write, and for a batch that begins with one. */
 export const isWrite = (request: ClientRequest): boolean =>
   (request.type === "batch" ? request.requests[0] : request)?.type === "write";
 
-/** Whether a handle belongs to a request of a batch. */
-export const isInBatch = (handle: number): boolean => handle < 0;
+/** The reason for the failure of a read whose result does not fit its batch's reply. */
+export const replyIsFull = `the answers to the reads of one batch may have at most ${limits.store.batchResultBytes} bytes: send several batches`;
+
+const numberOf = (handle: number): number => Math.floor((-1 - handle) / handlesOfOne);
 
 export class Batches {
   /**
@@ -31,18 +34,45 @@ export class Batches {
   #next = 0;
 
   open(handle: number, { requests }: BatchRequest): readonly (readonly [number, WriteRequest | ReadRequest])[] {
-    const batch: Open = { handle, replies: requests.map(() => null), missing: requests.length, bytes: 0 };
+    const batch: Open = {
+      handle,
+      replies: requests.map(() => null),
+      missing: requests.length,
+      bytes: 0,
+      hasOverflowed: false,
+    };
     const first = -1 - this.#next * handlesOfOne;
     this.#open.set(this.#next, batch);
     this.#next += 1;
     return requests.map((request, at) => [first - at, request] as const);
   }
 
+  /** True if the request's batch has a result already, which stays in memory until all its requests are answered. */
+  hasResults(handle: number): boolean {
+    return (this.#open.get(numberOf(handle))?.bytes ?? 0) > 0;
+  }
+
+  /** The bytes that a result may still have, once another result of its batch has not fitted. Otherwise null. */
+  remainingRoom(handle: number): number | null {
+    const batch = this.#open.get(numberOf(handle));
+    return batch?.hasOverflowed === true ? limits.store.batchResultBytes - batch.bytes : null;
+  }
+
+  /** Counts a read's result. @returns false if its batch's reply would get too large. Outcomes of writes always fit. */
+  admitResult(handle: number, bytes: number): boolean {
+    const batch = this.#open.get(numberOf(handle));
+    if (batch === undefined) return true;
+    const fits = batch.bytes + bytes <= limits.store.batchResultBytes;
+    if (fits) batch.bytes += bytes;
+    else batch.hasOverflowed = true;
+    return fits;
+  }
+
   /** Collects the answers of this step. A batch is answered when all its requests are. */
   collect(step: Step): void {
     if (this.#open.size === 0) return;
     for (const { handle, body } of step.takeReplies()) {
-      const number = Math.floor((-1 - handle) / handlesOfOne);
+      const number = numberOf(handle);
       const batch = this.#open.get(number);
       if (batch === undefined) {
         step.reply(handle, body);
@@ -51,23 +81,11 @@ export class Batches {
       const at = -1 - handle - number * handlesOfOne;
       // Only the first answer counts (Q2).
       if (batch.replies[at] !== null) continue;
-      batch.replies[at] = bounded(batch, body as ClientReply);
+      batch.replies[at] = body as ClientReply;
       batch.missing -= 1;
       if (batch.missing > 0) continue;
       this.#open.delete(number);
       step.reply(batch.handle, { type: "batch", replies: batch.replies.filter((reply) => reply !== null) });
     }
   }
-}
-
-/** Replaces a read's result by a failure if the batch's reply would get too large. Outcomes of writes always pass. */
-function bounded(batch: Open, reply: ClientReply): ClientReply {
-  if (reply.type !== "result") return reply;
-  const bytes = bytesRead(reply.result);
-  if (batch.bytes + bytes > limits.store.batchResultBytes) {
-    const detail = `the answers to the reads of one batch may have at most ${limits.store.batchResultBytes} bytes: send several batches`;
-    return { type: "failed", failure: "too-large", outcome: "not-applied", detail };
-  }
-  batch.bytes += bytes;
-  return reply;
 }

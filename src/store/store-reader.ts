@@ -103,6 +103,12 @@ export abstract class StoreReader {
     return this.hasTables ? this.tables.jobRows.entry(key) : null;
   }
 
+  /** True if the key has a value of more bytes, which is not read. Always false for the row of a job. */
+  hasLongerValue(key: ByteString, bytes: number): boolean {
+    const { jobRows, keys } = this.tables;
+    return this.hasTables && !jobRows.holds(key) && keys.shortValue(key, bytes) === "long";
+  }
+
   getAt(key: ByteString, at: Revision): Entry | Unreadable | null {
     return this.#unreadable(at) ?? (this.hasTables ? this.tables.keys.at(key, at) : null);
   }

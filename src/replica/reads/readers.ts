@@ -6,7 +6,7 @@
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import type { Store } from "../../store/store.ts";
-import { isInBatch, type Batches } from "../batches.ts";
+import { replyIsFull, type Batches } from "../batches.ts";
 import { bytesRead } from "../entries.ts";
 import type { Applier } from "../writes/applier.ts";
 import { replyOverQuota, type OverQuota } from "../writes/quota.ts";
@@ -141,6 +141,11 @@ export class Readers {
     // This reply waits until the store's rows are durable. Otherwise a restart could undo what the client saw (D1).
     if (consistency.type !== "linearizable") step.restsOnRows = true;
 
+    // A batch may ask for a thousand large values. Those that cannot fit its reply are not read.
+    const room = this.#batches.remainingRoom(handle);
+    if (room !== null && query.type === "get" && this.#store.hasLongerValue(query.key, room))
+      return this.#fail(step, handle, "too-large", replyIsFull);
+
     // All reads of one event share a budget of keys. Once it is spent, only small reads are served.
     const { revision, examined } = this.#store;
     const result =
@@ -151,12 +156,12 @@ export class Readers {
       return this.#fail(step, handle, "overloaded", "too many reads of large ranges are waiting at this replica");
     }
     const shown = withoutMovedKeys(this.#store, query, result, (further) => answer(this.#store, further, step.logNow));
-    step.reply(handle, { type: "result", ...shown, revision, ageMs: this.#applier.ageAt(step.now) });
-
     step.examinedByReads += this.#store.examined - examined;
+
+    if (!this.#batches.admitResult(handle, bytesRead(shown.result)))
+      return this.#fail(step, handle, "too-large", replyIsFull);
+    step.reply(handle, { type: "result", ...shown, revision, ageMs: this.#applier.ageAt(step.now) });
     step.readBytes += bytesRead(result);
-    // A client's batch replaces results beyond its size limit by failures. Doing that now frees their memory.
-    if (step.readBytes >= limits.memory.readBytesPerEvent && isInBatch(handle)) this.#batches.collect(step);
   }
 
   // --- starting barriers ---
@@ -220,8 +225,9 @@ export class Readers {
     if (reader.type === "timers") return reader.timers.confirmed();
     if (reader.type !== "client") return;
 
-    // If this event has read too many bytes, the reader waits for the next barrier (L17).
-    if (step.readBytes >= limits.memory.readBytesPerEvent && !isInBatch(reader.handle)) {
+    // If this event has read too many bytes, the reader waits for the next barrier (L17). A batch that has results is
+    // finished first, which frees them.
+    if (step.readBytes >= limits.memory.readBytesPerEvent && !this.#batches.hasResults(reader.handle)) {
       this.#barriers.join(reader);
       return step.wakeBy(step.now);
     }

@@ -146,6 +146,35 @@ describe("the reply to one message", () => {
     expect(answers.at(-1)).toMatchObject({ type: "result", result: { entry: { key: key("small") } } });
   });
 
+  it("needs no values that cannot fit it", () => {
+    holds("large", 500_000);
+    const requests = Array.from({ length: 200 }, () => get("large"));
+    const bytes = harness.sql.bytesReadBy(() => harness.ask(1, { type: "batch", requests }));
+    expect(bytes).toBeLessThan(1.2 * limits.store.batchResultBytes);
+  });
+
+  it("[L17] waits for the next barrier if the event has read too much for other messages", () => {
+    holds("large", 500_000);
+    const handles = Array.from({ length: 12 }, (_, at) => at + 1);
+    const requests = Array.from({ length: 8 }, () => get("large", { type: "linearizable" }));
+    for (const handle of handles) harness.ask(handle, { type: "batch", requests });
+
+    const answered = (): number => handles.filter((handle) => replies(handle) !== null).length;
+    const body = { type: "standing", promised: null, votes: [], floor: slot(0), highest: slot(1), next: null } as const;
+    let most = 0;
+    for (let round = 0; round < 10; round += 1) {
+      for (const { call } of harness.sent.splice(0)) {
+        const before = answered();
+        harness.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } });
+        most = Math.max(most, answered() - before);
+      }
+      harness.now += limits.log.barrierGapMs;
+      harness.step({ type: "wake" });
+    }
+    expect(most).toBe(4);
+    expect(handles.flatMap((handle) => replies(handle) ?? []).filter(({ type }) => type === "result")).toHaveLength(96);
+  });
+
   it.each<[string, ReadRequest["query"]]>([
     ["listings", { type: "list", prefix: key(""), after: null, limit: 9, revision: null }],
     ["ranges", { type: "range", range: queryOf(rangeFrom("a", "z")), place: rangeStart }],

@@ -55,6 +55,16 @@ export const operationSchema = named(
     v.check((one) => Object.keys(one).length === 1, `takes exactly one of ${kinds.join(", ")}`),
   ),
 );
+
+/** True for a put with only a key and a value. Most operations are such puts, and this is faster than the schema. */
+export function isPlainPut(operation: unknown): operation is { put: { key: string; value: string } } {
+  if (typeof operation !== "object" || operation === null || !("put" in operation)) return false;
+  const { put } = operation;
+  if (typeof put !== "object" || put === null || !("key" in put && "value" in put)) return false;
+  const hasNoOtherField = Object.keys(operation).length === 1 && Object.keys(put).length === 2;
+  return hasNoOtherField && typeof put.key === "string" && typeof put.value === "string";
+}
+
 export type ParsedOperation =
   | { readonly type: "get"; readonly key: NamedKey }
   | { readonly type: "put" | "delete" | "add"; readonly key: NamedKey; readonly operation: Write };

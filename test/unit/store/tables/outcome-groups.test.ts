@@ -113,7 +113,7 @@ test.for(["'['", "replace(outcomes, '\"f\"', '\"g\"')", "json_remove(outcomes, '
 );
 
 const part = fc.record({
-  key: fc.constantFrom("a", "a/1", "a0", "b", ..."cdefghijk"),
+  key: fc.constantFrom("a", "a/1", "a0", "b", ..."c d e f g h i j k".split(" ")),
   count: fc.integer({ min: 1, max: 12 }),
   first: fc.constantFrom(0, 0, 8),
   lifeMs: fc.constantFrom(100, 1_000, 9_000),

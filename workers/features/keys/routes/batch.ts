@@ -5,6 +5,7 @@
  * The dispatcher validates a request by the declaration `batchRoute`, and then calls `executeBatch`.
  */
 import * as v from "valibot";
+import { isList } from "../../../../src/support/json/json-shape.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { Consistency, ReadRequest, WriteRequest } from "../../../../src/replica/messages.ts";
 import { askBatch } from "../../../replica-client/batches.ts";
@@ -19,6 +20,7 @@ import {
   parseOperation,
   batchResultSchema,
   fingerprinted,
+  isPlainPut,
   needsOfParsed,
   operationSchema,
   toJson,
@@ -44,6 +46,14 @@ const bodySchema = named(
   }),
 );
 
+function hasOnlyPlainPuts(body: unknown): body is v.InferOutput<typeof bodySchema> {
+  if (typeof body !== "object" || body === null || !("operations" in body) || Object.keys(body).length > 1)
+    return false;
+  const { operations } = body;
+  if (!isList(operations) || operations.length < 1 || operations.length > limits.requests.batchOperations) return false;
+  return operations.every(isPlainPut);
+}
+
 /** The parsed operations of a request. The check of permissions and the handler both need them. */
 const operationsIn = oncePerBody(({ value }: ParsedJson<v.InferOutput<typeof bodySchema>>) =>
   value.operations.map((one, index) => parseOperation(one, `operations.${index}`)),
@@ -63,7 +73,7 @@ const batchRoute = route(
     headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],
     // The guard is the lock, election or job attempt that the writes depend on. The handler gets both as `checked`.
     precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers) }),
-    body: jsonBody(bodySchema, limits.requests.keysBodyBytes),
+    body: jsonBody(bodySchema, limits.requests.keysBodyBytes, hasOnlyPlainPuts),
     counts: ({ body }) => body.value.operations.length,
     responses: {
       200: {

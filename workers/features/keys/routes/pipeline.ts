@@ -17,7 +17,7 @@ import { freshIdentity, partIdentity, type WriteIdentity } from "../../../http/i
 import { faultText, readBy } from "../../../http/bodies/field-faults.ts";
 import { Room } from "../../../http/bodies/large-bodies.ts";
 import { wholeSchema } from "../../../http/bodies/fields.ts";
-import { parseOperation, fingerprinted, needsOfParsed, operationSchema, toJson } from "../batch-json.ts";
+import { parseOperation, fingerprinted, isPlainPut, needsOfParsed, operationSchema, toJson } from "../batch-json.ts";
 import type { ParsedOperation } from "../batch-json.ts";
 import { refusalOf } from "../../../http/permissions/permit.ts";
 import { charge } from "../../../http/permissions/token-limits.ts";
@@ -28,6 +28,7 @@ import { strictJson } from "../../../http/bodies/strict-json.ts";
 import { isSpent, type RequestContext } from "../../../context.ts";
 import { writeRequest } from "../../../replica-client/writes.ts";
 import type { BacklogCounter } from "../../../../src/support/memory/backlogs.ts";
+import { meanBytes, postponedReads } from "./pipeline-reads.ts";
 import { PipelineWindow } from "./pipeline-window.ts";
 
 /** Close codes of RFC 6455, section 7.4.1. */
@@ -47,12 +48,14 @@ interface Waiting {
   readonly consistency: Consistency;
   readonly idempotencyKey: string | null;
   readonly size: number;
-  /** True for a read whose value did not fit the reply to an earlier call. At most two such reads share a call. */
-  readonly isLarge?: true;
+  /** For a read that is sent again because its value has found no room: the size of that value, or an estimate. */
+  readonly expectedBytes?: number;
 }
 interface Lane {
   readonly waiting: Waiting[];
   readonly window: PipelineWindow;
+  /** The mean size of the results of its last call. Null before the first answer. */
+  resultBytes: number | null;
 }
 
 const frameSchema = v.strictObject({ requests: v.custom<readonly unknown[]>(isList, "must be a list") });
@@ -100,8 +103,12 @@ export class Pipeline implements Conversation {
     this.#sink = sink;
     this.#held = new Room(context);
     this.#backlogCounter = context.memory.waitingRequests.track(this.#backlog, context);
-    const lane = (): Lane => ({ waiting: [], window: new PipelineWindow(context) });
-    this.#lanes = { write: lane(), read: lane(), local: lane() };
+    const lane = (resultBytes: number | null): Lane => ({
+      waiting: [],
+      window: new PipelineWindow(context),
+      resultBytes,
+    });
+    this.#lanes = { write: lane(0), read: lane(null), local: lane(null) };
   }
 
   /** The client has disconnected. Calls in progress continue, and their answers are dropped. */
@@ -228,19 +235,19 @@ export class Pipeline implements Conversation {
   #drive(lane: Lane): void {
     if (lane.waiting.length === 0 || this.#isHeldUp()) return;
     for (let { room } = lane.window; lane.waiting.length > 0 && room > 0; { room } = lane.window) {
-      const coalesced = lane.waiting.splice(0, fittingOf(lane.waiting, room));
+      const coalesced = lane.waiting.splice(0, fittingOf(lane, room, unreadBytes(this.#context)));
       this.#context.afterwards(
-        this.#carry(coalesced, lane.window.begin(coalesced.length)).finally(() => {
+        this.#carry(lane, coalesced, lane.window.begin(coalesced.length)).finally(() => {
           if (!this.#closed) this.#drive(lane);
         }),
       );
     }
   }
 
-  async #carry(coalesced: readonly Waiting[], ended: (parts: readonly Part[]) => void): Promise<void> {
+  async #carry(lane: Lane, coalesced: readonly Waiting[], ended: (parts: readonly Part[]) => void): Promise<void> {
     this.#calls += 1;
     let parts: readonly Part[] = [];
-    let results: readonly object[];
+    let failure: Part | undefined;
     const room = new Room(this.#context);
     const countedBytes = coalesced.reduce((sum, { size }) => sum + (isCounted(size) ? size : 0), 0);
     try {
@@ -251,25 +258,29 @@ export class Pipeline implements Conversation {
       const refusals =
         context.access && coalesced.map(({ parsed }) => refusalOf(context, needsOfParsed(context, parsed)));
       parts = await askBatch(context, await this.#requestsOf(coalesced), refusals ?? []);
-      results = coalesced.map((one, index) => answerOf(one, parts[index]));
     } catch (error) {
       // The problem and its outcome hold for every request in the batch.
-      const problem = problemOf(error);
-      results = coalesced.map((one) => answerOf(one, { type: "problem", problem }));
+      failure = { type: "problem", problem: problemOf(error) };
     }
     room.release();
     ended(parts);
-    // The reads of a call share one size limit. The first read always fits. Later ones that did not are sent again.
-    const again = coalesced.map(({ kind }, index) => index > 0 && kind !== "write" && isTooLarge(parts[index]));
+    if (parts.length > 0) lane.resultBytes = meanBytes(parts);
+    const postponed = postponedReads(
+      coalesced[0]?.kind === "write" ? [] : parts,
+      unreadBytes(this.#context) - this.#sink.unread,
+    );
+    const results: object[] = [];
     coalesced.forEach((one, index) => {
-      if (again[index] === true) return void this.#lanes[one.kind].waiting.push({ ...one, isLarge: true });
+      const expectedBytes = postponed.get(index);
+      if (expectedBytes !== undefined) return void this.#lanes[one.kind].waiting.push({ ...one, expectedBytes });
+      results.push(answerOf(one, failure ?? parts[index]));
       this.#unanswered.delete(one.id);
       this.#bytes -= one.size;
       this.#backlog.bufferedAmount -= memoryOf(one);
     });
     this.#backlogCounter.count();
     if (countedBytes > 0 && !this.#closed) this.#hold(-countedBytes);
-    this.#sendResults(results.filter((_, index) => again[index] !== true));
+    this.#sendResults(results);
   }
 
   async #requestsOf(coalesced: readonly Waiting[]): Promise<readonly (WriteRequest | ReadRequest)[]> {
@@ -306,13 +317,21 @@ export class Pipeline implements Conversation {
   }
 }
 
-/** How many of the first `most` requests fit one call. The size limit leaves room for escaping to double the values. */
-function fittingOf(waiting: readonly Waiting[], most: number): number {
-  let bytes = 0;
+/**
+ * How many of the first `most` requests fit one call. The size limit leaves room for escaping to double the values.
+ * @param mostReadBytes the expected values of the reads must not exceed this, unless the call has only one.
+ */
+function fittingOf({ waiting, resultBytes }: Lane, most: number, mostReadBytes: number): number {
+  // Among many pipelines, the first calls are careful, because all of them might return 4 MiB at once.
+  const isCrowded = mostReadBytes < limits.gateway.pipelineUnreadBytes;
+  const usualBytes = resultBytes ?? (isCrowded ? limits.gateway.pipelineFirstReadBytes : 0);
+
+  let [written, read] = [0, 0];
   for (let count = 0; count < Math.min(most, waiting.length); count += 1) {
-    const one = waiting[count];
-    bytes += one?.isLarge === true ? limits.requests.valueBytes / 2 : (one?.size ?? 0);
-    if (bytes > limits.requests.valueBytes) return count;
+    written += waiting[count]?.size ?? 0;
+    read += waiting[count]?.expectedBytes ?? usualBytes;
+    if (written > limits.requests.valueBytes || (count > 0 && read > mostReadBytes / limits.gateway.pipelineCalls))
+      return count;
   }
   return most;
 }
@@ -329,8 +348,6 @@ const isCounted = (size: number): boolean => size > limits.memory.uncountedBodyB
 const memoryOf = ({ parsed, size }: Waiting): number =>
   limits.memory.waitingRequestBytes + parsed.key.stored.length + (isCounted(size) ? 0 : size);
 
-const isTooLarge = (part: Part | undefined): boolean => part?.type === "problem" && part.problem.code === "too-large";
-
 /** The bytes that one client may leave unread. The limit shrinks with the number of pipelines. */
 const unreadBytes = ({ memory }: RequestContext): number =>
   Math.min(
@@ -343,14 +360,6 @@ function answerOf({ id, parsed, consistency }: Waiting, part: Part | undefined):
     id,
     ...toJson(part ?? { type: "problem", problem: new Problem("internal", "no part") }, parsed, consistency),
   };
-}
-
-/** True for a put with only a key and a value. Most requests are such puts, and this is faster than the schema. */
-function isPlainPut(operation: object): operation is { put: { key: string; value: string } } {
-  if (!("put" in operation) || Object.keys(operation).length !== 1) return false;
-  const { put } = operation;
-  if (typeof put !== "object" || put === null || !("key" in put && "value" in put)) return false;
-  return typeof put.key === "string" && typeof put.value === "string" && Object.keys(put).length === 2;
 }
 
 function parsedBy<T>(schema: v.GenericSchema<unknown, T>, value: unknown, at: string): T {

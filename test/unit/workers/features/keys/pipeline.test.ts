@@ -289,6 +289,60 @@ describe("what waits is bounded", () => {
     expect(fixture.told.slice(3).map(([id]) => id)).toEqual([2, 3, 4]);
   });
 
+  it("[L45] by its client's share of the unread bytes: further values are dropped, and read again", async () => {
+    onTestFinished(lower({ pipelineUnreadBytes: 650_000 }));
+    const fixture = new Fixture();
+    const value = new Uint8Array(100_000).fill(120);
+    const found = ({ query }: ReadRequest): ClientReply => {
+      if (query.type !== "get") throw new Error("not a get");
+      const entry = {
+        key: query.key,
+        value,
+        modRevision: revision(2),
+        createRevision: revision(2),
+        version: 1,
+        lease: null,
+      };
+      return { type: "result", result: { type: "entry", entry }, revision: revision(2), ageMs: 0 };
+    };
+    const answer = async (calls: readonly Call[]): Promise<void> => {
+      for (const { requests, end } of calls) {
+        const before = fixture.told.length;
+        end(
+          encodeClientReply({
+            type: "batch",
+            replies: requests.flatMap((one) => (one.type === "read" ? found(one) : [])),
+          }),
+        );
+        await settled();
+        fixture.client.unread += value.length * (fixture.told.length - before);
+      }
+    };
+    const ids = Array.from({ length: 30 }, (_, at) => at);
+    await fixture.take(...ids.slice(0, 15).map(get));
+    await fixture.take(...ids.slice(15).map(get));
+    await answer(fixture.calls.splice(0));
+    expect([fixture.told.length, fixture.calls.length]).toEqual([7, 1]);
+    await answer(fixture.calls.splice(0));
+    expect([fixture.told.length, fixture.calls.length]).toEqual([7, 0]);
+
+    for (let round = 0; round < 10; round += 1) {
+      fixture.client.unread = 0;
+      await fixture.look(50);
+      expect(Math.max(...fixture.sizes)).toBeLessThanOrEqual(3);
+      await answer(fixture.calls.splice(0));
+    }
+    expect(fixture.told.map(([id]) => Number(id)).toSorted((a, b) => a - b)).toEqual(ids);
+  });
+
+  it("[L45] by the number of pipelines: among many, the first reads leave in small calls", async () => {
+    onTestFinished(lower({ pipelinesUnreadBytes: 8 * limits.gateway.pipelineFirstReadBytes }));
+    const fixture = new Fixture();
+    await fixture.take(...Array.from({ length: 100 }, (_, at) => get(at)));
+    await fixture.answerAll();
+    expect(fixture.sizes).toEqual([4, 4, 92]);
+  });
+
   it("by its calls in all: then the client is asked to go on over another socket", async () => {
     vi.spyOn(limits.gateway, "pipelineCallsInAll" as never, "get" as never).mockReturnValue(3 as never);
     const fixture = new Fixture();
