@@ -24,7 +24,7 @@ const ballots = [1, 2, 3].map((round) => ballot(round, "p", "p"));
 const subjects = Array.from({ length: 110 }, (_, at) => decisionSubject(`é${100 + at}`));
 
 const kinds = fc.record({
-  type: fc.constantFrom("prepare", "early", "accept", "inquire"),
+  type: fc.constantFrom("prepare", "prepare", "early", "accept", "inquire"),
   by: fc.constantFrom(...ballots),
 });
 type Kind = typeof kinds extends fc.Arbitrary<infer One> ? One : never;
@@ -39,7 +39,10 @@ function stepOf({ type, by }: Kind, subject: Subject): ProtocolRequest {
 /** A gateway's steps are all of one kind. Here some are of a second kind. */
 const groups = fc
   .tuple(
-    fc.oneof(fc.shuffledSubarray(subjects.slice(0, 5), { minLength: 1 }), fc.constant(subjects)),
+    fc.oneof(
+      { weight: 15, arbitrary: fc.shuffledSubarray(subjects.slice(0, 5), { minLength: 1 }) },
+      fc.constant(subjects),
+    ),
     kinds,
     kinds,
     fc.array(fc.nat(5), { maxLength: 3 }),
@@ -49,7 +52,7 @@ const groups = fc
 const events = fc.record({
   steps: groups,
   inRuns: fc.boolean(),
-  fault: fc.constantFrom("none", "none", "none", "restart", "rollback"),
+  fault: fc.constantFrom("none", "none", "none", "none", "none", "none", "restart", "rollback"),
 });
 
 class Stored {
@@ -133,7 +136,10 @@ test.each([3, limits.decisions.cachedPromises])(
   (cachedPromises) => {
     const restore = lower({ cachedPromises });
     try {
-      fc.assert(fc.property(fc.array(events, { minLength: 4, maxLength: 10 }), check), { numRuns: 40 });
+      fc.assert(fc.property(fc.array(events, { minLength: 4, maxLength: 10 }), check), {
+        numRuns: 150,
+        includeErrorInReport: true,
+      });
     } finally {
       restore();
     }
