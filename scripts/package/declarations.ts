@@ -1,6 +1,7 @@
 /**
  * Bundles the type declarations of a module into one file, with only what its exports need. `tsc` writes one file for
- * each source, whose imports end in `.ts` and cannot be resolved in a package.
+ * each source, whose imports end in `.ts` and cannot be resolved in a package. Every type in the file is exported,
+ * because a program that wraps the library must name these types in its own declarations.
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -74,7 +75,9 @@ export function bundled(entry: string): string {
       `declarations behind ${entry} hide the global ${hidden.join(", ")}: rename them, or use globalThis`,
     );
   }
-  return `${head}${[...kept.values()].join("\n")}\nexport { ${exported.join(", ")} };\n`;
+  const types = [...kept.keys()].filter((name) => /^[A-Z]/.test(name) && !exported.includes(name));
+  const names = new Set([...exported, ...types.map((name) => `type ${name}`)]);
+  return `${head}${[...kept.values()].join("\n")}\nexport { ${[...names].join(", ")} };\n`;
 }
 
 function typeParametersIn(code: string): ReadonlySet<string> {

@@ -8,8 +8,8 @@ import type { DurableObject, WorkerEntrypoint } from "cloudflare:workers";
 import type { Binding, HasHandlers, JobFailure, JobHandlers, ScheduleClient, Step } from "../../src/client/index.ts";
 
 /**
- * The variables and bindings that Synod reads from the Worker's `env`. The manual's page on settings lists further
- * variables.
+ * The variables and bindings that Synod reads from the Worker's `env`. Further variables are listed in
+ * docs/reference/settings.md.
  */
 export interface SynodBindings {
   /** The root token, which is the secret that may do everything. Upload it with `wrangler deploy --secrets-file`. */
@@ -20,7 +20,7 @@ export interface SynodBindings {
   readonly SYNOD_AUDIT?: string;
   /**
    * The three or five regions in which new namespaces are stored, as Cloudflare's location hints separated by commas.
-   * Changing the variable moves no existing data. Before you change it, read the manual's page on regions. Default:
+   * Changing the variable moves no existing data. Before you change it, read docs/operating/regions.md. Default:
    * `"wnam,enam,weur"`.
    */
   readonly SYNOD_REGIONS?: string;
@@ -72,7 +72,7 @@ export interface SynodContext {
 }
 
 /** The `env` of a Worker's handler. It need not contain any of Synod's variables. */
-type Environment = SynodBindings | object;
+export type Environment = SynodBindings | object;
 
 /**
  * The Durable Object that votes on writes for one region. A write succeeds once the acceptors of most regions have
@@ -122,6 +122,17 @@ export declare function under(
 /**
  * Connects a client to the Synod that runs inside the same Worker, as in `new Synod(local(env, ctx))`. The client needs
  * no token, and has all permissions. Create a new client for each request that your Worker handles.
+ * @example
+ * ```ts
+ * import { local } from "synod/worker";
+ * export * from "synod/worker"; // Synod's Durable Objects
+ * export default {
+ *   async fetch(request: Request, env: Cloudflare.Env, ctx: ExecutionContext) {
+ *     const synod = new Synod(local(env, ctx), { near: request });
+ *     return Response.json(await synod.add("visits", 1));
+ *   },
+ * };
+ * ```
  */
 export declare function local(
   env: Environment,
@@ -165,7 +176,7 @@ export type DeclaredSchedule<Queue extends string = string, Name extends string 
 };
 
 /** Like `NoInfer`, which TypeScript has only from 5.4 on. */
-type Fixed<Name> = [Name][Name extends unknown ? 0 : never];
+export type Fixed<Name> = [Name][Name extends unknown ? 0 : never];
 
 /** The options of `jobs` that declare workflows and schedules. Synod stores them, and follows each deployment. */
 export interface DeclaredPlans<Queue extends string = string, Name extends string = string> {
@@ -181,6 +192,12 @@ export interface DeclaredPlans<Queue extends string = string, Name extends strin
  * @param handlers An object with one property for each queue, named after the queue. The value is the function that
  * runs the queue's jobs, or an object with that function in `handler` and with settings for the queue. By default, up
  * to 6 jobs of a queue run at once. The setting `concurrency` changes that number.
+ * @example
+ * ```ts
+ * import type { RunningJob } from "synod";
+ * import { jobs } from "synod/worker";
+ * export const Jobs = jobs({ greet: async (job: RunningJob<{ name: string }>) => `Hello, ${job.data.name}` });
+ * ```
  */
 export declare function jobs<Env = Cloudflare.Env, Handlers = Record<string, unknown>, Name extends string = string>(
   handlers: Handlers & JobHandlers<Env>,

@@ -30,5 +30,14 @@ export interface TestSynod extends AsyncDisposable {
   readonly stop: () => Promise<void>;
 }
 
-/** Starts the real Synod on a free port. If the project has no `workerd`, the first call downloads it. */
+/**
+ * Starts the real Synod on a free port. If the project has no `workerd`, the first call downloads it.
+ * @example
+ * ```ts
+ * import { startSynod } from "synod/testing";
+ * await using test = await startSynod();
+ * await test.synod.put("session", "ada", { ttl: 60 });
+ * await test.advance(61);
+ * ```
+ */
 export declare function startSynod(): Promise<TestSynod>;

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleCommand } from "../../scripts/package/bundles.ts";
 import { declarationsOf } from "../../scripts/package/declarations.ts";
 import { launch, type Launched } from "../released/launch.ts";
-import { blocksOf, examplesOf, manualPages, patternOf, programName } from "./support/manual-page.ts";
+import { blocksOf, commentExamplesIn, examplesOf, manualPages, patternOf, programName } from "./support/manual-page.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const directory = mkdtempSync(join(tmpdir(), "synod-manual-"));
@@ -95,11 +95,16 @@ const undeclared = /\/fragment-\d+\.ts\(.*error TS(2304|2307|2448|2454|2503|2552
 
 const givenTest = "declare function it(name: string, test: () => Promise<void>): void;";
 
-it("the TypeScript of the manual compiles with the types of the package", () => {
+it("the TypeScript of the manual and of the comments compiles with the types of the package", () => {
   const modules = ["index", "time"];
-  for (const [at, text] of declarationsOf(modules).entries()) {
+  const declarations = declarationsOf(modules);
+  for (const [at, text] of declarations.entries()) {
     writeFileSync(join(directory, `node_modules/synod/${modules[at]}.d.ts`), text);
   }
+  const examples = declarations.flatMap(commentExamplesIn);
+  expect(examples.length).toBeGreaterThan(25);
+  mkdirSync(join(directory, "comments"), { recursive: true });
+  for (const [at, text] of examples.entries()) writeFileSync(join(directory, `comments/${at}.ts`), text);
   const given = ["Synod", "SynodError", "json", "op"].map(
     (name) => `declare const ${name}: typeof import("synod").${name};`,
   );

@@ -45,7 +45,7 @@ export async function registerServices(synod: Synod, signal: AbortSignal): Promi
   await Promise.all(
     all.map(async ({ name, port, tags, check, at }, number) => {
       const instance = `${name}-${at + 1}`;
-      const checks = [{ id: `${instance}-health`, name: "Health", kind: "plain", ...check }];
+      const checks = [{ id: `${instance}-health`, name: "Health", kind: "plain", ...check }] as const;
       await synod.register(name, {
         instance,
         address: `192.0.2.${10 + number}`,

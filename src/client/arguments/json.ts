@@ -20,6 +20,12 @@ export function jsonOf(value: unknown, root = ""): string {
   return value !== undefined && isPlainData(value, plainDepth) ? JSON.stringify(value) : checkedJsonOf(value, root);
 }
 
+/**
+ * Marks what `toJSON` of a stored value returns. That form is for display, and a program that stores it has meant the value.
+ * The symbol is registered, because `synod/worker` has its own copy of the library.
+ */
+export const storedValueMark: symbol = Symbol.for("synod.stored-value");
+
 /** Deeper data gets the full check, which also finds a cycle. */
 const plainDepth = 16;
 
@@ -98,6 +104,7 @@ const remedyByKind = new Map([
 function lossOfObject(object: object): Loss | null {
   if (Array.isArray(object)) return null;
   if ("then" in object && typeof object.then === "function") return ["a Promise", "add the missing await"];
+  if (storedValueMark in object) return ["the result of a read", "pass its text() or json()"];
 
   const kind = kindOf(object);
   const remedy = remedyByKind.get(kind);

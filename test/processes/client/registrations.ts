@@ -62,7 +62,7 @@ describe("a registration", () => {
 describe("a lookup", () => {
   it("filters instances, and follows their maintenance, checks and removal", async () => {
     const { client } = await createFixture();
-    const checks = [{ kind: "plain", id: "disk" }];
+    const checks = [{ kind: "plain", id: "disk" }] as const;
     const common = { ...address, ttl: 600 };
     await client.register("web", { instance: "web-1", ...common, tags: ["old"], meta: { zone: "a" }, checks });
     await client.register("web", { instance: "web-2", ...common });

@@ -21,6 +21,15 @@ export function blocksOf(page: string): readonly Block[] {
   return [...text.matchAll(/^```(.+)\n([^]*?)^```$/gm)].map(([, kind = "", body = ""]) => ({ kind, text: body }));
 }
 
+/** Each `@example` of a file of declarations, as a module. Only the client and the package's main names are given. */
+export function commentExamplesIn(declarations: string): readonly string[] {
+  return (declarations.match(/(?<=@example)[^]*?(?=\*\/)/g) ?? []).map((comment) => {
+    const code = comment.replaceAll(/^ *\* ?(```.*)?/gm, "");
+    const client = code.includes("const synod =") ? "" : "declare const synod: Synod;";
+    return ['import { json, op, Synod, SynodError } from "synod";', code, client].join("\n");
+  });
+}
+
 /** The commands that a reader types and that end by themselves, block by block. */
 export function commandsOf(page: string): readonly (readonly string[])[] {
   return blocksOf(page)

@@ -32,7 +32,7 @@ export const registration = async ({ synod, name }: Scene): Promise<Registration
 
 /** A service with one instance, which answers every call. */
 export async function service({ synod, name, elsewhere }: Scene): Promise<Service> {
-  const checks = [{ id: "disk", kind: "plain", status: "passing" }];
+  const checks = [{ id: "disk", kind: "plain", status: "passing" }] as const;
   await elsewhere(async (server) => server.register(name, { instance: name, ...address, ttl: 600, checks }));
   return synod.service(name, { fetch: async () => new Response(null, { status: 204 }) });
 }

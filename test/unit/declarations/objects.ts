@@ -58,6 +58,7 @@ export class Objects {
     Transaction: () => new Promise((resolve) => void this.#synod.transact(keptOpen(resolve)).catch(String)),
     Entry: () => this.#synod.get("a"),
     Value: () => this.#synod.decision("a"),
+    ChosenValue: () => this.#synod.decision("a"),
     Decision: () => this.#synod.decision("a"),
     ListedDecision: () => this.#synod.decision("a"),
     Leader: async () => (await this.#synod.electionInfo("a")).leader,

@@ -25,6 +25,10 @@ it("a use of a global type does not bring in a module's type of that name", () =
   expect(text).not.toContain("interface Request");
 });
 
+it("each type that an export names is exported too", () => {
+  expect(bundleWithTransport("export type Call = Send;")).toContain("export { type Call, type Send, type Request };");
+});
+
 it("the build refuses a declaration that hides a global type in use", () => {
   expect(() => bundleWithTransport("export type Call = [Request, Send];")).toThrow("hide the global Request");
 });
