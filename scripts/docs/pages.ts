@@ -13,7 +13,10 @@ export const titleOf = (text: string): string => (/^# (.+)$/m.exec(text)?.[1] ??
 const asIndex = (path: string): string => path.replace(/README\.md$/, "index.md");
 
 /** Matches code too, so that a link inside code stays as it is. */
-const codeOrLink = /^ *```[^]*?^ *```$|`[^`\n]*`|\]\((?!\w+:)([^)#\s]+)/gm;
+const codeOrLink = /^ *```[^]*?^ *```$|\[`[^`\n]*`(?=\])|`[^`\n]*`|\]\((?!\w+:)([^)#\s]+)/gm;
+
+/** A page of the package names an internal page by its path, because a link would be dead there. The website has both. */
+const namedPage = /^`(docs\/internals[\w/.-]*|(?:ARCHITECTURE|CONTRIBUTING|SPEC)\.md)(#[\w-]+)?`$/;
 
 export function sitePages(root: string): Pages {
   const pages = new Map<string, string>();
@@ -39,9 +42,11 @@ export function sitePages(root: string): Pages {
     if (pages.has(page)) return page;
     // Pages link to each other, so this one must be known before its links are followed.
     pages.set(page, "");
-    const text = read(path).replaceAll(codeOrLink, (match, link: string | undefined) =>
-      link === undefined ? match : `](/${add(posix.join(posix.dirname(path), link))}`,
-    );
+    const text = read(path).replaceAll(codeOrLink, (match, link: string | undefined) => {
+      if (link !== undefined) return `](/${add(posix.join(posix.dirname(path), link))}`;
+      const [, named, anchor = ""] = namedPage.exec(match) ?? [];
+      return named === undefined ? match : `[${match}](/${add(named)}${anchor})`;
+    });
     pages.set(page, text.replaceAll(/^<!--.*-->$/gm, ""));
     return page;
   }

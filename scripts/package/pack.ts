@@ -4,12 +4,13 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 import { buildPackage } from "./build.ts";
+import { manualFiles } from "./manual.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 
 export interface Packed {
   readonly tarball: string;
-  /** The folder with the same files. */
+  /** The folder from which the files were packed. */
   readonly source: string;
   readonly size: number;
   readonly files: readonly { readonly path: string }[];
@@ -18,7 +19,9 @@ export interface Packed {
 export async function pack(directory: string): Promise<Packed> {
   const source = join(directory, "source");
   await buildPackage(join(source, "dist"));
-  for (const file of ["README.md", "LICENSE"]) cpSync(join(root, file), join(source, file));
+  // npm gets whole folders, so that it makes the same choice as in a clone.
+  for (const name of new Set(manualFiles().map((path) => path.replace(/\/.*/, ""))))
+    cpSync(join(root, name), join(source, name), { recursive: true });
   // npm 10 runs `prepare` despite --ignore-scripts.
   const scripts = { ...manifest.scripts, prepare: undefined };
   writeFileSync(join(source, "package.json"), JSON.stringify({ ...manifest, scripts }, undefined, 2));

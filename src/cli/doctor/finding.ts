@@ -22,4 +22,4 @@ export const platformAdvice =
 export const bugAdvice = "This breaks a guarantee of Synod. Do not rely on this deployment, and report it with --json.";
 
 export const planAdvice =
-  "See the account's usage in Cloudflare's dashboard, and the limits of each plan in the manual's page on deploying.";
+  "See the account's usage in Cloudflare's dashboard, and the limits of each plan in docs/operating/deploying.md.";

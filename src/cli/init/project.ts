@@ -43,7 +43,8 @@ export function filesOf({ source, template, name }: Project): Files<string | Uin
 function copyOf(source: string): Uint8Array {
   const manifest = JSON.parse(readFileSync(join(source, "package.json"), "utf8")) as object;
   const built = readdirSync(join(source, "dist"), { withFileTypes: true }).filter((entry) => entry.isFile());
-  const paths = ["README.md", "LICENSE", ...built.map((entry) => `dist/${entry.name}`).toSorted()];
+  const manual = JSON.parse(readFileSync(join(source, "dist/manual.json"), "utf8")) as readonly string[];
+  const paths = [...manual, ...built.map((entry) => `dist/${entry.name}`).toSorted()];
   const present = paths.filter((path) => existsSync(join(source, path)));
   return tarballOf(
     new Map([

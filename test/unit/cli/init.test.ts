@@ -18,6 +18,9 @@ const source = emptyDirectory();
 mkdirSync(join(source, "dist"));
 writeFileSync(join(source, "package.json"), '{"name":"synod","scripts":{"prepare":"build"}}');
 writeFileSync(join(source, "dist/templates.json"), JSON.stringify(templates()));
+writeFileSync(join(source, "dist/manual.json"), '["docs/keys.md"]');
+mkdirSync(join(source, "docs"));
+for (const name of ["keys.md", "internal.md"]) writeFileSync(join(source, "docs", name), name);
 const project = { source, template: "app", name: "shop" } as const;
 const files = filesOf(project);
 
@@ -45,6 +48,8 @@ it("writes a project that depends on a copy of the package, and on pinned tools"
   expect(String(packed)).toBe(readFileSync(join(source, "dist/templates.json"), "utf8"));
   const copied = execFileSync("tar", ["-xzOf", tarballPath, "package/package.json"], { cwd: directory });
   expect(JSON.parse(String(copied))).toEqual({ name: "synod" });
+  const listed = String(execFileSync("tar", ["-tzf", tarballPath], { cwd: directory }));
+  expect(listed.match(/docs\/.*/g)).toEqual(["docs/keys.md"]);
 });
 
 it.each(["app", "standalone"] as const)(
