@@ -57,8 +57,13 @@ describe.each<[string, (synod: Synod) => Promise<object> | object, string]>([
     const result = (await outcomeOf(make)) as object;
     expect(result).not.toBeInstanceOf(Error);
     const fields = Object.fromEntries(Object.entries(result));
-    expect(inspect(result)).toContain(Object.keys(result)[0]);
-    expect(format("%o %O %j", result, result, result)).toContain(JSON.stringify(fields));
+    // A stored value shows its text in the place of its bytes.
+    for (const name of Object.keys(fields).filter((one) => !/bytes$/i.test(one))) {
+      expect(inspect(result)).toContain(name);
+      expect(format("%o %O %j", result, result, result)).toContain(
+        JSON.stringify({ [name]: fields[name] }).slice(1, -1),
+      );
+    }
     expect(structuredClone(result)).toStrictEqual(structuredClone(fields));
     expect(result).toEqual(fields);
     assert.deepStrictEqual(result, Object.setPrototypeOf(fields, Object.getPrototypeOf(result) as object));
