@@ -3,7 +3,8 @@
  * the changes of a transaction one by one, so the copy collects them until the watch's place is a whole revision.
  */
 import { textOf } from "../../support/bytes.ts";
-import { callRules, checkArgument, knownOptions, type CallOptions } from "../arguments/options.ts";
+import { callRules, checkArgument, is, knownOptions, type CallOptions } from "../arguments/options.ts";
+import { countArguments } from "../arguments/surplus.ts";
 import { invalid, SynodError } from "../error.ts";
 import { warnOfFailure } from "../errors/warning.ts";
 import { asyncDispose } from "../lifetime/dispose.ts";
@@ -26,6 +27,11 @@ const confirmMs = 10_000;
  * If the copy can no longer follow the keys, as after its token was revoked, each read throws that `SynodError`.
  */
 export class Mirror implements ReadonlyMap<string, Entry> {
+  static {
+    const counts = { get: 1, has: 1, keys: 0, values: 0, entries: 0, forEach: 2, changes: 1, close: 0 };
+    countArguments("mirror", this.prototype, counts);
+  }
+
   readonly #transport: Transport;
   readonly #prefix: string;
   readonly #ending = new AbortController();
@@ -49,7 +55,7 @@ export class Mirror implements ReadonlyMap<string, Entry> {
 
   /** @internal */
   static async open(transport: Transport, prefix: string, given: CallOptions | undefined): Promise<Mirror> {
-    checkArgument("mirror: the prefix", prefix, ["a string", (value) => typeof value === "string"]);
+    checkArgument("mirror: the prefix", prefix, is.string);
     const { signal } = knownOptions("mirror", given, callRules);
     const mirror = new Mirror(transport, prefix);
     await mirror.#list(signal);
@@ -85,7 +91,7 @@ export class Mirror implements ReadonlyMap<string, Entry> {
    * @throws {SynodError} `invalid-argument` if you have left out the prefix of a key that exists.
    */
   get(key: string): Entry | undefined {
-    checkArgument("get: the key", key, ["a string", (value) => typeof value === "string"]);
+    checkArgument("get: the key", key, is.string);
     const [entries, prefix] = [this.#current(), this.#prefix];
     if (!key.startsWith(prefix) && entries.has(prefix + key))
       throw invalid(`the keys of a mirror have their prefix: pass ${JSON.stringify(prefix + key)}`);
@@ -119,6 +125,7 @@ export class Mirror implements ReadonlyMap<string, Entry> {
 
   /** Calls the function for each entry. */
   forEach(visit: (entry: Entry, key: string, mirror: ReadonlyMap<string, Entry>) => void, self?: unknown): void {
+    checkArgument("forEach: the first argument", visit, is.function);
     for (const [key, entry] of this.#current()) visit.call(self, entry, key, this);
   }
 

@@ -71,6 +71,11 @@ export class Objects {
     Work: () => this.#queue.work(forever),
     RunningJob: () => this.#job(),
     Store: async () => (await this.#job()).store,
+    Mirror: () => {
+      this.#queue.others = (request, count) =>
+        request.line.startsWith("GET /kv") ? { keys: [], revision: 1, cursor: null } : silent(request, count);
+      return this.#synod.mirror("a");
+    },
     RunningClock: () => this.#clockClient.clock(),
     Pipeline: () => this.#pipeline,
     HybridClock: () => new HybridClock({ physical: Date.now }),
