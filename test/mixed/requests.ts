@@ -52,6 +52,13 @@ export const newerRequests: Readonly<Record<string, Requests>> = {
   },
 };
 
+/** Like `newerRequests`, but only some values of their parts are new. So other requests must still send these parts. */
+export const newerValues: Readonly<Record<string, Requests>> = {
+  "a put with expires": async (client) => client.send("put", "PUT /kv/a?expires=4102444800000", "1"),
+  "a transaction with expires": async (client) =>
+    client.send("add", "POST /txn", { else: [{ add: { key: "a", by: 1, expires: 4_102_444_800_000 } }] }),
+};
+
 /** By part: why no request sends it. An entry also covers the parts below its own. */
 export const notSent: Readonly<Record<string, string>> = {
   "write.expire": "only a replica ends an expired lease",

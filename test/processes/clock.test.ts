@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import { promisify } from "node:util";
 import { runInThisContext } from "node:vm";
 import { afterAll, expect, it, onTestFinished, vi } from "vitest";
-import { Synod } from "../../src/client/index.ts";
+import { Synod, SynodError } from "../../src/client/index.ts";
 import { served, servedSynod } from "../support/served.ts";
 import { blocksOf } from "./support/manual-page.ts";
 
@@ -82,18 +82,21 @@ it("the guide's auction refuses a bid whose sender pauses between the check and 
   };
   await using synod = new Synod(server.url, { token, timeout: 100, fetch: pausing });
 
-  type Auction = readonly [closesAt: number, bid: (bidder: string, amount: string) => Promise<boolean>];
-  const openFor = async (seconds: number): Promise<Auction> =>
-    runRecipe("auctions/1/open", { synod }, "[closesAt, bid]", (code) => code.replace("ttl: 60", `ttl: ${seconds}`));
-  const [closesAt, bid] = await openFor(600);
-  expect(closesAt).toBeGreaterThan(Date.now());
+  type Bid = (bidder: string, amount: string) => Promise<boolean>;
+  const openUntil = async (closesAt: number): Promise<Bid> =>
+    runRecipe("auctions/1/open", { synod, SynodError, closesAt }, "bid");
+  const closesAt = Date.now() + 600_000;
+  const bid = await openUntil(closesAt);
+  expect((await other.get("auctions/1/open"))?.expires).toBe(closesAt);
   expect(await bid("ada", "5")).toBe(true);
 
   // On a slow machine, the auction can end before the check. It is then repeated with more time.
   for (let seconds = 1; !hasPaused; seconds *= 2) {
-    await openFor(seconds);
+    await openUntil(Date.now() + seconds * 1000);
     expect(await bid("bob", "6")).toBe(false);
   }
+  await openUntil(Date.now() - 1000);
+  expect(await bid("eve", "7")).toBe(false);
   expect((await other.list("auctions/1/bids/")).entries.map(({ key }) => key)).toEqual(["auctions/1/bids/ada"]);
 });
 

@@ -12,6 +12,7 @@ import {
   furtherRequests,
   holderRules,
   newerRequests,
+  newerValues,
   noLongerSent,
   notSent,
   type Requests,
@@ -48,7 +49,7 @@ describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, 
 
       expect(await readsAfterMove(synod)).toEqual({ key: 200, wider: ["b/1", "c"], watch: 200 });
 
-      for (const [part, requests] of Object.entries(newerRequests)) {
+      for (const [part, requests] of Object.entries({ ...newerRequests, ...newerValues })) {
         const answers = [...(await answersTo(synod, requests)).values()];
         const refusal = { status: 503, body: { code: "unknown-semantics" } };
         expect(answers.at(-1), `the response for ${part}`).toMatchObject(refusal);

@@ -21,6 +21,15 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
+it("[E20] takes an instant of expiry", async () => {
+  const client = new Pipeline({ url: urlOf(cluster, "enam"), resend: true, timeoutMs: 60_000 });
+  const expires = Date.now() + 3_600_123;
+  await client.put("open", "", { expires });
+  expect(await client.get("open")).toMatchObject({ expires });
+  await expect(client.put("late", "", { expires: 1e12 })).rejects.toMatchObject({ code: "expiry-passed" });
+  client.close();
+});
+
 it("[X1] loses no acknowledged write and applies none twice, whichever region dies", async () => {
   const client = new Pipeline({ url: urlOf(cluster, "enam"), resend: true, window: 200, timeoutMs: 60_000 });
   const total = 10_000;

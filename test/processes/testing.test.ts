@@ -142,9 +142,13 @@ describe("startSynod", () => {
   it("ends keys, locks and the refusals that a client remembers", async () => {
     const isAllowed = async (): Promise<boolean> => (await synod.limit("login", { limit: 1, per: 1800 })).allowed;
     await synod.put("code", "1234", { ttl: 3600 });
+    const expires = (await synod.get("code"))?.expires;
+    await synod.put("open", "", { expires });
     const lock = await synod.lock("report", { ttl: 3600 });
     expect([await isAllowed(), await isAllowed()]).toEqual([true, false]);
     await test.advance(3600);
+    expect(await synod.get("open")).toBeNull();
+    await expect(synod.put("open", "", { expires })).rejects.toMatchObject({ code: "expiry-passed" });
     expect([await isAllowed(), await synod.get("code")]).toEqual([true, null]);
     expect((await synod.lockInfo("report")).holder).toBeNull();
     await expect(lock.put("late", "write")).rejects.toThrow(/lock/);

@@ -8,6 +8,7 @@ import {
   Driver,
   expire,
   key,
+  keyExpires,
   keyTtl,
   loadFrom,
   put,
@@ -23,24 +24,32 @@ const step = fc.record({
   kind: fc.constantFrom(...kinds),
   name: fc.constantFrom("a", "b", "c"),
   ttl: fc.constantFrom(undefined, 10, 20, 60),
+  /** If set, the write names the instant that is so many ms ahead, instead of the ttl. */
+  expiresIn: fc.constantFrom(undefined, undefined, -1, 0, 1, 10),
   afterMs: fc.constantFrom(0, 1, 9, 10),
 });
 
-test("[E15] [E16] [E18] commands see a key until its time, and no lease outlives its key", () => {
-  let expired = 0;
+test("[E15] [E16] [E18] [E20] commands see a key until its time, and no lease outlives its key", () => {
+  let [expired, late] = [0, 0];
   const property = fc.property(fc.array(step, { maxLength: 40, size: "max" }), (steps) => {
     const driver = new Driver({ limits: smallLimits });
     driver.semantics = SEMANTICS;
     driver.apply();
     const model = new Map<string, { readonly value: number; readonly until: number; readonly isRenewed?: true }>();
-    for (const { kind, name, ttl, afterMs } of steps) {
+    for (const { kind, name, ttl, expiresIn, afterMs } of steps) {
       const now = (driver.now += afterMs);
       for (const [one, { until }] of model) if (until <= now) expired += Number(model.delete(one));
-      const [known, until] = [model.get(name), now + (ttl ?? Infinity)];
+      const [known, until] = [model.get(name), now + (expiresIn ?? ttl ?? Infinity)];
+      const life = expiresIn === undefined ? keyTtl(ttl) : keyExpires(until);
+      const isLate = until <= now;
       const lease = driver.store.get(key(name))?.lease ?? null;
       if (kind === "put" || kind === "create") {
-        const outcome = driver.one(put(name, "7", { ttl, condition: { type: kind === "put" ? "always" : "absent" } }));
-        expect(outcome.type).toBe(kind === "put" || known === undefined ? "put" : "condition-failed");
+        const write = put(name, "7", { condition: { type: kind === "put" ? "always" : "absent" } });
+        const outcome = driver.one({ ...write, ...life });
+        const unlessFailed = isLate ? { type: "refused", why: "expiry-passed" } : { type: "put" };
+        expect(outcome).toMatchObject(
+          kind === "put" || known === undefined ? unlessFailed : { type: "condition-failed" },
+        );
         if (outcome.type === "put") model.set(name, { value: 7, until });
       } else if (kind === "add") {
         const add = {
@@ -50,16 +59,18 @@ test("[E15] [E16] [E18] commands see a key until its time, and no lease outlives
           min: null,
           max: null,
           lease: "keep",
-          ...keyTtl(ttl),
+          ...life,
         } as const;
         const value = (known?.value ?? 0) + 1;
-        expect(driver.one(txn({ compares: [], success: [add], failure: [] }))).toMatchObject({
-          responses: [{ value }],
-        });
-        model.set(
-          name,
-          known !== undefined && (known.until < Infinity || known.isRenewed) ? { ...known, value } : { value, until },
+        expect(driver.one(txn({ compares: [], success: [add], failure: [] }))).toMatchObject(
+          isLate ? { why: "expiry-passed" } : { responses: [{ value }] },
         );
+        if (isLate) late += 1;
+        else
+          model.set(
+            name,
+            known !== undefined && (known.until < Infinity || known.isRenewed) ? { ...known, value } : { value, until },
+          );
       } else if (kind === "delete") {
         expect(driver.one(remove(name))).toMatchObject({ existed: model.delete(name) });
       } else if (kind === "list") {
@@ -86,5 +97,5 @@ test("[E15] [E16] [E18] commands see a key until its time, and no lease outlives
     }
   });
   fc.assert(property, { numRuns: 100 });
-  expect(expired).toBeGreaterThan(0);
+  expect(Math.min(expired, late)).toBeGreaterThan(0);
 });

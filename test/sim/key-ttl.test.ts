@@ -73,6 +73,34 @@ it.each([-86_400_000, 86_400_000])("[E17] the replicas' own clocks, wrong by %i 
   expect((await send("GET", "/kv/code")).status).toBe(404);
 });
 
+it("[E20] a key ends at its instant in a quiet namespace, after an outage, and without its leader", async () => {
+  const { world, cluster, send, outage } = start();
+  const status = async (): Promise<number | null> => (await send("GET", "/kv/code")).status;
+  const troubles = [
+    async () => world.run(15_000),
+    async () => outage(15_000),
+    ...faultFree.regions.map((down) => async () => {
+      for (const region of faultFree.regions) cluster.setUp(region, region !== down);
+    }),
+  ];
+  for (const trouble of troubles) {
+    const expires = world.now + 40_123;
+    expect((await send("PUT", `/kv/code?expires=${expires}`, {})).status).toBe(201);
+    await trouble();
+    await status();
+    await world.run(expires - 1_000 - world.now);
+    expect((await send("GET", "/kv?prefix=c")).text).toContain(`"expires":${expires}`);
+    await world.run(expires - world.now);
+    expect(await status()).toBe(404);
+    expect((await send("PUT", `/kv/code?expires=${expires}`, {})).text).toContain("expiry-passed");
+  }
+
+  for (const region of faultFree.regions) cluster.setUp(region, true);
+  await send("PUT", `/kv/code?expires=${world.now + 20_000}`, {});
+  await outage(25_000);
+  expect(await status()).toBe(404);
+});
+
 it("[E18] a key that nobody reads gets no grace after an outage, unlike a lease", async () => {
   const { world, send, outage, leases } = start();
   await send("POST", "/leases", { ttl: 200 });

@@ -121,6 +121,10 @@ export function refusedProblem(
       return new Problem("key-not-found", "the key does not exist, so its value, ttl or lease cannot be kept", {
         headers,
       });
+    case "expiry-passed":
+      return new Problem(why, "the instant in expires has passed by Synod's clock, so nothing was written", {
+        headers,
+      });
     case "lease-not-found":
       return new Problem(why, "the lease has ended or was never granted", { headers });
     case "lease-exists":

@@ -29,6 +29,7 @@ const habits: readonly Habit[] = [
     "if",
     "pass { if: entry }, with the entry that you have read",
   ],
+  [`${times} until`, "expires", "pass expires, in milliseconds since 1970"],
   [lifetimes, "ttl", "pass ttl, in seconds"],
   ["px ttlms", "ttl", "pass ttl, in seconds and not in ms"],
   [times, "ttl", "pass ttl, in seconds from now"],

@@ -179,13 +179,37 @@ export class SynodClock {
     return asReading(this.#synchroniser.read(this.#platform.base()));
   }
 
-  /** Returns true only if the current time is certainly before `unixMs`, a time in milliseconds since 1970. */
+  /**
+   * Returns true only if the current time is certainly before `unixMs`, a time in milliseconds since 1970. Do not guard a
+   * write with it, because the write can arrive after that time. Let Synod enforce the deadline: put a key with
+   * `{ expires }`, and read that key in the `transact` that writes.
+   * @example
+   * ```ts
+   * const closesAt = Date.parse("2030-01-31T18:00:00Z");
+   * await synod.put("auction/open", "", { expires: closesAt });
+   * const isAccepted = await synod.transact(async (tx) => {
+   *   if ((await tx.get("auction/open")) === null) return false;
+   *   tx.put("auction/bids/ada", "120");
+   *   return true;
+   * });
+   * ```
+   */
   before(unixMs: number): boolean {
     checkArgument("clock.before: the time", unixMs, timeRule, remedies.time);
     return this.now().latest < unixMs;
   }
 
-  /** Returns true only if the current time is certainly after `unixMs`, a time in milliseconds since 1970. */
+  /**
+   * Returns true only if the current time is certainly after `unixMs`, a time in milliseconds since 1970. Late writes can
+   * still arrive then. To close something for good, put a key with `{ expires }`, and let each writer read it in its
+   * `transact`. The writes are final once `get` no longer finds that key.
+   * @example
+   * ```ts
+   * // `auction/open` was put with { expires: closesAt }, and each bid has read it in its transaction.
+   * while ((await synod.get("auction/open")) !== null) await new Promise((resolve) => setTimeout(resolve, 100));
+   * const { entries: finalBids } = await synod.list("auction/bids/");
+   * ```
+   */
   after(unixMs: number): boolean {
     checkArgument("clock.after: the time", unixMs, timeRule, remedies.time);
     return this.now().earliest > unixMs;

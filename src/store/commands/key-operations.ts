@@ -16,7 +16,7 @@ import { packTransaction, packTtl, readTransaction, readTtl } from "../engine/tr
 import { costOfTransaction } from "../engine/transactions/transaction-cost.ts";
 import { isPlain } from "../shared/transaction.ts";
 import type { Condition } from "../shared/command.ts";
-import { semanticsOfTransaction, semanticsOfValue } from "../shared/large-commands.ts";
+import { semanticsOfTransaction, semanticsOfTtl, semanticsOfValue } from "../shared/large-commands.ts";
 import { quotaKey } from "../settings/records.ts";
 import { logSemantics } from "../shared/semantics.ts";
 import { packNeeds, packOwnLease, readNeeds, readOwnLease } from "./lease-operations.ts";
@@ -34,7 +34,7 @@ export const put: OperationKind<"put"> = {
     condition: fromStart,
     lease: fromStart,
     tie: fromStart,
-    ttl: logSemantics.rulesOf050,
+    ttl: semanticsOfTtl,
     keepsLease: logSemantics.rulesOf060,
     needs: fromStart,
     keepIfEqual: fromStart,

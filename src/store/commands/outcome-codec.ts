@@ -43,6 +43,7 @@ export const refusals = [
   "above-max",
   "not-an-integer",
   "counter-overflow",
+  "expiry-passed",
 ] as const satisfies readonly Refusal[];
 
 const isRevision = wholeIn<Revision>(0);

@@ -8,19 +8,22 @@ import { limits } from "../../support/limits.ts";
 import { semanticsOfRecord } from "./record-semantics.ts";
 import { logSemantics, oldestSemantics } from "./semantics.ts";
 import { isStoredKey } from "./stored-names.ts";
-import type { Transaction } from "./transaction.ts";
+import type { KeyTtl, Transaction } from "./transaction.ts";
 
 const semanticsOfSize = (bytes: number): number =>
   bytes > limits.requests.smallValueBytes ? logSemantics.largeValues : oldestSemantics;
 
 export const semanticsOfValue = (value: Uint8Array): number => semanticsOfSize(value.length);
 
+export const semanticsOfTtl = (ttl: KeyTtl): number =>
+  "expires" in ttl ? logSemantics.rulesOf0150 : logSemantics.rulesOf050;
+
 /** Also covers `add` and `ttl`, which need later semantics. */
 export function semanticsOfTransaction({ success, failure }: Transaction): number {
   let needed: number = oldestSemantics;
   for (const one of [...success, ...failure]) {
     if (one.type === "txn") needed = Math.max(needed, semanticsOfTransaction(one.transaction));
-    else if ("ttl" in one) needed = Math.max(needed, logSemantics.rulesOf050);
+    else if ("ttl" in one) needed = Math.max(needed, semanticsOfTtl(one.ttl));
     else if (one.type === "add") needed = Math.max(needed, logSemantics.jobRulesOf040);
     else if (one.type === "put" && one.value !== null) needed = Math.max(needed, semanticsOfValue(one.value));
   }

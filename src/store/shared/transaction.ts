@@ -46,12 +46,14 @@ export interface RangeQuery {
   readonly maxCreate: number;
 }
 
-/** The time to live of a key. The write creates a lease for that key alone (SPEC E15). */
-export interface KeyTtl {
-  readonly ms: number;
+/**
+ * How long a key lives: for `ms` from its write (SPEC E15), or until the log time `expires` (SPEC E20). The write
+ * creates a lease for that key alone.
+ */
+export type KeyTtl = ({ readonly ms: number } | { readonly expires: number }) & {
   /** A decimal lease id. The new lease gets an id that belongs to the same API token (SPEC Z5). */
   readonly ownedLike: LeaseId;
-}
+};
 
 /** Adds to the decimal integer of a key. If it cannot, the whole transaction is refused (SPEC V6, V7). */
 export interface Add {

@@ -2,7 +2,6 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { op, Synod, SynodError } from "../../../src/client/index.ts";
 import type { Passed } from "../../support/processes/faulty-proxy.ts";
-import { leaseOfKey } from "../../support/lease-of-key.ts";
 import { commandFixture } from "./fixture.ts";
 
 const { run, start, url, proxy } = commandFixture();
@@ -174,13 +173,10 @@ it("refuses wrong uses before it changes anything", async () => {
   expect([(await pairs(from)).length, await states()]).toEqual([4, []]);
 });
 
-it("[E19] a key with a ttl moves with the rest of its time", async () => {
+it("[E19] a key with a ttl keeps its instant of expiry", async () => {
   const { from, to, moving } = await namespaces("expiring", 1);
   await from.put("a/0", "code", { ttl: 3600 });
-  const leaseIn = async (synod: Synod) => synod.leaseInfo(await leaseOfKey(synod, "a/0"));
-  await expect.poll(async () => (await leaseIn(from))?.remaining).toBeLessThan(3599);
+  const { expires = NaN } = (await from.get("a/0")) ?? {};
   expect(await run(moving)).toMatchObject({ code: 0 });
-  const moved = await leaseIn(to);
-  expect(moved?.ofKey).toBe(true);
-  expect(moved?.ttl).toBeLessThan(3600);
+  expect((await to.get("a/0"))?.expires).toBe(expires);
 });

@@ -81,8 +81,10 @@ export function put(name: string, value: string, parts: PutParts = {}): Part {
   };
 }
 
+const ownedLike = leaseId(String(1n << 62n));
 export const keyTtl = (ms: number | undefined): { readonly ttl?: KeyTtl } =>
-  ms === undefined ? {} : { ttl: { ms, ownedLike: leaseId(String(1n << 62n)) } };
+  ms === undefined ? {} : { ttl: { ms, ownedLike } };
+export const keyExpires = (expires: number): { readonly ttl: KeyTtl } => ({ ttl: { expires, ownedLike } });
 
 const neededBy = ({ lease, renew: renewed, within }: NonNullable<PutParts["needs"]>): NeededLease => ({
   lease: leaseId(lease),

@@ -7,9 +7,13 @@ import { OneStore } from "../../support/gateway/one-store.ts";
 
 export type Network = (request: Request, send: () => Promise<Response>) => Promise<Response>;
 
-/** @param aheadMs how far the gateway's clock is ahead of the clients'. */
-export function deployment(aheadMs = 0): (network?: Network, options?: SynodOptions) => Synod {
+/**
+ * @param aheadMs how far the gateway's clock is ahead of the clients'.
+ * @param startsAt the time at the start. Default: a few minutes after 1970.
+ */
+export function deployment(aheadMs = 0, startsAt?: number): (network?: Network, options?: SynodOptions) => Synod {
   const store = new OneStore();
+  if (startsAt !== undefined) store.skip(startsAt - store.now);
   vi.setSystemTime(store.now);
   const catchUp = (): void => store.skip(Date.now() - store.now);
   store.endsLeases = true;

@@ -3,7 +3,7 @@ import * as v from "valibot";
 import type { Add } from "../../../src/store/shared/transaction.ts";
 import { encodingSchema, invalid, keyFrom, leaseFrom, wholeSchema } from "../../http/bodies/fields.ts";
 import { about, integer, named } from "../../http/bodies/schemas.ts";
-import { ttlField, ttlFrom } from "./ttl.ts";
+import { expiresField, ttlField, ttlFrom } from "./ttl.ts";
 
 const counterSchema = wholeSchema(Number.MIN_SAFE_INTEGER);
 
@@ -32,7 +32,10 @@ export const addSchema = named(
       v.optional(v.string()),
     ),
     ttl: ttlField(
-      "The time to live in seconds, after which Synod deletes the counter. A counter that already has a ttl or a lease keeps it. This field excludes `lease`",
+      "The time to live in seconds, after which Synod deletes the counter. A counter that already has a ttl or a lease keeps it. This field excludes `expires` and `lease`",
+    ),
+    expires: expiresField(
+      "The instant at which Synod deletes the counter, in milliseconds since 1970. A counter that already has an expiry or a lease keeps it. If the instant has passed, the `add` fails with `expiry-passed`. This field excludes `ttl` and `lease`",
     ),
   }),
 );

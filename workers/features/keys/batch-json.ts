@@ -10,7 +10,7 @@ import { shortPut } from "../../../src/store/commands/key-operations.ts";
 import type { Part } from "../../replica-client/batches.ts";
 import { describeCondition } from "../../http/conditions.ts";
 import { addFrom, addSchema, sumField } from "./adds.ts";
-import { describeExpiry, keepTtlField, ttlField, ttlFrom } from "./ttl.ts";
+import { describeExpiry, expiresField, keepTtlField, ttlField, ttlFrom } from "./ttl.ts";
 import { deletionFields, entryFields, entryJson, putFields, deletionToJson, putToJson } from "./entries.ts";
 import { keyFields as keyResultFields, nameToJson } from "./entries.ts";
 import { encodingSchema, keyFrom, leaseFrom, valueFrom, wholeSchema } from "../../http/bodies/fields.ts";
@@ -45,6 +45,7 @@ export const operationSchema = named(
           lease: v.optional(v.string()),
           if: conditionSchema,
           ttl: ttlField(),
+          expires: expiresField(),
           keepTtl: keepTtlField,
         }),
       ),
@@ -77,7 +78,7 @@ export function parseOperation(body: v.InferOutput<typeof operationSchema>, at: 
     const { put } = body;
     const key = keyFrom(put.key, put.keyEncoding, `${at}.put.key`);
     const condition = conditionFrom(put.if);
-    const isPlain = (put.encoding ?? put.lease ?? put.ttl ?? put.keepTtl) === undefined;
+    const isPlain = (put.encoding ?? put.lease ?? put.ttl ?? put.expires ?? put.keepTtl) === undefined;
     const short = isPlain ? shortPut(key.stored, put.value, condition) : null;
     if (short !== null) return { type: "put", key, operation: short };
 

@@ -22,7 +22,7 @@ export const entryFields = {
   version: about("The number of writes to the key, counting the write that created it", integer),
   lease: about("The id of the lease to which the key is attached, if it has one", v.optional(v.string())),
   expires: about(
-    "When the key's `ttl` ends, in milliseconds since 1970. It is absent if the key has no `ttl`, and in an old version of a key whose `ttl` was since replaced or has ended",
+    "When the key expires, in milliseconds since 1970. It is absent if the key has neither `ttl` nor `expires`, and in an old version of a key whose expiry was since replaced or has ended",
     v.optional(integer),
   ),
 };

@@ -16,7 +16,7 @@ import type {
   TxnResponse,
 } from "../../../src/store/shared/transaction.ts";
 import { addFrom, addSchema, sumField } from "./adds.ts";
-import { keepTtlField, ttlField, ttlFrom } from "./ttl.ts";
+import { expiresField, keepTtlField, ttlField, ttlFrom } from "./ttl.ts";
 import { entryJson, entrySchema } from "./entries.ts";
 import {
   bytesFrom,
@@ -104,6 +104,7 @@ const putSchema = v.strictObject({
   keepLease: about("Another name for `keepTtl`", v.optional(v.boolean(), false)),
   previous: previousField,
   ttl: ttlField(),
+  expires: expiresField(),
   keepTtl: keepTtlField,
 });
 const deleteSchema = v.strictObject({ ...rangeFields, previous: previousField });

@@ -10,7 +10,7 @@ export const responseHeaders = {
   "Synod-Time": "The clock of Synod's Worker when it responded, in milliseconds since 1970",
   "Synod-Lease": "The id of the lease to which the key is attached. The header is absent if the key has no lease",
   "Synod-Expires":
-    "When the key's `ttl` ends, in milliseconds since 1970. The header is absent if the key has no `ttl`",
+    "When the key expires, in milliseconds since 1970. The header is absent if the key has neither `ttl` nor `expires`",
   "Synod-Stack-Limit":
     "The maximum number of characters that Synod stores of a stack trace. A worker sends the stack trace in `failed.stack` when it reports a failed attempt at a job",
   "Synod-Index":

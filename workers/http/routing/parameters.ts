@@ -62,6 +62,7 @@ export function wholeParameter(
   low: number,
   high: number = Number.MAX_SAFE_INTEGER,
   unit?: string,
+  note = "",
 ): Parameter<number> {
   return {
     name,
@@ -71,7 +72,7 @@ export function wholeParameter(
       const text = bytes.length > numberCharacters ? "" : (textOf(bytes) ?? "");
       const value = Number(text);
       if (/^(0|[1-9][0-9]*)$/.test(text) && Number.isSafeInteger(value) && value >= low && value <= high) return value;
-      throw invalidQuery(`${name} must be a whole number${unit ? ` of ${unit}` : ""} from ${low} to ${high}`);
+      throw invalidQuery(`${name} must be a whole number${unit ? ` of ${unit}` : ""} from ${low} to ${high}${note}`);
     },
   };
 }

@@ -17,7 +17,7 @@ type Owner = Pick<RequestContext, "principal">;
 export const leaseFor = ({ principal }: Owner, lease: LeaseId): LeaseId =>
   principal.root || !/^\d+$/.test(lease) ? lease : leaseOfToken(principal.number, lease);
 
-const ttlFor = (owner: Owner, { ms, ownedLike }: KeyTtl): KeyTtl => ({ ms, ownedLike: leaseFor(owner, ownedLike) });
+const ttlFor = (owner: Owner, ttl: KeyTtl): KeyTtl => ({ ...ttl, ownedLike: leaseFor(owner, ttl.ownedLike) });
 
 /**
  * True if a put of `key` with `lease` attaches a client's key to a client's lease. False if the put names no lease, if

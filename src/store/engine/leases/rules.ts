@@ -4,6 +4,7 @@
  */
 import type { LogTime } from "../../../support/brand.ts";
 import type { ExpiryGuard } from "../../shared/command.ts";
+import type { KeyTtl } from "../../shared/transaction.ts";
 import type { LeaseGroup, Lease } from "./lease.ts";
 import { latestTime } from "../../../support/json/json-shape.ts";
 import { limits } from "../../../support/limits.ts";
@@ -11,6 +12,21 @@ import { limits } from "../../../support/limits.ts";
 /** The first log time at which a lease may end if it is not renewed. */
 export const endOf = ({ renewedAt, ttlMs, heldUntil }: Omit<Lease, "id">): number =>
   Math.max(renewedAt + ttlMs, heldUntil ?? 0);
+
+/** E20: true if a write names an instant of expiry that log time has reached. */
+export const hasPassed = (ttl: KeyTtl | undefined, now: LogTime): boolean =>
+  ttl !== undefined && "expires" in ttl && ttl.expires <= now;
+
+/**
+ * The term of the key lease that a write creates at `now`. A lease that ends at an instant gets a ttl of whole seconds
+ * within the usual limit, because the APIs show it. Its start is chosen so that its end is exact (E20).
+ */
+export function termOf(ttl: KeyTtl, now: LogTime): Pick<Lease, "ttlMs" | "renewedAt"> {
+  if ("ms" in ttl) return { ttlMs: ttl.ms, renewedAt: now };
+  const seconds = Math.min(Math.ceil((ttl.expires - now) / 1000), limits.store.leaseSecondsMax);
+  const renewedAt = Math.max(0, ttl.expires - seconds * 1000);
+  return { ttlMs: ttl.expires - renewedAt, renewedAt };
+}
 
 /** E9: the time from which a lease counts as near its end. The query in `leases.ts` must compute the same time. */
 export const nearEndOf = (lease: Lease): number =>

@@ -7,7 +7,16 @@ import { leaseId, revision, type ByteString } from "../../../support/brand.ts";
 import { unpackBytes } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
 import type { Entry } from "../../shared/entry.ts";
-import { isCount, isInteger, isList, isText, isTuple, isWhole, packValue } from "../../../support/json/json-shape.ts";
+import {
+  isCount,
+  isInteger,
+  isList,
+  isText,
+  isTime,
+  isTuple,
+  isWhole,
+  packValue,
+} from "../../../support/json/json-shape.ts";
 import { isLeaseName, isRangeEnd, isStoredKey, isTtl } from "../../shared/stored-names.ts";
 import { changesKeyTwice, sizeOf } from "../../shared/transaction.ts";
 import type {
@@ -88,15 +97,16 @@ export function readRangeQuery(value: unknown): RangeQuery | null {
 
 // --- the ttl of a key ---
 
-/** The elements that a ttl appends to the array of its write. */
+/** The elements that a ttl appends to the array of its write. An instant is a list, so it is never read as a duration. */
 export const packTtl = (ttl: KeyTtl | undefined): readonly unknown[] =>
-  ttl === undefined ? [] : [ttl.ms, ttl.ownedLike];
+  ttl === undefined ? [] : ["ms" in ttl ? ttl.ms : [ttl.expires], ttl.ownedLike];
 
 export function readTtl(parts: readonly unknown[]): { readonly ttl?: KeyTtl } | null {
   if (parts.length === 0) return {};
-  const [ms, ownedLike] = parts;
-  const isValid = parts.length === 2 && isTtl(ms) && isLeaseName(ownedLike) && /^[1-9]\d{18}$/.test(ownedLike);
-  return isValid ? { ttl: { ms, ownedLike } } : null;
+  const [life, ownedLike] = parts;
+  if (parts.length !== 2 || !isLeaseName(ownedLike) || !/^[1-9]\d{18}$/.test(ownedLike)) return null;
+  if (isTtl(life)) return { ttl: { ms: life, ownedLike } };
+  return isTuple(life, 1) && isTime(life[0]) ? { ttl: { expires: life[0], ownedLike } } : null;
 }
 
 // --- transactions ---

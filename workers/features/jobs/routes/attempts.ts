@@ -190,6 +190,7 @@ const reportRoute = route(
       ...moveCodes,
       ...writeCodes,
       "duplicate-key",
+      "expiry-passed",
       "invalid-key",
       "invalid-name",
       "key-not-found",

@@ -9,7 +9,8 @@ import { fields, named } from "../../../http/bodies/schemas.ts";
 import { answerWith, jsonResponse } from "../../../http/responses/responses.ts";
 import { describeCondition, isKnown, knownTags, tagOf, writeCondition } from "../../../http/conditions.ts";
 import { deletionFields, putFields, deletionToJson, putToJson } from "../entries.ts";
-import { aboutKeepTtl, aboutTtl, describeExpiry, ttlOf, type KeyExpiry } from "../ttl.ts";
+import { aboutExpires, aboutKeepTtl, aboutTtl, describeExpiry, expiresNote, faultOfExpires, ttlOf } from "../ttl.ts";
+import type { KeyExpiry } from "../ttl.ts";
 import type { Query } from "../../../http/routing/query.ts";
 import { keyIn, leaseIdOf, type NamedKey } from "../../../http/routing/names.ts";
 import {
@@ -18,6 +19,7 @@ import {
   parsedParameter,
   secondsParameter,
   textParameter,
+  wholeParameter,
 } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
@@ -52,6 +54,14 @@ const leaseParameter = parsedParameter(
   leaseNamed,
 );
 const ttlParameter = secondsParameter("ttl", aboutTtl, limits.store.leaseSecondsMin, limits.store.leaseSecondsMax);
+const expiresParameter = wholeParameter(
+  "expires",
+  aboutExpires,
+  limits.store.expiresMin,
+  limits.store.expiresMax,
+  "milliseconds since 1970",
+  expiresNote,
+);
 const keepTtlParameter = flagParameter("keepTtl", aboutKeepTtl);
 const pastOrPresent = [revisionParameter, ...consistencyParameters];
 
@@ -92,7 +102,7 @@ const putRoute = route(
     pathFirst: true,
     about: "write a value, optionally with a condition such as `If-Match`",
     permission: also(needs("path", "keys:write"), { "?lease": needs("own") }),
-    parameters: [leaseParameter, ttlParameter, keepTtlParameter],
+    parameters: [leaseParameter, ttlParameter, expiresParameter, keepTtlParameter],
     headers: ["If-Match", "If-None-Match", ...writeHeaders],
     precheck: writeCondition,
     body: { ...bytesBody(limits.requests.valueBytes), optional: true },
@@ -104,7 +114,7 @@ const putRoute = route(
       },
       201: { about: "The write has created the key", json: writtenSchema, headers: ["ETag", ...writeResponseHeaders] },
     },
-    problems: [...writeCodes, ...moveCodes, "invalid-key", "key-not-found", "lease-not-found"],
+    problems: [...writeCodes, ...moveCodes, "expiry-passed", "invalid-key", "key-not-found", "lease-not-found"],
     example: {
       url: "/kv/greeting",
       body: "hello",
@@ -171,14 +181,23 @@ function putOf({ stored }: NamedKey, value: Uint8Array, condition: Condition, ex
 }
 
 function expiryIn(query: Query): KeyExpiry {
-  const [tie, seconds] = [query.get(leaseParameter), query.get(ttlParameter)];
-  if (query.get(keepTtlParameter) === true) {
-    if ((tie ?? seconds) !== null) throw invalidQuery("keepTtl excludes ttl and lease");
+  const lease = query.get(leaseParameter) ?? undefined;
+  const ttl = query.get(ttlParameter) ?? undefined;
+  const given = {
+    lease,
+    ttl,
+    expires: query.get(expiresParameter) ?? undefined,
+    keepTtl: query.get(keepTtlParameter) === true,
+  };
+  const fault = faultOfExpires(given);
+  if (fault !== null) throw invalidQuery(fault);
+  if (given.keepTtl) {
+    if ((lease ?? ttl) !== undefined) throw invalidQuery("keepTtl excludes ttl and lease");
     return { keepsLease: true };
   }
-  if (seconds === null) return tie === null ? {} : { tie };
-  if (tie !== null) throw invalidQuery("ttl and lease exclude each other");
-  return { ttl: ttlOf(seconds) };
+  if (lease === undefined) return ttlOf(given);
+  if (ttl !== undefined) throw invalidQuery("ttl and lease exclude each other");
+  return { tie: lease };
 }
 
 function leaseNamed(text: string): LeaseId {

@@ -49,6 +49,7 @@ const transactionRoute = route(
       ...readCodes,
       ...writeCodes,
       "duplicate-key",
+      "expiry-passed",
       "invalid-key",
       "key-not-found",
       "lease-not-found",

@@ -8,6 +8,7 @@ import {
   Driver,
   grant,
   key,
+  keyExpires,
   loadFrom,
   put,
   remove,
@@ -124,6 +125,27 @@ test("[L7] a snapshot has the key leases of its slot, whatever changes meanwhile
   const changes = [remove("a"), put("b", "", { ttl: 500 }), renew(leaseOf(driver, "c"))];
   const loaded = loadFrom(driver, (page) => page === 0 && driver.apply(...changes.map((one) => driver.command(one))));
   expect([leases.length, loaded.store.leases("", 100)]).toEqual([7, leases]);
+});
+
+test("[E20] [L10] an instant of expiry needs the new semantics, and survives a restore", () => {
+  const [source, target] = [newStore(), newStore()];
+  const expires = source.now + 9_123;
+  const write = { ...put("a", ""), ...keyExpires(expires) };
+  const step = {
+    type: "put",
+    key: key("a"),
+    value: null,
+    lease: null,
+    previous: false,
+    ...keyExpires(expires),
+  } as const;
+  const needed = [write, txn(transaction([], [], [step]))].map((operation) => semanticsOf({ operation }));
+  expect(needed).toEqual([logSemantics.rulesOf0150, logSemantics.rulesOf0150]);
+
+  source.one(write);
+  target.now += 5000;
+  restore(target, backUp(source));
+  expect(target.store.firstKeyExpiry).toBe(expires);
 });
 
 test("[E19] a restore gives a key no new time", () => {
