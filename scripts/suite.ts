@@ -26,8 +26,9 @@ runMenu("suite", {
     command: "vitest run --root test/platforms frameworks.test.ts --testNamePattern sveltekit-3",
   },
   teams: {
-    summary: "the manual's deployments and its pnpm workspace, against a mock of Cloudflare's API",
-    command: "vitest run --root test/platforms deploying.test.ts workspace.test.ts",
+    summary:
+      "the manual's deployments, its pnpm workspace and its removal of Synod, against a mock of Cloudflare's API",
+    command: "vitest run --root test/platforms deploying.test.ts uninstalling.test.ts workspace.test.ts",
   },
   recipes: {
     summary: "the manual's recipes for other packages",
