@@ -13,7 +13,7 @@ import { startSynodCluster } from "./servers/synod.ts";
 
 const connectionsOf: Readonly<Record<Load, readonly number[]>> = {
   decisions: [1, 63],
-  "random-ids": [],
+  "random-ids": [63],
   puts: [15, 63, 255],
   linearizable: [63],
   local: [63],
