@@ -76,6 +76,19 @@ describe("with three acceptors and three replicas", () => {
     expect(requestsIn(counts) / 1_000).toBeLessThan(0.1);
   });
 
+  it("[X7] an idempotency key adds two rows to a batch in each region, and new keys need no read rows", async () => {
+    const client = await led("keyed-batches");
+    const send = async (at: number): Promise<void> => {
+      const operations = keysFrom(at * 100, 100).map((key) => ({ put: { key, value: "x" } }));
+      await client.ask("POST", "/batch", { operations }, { "idempotency-key": `batch-${at}` });
+    };
+    // The first batch creates the table of groups.
+    await synod.count(async () => send(10), "keyed-batches");
+    const counts = await synod.count(async () => inTurn(10, send), "keyed-batches");
+    expect(rowsWrittenIn(counts)).toBe(10 * 312);
+    expect(rowsReadIn(counts)).toBeLessThan(10 * 100);
+  });
+
   it("a linearizable read is counted by the nearest majority, other reads write nothing and ask one object", async () => {
     const client = await led("reads");
     await client.batch(keysFrom(0, 11));

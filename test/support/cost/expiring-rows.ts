@@ -1,5 +1,5 @@
 /** Counts the rows that a replica will delete some day. Cloudflare bills each deletion as a written row. */
-import { outcomeGroups, tableNames } from "../../../src/store/engine/schema.ts";
+import { tableNames } from "../../../src/store/engine/schema.ts";
 import type { Counts } from "./counts.ts";
 
 type Query = (statement: string) => readonly Readonly<Record<string, unknown>>[];
@@ -12,6 +12,8 @@ export function expiringRows(all: Query): Counts {
       all(`SELECT count(*) AS n FROM ${table} WHERE ${table === "batches" ? "before = revision" : "true"}`)[0]?.["n"],
     );
   return Object.fromEntries(
-    [...tableNames, outcomeGroups].filter((table) => existing.includes(table)).map((table) => [table, rowsOf(table)]),
+    [...tableNames, "outcome_groups"]
+      .filter((table) => existing.includes(table))
+      .map((table) => [table, rowsOf(table)]),
   );
 }
