@@ -57,7 +57,7 @@ export class Mirror implements ReadonlyMap<string, Entry> {
   static async open(transport: Transport, prefix: string, given: CallOptions | undefined): Promise<Mirror> {
     checkArgument("mirror: the prefix", prefix, is.string);
     const { signal } = knownOptions("mirror", given, callRules);
-    const mirror = new Mirror(transport, prefix);
+    const mirror = new this(transport, prefix);
     await mirror.#list(signal);
     signal?.throwIfAborted();
 

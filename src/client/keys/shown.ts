@@ -34,8 +34,11 @@ function fieldsOf({ bytes, key, keyBytes, ...others }: Shown): object {
 export function showAsText(prototype: Shown): void {
   const define = (name: PropertyKey, value: (this: Shown) => object): object =>
     Object.defineProperty(prototype, name, { value, configurable: true, writable: true });
-  define(Symbol.for("nodejs.util.inspect.custom"), function () {
-    return fieldsOf(this);
+  const inspect = Symbol.for("nodejs.util.inspect.custom");
+  define(inspect, function () {
+    // With the prototype, the log names the class. The own property keeps the log from calling this function again.
+    const fields = Object.defineProperty(fieldsOf(this), inspect, { value: undefined });
+    return Object.setPrototypeOf(fields, Reflect.getPrototypeOf(this)) as object;
   });
   define("toJSON", function () {
     return Object.defineProperty(fieldsOf(this), storedValueMark, { value: true });

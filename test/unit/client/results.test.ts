@@ -8,7 +8,7 @@ const entry = new Entry({ key: "a", value: "grün", modRevision: 7, version: 2 }
 
 it("an entry shows its text", () => {
   expect(JSON.stringify(entry)).toBe('{"key":"a","text":"grün","revision":7,"version":2}');
-  expect(inspect([entry])).toBe("[ { key: 'a', text: 'grün', revision: 7, version: 2 } ]");
+  expect(inspect([entry])).toBe("[ Entry { key: 'a', text: 'grün', revision: 7, version: 2 } ]");
 });
 
 it("a key and a value that are no text lose no byte", () => {
