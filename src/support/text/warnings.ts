@@ -86,18 +86,14 @@ interface Reported {
   readonly warningDetails?: readonly Warning[] | undefined;
 }
 
-/** During an upgrade, a gateway may send no records. Any of its sentences may then mean that writes fail. */
+/** During an upgrade, a gateway may send no records. Its sentences are then shown, and decide nothing. */
 export const warningsIn = ({ warnings, warningDetails }: Reported): readonly ReportedWarning[] =>
   warningDetails ??
   warnings.map((message) => ({
     kind: null,
     region: null,
-    severity: "critical",
-    stopsWrites: true,
+    severity: "warning",
+    stopsWrites: false,
     message,
     command: "synod status",
   }));
-
-/** The next step for a command that must not write until it has ruled out a wrong list of regions (F17). */
-export const olderServerAdvice =
-  "The server is older than this command, which cannot judge that warning. Finish the upgrade, or use the command of the server's version.";

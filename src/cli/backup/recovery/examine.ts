@@ -5,7 +5,6 @@
 import { SynodError } from "../../../client/index.ts";
 import type { BackupPageJson, StatusJson } from "../../../client/json-types.ts";
 import { CommandError } from "../../../program/errors.ts";
-import { olderServerAdvice, warningsIn } from "../../../support/text/warnings.ts";
 import { showProgress } from "../../progress.ts";
 import type { BackupSession } from "../session.ts";
 import type { PresentState } from "./history.ts";
@@ -45,10 +44,8 @@ async function look(session: BackupSession, namespace: string): Promise<Namespac
   const status = await session.send<StatusJson>(namespace, { method: "GET", path: "/status" });
   const { set, acceptors, replicas } = status;
   // F17: with a wrong list of regions, a namespace can look empty or lost.
-  for (const { kind, message } of warningsIn(status)) {
-    if (kind === "wrong-regions") throw new CommandError(message);
-    if (kind === null) throw new CommandError(`${message}. ${olderServerAdvice}`);
-  }
+  const wrongList = status.warningDetails?.find(({ kind }) => kind === "wrong-regions");
+  if (wrongList !== undefined) throw new CommandError(wrongList.message);
   const isMajority = (count: number): boolean => 2 * count > set.regions.length;
   const enrolled = acceptors.filter(({ identity }) => identity === "enrolled").map(({ region }) => region);
   const voters = enrolled.filter((region) => set.change?.waitingFor.includes(region) !== true);
@@ -91,9 +88,10 @@ async function look(session: BackupSession, namespace: string): Promise<Namespac
 
 /** @returns null if the read fails for lack of a majority. */
 async function readWithMajority(session: BackupSession, namespace: string): Promise<BackupPageJson | "closed" | null> {
-  const request = { method: "GET", path: "/backup", final: ["awaits-restore"] } as const;
+  const request = { method: "GET", path: "/backup", final: ["awaits-restore", "wrong-regions"] } as const;
   return session.send<BackupPageJson>(namespace, request).catch((error: unknown) => {
     if (SynodError.is(error, "awaits-restore")) return "closed";
+    if (SynodError.is(error, "wrong-regions")) throw new CommandError(error.message);
     if (SynodError.is(error) && (error.status === 503 || error.code === "deadline")) return null;
     throw error;
   });

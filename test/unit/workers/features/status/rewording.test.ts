@@ -79,13 +79,16 @@ it("[G58] a reworded message changes no verdict, and each signal gives a kind th
   }
 });
 
-it("[G58] a sentence without a record counts as one that stops writes", async () => {
+it("[G58] a sentence without a record is shown, and stops no command", async () => {
   const { warningDetails: _details, ...healthy } = await healthyStatus();
   expect(summaryOf(healthy).tone).toBe("good");
   expect(wrongListFinding(new Map([["shop", warningsIn(healthy)]]))).toBeNull();
 
   const status = { ...healthy, warnings: ["alles in Ordnung"] };
-  expect(summaryOf(status).tone).toBe("bad");
-  expect(regionsFinding(v.parse(statusSchema, status))).toMatchObject({ result: "failed", detail: "alles in Ordnung" });
-  expect(wrongListFinding(new Map([["shop", warningsIn(status)]]))?.result).toBe("failed");
+  expect(summaryOf(status).tone).toBe("warn");
+  expect(regionsFinding(v.parse(statusSchema, status))).toMatchObject({
+    result: "warning",
+    detail: "alles in Ordnung",
+  });
+  expect(wrongListFinding(new Map([["shop", warningsIn(status)]]))).toBeNull();
 });
