@@ -49,7 +49,7 @@ async function onTerminal(line: string, token: string): Promise<{ code: number |
   return { code, text: stdout.replaceAll("\r\n", "\n") };
 }
 
-const paused = "  warning: 1 job waits. The queue mail is paused\n    synod queue resume mail\n";
+const paused = "  warning: 1 job waits. The queue mail is paused\n    synod queue jobs --state waiting mail\n";
 const filtered = "This list is filtered: it has only what the API token may read.\n";
 
 itOnTerminal("status lists a new warning before old dead jobs", async () => {
