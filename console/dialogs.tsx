@@ -10,7 +10,7 @@ import { address, go, linkTo, serverUrl, sharesOrigin } from "./state/address.ts
 import { idOfToken } from "./state/api.ts";
 import { capitalized } from "./state/format.ts";
 import { useJson } from "./state/resource.ts";
-import { choose, session, settings } from "./state/settings.ts";
+import { choose, settings } from "./state/settings.ts";
 import { signIn } from "./state/sign-in.ts";
 
 export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly refusal: string }): VNode {
@@ -26,9 +26,7 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
       (error: Error) => setFailure(withTokenHint(error.message, "")),
     );
   };
-  // The first visit has no token. The server's 401 then advises a header, which is no error to show in a browser.
-  const isExpected = session.value.token === null && refusal.includes("Authorization");
-  const reason = failure ?? (isExpected ? "" : refusal);
+  const reason = failure ?? refusal;
   return (
     <main class="sign-in">
       <Form class="panel form" submit={submit}>

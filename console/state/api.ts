@@ -2,7 +2,7 @@
  * Requests of the console. Each is sent once, so that the user sees a
  * failure at once. Polling repeats reads, and the user repeats writes.
  */
-import { invalid, SynodError, withTokenHint } from "../../src/client/error.ts";
+import { SynodError, withTokenHint } from "../../src/client/error.ts";
 import type { CurrentTokenJson } from "../../src/client/json-types.ts";
 import { newIdentity } from "../../src/client/transport/identity.ts";
 import { keepDigits } from "../../src/support/json/json-numbers.ts";
@@ -45,7 +45,9 @@ export const transportOf = (): Connection => new Connection(currentToken(), addr
 /** Turns any failure into a `SynodError`, and asks for another API token after a 401. */
 export function failureOf(error: unknown): SynodError {
   if (!SynodError.is(error)) return new SynodError("internal", String(error));
-  if (error.status === 401) session.update({ refusal: withTokenHint(error.message, "") });
+  // The first visit has no token. Synod's refusal is then no error to show.
+  const isExpected = error.code === "unauthorized" && session.value.token === null;
+  if (error.status === 401) session.update({ refusal: isExpected ? "" : withTokenHint(error.message, "") });
   return error;
 }
 
@@ -91,9 +93,6 @@ async function sendOnce<Json>(
   signal?: AbortSignal,
   served?: (headers: Headers) => void,
 ): Promise<Json> {
-  // The browser would remove a path segment `.` or `..`, and send the request to another route.
-  if (/^[^?]*\/\.\.?([/?]|$)/.test(path))
-    throw invalid("a URL cannot contain the name . or .., so the console cannot change it");
   const transport = new Connection(token ?? currentToken(), isGlobal ? "default" : address.value.namespace);
   const deadline = AbortSignal.timeout(timeoutMs);
   try {
@@ -103,6 +102,8 @@ async function sendOnce<Json>(
       body: body ?? null,
       signal: AbortSignal.any([deadline, signal ?? deadline]),
     });
+    // A redirect can turn a POST into a GET, whose success would pass for that of the write.
+    if (response.redirected && method !== "GET") throw transport.foreign(response);
     if (response.ok || response.status === 404) served?.(response.headers);
     return (await jsonWithDigits(transport, response)) as Json;
   } catch (error) {

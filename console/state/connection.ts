@@ -2,7 +2,7 @@
  * Sends single requests to Synod, and turns each failure into a `SynodError`. The library's `Transport` does that too,
  * but its retries and its code for other runtimes would be an eighth of the console's size.
  */
-import { problem, SynodError } from "../../src/client/error.ts";
+import { invalid, problem, SynodError } from "../../src/client/error.ts";
 import { pageSummary, proxyAdvice, redirectAdvice } from "../../src/client/errors/intermediaries.ts";
 import { tooLargeStatuses, type ResponseHead } from "../../src/client/errors/intermediaries.ts";
 import { Lifetime } from "../../src/client/lifetime/limited.ts";
@@ -24,8 +24,11 @@ export class Connection implements EventTransport {
     this.#headers = token === null ? {} : { authorization: `Bearer ${token}` };
   }
 
-  /** @throws {SynodError} `network`, or the reason of the signal. */
+  /** @throws {SynodError} `invalid-argument`, `network`, or the reason of the signal. */
   async open(path: string, init: RequestInit & { readonly signal: AbortSignal }): Promise<Response> {
+    // The browser would remove a path segment `.` or `..`, and send the request to another route or namespace.
+    if (/^[^?]*\/\.\.?([/?]|$)/.test(this.#base + path))
+      throw invalid("a URL cannot contain the name . or .., so the console cannot change it");
     const headers = { ...this.#headers, ...(init.headers as Readonly<Record<string, string>> | undefined) };
     try {
       // The browser's cache must neither store data nor replace a request.

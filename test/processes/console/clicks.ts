@@ -67,6 +67,9 @@ it("adds once for the system's double click and for a held key, and confirms no 
   await shows("11");
   await page.mouse.down({ clickCount: 2 });
   await page.mouse.up({ clickCount: 2 });
+  // A write of the second click would have left before this request.
+  await page.evaluate(async () => (await fetch("/time")).text());
+  expect(writesOf(fixture)).toHaveLength(1);
   await page.keyboard.down("Enter");
   await shows("12");
   await page.keyboard.down("Enter");

@@ -278,7 +278,7 @@ export const workflowRoutes: readonly Served[] = [
 export const noWorkflow = (workflow: string, headers: Readonly<Record<string, string>>, fault?: string): Problem =>
   new Problem(
     "workflow-not-found",
-    fault ?? `there is no workflow ${workflow}: PUT /workflows/${workflow} defines it`,
+    fault ?? `there is no workflow ${workflow}: check its name and the namespace, or define it first`,
     {
       headers,
     },
