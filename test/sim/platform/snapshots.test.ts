@@ -167,7 +167,13 @@ it("[L35] loads that crash their replica become rare, and /status and /attention
   const warning = `the replica in weur has failed ${episode.starts} times to catch up`;
   expect(await warnings()).toContain(warning);
   const message: unknown = expect.stringContaining(warning);
-  expect(await items()).toContainEqual({ kind: "server", severity: "warning", message, command: "synod status" });
+  expect(await items()).toContainEqual({
+    kind: "server",
+    severity: "warning",
+    warningKind: "failed-loads",
+    message,
+    command: "synod status",
+  });
   crashes = false;
   await episode.expectCaughtUp(600_000);
   await stage.pass(1_000);

@@ -31,10 +31,10 @@ describe("the set of a namespace", () => {
     deployment.down.add("apac");
     const { json } = await deployment.gateway("weur").must("GET /status");
     expect(json["set"]).toEqual({ epoch: 1, regions: five, lost: ["weur"], silent: ["apac"], change: null });
-    expect(json["warnings"]).toContainEqual(expect.stringContaining("`synod regions replace weur`"));
+    expect(json["warnings"]).toContainEqual(expect.stringContaining("`synod regions replace weur --namespace n`"));
     for (const region of ["enam", "eeur"]) deployment.wipe(region);
     expect((await gateway.must("GET /status")).json["warnings"]).toContainEqual(
-      expect.stringContaining("`synod recover DIR`"),
+      expect.stringContaining("`synod recover DIR --namespace n`"),
     );
   });
 
