@@ -2,8 +2,9 @@
  * Finds a namespace that serves nothing although all its objects answer, as when a bug stops every replica at the same
  * write. Only a linearizable read shows that. Upholds G58.
  */
+import { limits } from "../../../../src/support/limits.ts";
 import { quoted, warning, withNamespace, type Warning } from "../../../../src/support/text/warnings.ts";
-import type { RequestContext } from "../../../context.ts";
+import { within, type RequestContext } from "../../../context.ts";
 import { actingAs } from "../../../http/permissions/permit.ts";
 import { system } from "../../../http/permissions/principal.ts";
 import { Problem } from "../../../http/responses/problems.ts";
@@ -24,12 +25,16 @@ export async function stallWarnings(context: RequestContext, status: Status): Pr
     return [];
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
-    const remedy =
-      'If the Worker\'s log has "replica stops", report that line as a bug, and deploy a version without it. ' +
-      `No data is lost, so do not recover or restore. ${quoted("synod status", context.namespace)} shows each region`;
-    const message = `reads and writes fail, although a majority of the regions answers: ${error.message}. ${remedy}`;
-    return [warning("stalled", message, { command: withNamespace("synod status", context.namespace) })];
+    return [stalled(context, error.message)];
   }
+}
+
+function stalled({ namespace }: RequestContext, cause: string): Warning {
+  const remedy =
+    'If the Worker\'s log has "replica stops", report that line as a bug, and deploy a version without it. ' +
+    `No data is lost, so do not recover or restore. ${quoted("synod status", namespace)} shows each region`;
+  const message = `reads and writes fail, although a majority of the regions answers: ${cause}. ${remedy}`;
+  return warning("stalled", message, { command: withNamespace("synod status", namespace) });
 }
 
 /**
@@ -38,5 +43,9 @@ export async function stallWarnings(context: RequestContext, status: Status): Pr
  */
 export async function suspectedStallWarnings(context: RequestContext, status: Status): Promise<readonly Warning[]> {
   const applied = mostAdvanced(status.replicas)?.applied ?? 0;
-  return status.acceptors.some(({ lastVoted = 0 }) => lastVoted > applied) ? stallWarnings(context, status) : [];
+  if (!status.acceptors.some(({ lastVoted = 0 }) => lastVoted > applied)) return [];
+
+  const ms = limits.requests.stallReadMs;
+  const found = await within(context, ms, stallWarnings(context, status));
+  return found ?? [stalled(context, `a read got no answer within ${ms / 1000} s`)];
 }

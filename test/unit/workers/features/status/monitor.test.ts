@@ -1,6 +1,7 @@
 /** Causes each incident in a deployment on virtual time, and polls `/monitor` before, during and after it. */
 import { expect, it, onTestFinished } from "vitest";
 import type { AttentionJson, StatusJson } from "../../../../../src/client/json-types.ts";
+import { sharingLimits } from "../../../../../src/support/limits/sharing.ts";
 import { noteFailure } from "../../../../../workers/adapters/exhausted-limits.ts";
 import { digestAtOnce } from "../../../../support/gateway/http.ts";
 import { setUp } from "../../../backup/operator.ts";
@@ -254,6 +255,45 @@ it("[G58] a full quota is critical for every signal, and ranks above a dead job"
     ],
   });
   await expectVerdict(site, null, /are refused/);
+});
+
+it("[G58] the status and the list report a write that never ends, before the library gives up the request", async () => {
+  const site = new Site();
+  await site.must("PUT /ns/n/kv/a", "1");
+  site.hang(({ region }) => region === "weur");
+  const { fate } = site.deployment;
+  site.deployment.fate = (call) => (call.by === "replica" && call.to.namespace === "n" ? "reply-lost" : fate(call));
+  await expect(site.must("PUT /ns/n/kv/a", "2")).rejects.toThrow('"status":503');
+  for (const route of ["status", "attention"]) {
+    const { text, tookMs } = await site.poll(`GET /ns/n/${route}`, null);
+    expect(text, route).toContain('"stalled"');
+    expect(tookMs, route).toBeLessThan(sharingLimits.attemptMs);
+  }
+});
+
+it("[G58] the status of an idle namespace costs no round of votes", async () => {
+  const site = new Site();
+  await site.must("PUT /ns/n/kv/a", "1");
+  await site.idle(60_000);
+  const ports: string[] = [];
+  site.loses = ({ by, to, port }) => by === "replica" && to.namespace === "n" && ports.push(port) < 0;
+  await site.must("GET /ns/n/status");
+  expect(ports).toEqual([]);
+});
+
+it("[G58] the monitor stays quiet if only its first read fails", async () => {
+  const site = new Site();
+  await site.must("PUT /ns/n/kv/a", "1");
+  await site.idle(60_000);
+  // A read asks each replica once.
+  let reads = 0;
+  site.loses = ({ by, to, message }) => {
+    if (to.namespace !== "n") return false;
+    if (by === "gateway" && message.includes("linearizable")) reads += 1;
+    return by !== "gateway" && reads <= first.length;
+  };
+  expect(await site.must("GET /ns/n/monitor")).toEqual({ reasons: [] });
+  expect(reads).toBeGreaterThan(first.length);
 });
 
 it("a new deployment stays quiet while one region hangs", async () => {
