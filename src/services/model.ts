@@ -150,6 +150,11 @@ export interface Registration {
   readonly indexed: boolean;
   /** True if the client named no region. An existing instance keeps its region, and a new one gets `record.region`. */
   readonly keepsRegion?: boolean;
+  /**
+   * Set if the owner in `record` may change only its own instance, or one that listens at this address and port. That
+   * instance keeps its owner (SPEC S35).
+   */
+  readonly ifOwn?: { readonly listensAt: string | undefined };
   /** Stored checks that `record` does not list stay, except those in `dropped`. */
   readonly keepsChecks?: boolean;
   readonly dropped?: readonly CheckName[];

@@ -25,13 +25,14 @@ export interface Renewed {
 const testPauseMs = 800;
 
 export class Renewal {
-  readonly #renewed: Renewed;
+  #renewed: Renewed;
   readonly #controller = new AbortController();
   readonly #forget: () => void;
   readonly #stopFollowing: () => void;
   #sent: Moment;
   #isExpired = false;
   #isOver = false;
+  #isRenewing = false;
   /** Why the last renewal failed, if it did. */
   #lastError: unknown;
   #cancelExpiry = (): void => undefined;
@@ -51,6 +52,10 @@ export class Renewal {
   /** Aborts when `end` is called. */
   get signal(): AbortSignal {
     return this.#controller.signal;
+  }
+
+  get ttlMs(): number {
+    return this.#renewed.ttlMs;
   }
 
   /** What is left of `trustedMs` since the last renewal. */
@@ -74,6 +79,17 @@ export class Renewal {
     this.#isExpired = false;
     this.#lastError = undefined;
     this.#watch();
+  }
+
+  /** Changes the time to live, and trusts all of it. The next renewal is due after a third of the new time. */
+  retime(ttlMs: number): void {
+    if (this.#isOver || ttlMs === this.#renewed.ttlMs) return;
+    this.#renewed = { ...this.#renewed, ttlMs, trustedMs: ttlMs };
+    this.#watch();
+    // A renewal in progress plans the next one itself.
+    if (this.#isRenewing) return;
+    this.#cancelRenewal();
+    this.#renewAfter(this.#dueMs);
   }
 
   /** Stops renewing and aborts the signal. If called again, the signal keeps the first reason. */
@@ -109,6 +125,7 @@ export class Renewal {
 
   async #renew(): Promise<void> {
     if (this.signal.aborted) return;
+    this.#isRenewing = true;
     try {
       await this.#renewed.renew();
       this.#renewAfter(this.#dueMs);
@@ -117,5 +134,6 @@ export class Renewal {
       // Errors that are not retryable are retried too, but more slowly: even a wrong API token may be corrected.
       this.#renewAfter(SynodError.is(error) && error.retryable ? backOff(3) : this.#renewed.ttlMs / 10);
     }
+    this.#isRenewing = false;
   }
 }

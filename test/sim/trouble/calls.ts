@@ -243,6 +243,9 @@ const services = [
     },
     { isHeld: isRegistered },
   ),
+  callsOn(given.registration, {
+    "registration.update": (registration, options) => registration.update({ meta: { load: "7" }, ...options }),
+  }),
   callsOn(
     given.registration,
     {

@@ -1,4 +1,4 @@
-/** A client that registers the same instance again, as it does to publish a new load. */
+/** A client that updates its registration, or registers the same instance again. */
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Registration, Synod } from "../../../src/client/index.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
@@ -78,5 +78,153 @@ describe("[S15] a client that registers an instance again", () => {
     const second = register(synod, "2");
     expect(await laterLoad(synod)).toBe("2");
     expect([await (await second).release(), await laterLoad(synod)]).toEqual([true, null]);
+  });
+});
+
+describe("[S35] registration.update", () => {
+  const stored = async (synod: Synod) => synod.service("web").instance("web-1");
+  const place = { instance: "web-1", address: "10.0.0.1", port: 80 };
+
+  /** Counts the requests by their method. */
+  function counting(inner: Network = async (_, send) => send()) {
+    const sent = { PUT: 0, POST: 0 };
+    const network: Network = async (request, send) => {
+      if (request.method === "PUT" || request.method === "POST") sent[request.method] += 1;
+      return inner(request, send);
+    };
+    return { sent, network };
+  }
+
+  it("changes only the given fields, and keeps maintenance and the states of checks", async () => {
+    const synod = deployment()();
+    const checks = [
+      { kind: "ttl", id: "beat", ttl: 600 },
+      { kind: "plain", id: "disk", status: "passing" },
+    ] as const;
+    const registration = await synod.register("web", { ...place, tags: ["a"], meta: { old: "1" }, checks });
+    const service = synod.service("web");
+    await service.report("web-1", "beat", { status: "passing" });
+    await service.report("web-1", "disk", { status: "critical" });
+    await service.maintenance("web-1", "a new disk");
+    const before = await stored(synod);
+
+    await registration.update({ meta: { load: "2" }, tags: undefined });
+    await registration.update({ weights: { passing: 5, warning: 1 } });
+    const changed = { meta: { load: "2" }, weights: { passing: 5, warning: 1 } };
+    const anyRevision = {
+      modRevision: expect.any(Number) as number,
+      index: expect.any(Number) as number,
+      revision: expect.any(Number) as number,
+    };
+    expect(await stored(synod)).toEqual({ ...before, ...changed, ...anyRevision });
+    expect(before?.checks.map(({ status }) => status).toSorted()).toEqual(["critical", "critical", "passing"]);
+  });
+
+  it("merges the updates that wait, in their order, and keeps one loop of renewals", async () => {
+    const { sent, network } = counting(delaying(2, "request"));
+    const synod = deployment()(network);
+    const registration = await register(synod, "0");
+    const first = registration.update({ meta: { load: "1" }, ttl: 60 });
+    await within(100, first);
+    const later = Array.from({ length: 50 }, async (_, at) =>
+      registration.update({ meta: { load: `${at + 2}` }, ttl: 15 }),
+    );
+    await within(1_000, Promise.all([first, ...later, registration.update({ tags: ["a"] })]));
+    expect([await laterLoad(synod), (await stored(synod))?.tags, sent]).toEqual(["51", ["a"], { PUT: 3, POST: 12 }]);
+    expect([await registration.release(), vi.getTimerCount()]).toEqual([true, 0]);
+  });
+
+  it("forgets a refused update, and applies the others that waited with it", async () => {
+    const client = deployment();
+    const registration = await register(client(), "1");
+    const updates = [{ meta: { load: "2" } }, { tags: ["a", "a"] }].map(async (one) => registration.update(one));
+    expect(await Promise.allSettled(updates)).toMatchObject([
+      { status: "fulfilled" },
+      { reason: { code: "invalid-body" } },
+    ]);
+    await client().service("web").deregister("web-1");
+    expect(await laterLoad(client())).toBe("2");
+  });
+
+  it.each([2, 3])("is not undone by the registration after an expiry, if write %i is late", async (late) => {
+    const client = deployment();
+    const registration = await register(client(delaying(late, "request")), "1");
+    await client().service("web").deregister("web-1");
+    await vi.advanceTimersByTimeAsync(late === 2 ? 10_500 : 9_500);
+    await within(2_000, registration.update({ meta: { load: "2" } }));
+    await within(2_000, registration.update({ tags: ["a"] }));
+    expect([await laterLoad(client()), await registration.release()]).toEqual(["2", true]);
+  });
+
+  it("restores an instance that is gone, and says so", async () => {
+    const [synod, onState] = [deployment()(), vi.fn<(state: string) => void>()];
+    const registration = await synod.register("web", { ...place, onState });
+    await registration.update({ tags: ["a"] });
+    await synod.service("web").deregister("web-1");
+    await registration.update({ port: 81 });
+    expect([await stored(synod), onState.mock.calls]).toMatchObject([{ tags: ["a"], port: 81 }, [["registered"]]]);
+    expect(await registration.release()).toBe(true);
+  });
+
+  it("cannot bring the instance back after drain, even with a late request", async () => {
+    const synod = deployment()(delaying(2, "request"));
+    const registration = await register(synod, "1");
+    const update = async (load: string) => registration.update({ meta: { load } }).catch((error: unknown) => error);
+    const sent = update("2");
+    await within(100, sent);
+    const [waiting, drained, late] = [update("3"), registration.drain(), update("4")];
+    expect(await within(5_000, drained)).toBe(true);
+    expect(await Promise.all([sent, waiting, late])).toMatchObject(
+      Array.from({ length: 3 }, () => ({ code: "closed" })),
+    );
+    expect(await laterLoad(synod)).toBeNull();
+  });
+
+  it("renews by a shorter ttl whose confirmation was lost", async () => {
+    let isLosing = false;
+    const { sent, network } = counting(async ({ method }, send) => {
+      const response = await send();
+      if (isLosing && method === "PUT") throw new TypeError("fetch failed");
+      return response;
+    });
+    const synod = deployment()(network, { timeout: 1 });
+    const registration = await register(synod, "1");
+    isLosing = true;
+    expect(await within(1_100, registration.update({ meta: { load: "2" }, ttl: 3 }))).toMatchObject({
+      outcome: "unknown",
+    });
+    const puts = sent.PUT;
+    expect([await laterLoad(synod), sent.PUT, registration.state]).toEqual(["2", puts, "registered"]);
+  });
+
+  it.each(["before", "during"])(
+    "does not take the instance back from a process that registers %s the call",
+    async (when) => {
+      const client = deployment();
+      const old = await register(client(delaying(when === "during" ? 2 : 0, "request")), "1");
+      const succeed = async () => client().register("web", { ...place, port: 81, meta: { load: "new" } });
+      if (when === "before") await succeed();
+      const update = old.update({ meta: { load: "2" } }).catch((error: unknown) => error);
+      if (when === "during") await within(100, update).then(succeed);
+      expect(await within(2_000, update)).toMatchObject({ code: "instance-elsewhere" });
+      expect([await old.release(), await laterLoad(client())]).toEqual([true, "new"]);
+    },
+  );
+
+  it("leaves the removal to the last of the processes that share a port", async () => {
+    const client = deployment();
+    const [first, last] = [await register(client(), "1"), await register(client(), "2")];
+    await first.update({ meta: { load: "3" } });
+    expect([await first.release(), await laterLoad(client()), await last.release()]).toEqual([true, "3", true]);
+  });
+
+  it("is refused once the client has registered the instance again, or with an aborted signal", async () => {
+    const synod = deployment()();
+    const [first, last] = [await register(synod, "1"), await register(synod, "2")];
+    await expect(first.update({ meta: { load: "3" } })).rejects.toMatchObject({ code: "closed" });
+    await expect(last.update({ meta: { load: "4" }, signal: AbortSignal.abort(new Error("stop")) })).rejects.toThrow(
+      "stop",
+    );
+    expect(await laterLoad(synod)).toBe("2");
   });
 });

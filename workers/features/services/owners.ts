@@ -1,4 +1,4 @@
-/** The header `Synod-Registration`, with which a process renews or removes only its own registration (SPEC S15). */
+/** The header `Synod-Registration`, with which a process renews, changes or removes only its own registration (SPEC S15, S35). */
 import { assert } from "../../../src/support/assert.ts";
 import { instanceKey } from "../../../src/services/keys.ts";
 import type { InstanceRecord, InstanceRef, Registration } from "../../../src/services/model.ts";
@@ -34,6 +34,21 @@ export function ownerIn(headers: Headers): Owner | undefined {
   );
 }
 
+/** Restricts a registration to the owner's own instance. @throws {Problem} if the request names no owner. */
+export function onlyIfOwn(owner: Owner | undefined, registration: Registration): Registration {
+  if (owner === undefined) throw new Problem("invalid-header", "ifOwn needs the header Synod-Registration");
+  return { ...registration, ifOwn: { listensAt: owner.listensAt } };
+}
+
+/** True if the registration has `ifOwn`, and its owner could not renew the stored instance. */
+export function isTakenOver({ ref, record, ifOwn }: Registration, stored: InstanceRecord | null): boolean {
+  if (ifOwn === undefined || record.owner === undefined || stored === null) return false;
+  return !isAllowed({ type: "renew", ref, owner: { id: record.owner, ...ifOwn } }, stored);
+}
+
+export const takenOver = ({ instance }: InstanceRef): Problem =>
+  new Problem("instance-elsewhere", `another process has registered the instance ${instance}`);
+
 export const ownedBy = (owner: Owner | undefined, registration: Registration): Registration =>
   owner === undefined ? registration : { ...registration, record: { ...registration.record, owner: owner.id } };
 
@@ -65,8 +80,7 @@ export function replacedIn(
     assert(answer?.result.type === "entry", "a read is answered with its result");
     const record = answer.result.entry === null ? null : decodeInstance(answer.result.entry.value);
     if (record === null || isAllowed(one, record)) continue;
-    const detail = `another process has registered the instance ${one.ref.instance}`;
-    replaced.set(one, new Problem("instance-elsewhere", detail));
+    replaced.set(one, takenOver(one.ref));
   }
   return replaced;
 }

@@ -24,6 +24,7 @@ import { Problem } from "../../http/responses/problems.ts";
 import type { ServiceChange } from "./changes.ts";
 import { allowedIn, armCheckers, checkerUnavailable, isServedBy, type Announced } from "./checkers.ts";
 import { isSame, readStored, recordKeys, registrationsIn, type Stored } from "./stored-keys.ts";
+import { isTakenOver, takenOver } from "./owners.ts";
 import { withPinnedAliases } from "./alias-pins.ts";
 
 /** What an attempt has learned before it computes its commands. */
@@ -47,6 +48,11 @@ export async function prepare(
 ): Promise<readonly (ServiceChange | Problem)[]> {
   const storedKeys = await readStored(context, given, trustsNearest);
   const stored = storedKeys.get;
+  const foreign = registrationsIn(given).find((one) => isTakenOver(one, storedRecord(stored, one.ref)));
+  // S30: a replica that is behind may still have the instance's earlier owner.
+  if (foreign !== undefined && trustsNearest) return prepare(context, given, attempt, false);
+  if (foreign !== undefined) throw takenOver(foreign.ref);
+
   const withAliases = await withPinnedAliases(context, given);
   const requests = withAliases.map((request) => mergeWithStored(request, stored, allowedIn(context.config)));
 

@@ -1,4 +1,4 @@
-/** Programs that register one instance again and again, each time with a new mark. They check G6 and G7. */
+/** Programs that register one instance again and again, and update it, each time with a new mark. They check G6 and G7. */
 import { violated } from "../../violated.ts";
 import type { Program, Stage, Workload } from "../stage.ts";
 import type { TrueChange } from "../truth.ts";
@@ -72,12 +72,30 @@ async function own(stage: Stage, program: Program, confirmed: Confirmed): Promis
     earlier.push(mark);
     confirmed.current = mark;
     await program.sleep(100, 12_000);
-    if (!stage.hasFaults) return;
+    if (stage.hasFaults && rng.pick([true, false])) {
+      // Two updates at once. A failed one may still be applied, and a later write then has an earlier mark again.
+      const marks = [program.mark(), program.mark()];
+      const updates = marks.map(async (next) =>
+        program.call("update", async () => registration.update({ meta: { mark: next } })),
+      );
+      const results = await Promise.all(updates);
+      for (const [at, next] of marks.entries()) {
+        if (!(results[at] instanceof Error)) {
+          replaceEarlier();
+          confirmed.current = next;
+        }
+        earlier.push(next);
+      }
+      await program.sleep(100, 6_000);
+    }
+    // After a failed update, either mark may be stored.
+    if (!stage.hasFaults && earlier.at(-1) === confirmed.current) return;
     confirmed.current = null;
     if (!(await registration.release())) continue;
     world.count("registration-released", mark);
+    const ownMarks = [...earlier];
     replaceEarlier();
-    if (truth.keys(prefix).some((one) => one.mark === mark))
+    if (truth.keys(prefix).some((one) => one.mark !== null && ownMarks.includes(one.mark)))
       violated("G7", `the registration ${mark} exists, although its release was confirmed`);
   }
 }

@@ -89,6 +89,18 @@ export const libraryModes: readonly Twin[] = [
     expected: /\[G7\] the registration .* exists/,
   },
   {
+    name: "forgets-a-confirmed-update",
+    area,
+    rule: "S35",
+    wrong: "After an expiry, the library registers the instance without the changes of its updates.",
+    file: "src/client/services/registration.ts",
+    find: "fields = { ...others, ttl, region };",
+    replace: "fields = { ...fields, region };",
+    check: "library simulation",
+    only: "registrations",
+    expected: /\[G6\] the registration .* came back/,
+  },
+  {
     name: "expires-a-key-without-a-ttl",
     area,
     rule: "G6",

@@ -1,0 +1,57 @@
+/**
+ * Runs the writes of one registration one after another, so that none overtakes an earlier one. Updates that wait are
+ * merged into one write. So a program that updates faster than Synod answers, as in an outage, builds no backlog.
+ */
+import { SynodError } from "../error.ts";
+import { withResolvers } from "../lifetime/limited.ts";
+
+interface Update<Changes> {
+  readonly changes: Changes;
+  readonly resolve: () => void;
+  readonly reject: (reason: unknown) => void;
+}
+
+export class UpdateQueue<Changes extends object> {
+  readonly #write: (changes: Changes) => Promise<void>;
+  readonly #waiting: Update<Changes>[] = [];
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(write: (changes: Changes) => Promise<void>) {
+    this.#write = write;
+  }
+
+  /** Resolves when all writes so far have ended. Never rejects. */
+  get idle(): Promise<unknown> {
+    return this.#last;
+  }
+
+  /** Runs `work` when all writes so far have ended. */
+  async inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+    const result = this.#last.then(work);
+    this.#last = result.catch(() => undefined);
+    return result;
+  }
+
+  /** Resolves when a write with these changes is confirmed. */
+  async add(changes: Changes): Promise<void> {
+    const { promise, resolve, reject } = withResolvers<void>();
+    this.#waiting.push({ changes, resolve, reject });
+    if (this.#waiting.length === 1) void this.inTurn(async () => this.#writeTogether(this.#waiting.splice(0)));
+    return promise;
+  }
+
+  async #writeTogether(updates: readonly Update<Changes>[]): Promise<void> {
+    try {
+      await this.#write(updates.reduce((merged, { changes }) => ({ ...merged, ...changes }), {} as Changes));
+      for (const { resolve } of updates) resolve();
+    } catch (error) {
+      // A mistake in one update must not fail the others.
+      const mayBeOfOne =
+        updates.length > 1 && SynodError.is(error) && error.outcome === "not-applied" && !error.retryable;
+      for (const update of updates) {
+        if (mayBeOfOne) await this.#writeTogether([update]);
+        else update.reject(error);
+      }
+    }
+  }
+}
