@@ -196,7 +196,7 @@ groups:
 
       # A queue that is new to Prometheus counts from 0, so older dead jobs also fire in Prometheus's first hour.
       - alert: SynodJobsDied
-        # Remedy: Read their errors in the [console](../guides/console.md).
+        # Remedy: Read their errors in the [console](../operating/monitoring.md).
         expr: |
           last_over_time(synod_queue_jobs{state="dead"}[3m]) > min_over_time(synod_queue_jobs{state="dead"}[1h])
           or (last_over_time(synod_queue_jobs{state="dead"}[3m]) > 0 unless last_over_time(synod_queue_jobs{state="dead"}[1h] offset 1h))
@@ -206,7 +206,7 @@ groups:
 
       # Fires while the jobs still have attempts left. A few failures in a quiet queue are normal.
       - alert: SynodAttemptsFailing
-        # Remedy: Open the queue in the [console](../guides/console.md).
+        # Remedy: Open the queue in the [console](../operating/monitoring.md).
         expr: |
           increase(synod_queue_attempts_failed_total[15m]) > increase(synod_queue_jobs_done_total[15m])
           and increase(synod_queue_attempts_failed_total[15m]) > 10

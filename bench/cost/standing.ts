@@ -9,7 +9,7 @@ import type { Gateways } from "../../test/sim/cost/deployment.ts";
 import { priceStandingUse, standingUses, type StandingCost, type StandingUse } from "../../test/sim/cost/standing.ts";
 import { markdownOf, print, printTable } from "../../test/support/measuring/report.ts";
 
-const page = new URL("../../docs/operating/cost.md", import.meta.url);
+const page = new URL("../../docs/operating/cost-and-speed.md", import.meta.url);
 const block = /^(<!-- measured: standing -->)$[^]*?^(<!-- end -->)$/m;
 
 const bill = ({ dollars }: StandingCost): string => `$${dollars.toFixed(dollars < 10 ? 2 : 0)}`;
@@ -34,7 +34,7 @@ function writeTable(costs: ReadonlyMap<string, Readonly<Record<Gateways, Standin
     page,
     text.replace(block, (_, start: string, end: string) => [start, table, end].join("\n\n")),
   );
-  print("The table in docs/operating/cost.md is up to date.");
+  print("The table in docs/operating/cost-and-speed.md is up to date.");
 }
 
 /** @param chosen names of uses. Without any, all are priced, and the manual gets their table. */

@@ -20,7 +20,7 @@ export interface Part {
 /** Six rounds give each pair of a leader and a follower once. */
 export const outageRounds = 6;
 
-const performancePage = "docs/operating/performance.md";
+const performancePage = "docs/operating/cost-and-speed.md";
 const ratesPage = "docs/internals/rates.md";
 const pages = [
   performancePage,

@@ -1,4 +1,4 @@
-/** The tables of docs/reference/permissions.md, from the declarations of all APIs. */
+/** The tables of docs/reference/tokens.md, from the declarations of all APIs. */
 import { permissions as consul } from "../../workers/compat/consul/permissions.ts";
 import { calls, probes, type EtcdPermission } from "../../workers/compat/etcd/permissions.ts";
 import type { Need } from "../../workers/http/routing/permissions.ts";

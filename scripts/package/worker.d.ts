@@ -9,7 +9,7 @@ import type { Binding, HasHandlers, JobFailure, JobHandlers, ScheduleClient, Ste
 
 /**
  * The variables and bindings that Synod reads from the Worker's `env`. Further variables are listed in
- * docs/reference/settings.md.
+ * docs/reference/worker-and-settings.md.
  */
 export interface SynodBindings {
   /** The root token, which is the secret that may do everything. Upload it with `wrangler deploy --secrets-file`. */

@@ -68,7 +68,7 @@ describe.skipIf(!installed)("etcdctl", () => {
   });
 
   it("prints what the guide shows", async () => {
-    const page = "docs/guides/etcd.md";
+    const page = "docs/reference/etcd.md";
     const synod = await servedSynod();
     undo.push(synod.stop);
     const bridge = await startBridge(synod.url);

@@ -92,7 +92,7 @@ async function checkWrangler(project: string): Promise<void> {
 
 async function checkVite(project: string): Promise<void> {
   configureFor(project, "@cloudflare/vite-plugin");
-  for (const { text } of blocksOf("docs/guides/other-tools.md")) {
+  for (const { text } of blocksOf("docs/guides/frameworks.md")) {
     const path = text.split(/\s/)[1];
     if (path === "vite.config.js" || path === ".dev.vars") write(project, { [path]: text });
   }

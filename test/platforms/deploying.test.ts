@@ -87,7 +87,7 @@ describe.each([
     const { vite, "@cloudflare/vite-plugin": plugin } = otherTools.devDependencies;
     await shell(app, `pnpm add --save-dev vite@${vite} @cloudflare/vite-plugin@${plugin}`, online);
     write(app, {
-      ...filesOf("docs/guides/other-tools.md", ["vite.config.js"]),
+      ...filesOf("docs/guides/frameworks.md", ["vite.config.js"]),
       "package.json": read("package.json").replace('"scripts": {', '$& "build": "vite build",'),
     });
 

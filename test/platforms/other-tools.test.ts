@@ -1,4 +1,4 @@
-/** Runs the files of docs/guides/other-tools.md with the packed package and the real tools. Needs the npm registry. */
+/** Runs the files of docs/guides/frameworks.md with the packed package and the real tools. Needs the npm registry. */
 import { randomBytes } from "node:crypto";
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
@@ -31,7 +31,7 @@ await run(project, ["npm", "install", tarball], env);
 const fromGuide = (...paths: readonly string[]): Files =>
   Object.fromEntries(
     paths.map((path) => {
-      const block = blocksOf("docs/guides/other-tools.md").find(({ text }) => text.split(/\s/)[1] === path);
+      const block = blocksOf("docs/guides/frameworks.md").find(({ text }) => text.split(/\s/)[1] === path);
       if (block === undefined) throw new Error(`the guide has no file ${path}`);
       return [path, block.text];
     }),

@@ -22,9 +22,9 @@ import {
 } from "./teams/pages.ts";
 import { offline, online, requestedPackages, shell, warningsIn } from "./teams/user.ts";
 
-const toolsPage = "docs/guides/other-tools.md";
+const toolsPage = "docs/guides/frameworks.md";
 const testingPage = "docs/guides/testing.md";
-const referencePage = "docs/reference/worker.md";
+const referencePage = "docs/reference/worker-and-settings.md";
 
 const api = await mockCloudflareApi();
 afterAll(api.stop);

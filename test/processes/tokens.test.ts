@@ -38,7 +38,7 @@ async function createToken(url: string, name: string, settings: object = {}): Pr
 }
 
 describe.concurrent("a server with SYNOD_TOKEN", () => {
-  it.for(["docs/guides/tokens.md", "docs/guides/ci-tokens.md"])("prints what %s shows", async (page, { expect }) => {
+  it.for(["docs/guides/tokens.md", "docs/guides/tokens.md"])("prints what %s shows", async (page, { expect }) => {
     const library = JSON.stringify(resolve(import.meta.dirname, "../../src/client/index.ts"));
     if (page === "docs/guides/tokens.md") saveProgram(page, "orders.ts", directory, { '"synod"': library });
     const options = { url: server.url, env: { SYNOD_TOKEN: root, NO_PROXY: "*" } };

@@ -25,7 +25,7 @@ beforeAll(async () => {
 afterAll(async () => Promise.all([server.stop(), issuer.stop()]));
 
 const blockWith = (text: string): string =>
-  ["docs/guides/ci-tokens.md", "docs/reference/tokens.md"].flatMap(blocksOf).find((block) => block.text.includes(text))
+  ["docs/guides/tokens.md", "docs/reference/tokens.md"].flatMap(blocksOf).find((block) => block.text.includes(text))
     ?.text ?? expect.fail(text);
 
 /** `synod` is the built command. The options of bash are those of a GitHub runner. */

@@ -8,7 +8,7 @@ rmSync(directory, { recursive: true, force: true });
 mkdirSync(directory);
 for (const file of globSync("*.test.ts", { cwd: import.meta.dirname })) {
   const name = basename(file, ".test.ts");
-  const recipe = blocksOf(`docs/guides/${name}.md`).find(({ kind }) => kind === "ts");
-  if (recipe === undefined) throw new Error(`docs/guides/${name}.md has no TypeScript block`);
+  const recipe = blocksOf(`examples/${name}.md`).find(({ kind }) => kind === "ts");
+  if (recipe === undefined) throw new Error(`examples/${name}.md has no TypeScript block`);
   writeFileSync(join(directory, `${name}.ts`), recipe.text);
 }

@@ -5,7 +5,7 @@ import { blocksOf } from "../../processes/support/manual-page.ts";
 import { root, type Files } from "../project.ts";
 
 export const deployingPage: string = "docs/operating/deploying.md";
-export const environmentsPage: string = "docs/guides/environments.md";
+export const environmentsPage: string = "docs/guides/worker.md";
 
 /** @returns the first block of code that contains this text. */
 export function blockOf(page: string, part: string | RegExp): string {

@@ -36,7 +36,7 @@ async function newServer(options?: Parameters<typeof servedSynod>[0]): Promise<s
 const onlyBackupIn = (path: string): string => join(directory, path, readdirSync(join(directory, path))[0] ?? "");
 
 it("the commands of the manual print what it says", async () => {
-  for (const page of ["docs/operating/backup.md", "docs/reference/backup.md"])
+  for (const page of ["docs/operating/backup.md", "docs/reference/backup-format.md"])
     await typeSession({ command, directory, url: url() }, sessionsOf(page, "server").flat());
   const recorded = async () => ((await call(`${url()}/status`)).json["backup"] as object | null) ?? null;
   expect(await eventually("the record", recorded)).toMatchObject({ last: { revision: 2, by: "command" } });
@@ -45,7 +45,7 @@ it("the commands of the manual print what it says", async () => {
 it("the manual's commands undo each mistake, and so does the command that a restore prints", async () => {
   const shell = { command, directory: join(directory, "ada's $HOME"), url: await newServer() };
   mkdirSync(shell.directory);
-  const pages = ["docs/operating/undoing-a-mistake.md", "docs/operating/operations.md"];
+  const pages = ["docs/operating/troubleshooting.md", "docs/operating/troubleshooting.md"];
   const sessions = pages.flatMap((page) => sessionsOf(page, "server").flat());
   const printed = await typeSession(shell, sessions);
   const undo = /synod restore .*synod-replaced\/default.*/.exec(printed.join(""))?.[0] ?? "";
@@ -87,7 +87,7 @@ it("[Y27] a copy pushes no job of its original until it is resumed, and a restor
 });
 
 it("the manual's commands for exporting and moving keys print what it says", async () => {
-  const examples = sessionsOf("docs/operating/moving-keys.md", "server").flat();
+  const examples = sessionsOf("docs/operating/namespaces.md", "server").flat();
   expect(await typeSession({ command, directory, url: await newServer() }, examples)).toHaveLength(examples.length);
 });
 

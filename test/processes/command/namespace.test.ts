@@ -50,7 +50,7 @@ async function readToEnd(stream: AsyncIterable<unknown>): Promise<readonly unkno
 }
 
 it("the manual's commands for deleting print what it says", async () => {
-  await typeSession({ command, directory, url: url() }, sessionsOf("docs/operating/deleting.md", "server").flat());
+  await typeSession({ command, directory, url: url() }, sessionsOf("docs/operating/namespaces.md", "server").flat());
 });
 
 it("deletes only the confirmed argument, and lists the API tokens that name it", async () => {

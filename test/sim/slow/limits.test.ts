@@ -1,4 +1,4 @@
-/** The table "Where slow becomes down" of `docs/reference/limits.md`. Time is virtual. */
+/** The table "Where slow becomes down" of `docs/reference/guarantees-and-limits.md`. Time is virtual. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { slowCommits } from "../faults/disks.ts";

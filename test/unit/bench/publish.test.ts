@@ -66,7 +66,7 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
   const around = (text = ""): string => text.replaceAll(/^<!-- measured:[^]*?^<!-- end -->/gm, "");
   for (const [path, text] of files) if (path.endsWith(".md")) expect(around(text)).toBe(around(readPage(path)));
   expect(files.get("docs/internals/rates.md")).toContain("library -->\n\n| Name |\n|---|\n| $& library |\n\n<!-- end");
-  expect(files.get("docs/operating/performance.md")).toContain("commit abc");
+  expect(files.get("docs/operating/cost-and-speed.md")).toContain("commit abc");
   for (const figures of [
     "western Europe | **95 ms** | 160 ms |",
     "region hangs | **0.50 s** | 1.5 s |",
@@ -91,7 +91,7 @@ test("a part that runs alone replaces only its table, and names its run", () => 
 });
 
 test("only tables that follow each other share the note on their run", () => {
-  const page = "docs/operating/performance.md";
+  const page = "docs/operating/cost-and-speed.md";
   const { proposals, cold, "distant-lookups": distant } = tables;
   const part = { conditions, wasBusy: false, report: { tables: { proposals, "distant-lookups": distant, cold } } };
   const text = filesOfPart("some", part, readPage).get(page) ?? "";
@@ -112,7 +112,7 @@ test("the part on latency redraws its chart if it runs alone", () => {
 });
 
 test("the README repeats the figures of the pages on performance and on rates", () => {
-  const page = readPage("docs/operating/performance.md");
+  const page = readPage("docs/operating/cost-and-speed.md");
   expect(readPage("README.md")).toContain(headlineOf(page, readPage("docs/internals/rates.md")));
   expect([...filesOfReadme(readPage)]).toEqual([["README.md", readPage("README.md")]]);
   const timesIn = (chart: string): readonly string[] => chart.match(/>\d+ ms</g) ?? [];

@@ -9,13 +9,13 @@ const git = (...args: string[]): readonly string[] =>
   execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim().split("\n");
 
 it("each staging environment of the guide empties the routes that it would inherit", () => {
-  const page = readFileSync(join(root, "docs/guides/environments.md"), "utf8");
+  const page = readFileSync(join(root, "docs/guides/worker.md"), "utf8");
   const firstEntries = [...page.matchAll(/"staging": \{\s*("\w+": \[\]|.*)/g)].map(([, entry]) => entry);
   expect(firstEntries).toEqual(Array.from({ length: 3 }, () => '"routes": []'));
 });
 
 it("each staging environment with a Synod empties the crons, whose backups would fail without a bucket", () => {
-  const page = readFileSync(join(root, "docs/guides/environments.md"), "utf8");
+  const page = readFileSync(join(root, "docs/guides/worker.md"), "utf8");
   const crons = [...page.matchAll(/"staging": \{[^`]*/g)].map(([entries]) =>
     entries.includes('"triggers": { "crons": [] }'),
   );

@@ -15,7 +15,9 @@ it("declares the same classes as the manual's form with exports", () => {
   const classes = namesIn(read("workers/gateway.ts"), /\w+(?= \} from "\.\/objects\/)/g);
   expect(classes).toContain("Replica");
   expect(namesIn(config, /(?<=new_sqlite_classes = .*")\w+/g)).toEqual(classes);
-  expect(namesIn(read("docs/reference/settings.md"), /^\w+(?= = \{ type = "durable-object")/gm)).toEqual(classes);
+  expect(namesIn(read("docs/reference/worker-and-settings.md"), /^\w+(?= = \{ type = "durable-object")/gm)).toEqual(
+    classes,
+  );
 });
 
 /** The entries that a preview does not inherit. */

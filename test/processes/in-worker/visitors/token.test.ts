@@ -39,7 +39,7 @@ function writeApp(tokenUrl: string): string {
   const app = `
     import { Synod } from "synod";
     import { local, under } from "synod/worker";
-    ${blocksOf("docs/guides/once.md").find((block) => block.text.includes("refresh_token"))?.text}
+    ${blocksOf("docs/guides/locks.md").find((block) => block.text.includes("refresh_token"))?.text}
     async function route(env, ctx) {
       return Response.json(await accessToken(new Synod(local(env, ctx)), ${JSON.stringify(tokenUrl)}).catch(String));
     }

@@ -21,7 +21,7 @@ let site: Site;
 let synod: Synod;
 
 beforeAll(async () => {
-  writeFileSync(join(project, "page.ts"), blocksOf("docs/guides/webhooks.md")[0]?.text ?? "");
+  writeFileSync(join(project, "page.ts"), blocksOf("docs/guides/jobs.md")[0]?.text ?? "");
   writeFileSync(join(project, "index.ts"), entry);
   site = await startSite(join(project, "index.ts"), "embedded");
   synod = clientOf(site);

@@ -1,5 +1,5 @@
 /**
- * Rules for the declared permissions. docs/reference/permissions.md is generated from all of them, and
+ * Rules for the declared permissions. docs/reference/tokens.md is generated from all of them, and
  * `test/runtime/features/tokens/routes.test.ts` compares them with what is enforced.
  */
 import { expect, it } from "vitest";
