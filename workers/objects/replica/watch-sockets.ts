@@ -155,8 +155,8 @@ export class WatchSockets {
     const pass = new Pass(store, now);
     if (watcher !== undefined && !store.loading) this.#sendPages(watcher, pass);
     // The room that this watch has freed in the shared buffer may unblock other watches.
-    const othersMayGoOn = this.#prompt.size > 0 && (this.#buffer.hasReserve || !this.#buffer.isFull);
-    return othersMayGoOn || pass.isSpent;
+    const hasFreeRoom = !this.#buffer.isFull || this.#buffer.hasReserveFor(watcher?.queryText ?? "");
+    return (hasFreeRoom && this.#prompt.size > 0) || pass.isSpent;
   }
 
   /**
@@ -223,7 +223,7 @@ export class WatchSockets {
   forget(socket: WebSocket): void {
     const watcher = this.#watchers.get(socket);
     if (watcher === undefined) return;
-    this.#buffer.replace(watcher.window.unacked, []);
+    this.#buffer.replace(watcher.queryText, watcher.window.unacked, []);
     this.#prompt.delete(watcher);
     this.#watchers.delete(socket);
   }
@@ -295,12 +295,12 @@ export class WatchSockets {
   #add(socket: WebSocket, window: Window): Watcher {
     const watcher = { socket, queryText: JSON.stringify(window.query), window, saved: window.next };
     this.#watchers.set(socket, watcher);
-    this.#buffer.replace([], window.unacked);
+    this.#buffer.replace(watcher.queryText, [], window.unacked);
     return watcher;
   }
 
   #setWindow(watcher: Watcher, window: Window): void {
-    this.#buffer.replace(watcher.window.unacked, window.unacked);
+    this.#buffer.replace(watcher.queryText, watcher.window.unacked, window.unacked);
     watcher.window = window;
   }
 
@@ -335,7 +335,7 @@ export class WatchSockets {
       const isBlocked = window.heldUpSince !== null || !hasRoom(window) || (isFull && window.unacked.length > 0);
       if (isBlocked) return this.#block(watcher, now);
       const usesReserve = isFull && this.#prompt.has(watcher);
-      if (pass.isSpent || (usesReserve && !this.#buffer.hasReserve)) return;
+      if (pass.isSpent || (usesReserve && !this.#buffer.hasReserveFor(watcher.queryText))) return;
 
       this.#prompt.delete(watcher);
       const page = pass.read(window, watcher.queryText);

@@ -71,6 +71,24 @@ it("[N8] a watch that waits for the reserve is not confirmed, and goes on when t
   expect(await healthy.progress()).toMatchObject({ next: "3", confirmed: true });
 });
 
+it("[N8] clients that freeze right after their probes leave a part of the reserve to other keys", async () => {
+  onTestFinished(lower({ watchReserveBytes: 15_000 }));
+  const ns = freshNamespace();
+  await open(ns, "a", 2);
+  const [freezing, otherKey] = [await open(ns, "a", 3), await Socket.open(ns, "?key=b")];
+  await put(`${ns}/kv/a`, large);
+  for (const socket of freezing) expect(await socket.events()).toMatchObject({ events: [] });
+  expect(await freezing.at(-1)?.progress()).toMatchObject({ type: "progress", confirmed: false });
+
+  // The second change shows that an acknowledgement frees the query's part.
+  for (const version of [1, 2]) {
+    await put(`${ns}/kv/b`, large);
+    expect(await nextEvents(otherKey)).toMatchObject([{ version }]);
+  }
+  // The first one has its page. None has been closed to make room.
+  expect(freezing.map(({ pending }) => pending)).toEqual([1, 0, 0]);
+});
+
 it.each([
   ["closes the sockets that hold a full buffer, although they have no further events", 2, "error"],
   ["keeps a silent socket that delays no other", 1, "progress"],
