@@ -282,3 +282,26 @@ it("[D3] an acceptor forgets a promise whose transaction was rolled back", () =>
     new Node().found().ask(prepare(low)),
   );
 });
+
+it("[M15] votes that share a ballot keep their own mark of inheritance", () => {
+  const node = new Node().found();
+  const own = { slot: slot(1), ballot: low, value: "v" };
+  const votes = [own, { ...own, inherited: true } as const, own];
+  const subjectAt = (at: number) => decisionSubject(`d${at}`);
+  node.storage.save(
+    votes.flatMap((vote, at) => [
+      { type: "promised", subject: subjectAt(at), ballot: low },
+      { type: "voted", subject: subjectAt(at), vote },
+    ]),
+  );
+  node.restart();
+  expect(votes.flatMap((_, at) => node.storage.votes(subjectAt(at), slot(1), 1, 100).votes)).toEqual(votes);
+});
+
+it("[M10] an acceptor keeps no copy of a promise that it has discarded", () => {
+  const { storage } = new Node().found();
+  const subject = decisionSubject("d");
+  storage.save([{ type: "promised", subject, ballot: low }]);
+  storage.save([{ type: "discarded" }]);
+  expect(storage.subjectState(subject).promised).toBeNull();
+});

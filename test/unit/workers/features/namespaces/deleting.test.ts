@@ -94,6 +94,17 @@ it.each(["GET /decisions/open?wait=60", "GET /decisions/open", "PUT /decisions/o
   },
 );
 
+it.each(["GET", "PUT"])("[F13] a %s of a decision names the deletion also at a new gateway", async (method) => {
+  const { deployment } = await initialized();
+  const gateway = deployment.gateway("sam");
+  deployment.fate = () => {
+    noteTombstone(gateway.context, new Error(deletedMessage));
+    return "lost";
+  };
+  const { json } = await gateway.send(`${method} /decisions/d`, method === "PUT" ? "value" : undefined);
+  expect(json).toMatchObject({ status: 410, code: "namespace-deleted" });
+});
+
 it.each(["GET", "PUT"])("[P11] [F13] a %s gets no cached decision after a tombstone", async (method) => {
   const { deployment, gateway } = await initialized();
   await gateway.must("PUT /decisions/d", marker);

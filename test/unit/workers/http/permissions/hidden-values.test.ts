@@ -97,6 +97,16 @@ it.each([
   expect([status, text]).toEqual([400, expect.stringContaining("services:write")]);
 });
 
+it("[Z28] a stream that reads several services in one call hides the credentials of their checks", async () => {
+  const gateway = new Site();
+  const checks = [{ kind: "command", args: ["ping", "secret"], interval: 10 }];
+  for (const name of ["web", "www"])
+    await gateway.root.must(`PUT /services/${name}/${name}-1`, { address: "192.0.2.1", port: 80, checks });
+  const { text } = await gateway.exchange(gateway.token(rule("services", "read")), ["GET /services/-/events"]);
+  expect(text.match(/<hidden>/g)).toHaveLength(2);
+  expect(text).not.toContain("secret");
+});
+
 it("[Z28] hides the query of the URL to which a check was redirected", async () => {
   const gateway = new Site();
   const output = "HTTP GET https://localhost/up/?key=secret: 200 OK Output: well?";
