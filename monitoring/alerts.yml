@@ -21,7 +21,7 @@ groups:
           summary: "Clients of {{ $labels.namespace }} cannot write, or the operator must act."
 
       - alert: SynodNoMajority
-        # Remedy: Run `synod status`, and see [Recovery](recovery.md).
+        # Remedy: Run `synod status`, and see [Recovery](backup.md#recovering-from-a-lost-majority).
         expr: last_over_time(synod_up[3m]) == 0
         for: 2m
         labels: { severity: critical }
@@ -29,7 +29,7 @@ groups:
           summary: "The namespace {{ $labels.namespace }} accepts no writes, because too many regions are lost. If they do not return with their data, run synod recover."
 
       - alert: SynodRegionDown
-        # Remedy: See [An outage: a region is down](operations.md#an-outage-a-region-is-down).
+        # Remedy: See [An outage: a region is down](troubleshooting.md#an-outage-a-region-is-down).
         expr: last_over_time(synod_acceptor_up[3m]) == 0 or last_over_time(synod_replica_up[3m]) == 0
         for: 15m
         labels: { severity: warning }
@@ -82,7 +82,7 @@ groups:
           summary: "The replica of {{ $labels.namespace }} in {{ $labels.region }} has stopped at commands of a newer version. Upgrade that region."
 
       - alert: SynodReplicaReloading
-        # Remedy: See [A replica's rows are wrong](operations.md#a-replicas-rows-are-wrong).
+        # Remedy: See [A replica's rows are wrong](troubleshooting.md#a-replicas-rows-are-wrong).
         expr: last_over_time(synod_replica_reloading[3m]) == 1
         for: 30m
         labels: { severity: warning }
@@ -90,7 +90,7 @@ groups:
           summary: "The replica of {{ $labels.namespace }} in {{ $labels.region }} has not finished loading a snapshot."
 
       - alert: SynodRowsDisputed
-        # Remedy: See [A replica's rows are wrong](operations.md#a-replicas-rows-are-wrong).
+        # Remedy: See [A replica's rows are wrong](troubleshooting.md#a-replicas-rows-are-wrong).
         expr: max without (region) (last_over_time(synod_replica_disputed[3m])) == 1
         for: 5m
         labels: { severity: critical }
@@ -98,7 +98,7 @@ groups:
           summary: "The rows of the replicas of {{ $labels.namespace }} differ, and no majority agrees."
 
       - alert: SynodClockWrong
-        # Remedy: See [A clock is wrong](operations.md#a-clock-is-wrong).
+        # Remedy: See [A clock is wrong](troubleshooting.md#a-clock-is-wrong).
         expr: abs(last_over_time(synod_clock_skew_seconds[3m])) > 0.5
         for: 5m
         labels: { severity: warning }
@@ -114,7 +114,7 @@ groups:
           summary: "Several acceptors of {{ $labels.namespace }} run in {{ $labels.data_centre }}, and can fail together."
 
       - alert: SynodDatabaseNearlyFull
-        # Remedy: [Free space](quota.md), or [move keys](moving-keys.md) to another namespace.
+        # Remedy: [Free space](namespaces.md), or [move keys](namespaces.md#exporting-importing-and-moving-keys) to another namespace.
         expr: last_over_time(synod_replica_stored_bytes[3m]) > 8e9 or last_over_time(synod_acceptor_stored_bytes[3m]) > 8e9
         for: 15m
         labels: { severity: critical }
@@ -122,7 +122,7 @@ groups:
           summary: "A database of {{ $labels.namespace }} in {{ $labels.region }} has more than 8 GB. The platform allows 10 GB."
 
       - alert: SynodQuotaNearlyUsed
-        # Remedy: Free space, or raise the [quota](quota.md).
+        # Remedy: Free space, or raise the [quota](namespaces.md).
         expr: last_over_time(synod_storage_used_bytes[3m]) / last_over_time(synod_storage_quota_bytes[3m]) > 0.8
         for: 15m
         labels: { severity: warning }
@@ -130,7 +130,7 @@ groups:
           summary: "The namespace {{ $labels.namespace }} uses more than 80% of its quota."
 
       - alert: SynodQuotaExceeded
-        # Remedy: Free space, or raise the [quota](quota.md).
+        # Remedy: Free space, or raise the [quota](namespaces.md).
         expr: last_over_time(synod_storage_quota_exceeded[3m]) == 1
         for: 2m
         labels: { severity: critical }
@@ -138,7 +138,7 @@ groups:
           summary: "The namespace {{ $labels.namespace }} refuses new data, because it exceeds its quota."
 
       - alert: SynodDecisionQuotaNearlyUsed
-        # Remedy: Raise the [quota](quota.md#decisions), because decisions cannot be deleted.
+        # Remedy: Raise the [quota](namespaces.md#decisions), because decisions cannot be deleted.
         expr: last_over_time(synod_storage_decision_bytes[3m]) / last_over_time(synod_storage_quota_bytes[3m]) >= 0.8
         for: 15m
         labels: { severity: warning }
@@ -146,7 +146,7 @@ groups:
           summary: "The decisions of {{ $labels.namespace }} use at least 80% of its quota."
 
       - alert: SynodDecisionQuotaExceeded
-        # Remedy: Raise the [quota](quota.md#decisions), because decisions cannot be deleted.
+        # Remedy: Raise the [quota](namespaces.md#decisions), because decisions cannot be deleted.
         expr: last_over_time(synod_storage_decision_bytes[3m]) >= last_over_time(synod_storage_quota_bytes[3m])
         for: 2m
         labels: { severity: critical }
@@ -196,7 +196,7 @@ groups:
 
       # A queue that is new to Prometheus counts from 0, so older dead jobs also fire in Prometheus's first hour.
       - alert: SynodJobsDied
-        # Remedy: Read their errors in the [console](../operating/monitoring.md).
+        # Remedy: Read their errors in the [console](#the-web-console-dashboard).
         expr: |
           last_over_time(synod_queue_jobs{state="dead"}[3m]) > min_over_time(synod_queue_jobs{state="dead"}[1h])
           or (last_over_time(synod_queue_jobs{state="dead"}[3m]) > 0 unless last_over_time(synod_queue_jobs{state="dead"}[1h] offset 1h))
@@ -206,7 +206,7 @@ groups:
 
       # Fires while the jobs still have attempts left. A few failures in a quiet queue are normal.
       - alert: SynodAttemptsFailing
-        # Remedy: Open the queue in the [console](../operating/monitoring.md).
+        # Remedy: Open the queue in the [console](#the-web-console-dashboard).
         expr: |
           increase(synod_queue_attempts_failed_total[15m]) > increase(synod_queue_jobs_done_total[15m])
           and increase(synod_queue_attempts_failed_total[15m]) > 10

@@ -1,5 +1,5 @@
-/** `npm run api`: writes the files that follow from the declarations of routes. */
-import { rmSync, writeFileSync } from "node:fs";
+/** `npm run api`: writes the files that follow from the declarations of the routes and of the library. */
+import { writeFileSync } from "node:fs";
 import { buildApiDocument } from "../src/launcher/api-document.ts";
 import { generatedFiles } from "./api/generated.ts";
 
@@ -7,8 +7,6 @@ await buildApiDocument();
 for (const { path, current, generated } of await generatedFiles()) {
   if (current === generated) continue;
 
-  const file = new URL(`../${path}`, import.meta.url);
-  if (generated === null) rmSync(file);
-  else writeFileSync(file, generated);
-  console.log(`${generated === null ? "deleted" : "wrote"} ${path}`);
+  writeFileSync(new URL(`../${path}`, import.meta.url), generated);
+  console.log(`wrote ${path}`);
 }

@@ -13,8 +13,7 @@ const linkedPaths = (text: string): string[] =>
 
 /**
  * The numbered pages become the first group, and each row of the table a further one. A page that the README omits joins
- * the row with the most pages of its folder, unless the folder has a README or an entry page that lists it. The entry page
- * of `api/` is `api.md`.
+ * the row with the most pages of its folder, unless the folder has a README that lists it.
  */
 export function sidebarOf(pages: Pages): Group[] {
   const section = /^## Documentation$([^]*)/m.exec(pages.get("index.md") ?? "")?.[1] ?? "";
@@ -28,8 +27,7 @@ export function sidebarOf(pages: Pages): Group[] {
 
   for (const path of [...pages.keys()].toSorted()) {
     const folder = posix.dirname(path);
-    const hasEntryPage = pages.has(`${folder}/index.md`) || pages.has(`${folder}.md`);
-    const isListed = hasEntryPage || groups.some(({ paths }) => paths.includes(path));
+    const isListed = pages.has(`${folder}/index.md`) || groups.some(({ paths }) => paths.includes(path));
     if (isListed || !path.startsWith("docs/")) continue;
     const count = (paths: readonly string[]): number => paths.filter((one) => posix.dirname(one) === folder).length;
     rows.reduce((best, row) => (count(row.paths) >= count(best.paths) ? row : best)).paths.push(path);

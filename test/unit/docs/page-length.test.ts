@@ -15,6 +15,6 @@ it("no page for users is too long; if one is, move a subject to a page of its ow
   const tooLong = manualPages
     .map((page) => ({ page, words: wordsOf(page), maxWords: maxWordsOf(page) }))
     .filter(({ words, maxWords }) => words > maxWords);
-  expect(manualPages).toContain(join("docs", "reference", "library", "keys.md"));
+  expect(manualPages).toContain(join("docs", "reference", "keys.md"));
   expect(tooLong).toEqual([]);
 });

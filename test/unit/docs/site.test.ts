@@ -26,15 +26,6 @@ it("a page that the README omits joins the pages of its folder", () => {
   expect(group?.items.map(({ link }) => link)).toContain("/docs/operating/monitoring");
 });
 
-it("the sidebar leaves the pages of a folder to its entry page", () => {
-  const links = sidebarOf(pages).flatMap(({ items }) => items.map(({ link }) => link));
-  expect(pages.get("docs/reference/api.md")).toContain("](/docs/reference/api/keys.md)");
-  expect(links.filter((link) => /^\/docs\/reference\/(api|library)/.test(link))).toEqual([
-    "/docs/reference/library",
-    "/docs/reference/api",
-  ]);
-});
-
 it("a link to a source file leads to a page with its text", () => {
   expect(pages.get("CONTRIBUTING.md")).toContain("](/source/test-suites-ts.md)");
   expect(pages.get("source/test-suites-ts.md")).toContain("includedIn");

@@ -1,11 +1,11 @@
 /** The OpenAPI document, and the files that are generated from it. */
-import { readdirSync } from "node:fs";
 import { basename } from "node:path";
 import SwaggerParser from "@apidevtools/swagger-parser";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, it } from "vitest";
 import { apiDocument, operationsOf, type ApiDocument, type Content } from "../../../scripts/api/document.ts";
 import { generatedFiles } from "../../../scripts/api/generated.ts";
+import { sections } from "../../../scripts/api/library/contents.ts";
 import { openApiText } from "../../../workers/features/openapi/routes/document.js";
 
 const document = JSON.parse(openApiText) as ApiDocument;
@@ -13,14 +13,12 @@ const operations = operationsOf(document);
 const files = await generatedFiles();
 
 it.each(files)("$path is up to date; if not, run `npm run api`", ({ current, generated }) => {
-  expect(current?.split("\n")).toEqual(generated?.split("\n"));
+  expect(current.split("\n")).toEqual(generated.split("\n"));
 });
 
-it("api.md links to every page of its folder", () => {
-  const entryPage = files.find(({ path }) => basename(path) === "api.md")?.current;
-  const pages = readdirSync(new URL("../../../docs/reference/api", import.meta.url));
-  expect(pages.length).toBeGreaterThan(0);
-  for (const page of pages) expect(entryPage).toContain(`](api/${page})`);
+it.each(sections)("the library's section $name stands once in the manual, in $page.md", ({ name, page }) => {
+  const pages = files.filter(({ current }) => current.includes(`<!-- generated: library ${name} -->`));
+  expect(pages.map(({ path }) => basename(path))).toEqual([`${page}.md`]);
 });
 
 it("the Worker serves the document of the current routes", async () => {

@@ -1,7 +1,6 @@
 /** The generators of the reference, on input that the present sources do not have. */
 import { expect, it } from "vitest";
 import type { ApiDocument } from "../../../scripts/api/document.ts";
-import { noteText, tagText } from "../../../scripts/api/library/text.ts";
 import { permissionsTable } from "../../../scripts/api/permission-tables.ts";
 import { withTables } from "../../../scripts/api/tables.ts";
 
@@ -28,19 +27,5 @@ it("lists the required and the optional fields of each kind, without the common 
   const document = { components: { schemas: { Shape: { oneOf: [circle, dot] } } } };
   expect(withTables(document as unknown as ApiDocument, "<!-- generated: kinds Shape -->\n")).toContain(
     "| `circle` | `radius` | `arc` |\n| `dot` | none | none |\n",
-  );
-});
-
-it.each([
-  ["returns The time.", "- **Returns** the time."],
-  ["returns Synod's time.", "- **Returns** Synod's time."],
-  ["returns JSON text.", "- **Returns** JSON text."],
-])("keeps a capital letter only in a name: %s", (tag, text) => {
-  expect(tagText(tag)).toBe(text);
-});
-
-it("turns the tags of a comment into words", () => {
-  expect(noteText("Paints. @param colour a name.\n@returns The area. @throws {Error} if it rains.")).toBe(
-    "// Paints. `colour`: a name. Returns the area. Throws if it rains.",
   );
 });
