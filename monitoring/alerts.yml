@@ -1,5 +1,6 @@
 # Alert rules for Synod's /metrics, for a scrape interval of up to a minute.
 # `npm run api` copies each summary and each comment "Remedy" into docs/operating/monitoring.md, to which the links are relative.
+# After you change a rule, run `promtool test rules monitoring/alerts.test.yml`.
 # A failed scrape ends every series, which would restart the wait of `for`. So the rules read each series with `last_over_time`.
 groups:
   - name: synod

@@ -37,6 +37,7 @@ export const doctor = command({
     },
   },
   notes: `It writes only to namespaces that begin with ${doctorNamespace(1)}. SYNOD_TOKEN in the environment is the API token.
+It sends one request without a token, which adds a line to the audit log.
 It deletes what it has created, also after Ctrl-C, except the records of pushed jobs, and its decisions.
 Decisions cannot be deleted, so all runs share ${(2 * decisionIds).toLocaleString("en-US")} ids.
 A user name and password in --target are sent as Basic authentication, and stay in the namespace's log.

@@ -45,9 +45,7 @@ it("the commands of the manual print what it says", async () => {
 it("the manual's commands undo each mistake, and so does the command that a restore prints", async () => {
   const shell = { command, directory: join(directory, "ada's $HOME"), url: await newServer() };
   mkdirSync(shell.directory);
-  const pages = ["docs/operating/troubleshooting.md", "docs/operating/troubleshooting.md"];
-  const sessions = pages.flatMap((page) => sessionsOf(page, "server").flat());
-  const printed = await typeSession(shell, sessions);
+  const printed = await typeSession(shell, sessionsOf("docs/operating/troubleshooting.md", "server").flat());
   const undo = /synod restore .*synod-replaced\/default.*/.exec(printed.join(""))?.[0] ?? "";
   // Another shell, in another directory, and aimed at another deployment.
   await typeSession({ command, directory, url: url() }, [{ command: undo, output: "…" }]);
@@ -86,7 +84,7 @@ it("[Y27] a copy pushes no job of its original until it is resumed, and a restor
   await untilPushed(3);
 });
 
-it("the manual's commands for exporting and moving keys print what it says", async () => {
+it("the manual's commands for deleting a namespace, and for exporting and moving keys, print what it says", async () => {
   const examples = sessionsOf("docs/operating/namespaces.md", "server").flat();
   expect(await typeSession({ command, directory, url: await newServer() }, examples)).toHaveLength(examples.length);
 });

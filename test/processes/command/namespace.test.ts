@@ -9,10 +9,9 @@ import { startSingle } from "../../../src/launcher/single.ts";
 import { FaultyProxy } from "../../support/processes/faulty-proxy.ts";
 import { eventually } from "../../support/processes/gateway.ts";
 import { servedSynod } from "../../support/served.ts";
-import { sessionsOf, typeSession } from "../support/manual-session.ts";
 import { commandFixture } from "./fixture.ts";
 
-const { command, directory, run, start, url, proxy } = commandFixture();
+const { directory, run, start, url, proxy } = commandFixture();
 type Options = Parameters<typeof run>[1];
 
 /** @returns the exit code, and all output. */
@@ -48,10 +47,6 @@ async function readToEnd(stream: AsyncIterable<unknown>): Promise<readonly unkno
   for await (const item of stream) items.push(item);
   return items;
 }
-
-it("the manual's commands for deleting print what it says", async () => {
-  await typeSession({ command, directory, url: url() }, sessionsOf("docs/operating/namespaces.md", "server").flat());
-});
 
 it("deletes only the confirmed argument, and lists the API tokens that name it", async () => {
   for (const name of ["shop", "shop-2"]) await fill(url(), name);

@@ -128,7 +128,7 @@ it(
       expect(text).toContain("synod recover");
     expect(replaced.text).not.toContain("again");
 
-    const [, procedure = []] = commandsOf("docs/operating/backup.md");
+    const procedure = commandsOf("docs/operating/backup.md").find(([first]) => first?.includes("recover")) ?? [];
     expect(procedure[0]).toMatch(/^synod recover/);
     const declined = await run(url, procedure[0] ?? "", "n\n");
     expect(declined.code).toBe(1);
@@ -174,7 +174,7 @@ it("the drill on one machine prints what its page shows", async () => {
   const cluster = await startCluster({ controlPort: 0 });
   onTestFinished(cluster.stop);
   const shell = { command, directory, url: urlOf(cluster, "wnam"), controlUrl: cluster.controlUrl };
-  const outputs = await typeSession(shell, sessionsOf("docs/operating/backup.md", "cluster").flat());
+  const outputs = await typeSession(shell, sessionsOf("examples/recovery-drill.md", "cluster").flat());
   expect(outputs.join("")).toContain("restored into default");
 }, 240_000);
 
