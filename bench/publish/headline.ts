@@ -1,4 +1,4 @@
-/** The README's table of wins and losses. It repeats cells of the pages on performance and on rates. Pure. */
+/** The README's table of wins and losses. It repeats cells of the pages with measured tables. Pure. */
 import { CommandError } from "../../src/program/errors.ts";
 import { markdownOf } from "../../test/support/measuring/report.ts";
 import { defaultRegions, farCaller } from "../servers/places.ts";
@@ -42,20 +42,17 @@ export const latenciesIn = (page: string): readonly Latency[] =>
     ];
   });
 
-/**
- * @param page the text of the page on performance.
- * @param ratesPage the text of the page on rates.
- */
-export function headlineOf(page: string, ratesPage: string): string {
+/** @param text the pages with measured tables, joined. No two tables have the same name. */
+export function headlineOf(text: string): string {
   const far = farCaller.name;
-  const [, nearProposal, , nearCreate] = rowIn(page, "proposals", "weur");
-  const [, , , farCreate] = rowIn(page, "proposals", far);
-  const [, , , withUnseenToken] = rowIn(page, "cities", far);
-  const [farLock, , farEtcdLock] = rowIn(page, "distant-writes", far);
-  const [hungProposal = "", hungCreate = ""] = rowIn(page, "outage", "decision").slice(3);
-  const [lookupRate = "", readRate = ""] = rowIn(ratesPage, "lookups", "lookups of 100 instances", "63");
-  const [proposalRate = "", createRate = ""] = rowIn(ratesPage, "http-decisions", "decisions", "63");
-  const [libraryRate = "", etcd3Rate = ""] = rowIn(ratesPage, "writes", "decisions", "512");
+  const [, nearProposal, , nearCreate] = rowIn(text, "proposals", "weur");
+  const [, , , farCreate] = rowIn(text, "proposals", far);
+  const [, , , withUnseenToken] = rowIn(text, "cities", far);
+  const [farLock, , farEtcdLock] = rowIn(text, "distant-writes", far);
+  const [hungProposal = "", hungCreate = ""] = rowIn(text, "outage", "decision").slice(3);
+  const [lookupRate = "", readRate = ""] = rowIn(text, "lookups", "lookups of 100 instances", "63");
+  const [proposalRate = "", createRate = ""] = rowIn(text, "http-decisions", "decisions", "63");
+  const [libraryRate = "", etcd3Rate = ""] = rowIn(text, "writes", "decisions", "512");
 
   return markdownOf([
     ["The winner is in bold", "Synod", "etcd"],

@@ -21,17 +21,17 @@ export interface Part {
 export const outageRounds = 6;
 
 const performancePage = "docs/operating/cost-and-speed.md";
-const ratesPage = "docs/internals/rates.md";
 const pages = [
   performancePage,
-  ratesPage,
+  "docs/internals/rates.md",
   "docs/internals/measurements.md",
   "docs/operating/deploying.md",
   "docs/guides/frameworks.md",
 ];
 const outageImage = "docs/images/outage.svg";
 const latencyImage = "docs/images/latency.svg";
-const block = /^(<!-- measured: (\S+) -->)$[^]*?^(<!-- end -->)$/gm;
+/** The block `standing` belongs to `bench/cost/standing.ts`. */
+const block = /^(<!-- measured: (?!standing )(\S+) -->)$[^]*?^(<!-- end -->)$/gm;
 
 function required<Figure>(figure: Figure | undefined, name: string): Figure {
   if (figure === undefined) throw new CommandError(`the run has not measured ${name}`);
@@ -47,19 +47,22 @@ const warningOf = (parts: readonly Part[]): string =>
     ? "These figures are rough: the run shared the machine with other programs."
     : "";
 
-/** The README repeats figures of the pages on performance and on rates. */
-function readmeOf(performance: string, rates: string, read: (path: string) => string): string {
-  const headline = headlineOf(performance, rates);
+/** The README repeats figures of the other pages. */
+function readmeOf(read: (path: string) => string): string {
+  const headline = headlineOf(pages.map((path) => read(path)).join("\n"));
   const fill = (_: string, start: string, __: string, end: string): string => [start, headline, end].join("\n\n");
   return read("README.md").replaceAll(block, fill);
 }
 
 const withHeadline = (files: Map<string, string>, read: (path: string) => string): Map<string, string> =>
-  files.set("README.md", readmeOf(files.get(performancePage) ?? "", files.get(ratesPage) ?? "", read));
+  files.set(
+    "README.md",
+    readmeOf((path) => files.get(path) ?? read(path)),
+  );
 
 /** @returns the new text of the README alone, from the tables that the manual already has. */
 export function filesOfReadme(read: (path: string) => string): ReadonlyMap<string, string> {
-  return new Map([["README.md", readmeOf(read(performancePage), read(ratesPage), read)]]);
+  return new Map([["README.md", readmeOf(read)]]);
 }
 
 const drawLatencies = (files: ReadonlyMap<string, string>, warning: string): string =>

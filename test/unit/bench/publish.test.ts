@@ -111,9 +111,10 @@ test("the part on latency redraws its chart if it runs alone", () => {
   expect(filesOfPart("latency", part, readPage).get(image)).toBe(publish().get(image));
 });
 
-test("the README repeats the figures of the pages on performance and on rates", () => {
+test("the README repeats the figures of the pages on performance, rates and further measurements", () => {
   const page = readPage("docs/operating/cost-and-speed.md");
-  expect(readPage("README.md")).toContain(headlineOf(page, readPage("docs/internals/rates.md")));
+  const further = ["docs/internals/rates.md", "docs/internals/measurements.md"].map(readPage);
+  expect(readPage("README.md")).toContain(headlineOf([page, ...further].join("\n")));
   expect([...filesOfReadme(readPage)]).toEqual([["README.md", readPage("README.md")]]);
   const timesIn = (chart: string): readonly string[] => chart.match(/>\d+ ms</g) ?? [];
   expect(timesIn(readPage("docs/images/latency.svg"))).toEqual(timesIn(latencyChart(latenciesIn(page), "")));
