@@ -38,9 +38,10 @@ async function createToken(url: string, name: string, settings: object = {}): Pr
 }
 
 describe.concurrent("a server with SYNOD_TOKEN", () => {
-  it.for(["docs/guides/tokens.md", "docs/guides/tokens.md"])("prints what %s shows", async (page, { expect }) => {
+  it("prints what the guide shows", async ({ expect }) => {
+    const page = "docs/guides/tokens.md";
     const library = JSON.stringify(resolve(import.meta.dirname, "../../src/client/index.ts"));
-    if (page === "docs/guides/tokens.md") saveProgram(page, "orders.ts", directory, { '"synod"': library });
+    saveProgram(page, "orders.ts", directory, { '"synod"': library });
     const options = { url: server.url, env: { SYNOD_TOKEN: root, NO_PROXY: "*" } };
     const bash = async (script: string): Promise<string> =>
       (await startProgram(["bash", "-c", script], options).ended).stdout;

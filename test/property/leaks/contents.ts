@@ -1,5 +1,5 @@
 /**
- * Fills one of the two namespaces as root. They differ in every value that docs/reference/tokens.md hides from the
+ * Fills one of the two namespaces as root. They differ in every value that rule Z26 hides from the
  * token, and in the names that no rule covers. Both get the same number of writes, so their revisions are equal.
  * Nothing here expires or fires while a test runs.
  */
