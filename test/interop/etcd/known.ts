@@ -1,5 +1,5 @@
 /**
- * The known differences from etcd, each with a request and both answers. docs/reference/etcd.md gives the reasons. The test fails
+ * The known differences from etcd, each with a request and both answers. docs/reference/etcd.md names the main ones. The test fails
  * if either answer changes.
  */
 import { base64 } from "./choices.ts";
