@@ -25,6 +25,13 @@ const help = `Synod on this machine, one process for each region.
   --control-port PORT  the port of an HTTP API that controls links and regions (none)
   --help               this text
 
+The API of --control-port listens on loopback, and needs no token:
+  POST /regions/REGION/kill     ends the region's process with SIGKILL, and keeps its data
+  POST /regions/REGION/restart  starts the region again, with its data
+  POST /regions/REGION/wipe     deletes the region's storage, and starts the region again
+  PUT /links/FROM/TO            {"cut":true} cuts that direction of a link, and {"delayMs":40} delays it
+  GET /links, DELETE /links     list all links, or reset them
+
 SYNOD_TOKEN, SYNOD_AUDIT and SYNOD_MASS_EXPIRY_PERCENT, _LEAST and _HOLD_TTLS in the environment have the same meaning as in a
 deployment. Without SYNOD_TOKEN, requests need no token. That takes SYNOD_OPEN=true if the data has had a token.
 SSL_CERT_FILE names a PEM file with private certificate authorities, for health checks, pushes and JWT issuers.
