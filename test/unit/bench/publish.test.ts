@@ -92,16 +92,16 @@ test("a part that runs alone replaces only its table, and names its run", () => 
 
 test("only tables that follow each other share the note on their run", () => {
   const page = "docs/operating/cost-and-speed.md";
-  const { proposals, cold, "distant-lookups": distant } = tables;
-  const part = { conditions, wasBusy: false, report: { tables: { proposals, "distant-lookups": distant, cold } } };
+  const { proposals, outage, "distant-lookups": distant } = tables;
+  const part = { conditions, wasBusy: false, report: { tables: { proposals, "distant-lookups": distant, outage } } };
   const text = filesOfPart("some", part, readPage).get(page) ?? "";
   const blockOf = (name: string): string =>
     new RegExp(`<!-- measured: ${name} -->[^]*?<!-- end -->`).exec(text)?.[0].replaceAll("\n", " ") ?? "";
 
   expect(blockOf("proposals")).toMatch(/--alone some` measured commit abc.* That run also gave the next table\./);
   expect(blockOf("distant-lookups")).not.toContain("--alone");
-  expect(blockOf("cold")).toContain("--alone some` measured commit abc");
-  expect(blockOf("cold")).not.toContain("also gave");
+  expect(blockOf("outage")).toContain("--alone some` measured commit abc");
+  expect(blockOf("outage")).not.toContain("also gave");
 });
 
 test("the part on latency redraws its chart if it runs alone", () => {
