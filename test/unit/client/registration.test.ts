@@ -146,6 +146,20 @@ describe("[S35] registration.update", () => {
     expect(await laterLoad(client())).toBe("2");
   });
 
+  it("forgets a refused update whose list an earlier call has passed too", async () => {
+    const [synod, tags] = [deployment()(), ["a"]];
+    const registration = await synod.register("web", { ...place, tags });
+    for (const confirmed of [["a"], ["a", "b"]]) {
+      tags.push("a");
+      await expect(registration.update({ tags })).rejects.toMatchObject({ code: "invalid-body" });
+      await synod.service("web").deregister("web-1");
+      await vi.advanceTimersByTimeAsync(11_000);
+      expect((await stored(synod))?.tags).toEqual(confirmed);
+      tags.splice(1, Infinity, "b");
+      await registration.update({ tags });
+    }
+  });
+
   it.each([2, 3])("is not undone by the registration after an expiry, if write %i is late", async (late) => {
     const client = deployment();
     const registration = await register(client(delaying(late, "request")), "1");
