@@ -1,8 +1,8 @@
 /**
- * A live copy of a prefix (SPEC G64). It lists the keys, and then watches from the listing's revision. A watch yields
- * the changes of a transaction one by one, so the copy collects them until the watch's place is a whole revision.
+ * A live copy of a prefix (SPEC G64). It lists the keys, and then watches from the listing's revision. A watch can get
+ * the changes of a transaction in parts, so the copy collects them until the watch's place is a whole revision.
  */
-import { textOf } from "../../support/bytes.ts";
+import { equalBytes, textOf } from "../../support/bytes.ts";
 import { callRules, checkArgument, is, knownOptions, type CallOptions } from "../arguments/options.ts";
 import { countArguments } from "../arguments/surplus.ts";
 import { invalid, SynodError } from "../error.ts";
@@ -12,11 +12,13 @@ import { limited, onEnd, pause } from "../lifetime/limited.ts";
 import { isInWorker } from "../transport/runtime.ts";
 import { Stream } from "../transport/stream.ts";
 import type { Transport } from "../transport/transport.ts";
-import { listPages } from "./listing.ts";
+import { listPages, pageLimit } from "./listing.ts";
 import type { Entry } from "./value.ts";
-import { currentRevision, Watch } from "./watch.ts";
+import { changesFrom, currentRevision } from "./watch.ts";
 
 const most = { keys: 100_000, bytes: 64 * 2 ** 20 } as const;
+/** A copy within these limits costs one request to list. */
+const small = { keys: pageLimit, bytes: 2 ** 20 } as const;
 /** A region that is cut off still reports progress. So the copy asks a majority for the newest revision this often. */
 const confirmMs = 10_000;
 
@@ -41,11 +43,12 @@ export class Mirror implements ReadonlyMap<string, Entry> {
   #isShared = false;
   #bytes = 0;
   #revision = 0;
-  #changeCount = 0;
+  #changeCount = 1;
   #confirmedAt = 0;
   /** The newest revision at some time, until the copy has reached it. */
   #newest: { readonly revision: number; readonly at: number } | null = null;
-  #tickedAt = Date.now();
+  #isConnected = false;
+  #tickedAt = 0;
   #failure: Error | undefined;
 
   private constructor(transport: Transport, prefix: string) {
@@ -61,7 +64,10 @@ export class Mirror implements ReadonlyMap<string, Entry> {
     await mirror.#list(signal);
     signal?.throwIfAborted();
 
-    const remove = onEnd(transport.lifetime, signal, () => mirror.close());
+    // Such a signal is meant to limit the call. The copy would silently stop following its keys.
+    const isTimeout = (reason: unknown): boolean => (reason as Partial<Error> | null)?.name === "TimeoutError";
+    const end = (reason: unknown): void => (isTimeout(reason) ? mirror.#fail(timedOut()) : mirror.close());
+    const remove = onEnd(transport.lifetime, signal, end);
     mirror.#ending.signal.addEventListener("abort", remove);
     for (const loop of [mirror.#follow(), mirror.#confirm()])
       loop.catch((error: unknown) => mirror.#fail(error as Error));
@@ -156,8 +162,8 @@ export class Mirror implements ReadonlyMap<string, Entry> {
 
   #current(): ReadonlyMap<string, Entry> {
     if (this.#failure !== undefined) throw this.#failure;
-    // A Worker's timers and connections end with their request, and no code learns of that.
-    if (isInWorker() && !this.#ending.signal.aborted && Date.now() - this.#tickedAt > 3 * confirmMs)
+    // A Worker's timers and connections end with their request, and no code learns of that. Its client may end too.
+    if (isInWorker() && Date.now() - this.#tickedAt > 3 * confirmMs)
       throw new SynodError("closed", "the mirror has ended with its request. In a Worker, call list in each request");
     return this.#entries;
   }
@@ -194,28 +200,41 @@ export class Mirror implements ReadonlyMap<string, Entry> {
       refuseExcess(entries.size, bytes);
       ({ revision } = page);
     }
+    if (!areSame(entries, this.#entries)) this.#changeCount += 1;
     [this.#entries, this.#bytes, this.#revision] = [entries, bytes, revision];
     [this.#confirmedAt, this.#newest] = [at, null];
-    this.#changeCount += 1;
     this.#wake();
   }
 
   async #follow(): Promise<void> {
     const { signal } = this.#ending;
     for (let lists = false; !signal.aborted; lists = true) {
-      const pending = new Map<string, Entry | undefined>();
-      // A place with a dot lies within a revision.
-      const onProgress = (place: string): void =>
-        place.includes(".") ? undefined : this.#advance(pending, Number(place) - 1);
       try {
         if (lists) await this.#list(signal, Infinity);
-        const options = { after: this.#revision, onProgress, signal };
-        for await (const change of new Watch(this.#transport, { prefix: this.#prefix }, options)) {
-          if (change.type !== "reset") pending.set(nameOf(change), change.type === "put" ? change.entry : undefined);
-        }
+        await this.#watch(signal);
       } catch (error) {
         if (!SynodError.is(error, "revision-compacted") && !SynodError.is(error, "reset")) throw error;
       }
+      this.#isConnected = false;
+    }
+  }
+
+  /**
+   * Returns when a small copy has connected again, so that it is listed afresh. The store may have been emptied
+   * meanwhile, and a watch notices that only while the store has not reached the watch's revision again.
+   */
+  async #watch(signal: AbortSignal): Promise<void> {
+    const pending = new Map<string, Entry | undefined>();
+    let wasBroken = false;
+    const onBreak = (): void => void ([wasBroken, this.#isConnected] = [true, false]);
+    const steps = changesFrom(this.#transport, { prefix: this.#prefix }, `${this.#revision + 1}`, {}, signal, onBreak);
+    for await (const { changes, next } of steps) {
+      signal.throwIfAborted();
+      if (wasBroken && this.#entries.size <= small.keys && this.#bytes <= small.bytes) return;
+      [wasBroken, this.#isConnected] = [false, true];
+      for (const change of changes) pending.set(nameOf(change), change.type === "put" ? change.entry : undefined);
+      // A place with a dot lies within a revision.
+      if (!next.includes(".")) this.#advance(pending, Number(next) - 1);
     }
   }
 
@@ -240,12 +259,14 @@ export class Mirror implements ReadonlyMap<string, Entry> {
 
   async #confirm(): Promise<never> {
     const { signal } = this.#ending;
+    this.#tickedAt = Date.now();
     for (;;) {
       await pause(confirmMs, this.#transport.lifetime, signal);
       const at = (this.#tickedAt = Date.now());
       const note = (revision: number): void => {
         this.#newest ??= { revision, at };
-        this.#advance(new Map(), this.#revision);
+        // Without a connection, that revision may be one of an emptied store.
+        if (this.#isConnected) this.#advance(new Map(), this.#revision);
       };
       // The watch reports outages and refusals.
       currentRevision(this.#transport, { signal, timeoutMs: confirmMs }).then(note, () => undefined);
@@ -264,7 +285,17 @@ export class Mirror implements ReadonlyMap<string, Entry> {
   }
 }
 
+const timedOut = (): SynodError =>
+  new SynodError("closed", "the mirror's signal has timed out. To limit only the call, use the client's timeout");
+
 const sizeOf = (entry: Entry | undefined): number => (entry ? entry.keyBytes.length + entry.bytes.length : 0);
+
+const areSame = (a: ReadonlyMap<string, Entry>, b: ReadonlyMap<string, Entry>): boolean =>
+  a.size === b.size &&
+  [...a].every(([name, { revision, bytes }]) => {
+    const other = b.get(name);
+    return other?.revision === revision && equalBytes(other.bytes, bytes);
+  });
 
 /** Keys that are not UTF-8 can have the same text. In their names, each byte above 127 is a lone surrogate. */
 const nameOf = ({ key, keyBytes }: Pick<Entry, "key" | "keyBytes">): string =>

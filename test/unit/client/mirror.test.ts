@@ -1,4 +1,5 @@
 /** A live copy of a prefix: whole revisions, outages, compactions, its limits and its end. */
+import { getEventListeners } from "node:events";
 import { describe, expect, it, vi } from "vitest";
 import type { Mirror } from "../../../src/client/index.ts";
 import {
@@ -83,14 +84,43 @@ describe("a mirror", () => {
     expect(site.lines.at(-1)).toBe("GET /watch?prefix=f/&place=6");
   });
 
-  it("[G64] never shows half a revision, also if the connection breaks within it", async () => {
-    const { site, flags } = await opened();
+  it("[G64] never shows half a revision, also if the connection of a large one breaks within it", async () => {
+    const site = new Site();
+    site.list = () => page(5, [entry("f/a", "1"), entry("f/b", "x".repeat(2 ** 20))]);
+    const flags = await site.client.mirror("f/");
     await site.change("6.1", put("f/a", "2"));
     await vi.advanceTimersByTimeAsync(16_000);
-    expect([texts(flags), flags.revision]).toEqual(["f/a=1 f/b=1", 5]);
+    expect([flags.get("f/a")?.text(), flags.size, flags.revision]).toEqual(["1", 2, 5]);
     expect(site.lines.at(-1)).toBe("GET /watch?prefix=f/&place=6.1");
     await site.change("7", { type: "delete", key: "f/b", modRevision: 6 }, put("f/c", "2"));
     expect([texts(flags), flags.revision]).toEqual(["f/a=2 f/c=2", 6]);
+  });
+
+  it.for([3, 5, 8])("[G64] follows a store that was emptied, and is at revision %i again", async (revision) => {
+    const began = Date.now();
+    const { site, flags } = await opened();
+    await site.idle(1, 5);
+    await vi.advanceTimersByTimeAsync(15_000);
+    site.list = () => page(revision, [entry("f/a", "1"), entry("f/b", "new")]);
+    site.newest = () => ({ revision, leases: [], cursor: null });
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(flags.confirmedAt).toBe(began + 10_000);
+
+    const changes = flags.changes();
+    await changes.next();
+    await site.send("ready", { revision, next: "6" });
+    expect([texts(flags), (await changes.next()).value]).toEqual(["f/a=1 f/b=new", revision]);
+    expect(site.lines.at(-1)).toBe(`GET /watch?prefix=f/&place=${revision + 1}`);
+  });
+
+  it("reports no change after a lost connection if its keys are the same", async () => {
+    const { site, flags } = await opened();
+    const changes = flags.changes();
+    await changes.next();
+    await vi.advanceTimersByTimeAsync(16_000);
+    await site.idle(3, 5);
+    const listings = site.lines.filter((line) => line.includes("/kv"));
+    expect([listings.length, await within(0, changes.next())]).toEqual([2, "pending"]);
   });
 
   it("[G64] shows one revision to a loop that waits in its body", async () => {
@@ -160,6 +190,15 @@ describe("a mirror", () => {
     if (way === "client") site.client.close();
     expect(await within(0, next)).toEqual({ done: true, value: undefined });
     expect([vi.getTimerCount(), site.requests.at(-1)?.signal.aborted, flags.size]).toEqual([0, true, 2]);
+    expect(getEventListeners(stopping.signal, "abort")).toEqual([]);
+  });
+
+  it("[G64] throws after a signal that has timed out, instead of keeping old values", async () => {
+    vi.spyOn(console, "warn").mockImplementation(() => undefined);
+    const [site, stopping] = [new Site(), new AbortController()];
+    const flags = await site.client.mirror("f", { signal: stopping.signal });
+    stopping.abort(new DOMException("late", "TimeoutError"));
+    expect(() => flags.get("f/a")).toThrow("use the client's timeout");
   });
 
   it("fails if its first listing fails, and starts nothing", async () => {
@@ -217,6 +256,10 @@ describe("a mirror", () => {
       expect(() => flags.size).toThrow("has ended with its request");
       await site.idle(60, 5);
       expect(flags.size).toBe(2);
+      // A program has kept the mirror, and closed the client at the end of the request.
+      site.client.close();
+      vi.setSystemTime(Date.now() + 31_000);
+      expect(() => flags.size).toThrow("has ended with its request");
     } finally {
       vi.unstubAllGlobals();
     }
