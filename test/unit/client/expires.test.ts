@@ -104,3 +104,12 @@ it("[E20] the lease of a key shows a ttl of whole seconds within the limit", asy
   for await (const lease of synod.leases()) leases.push(lease.ttl);
   expect(leases.toSorted((a, b) => a - b)).toEqual([2, 9e9]);
 });
+
+it("[E20] a put with another instant is no retry of the first", async () => {
+  const { context } = new OneStore();
+  const init = { method: "PUT", headers: { "idempotency-key": "opening" } };
+  const statuses = [];
+  for (const expires of [1.9e12, 1.9e12, 1.9e12 + 1])
+    statuses.push((await responseTo(context, new Request(`http://localhost/kv/a?expires=${expires}`, init))).status);
+  expect(statuses).toEqual([201, 201, 422]);
+});

@@ -17,6 +17,11 @@ it("a key and a value that are no text lose no byte", () => {
   expect(shown).toEqual({ key: "\uFFFD", keyBase64: "/w==", base64: "/gA=", revision: 7, version: 2 });
 });
 
+it("a text keeps its byte order mark", () => {
+  const marked = new Entry({ key: "a", value: "\uFEFFb", modRevision: 7, version: 2 });
+  expect(JSON.parse(JSON.stringify(marked))).toMatchObject({ text: "\uFEFFb" });
+});
+
 it("the library refuses to store an entry in the place of its value", () => {
   expect(() => json({ user: entry })).toThrow(
     'JSON cannot hold the result of a read in "user": pass its text() or json()',

@@ -160,3 +160,13 @@ describe("results of checks", () => {
     expect(findCheck(store, web1.node, checkOf("check-69")).instance).toMatchObject(web1);
   });
 });
+
+test("[S35] even a lenient command with ifOwn does not replace a successor that came after its read", () => {
+  const registry = new Registry();
+  registry.register(web1, { port: 80, checks: [] });
+  const basis: Basis = { stored: (key) => registry.driver.store.get(key), isStrict: false };
+  const record = recordOf({ port: 80, checks: [], tags: ["updated"] });
+  const update = register({ ref: web1, record, initial: {}, indexed: false, ifOwn: { listensAt: undefined } }, basis);
+  registry.register(web1, { port: 81, checks: [] });
+  expect(registry.do(update)).toMatchObject([{ type: "condition-failed" }]);
+});
