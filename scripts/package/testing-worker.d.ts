@@ -5,7 +5,10 @@
  */
 export declare function advance(seconds: number, options?: { readonly wait?: number | undefined }): Promise<void>;
 
-/** Deletes Synod's data in all namespaces, and ends the registrations. The Worker's other storage stays. */
+/**
+ * Deletes Synod's data in all namespaces, and ends the registrations. The Worker's own Durable Objects restart, and keep
+ * their storage. Outside the default namespace, declared schedules start with the next write.
+ */
 export declare function reset(): Promise<void>;
 /**
  * Deletes Synod's data, and sets the clock.

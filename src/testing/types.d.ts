@@ -4,16 +4,17 @@ import type { Synod } from "../client/index.ts";
 export interface TestSynod extends AsyncDisposable {
   /** The address on 127.0.0.1, for the clients of your app. */
   readonly url: string;
-  /** A client. `stop` closes it. */
+  /** A client. `stop` closes it. A mock of `fetch` must pass on its requests. */
   readonly synod: Synod;
   /**
    * Skips time for Synod, but not for this process. Resolves when everything that became due has been applied, and the
    * running workers have finished the due jobs. Locks and leases end if their ttl is skipped. Live registrations stay.
+   * Skipped time counts towards a wait for a decision. While a majority of the regions hangs, only the clock moves.
    * @param options `wait` is how many real seconds a running attempt gets before time moves on without it. Default: 10.
    */
   readonly advance: (seconds: number, options?: { readonly wait?: number | undefined }) => Promise<void>;
   /**
-   * Deletes the data of all namespaces, and ends the registrations. The address stays, and workers keep running.
+   * Deletes the data of all namespaces, and ends the registrations and hangs. The address stays, and workers keep running.
    * @param options `now` is the time at which the clock starts, such as `"2030-01-31T09:00:00Z"`. Default: the real time.
    */
   readonly reset: {

@@ -45,7 +45,7 @@ describe.each([
 
   it("production, staging and a preview each get their own Worker and root token", async () => {
     write(app, {
-      "wrangler.jsonc": withEntries(read("wrangler.jsonc"), blockOf(environmentsPage, "code_update_strategy")),
+      "wrangler.jsonc": withEntries(read("wrangler.jsonc"), blockOf(environmentsPage, '"staging"')),
       ".env.preview": "SYNOD_TOKEN=of-the-preview\n",
     });
     expect(warningsIn(await type(dryRunOf(environmentsPage)))).toEqual([]);

@@ -87,12 +87,13 @@ describe.each(frameworks)("$folder", (framework) => {
     app = await createApp(framework);
   });
 
-  it("has the versions and the code that the guide's tables name", () => {
+  it("has the versions that the apps' README names, and the code of the guide's table", () => {
+    const readme = readFileSync(join(source, "../README.md"), "utf8");
     const { devDependencies } = JSON.parse(readFileSync(join(source, "package.json"), "utf8")) as {
       readonly devDependencies: Readonly<Record<string, string>>;
     };
     for (const name of [...framework.packages, "wrangler"]) {
-      expect(guide).toContain(`\`${name}\` ${devDependencies[name]}`);
+      expect(readme).toContain(`\`${name}\` ${devDependencies[name]}`);
     }
 
     const own = globSync("**/*.{ts,tsx,astro}", { cwd: source }).map((path) =>

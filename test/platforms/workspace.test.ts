@@ -52,11 +52,26 @@ const first = write(emptyProject("first"), {
   "apps/my-app/.dev.vars": inlineCodeOf(testingPage, "SYNOD_TOKEN="),
 });
 await shell(first, "pnpm install", online);
-await shell(first, blockOf(toolsPage, "synod init"), online);
+await shell(first, blockOf(toolsPage, "synod init apps/"), online);
 
-const testFiles = ["vitest.config.ts", "test/worker.ts", "test/wrangler.jsonc", "test/app.test.ts"];
+/** These follow the guide's test in its file. */
+const furtherTests = `import { advance } from "synod/testing/worker";
+  it.each(["soup", "salad"])("begins without decisions, so %s wins", async (dish) => {
+    expect(await synod.decide("lunch", dish)).toMatchObject({ value: dish, yours: true });
+    expect(await synod.decide("lunch", "cake")).toMatchObject({ value: dish, yours: false });
+  });
+  it("runs a delayed job on the next day", async () => {
+    const { id } = await synod.enqueue("mail", { userId: "ada" }, { delay: 24 * 3600 });
+    await advance(23 * 3600);
+    expect(await synod.job(id)).toMatchObject({ state: "waiting" });
+    await advance(3600);
+    expect(await synod.job(id)).toMatchObject({ state: "done", result: "sent to ada" });
+  });`;
+
+const testFiles = ["vitest.config.ts", "test/worker.ts", "test/wrangler.jsonc"];
 write(join(first, "apps/my-app"), {
   ...filesOf(testingPage, testFiles),
+  "test/app.test.ts": blockOf(testingPage, "// test/app.test.ts") + furtherTests,
   "src/index.ts": blockOf(referencePage, 'from "synod/jobs"'),
   "test/shared.test.ts": `import { env } from "cloudflare:workers";
     import { chooseLunch } from "shared";

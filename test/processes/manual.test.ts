@@ -1,6 +1,6 @@
 /** Runs the programs and the `console` blocks of the manual, compares their output, and compiles all of its TypeScript. */
 import { execFile, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
@@ -19,6 +19,8 @@ const nameOf = (page: string): string =>
     .toLowerCase()
     .replaceAll(/^docs\/|\.md$/g, "")
     .replaceAll("/", "-");
+/** The recipes for other packages are only compiled here. `npm run suite -- recipes` runs them. */
+const examplePages = globSync("examples/*.md", { cwd: root });
 let synod: Launched | null = null;
 
 /** Each page gets a directory with its programs. The directory above has the library and the command. */
@@ -36,7 +38,7 @@ beforeAll(async () => {
   }
   write("bin/synod", `#!/bin/sh\nexec node "${join(directory, "synod.mjs")}" "$@"\n`, 0o755);
   await bundleCommand(join(directory, "synod.mjs"));
-  for (const page of manualPages) {
+  for (const page of [...manualPages, ...examplePages]) {
     mkdirSync(join(directory, nameOf(page)));
     for (const [at, block] of blocksOf(page).entries()) {
       if (block.kind === "ts") write(`${nameOf(page)}/${programName(block) ?? `fragment-${at + 1}.ts`}`, block.text);

@@ -1,4 +1,4 @@
-/** For each `NAME.test.ts`, copies the first TypeScript block of `docs/guides/NAME.md` to `extracted/NAME.ts`. */
+/** For each `NAME.test.ts`, copies the first TypeScript block of `examples/NAME.md` to `extracted/NAME.ts`. */
 import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { blocksOf } from "../processes/support/manual-page.ts";

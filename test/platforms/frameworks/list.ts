@@ -9,7 +9,7 @@ export interface Framework {
   readonly folder: string;
   /** The files that its app takes from the guide. */
   readonly files: Files;
-  /** The packages whose versions the guide names. */
+  /** The packages whose versions `apps/README.md` names. */
   readonly packages: readonly string[];
   /** The flag of its dev command that sets the address. */
   readonly hostFlag: string;
@@ -32,7 +32,8 @@ const svelteKit = (major: number): Framework => ({
   packages: ["@sveltejs/kit", "@sveltejs/adapter-cloudflare"],
   files: {
     "src/lib/server/lunch.ts": lunch,
-    "src/lib/server/synod.ts": blockWith(`// src/lib/server/synod.ts in SvelteKit ${major}`),
+    // The app for SvelteKit 2 has its own client.
+    ...(major === 3 && { "src/lib/server/synod.ts": blockWith("// src/lib/server/synod.ts") }),
     "src/routes/+page.server.ts": blockWith("// src/routes/+page.server.ts"),
     "src/routes/+page.svelte": blockWith("<!-- src/routes/+page.svelte"),
   },

@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { anchorsIn, linksIn, pointersIn } from "../../../scripts/package/dead-ends.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
-const pages = ["*.md", "docs/**/*.md", "examples/*/*.md"].flatMap((pattern) => globSync(pattern, { cwd: root }));
+const pages = ["*.md", "docs/**/*.md", "examples/{,*/}*.md"].flatMap((pattern) => globSync(pattern, { cwd: root }));
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
 /** @param target a path from the root, which may have an anchor. */

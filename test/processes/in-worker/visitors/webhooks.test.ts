@@ -1,4 +1,4 @@
-/** Runs the Worker of the guide to webhooks, as the page prints it. */
+/** Runs the Worker for webhooks, as the guide to jobs prints it. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,7 +21,8 @@ let site: Site;
 let synod: Synod;
 
 beforeAll(async () => {
-  writeFileSync(join(project, "page.ts"), blocksOf("docs/guides/jobs.md")[0]?.text ?? "");
+  const page = blocksOf("docs/guides/jobs.md").find(({ text }) => text.includes('"/webhook"'));
+  writeFileSync(join(project, "page.ts"), page?.text ?? "");
   writeFileSync(join(project, "index.ts"), entry);
   site = await startSite(join(project, "index.ts"), "embedded");
   synod = clientOf(site);
