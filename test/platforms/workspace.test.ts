@@ -111,7 +111,7 @@ it("the app passes the guide's tests, and its types fit those of the shared pack
 
 it("no dry run uploads, and staging and previews are bound only to staging", async () => {
   const config = readFileSync(join(synod, "wrangler.jsonc"), "utf8");
-  const entries = blockOf(environmentsPage, "// Synod's");
+  const entries = blockOf(environmentsPage, "// Synod's wrangler");
   const configureSynod = (text: string): string => write(synod, { "wrangler.jsonc": withEntries(config, text) });
   configureSynod(entries);
   for (const folder of [app, synod]) {
