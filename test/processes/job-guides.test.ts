@@ -37,12 +37,17 @@ async function startApp(code: string, env: NodeJS.ProcessEnv = {}) {
   return { synod, namespace };
 }
 
-/** A bank that pays once for each idempotency key. It drops the connection after its first `lostResponses` requests. */
+/** A bank that pays once for each idempotency key. It drops the connection after its first `lostResponses` payments. */
 async function startBank(lostResponses: number) {
   const payments = new Map<unknown, unknown>();
   let requests = 0;
   const server = createServer((request, response) => {
     void json(request).then((order) => {
+      if (request.url === "/refunds") {
+        payments.delete((order as { readonly payment: string }).payment);
+        response.end();
+        return;
+      }
       requests += 1;
       const key = request.headers["idempotency-key"] ?? requests;
       if (!payments.has(key)) payments.set(key, order);
@@ -108,6 +113,29 @@ describe.each([
     await pay((await startApp(code, bank.env)).synod, otherOrder);
     expect(bank.paid()).toEqual(ofTenants);
   });
+});
+
+const saga = fragmentOf("workflows", "/refunds");
+const sagaWithUndo = saga.replace("onFailure: true", 'undo: "charge"');
+
+it.each([
+  { title: "the guide's saga refunds a charge whose responses were all lost", code: saga, lost: 3, paid: [] },
+  { title: "the guide's saga refunds a charge if shipping fails", code: saga, lost: 0, paid: [] },
+  {
+    title: "a saga with undo keeps a charge whose responses were all lost",
+    code: sagaWithUndo,
+    lost: 3,
+    paid: [order],
+  },
+])("$title", async ({ code, lost, paid }) => {
+  const bank = await startBank(lost);
+  const ship = 'synod.work("ship", () => new Response(null, { status: 422 }));';
+  const { synod } = await startApp(payment + step + ship + code, bank.env);
+  await synod.queue("charge").update({ backoff: { delay: 0 } });
+  const started = await synod.workflow("purchase").start(order);
+  expect((await started.ended()).state).toBe("failed");
+  expect(bank.requests()).toBe(Math.max(lost, 1));
+  expect(bank.paid()).toEqual(paid);
 });
 
 it("the guide's fan-out sums more results than a job's data holds", async () => {

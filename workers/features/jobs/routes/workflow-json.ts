@@ -93,12 +93,12 @@ export const stepSchema = named(
     undo: about(
       "The name of the step whose work this step undoes. This step then runs only when the run fails, and only if " +
         "that step is done, whatever it has returned. If that step has `each`, one done job is enough. `undo` " +
-        "implies `onFailure`, and adds that step to `after`",
+        "implies `onFailure`, and adds that step to `after`. Use it only if a failed step has no effect",
       v.optional(stepNameSchema),
     ),
     onFailure: about(
-      "If true, the step runs only when the run fails, for example to send an alert. To undo another step, use " +
-        "`undo`. By default `false`",
+      "If true, the step runs only when the run fails, for example to refund a payment that a failed step may " +
+        "have made. By default `false`",
       v.optional(v.boolean()),
     ),
   }),
