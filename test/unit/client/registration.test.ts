@@ -108,7 +108,7 @@ describe("[S35] registration.update", () => {
     await service.maintenance("web-1", "a new disk");
     const before = await stored(synod);
 
-    await registration.update({ meta: { load: "2" }, tags: undefined });
+    expect(await registration.update({ meta: { load: "2" }, tags: undefined })).toBe(true);
     await registration.update({ weights: { passing: 5, warning: 1 } });
     const changed = { meta: { load: "2" }, weights: { passing: 5, warning: 1 } };
     const anyRevision = {
@@ -180,7 +180,7 @@ describe("[S35] registration.update", () => {
     expect(await registration.release()).toBe(true);
   });
 
-  it("cannot bring the instance back after drain, even with a late request", async () => {
+  it("neither rejects nor brings the instance back after drain, even with a late request", async () => {
     const synod = deployment()(delaying(2, "request"));
     const registration = await register(synod, "1");
     const update = async (load: string) => registration.update({ meta: { load } }).catch((error: unknown) => error);
@@ -188,9 +188,7 @@ describe("[S35] registration.update", () => {
     await within(100, sent);
     const [waiting, drained, late] = [update("3"), registration.drain(), update("4")];
     expect(await within(5_000, drained)).toBe(true);
-    expect(await Promise.all([sent, waiting, late])).toMatchObject(
-      Array.from({ length: 3 }, () => ({ code: "closed" })),
-    );
+    expect(await Promise.all([sent, waiting, late])).toEqual([false, false, false]);
     expect(await laterLoad(synod)).toBeNull();
   });
 
