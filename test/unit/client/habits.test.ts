@@ -56,7 +56,7 @@ describe.each<[string, (synod: Synod) => Promise<object> | object, string]>([
   it("can be logged, copied, compared and written as JSON", async () => {
     const result = (await outcomeOf(make)) as object;
     expect(result).not.toBeInstanceOf(Error);
-    const fields = Object.fromEntries(Object.entries(result));
+    const fields: Readonly<Record<string, unknown>> = Object.fromEntries(Object.entries(result));
     // A stored value shows its text in the place of its bytes.
     for (const name of Object.keys(fields).filter((one) => !/bytes$/i.test(one))) {
       expect(inspect(result)).toContain(name);
