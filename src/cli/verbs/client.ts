@@ -24,7 +24,7 @@ Exit codes: 0 yes, 1 no, 2 wrong usage or token, 3 Synod cannot be reached or ha
 export const alwaysJson = { json: { about: "print JSON, which this command always does" } } as const;
 
 /** Synod has no majority or cannot be reached, or the outcome of a write is unknown. */
-class Unavailable extends CommandError {
+export class Unavailable extends CommandError {
   override readonly exitCode = 3;
 }
 
