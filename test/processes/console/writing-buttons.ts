@@ -95,6 +95,12 @@ async function edit(fixture: Fixture): Promise<string> {
   return name;
 }
 
+async function filteredQueue(fixture: Fixture): Promise<string> {
+  const subject = await queue(false)(fixture);
+  await fixture.page.getByRole("searchbox").fill("no such job");
+  return subject;
+}
+
 export const writingButtons: readonly WritingButton[] = [
   { file: "services.tsx", label: "End maintenance", kind: "direct", prepare: instances(true) },
   { file: "services.tsx", label: "Start maintenance", kind: "dialog", prepare: instances(false) },
@@ -102,6 +108,8 @@ export const writingButtons: readonly WritingButton[] = [
   { file: "jobs/queues.tsx", label: "Resume queue", kind: "direct", prepare: queue(true) },
   { file: "jobs/queues.tsx", label: "Delete all", kind: "dialog", prepare: queue(false) },
   { file: "jobs/queues.tsx", label: "Retry all", kind: "dialog", prepare: queue(false) },
+  { file: "jobs/queues.tsx", label: "Delete all (unfiltered)", kind: "dialog", prepare: filteredQueue },
+  { file: "jobs/queues.tsx", label: "Retry all (unfiltered)", kind: "dialog", prepare: filteredQueue },
   {
     ...{ file: "jobs/job.tsx", label: "Retry", kind: "direct" },
     prepare: async (fixture) => queue(false)(fixture).then(async () => firstRow(fixture)),
