@@ -91,9 +91,10 @@ export const stepSchema = named(
       v.optional(anyJson),
     ),
     undo: about(
-      "The name of the step whose work this step undoes. This step then runs only when the run fails, and only if " +
-        "that step is done, whatever it has returned. If that step has `each`, one done job is enough. `undo` " +
-        "implies `onFailure`, and adds that step to `after`. Use it only if a failed step has no effect",
+      "The name of the step whose work this step undoes. Use `onFailure` instead if that step can fail after it has " +
+        "taken effect, as a payment can. This step runs only when the run fails, and only if that step is done, " +
+        "whatever it has returned. If that step has `each`, one done job is enough. `undo` implies `onFailure`, and " +
+        "adds that step to `after`",
       v.optional(stepNameSchema),
     ),
     onFailure: about(
