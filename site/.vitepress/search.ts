@@ -38,17 +38,15 @@ function tokenize(question: string): string[] {
   return text.match(/[\p{L}\p{N}]+/gu) ?? [];
 }
 
-/** Guides come first, then the reference, then the generated reference, and last the history and the internals. */
+/** Guides come first, then the reference, and last the history and the internals. */
 function boostDocument(id: string, term: string, section?: Record<string, unknown>): number {
   const weights = [
     [/CHANGELOG|SPEC|\/internals\/|^\/test\//, 0.25],
-    [/\/reference\/(library|api)|\/upgrading.*\d|ARCHITECTURE|\/examples\//, 0.4],
-    [/\/reference\/(?!glossary|limits|settings)|CONTRIBUTING/, 0.7],
+    [/ARCHITECTURE|\/examples\//, 0.4],
+    [/\/reference\/(?!guarantees-and-limits|worker-and-settings)|CONTRIBUTING/, 0.6],
   ] as const;
-  // A page such as library/locks counts as a section of its entry page, so that the guide to locks stays ahead of it.
-  const entryId = id.replace(/(?<=\/reference\/(library|api))\/[\w-]+/, "");
-  const beginsPage = id === entryId && (section?.["titles"] as readonly string[] | undefined)?.length === 0;
-  const namesPage = entryId.includes(`/${term}`) && term.length > 2;
+  const beginsPage = (section?.["titles"] as readonly string[] | undefined)?.length === 0;
+  const namesPage = id.replace(/#.*/, "").replace("-and-", "/").includes(`/${term}`) && term.length > 2;
   return (weights.find(([pattern]) => pattern.test(id))?.[1] ?? 1) * (beginsPage ? 1.3 : 1) * (namesPage ? 1.4 : 1);
 }
 
