@@ -28,6 +28,7 @@ after(async () => Promise.all([browser.close(), server.close()]));
 
 void test("the sidebar leads to a page with a diagram", async () => {
   await page.goto(url);
+  await page.locator(".VPSidebar").getByText("Design", { exact: true }).click();
   await page.locator(".VPSidebar").getByText("How Synod works").click();
   await page.locator("._docs_how-it-works .diagram svg").first().waitFor();
 });

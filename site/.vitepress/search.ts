@@ -31,6 +31,13 @@ function tokenize(question: string): string[] {
     [/\bin (\d+|an?) (second|minute|hour|day|week)s?\b/, "delay later"],
     [/\b(every (night|day)|nightly|daily)\b/, "schedule day"],
     [/\bpassword\b/, "authentication token"],
+    [/\bmvcc\b/, "old versions key"],
+    [/\breconfiguration\b|\bmembership change\b/, "changing regions"],
+    [/\bmulti.?tenan\w+( isolation)?/, "namespace tenant independent"],
+    [/\b(cluster|synod) is (healthy|up)\b/, "uptime monitor"],
+    [/\b(sliding|fixed) window\b|\btoken bucket\b/g, "permit interval"],
+    [/\bchange the port\b/, "another port"],
+    [/\bduplicate webhooks?\b/, "webhook once"],
     [/\benv vars?\b/, "environment variables"],
     [/\bproduction.ready\b|\bready for production\b/, "was not tested"],
   ] as const;
@@ -38,12 +45,12 @@ function tokenize(question: string): string[] {
   return text.match(/[\p{L}\p{N}]+/gu) ?? [];
 }
 
-/** Guides come first, then the reference, and last the history and the internals. */
+/** Guides come first, and references without a guide. Other references follow, and last the history and the internals. */
 function boostDocument(id: string, term: string, section?: Record<string, unknown>): number {
   const weights = [
     [/CHANGELOG|SPEC|\/internals\/|^\/test\//, 0.25],
     [/ARCHITECTURE|\/examples\//, 0.4],
-    [/\/reference\/(?!guarantees-and-limits|worker-and-settings)|CONTRIBUTING/, 0.6],
+    [/\/reference\/(?!guarantees-and-limits|worker-and-settings|etcd|consul|dns)|CONTRIBUTING/, 0.5],
   ] as const;
   const beginsPage = (section?.["titles"] as readonly string[] | undefined)?.length === 0;
   const namesPage = id.replace(/#.*/, "").replace("-and-", "/").includes(`/${term}`) && term.length > 2;
@@ -61,7 +68,7 @@ export const search: DefaultTheme.LocalSearchOptions = {
       boostDocument,
       tokenize,
       // These words say little about the subject of a question.
-      boostTerm: (term) => (/^(add|get|mak|many|run|see|send|set|show|view|work)$/.test(term) ? 0.4 : 1),
+      boostTerm: (term) => (/^(add|get|mak|many|request|run|see|send|set|show|view|work)$/.test(term) ? 0.4 : 1),
       // Only the last word can be unfinished.
       prefix: (_term, at, terms) => at === terms.length - 1,
       fuzzy: (term) => (term.length > 5 ? 1 : false),
