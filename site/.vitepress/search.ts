@@ -50,7 +50,8 @@ function boostDocument(id: string, term: string, section?: Record<string, unknow
   const weights = [
     [/CHANGELOG|SPEC|\/internals\/|^\/test\//, 0.25],
     [/ARCHITECTURE|\/examples\//, 0.4],
-    [/\/reference\/(?!guarantees-and-limits|worker-and-settings|etcd|consul|dns)|CONTRIBUTING/, 0.5],
+    [/\/reference\/(etcd|consul|dns)/, 0.7],
+    [/\/reference\/(?!guarantees-and-limits|worker-and-settings)|CONTRIBUTING/, 0.5],
   ] as const;
   const beginsPage = (section?.["titles"] as readonly string[] | undefined)?.length === 0;
   const namesPage = id.replace(/#.*/, "").replace("-and-", "/").includes(`/${term}`) && term.length > 2;
