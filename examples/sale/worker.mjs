@@ -23,6 +23,7 @@ async function buy(request, env) {
 
   const synod = new Synod(env.SYNOD_URL, { token: env.WORKER_TOKEN });
   // The page's countdown binds nobody, because a visitor can send this request at any time.
+  // A Worker that pauses after this check can still win later. docs/guides/time.md#enforce-a-deadline prevents that.
   const { latest } = await synod.now();
   const isLate = latest >= env.CLOSES_AT;
   // A proposal cannot change a chosen value. So once the ticket is sold, a late click only learns the result.
