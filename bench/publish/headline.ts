@@ -53,6 +53,7 @@ export function headlineOf(text: string): string {
   const [lookupRate = "", readRate = ""] = rowIn(text, "lookups", "lookups of 100 instances", "63");
   const [proposalRate = "", createRate = ""] = rowIn(text, "http-decisions", "decisions", "63");
   const [libraryRate = "", etcd3Rate = ""] = rowIn(text, "writes", "decisions", "512");
+  const [randomRate = "", etcd3RandomRate = ""] = rowIn(text, "writes", "decisions with random ids", "512");
 
   return markdownOf([
     ["The winner is in bold", "Synod", "etcd"],
@@ -66,10 +67,14 @@ export function headlineOf(text: string): string {
       ...withWinner("higher", lookupRate, readRate),
     ],
     [
-      "Decisions a second, from 512 callers of the library (etcd: npm's `etcd3`)",
+      "Decisions a second with rising ids, from 512 callers of the library (etcd: npm's `etcd3`)",
       ...withWinner("higher", libraryRate, etcd3Rate),
     ],
-    ["Decisions a second, over plain HTTP", ...withWinner("higher", proposalRate, createRate)],
+    ["The same with random ids", ...withWinner("higher", randomRate, etcd3RandomRate)],
+    [
+      "Decisions a second with rising ids, over plain HTTP (etcd: its JSON gateway)",
+      ...withWinner("higher", proposalRate, createRate),
+    ],
     [`A lock from ${far}`, ...withWinner("lower", `${farLock} ms`, `${farEtcdLock} ms`)],
     [
       `A decision from ${far}, with an API token that Synod must first check (simulated)`,
