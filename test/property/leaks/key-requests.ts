@@ -42,8 +42,18 @@ function conditions(draw: Draws): Record<string, string> {
 const pastOrPresent = (draw: Draws, optional: QueryValues = {}): string =>
   draw.chance(0.3) ? draw.query(optional, { revision: draw.pastRevision() }) : draw.read(optional);
 
+/** One instant has passed, and one is far away. */
+const instants = [Date.UTC(2020, 0), Date.UTC(2040, 0)];
+
 const lifetime = (draw: Draws): QueryValues =>
-  draw.pick<QueryValues>([{}, {}, { lease: draw.lease() }, { ttl: draw.pick([5, 600]) }, { keepTtl: true }]);
+  draw.pick<QueryValues>([
+    {},
+    {},
+    { lease: draw.lease() },
+    { ttl: draw.pick([5, 600]) },
+    { keepTtl: true },
+    { expires: draw.pick(instants) },
+  ]);
 
 function watchQuery(draw: Draws): string {
   const start = draw.pick<QueryValues>([{ revision: 1 }, { place: draw.whole(1, 12) }]);
