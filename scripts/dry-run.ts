@@ -18,13 +18,14 @@ const root = fileURLToPath(new URL("..", import.meta.url));
  * that load. Before you raise a limit, look for code to leave out, and measure the load with `npm run bench -- start`.
  */
 const standaloneMaxKB = 3_750;
-const appMaxKB = 4_350;
+const appMaxKB = 4_300;
 
 const given = process.argv.slice(2);
 for (const folder of given) build(folder, Infinity);
 if (given.length === 0) {
   build(root, standaloneMaxKB);
-  build(join(root, "examples/worker"), appMaxKB);
+  // The example's own tsconfig maps `synod` to the sources. Users get the package's module.
+  build(join(root, "examples/worker"), appMaxKB, ["--tsconfig", join(root, "tsconfig.base.json")]);
 }
 
 /** Runs the page's steps before the upload, repeatedly. @returns the path of the secrets file, and the token in it. */
@@ -58,11 +59,11 @@ function checkSize(output: string, maxKB: number): void {
   process.exitCode = 1;
 }
 
-function build(folder: string, maxKB: number): void {
+function build(folder: string, maxKB: number, flags: readonly string[] = []): void {
   const output = mkdtempSync(join(tmpdir(), "synod-dry-run-"));
   try {
     const { file, token } = writeSecrets(output);
-    const run = spawnSync("wrangler", ["deploy", "--dry-run", "--outdir", output, "--secrets-file", file], {
+    const run = spawnSync("wrangler", ["deploy", "--dry-run", "--outdir", output, "--secrets-file", file, ...flags], {
       cwd: folder,
       encoding: "utf8",
       stdio: ["ignore", "pipe", "pipe"],
