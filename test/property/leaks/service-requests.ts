@@ -101,7 +101,11 @@ const native: Generators = {
   watchService: (d) => [`GET /services/${service(d)}/events`],
   lookUpService: (d) => [`GET /services/${service(d)}${lookupQuery(d)}`],
   getInstance: (d) => [`GET ${pathOf(reference(d))}${d.read()}`],
-  registerInstance: (d) => [`PUT ${pathOf(reference(d))}${d.query({ ifOwn: true })}`, registration(d)],
+  registerInstance: (d) => {
+    const path = pathOf(reference(d));
+    if (d.chance(0.7)) return [`PUT ${path}`, registration(d)];
+    return [`PUT ${path}?ifOwn=true`, registration(d), { "synod-registration": `own@192.0.2.${d.pick([1, 7])}:80` }];
+  },
   deregisterInstance: (d) => [`DELETE ${pathOf(reference(d))}`],
   startMaintenance: (d) => [`PUT ${pathOf(reference(d))}/maintenance`, { reason: "green" }],
   endMaintenance: (d) => [`DELETE ${pathOf(reference(d))}/maintenance`],

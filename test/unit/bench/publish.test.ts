@@ -36,7 +36,7 @@ const tables = {
   ),
   cold: rowsOf("proposal;170;250;860", "lookup;90;180;470"),
   outage: rowsOf("decision;1;2 (3);4 (5);500 (900);1,500 (2,000)", "lookup;1;2 (3);;120 (130);"),
-  writes: rowsOf("puts;512;1;2", "decisions;1;70;270", ";512;900;400"),
+  writes: rowsOf("puts;512;1;2", "decisions;1;70;270", ";512;900;400", "decisions with random ids;512;300;410"),
   "http-decisions": rowsOf("decisions;1;80;280", ";63;510;1,100"),
   lookups: rowsOf(
     "lookups of 3 instances;1;3;4",
@@ -72,7 +72,8 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
     "region hangs | **0.50 s** | 1.5 s |",
     "100 instances, over plain HTTP | 8 | **9** |",
     "(etcd: npm's `etcd3`) | **900** | 400 |",
-    "| Decisions a second, over plain HTTP | 510 | **1,100** |",
+    "| The same with random ids | 300 | **410** |",
+    "| Decisions a second with rising ids, over plain HTTP (etcd: its JSON gateway) | 510 | **1,100** |",
     "| A lock from Sydney | 440 ms | **278 ms** |",
     "(simulated) | 669 ms | **270 ms** |",
   ]) {
