@@ -158,10 +158,12 @@ describe("[L17] one event reads 12 MiB", () => {
     const local: ReadRequest = { ...read, consistency: { type: "local", maxAgeMs: null } };
     const reply = vi.spyOn(Step.prototype, "takeReplies");
     harness.ask(1, { type: "batch", requests: many(20).map(() => local) });
-    const held = reply.mock.results.map(({ value }) => (value as readonly unknown[]).length);
+    const held = reply.mock.results.map(
+      ({ value }) => (value as ReturnType<Step["takeReplies"]>).filter(({ body }) => body.type === "result").length,
+    );
     reply.mockRestore();
     const answer = harness.answer(1);
     const kept = answer?.type === "batch" ? answer.replies.filter(({ type }) => type === "result") : [];
-    expect([Math.max(...held), kept.length]).toEqual([8, 2]);
+    expect([Math.max(...held), kept.length]).toEqual([2, 2]);
   });
 });
