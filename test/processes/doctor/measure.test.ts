@@ -189,7 +189,7 @@ describe("synod doctor --measure", { concurrent: true, timeout: 400_000 }, () =>
     await expectNothingLeft(strict);
   });
 
-  it("skips the proposal if the doctor's decisions have reached a quota", async (test) => {
+  it("skips the proposal, and fails for the quota, if the doctor's decisions have reached one", async (test) => {
     const { url } = await deploy(test, { environment: {} });
     const put = async (path: string, body: string, headers = {}): Promise<number> =>
       (await fetch(`${url}/ns/synod-doctor/${path}`, { method: "PUT", body, headers })).status;
@@ -197,7 +197,7 @@ describe("synod doctor --measure", { concurrent: true, timeout: 400_000 }, () =>
     const propose = async (): Promise<number> => put(`decisions/${crypto.randomUUID()}`, "x".repeat(64_000));
     await test.expect.poll(propose, patiently).toBe(507);
     expect(await doctor.report(["--url", url])).toMatchObject({
-      code: 0,
+      code: 1,
       findings: { proposal: { result: "skipped", detail: expect.stringContaining("quota-exceeded") as unknown } },
     });
   });
