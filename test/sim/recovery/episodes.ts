@@ -1,4 +1,5 @@
 /** What happens before the loss: backups, and partitions that leave the sources in different states. */
+import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
 import type { ApiDriver } from "../actors/api/driver.ts";
 import type { Clients } from "./clients.ts";
 import type { Deployment } from "./deployment.ts";
@@ -90,4 +91,15 @@ export async function beforeTheLoss(stage: Stage): Promise<void> {
   deployment.isolate(world.chance(0.7) ? survivors : survivors.slice(0, 1));
   await api.pause(world.between(2_000, 6_000));
   if (world.chance(0.7)) await backUp(stage);
+}
+
+/** A history without a backup, in which the survivors' replicas of `_system` never learn the name `shop`. */
+export async function hideNewNamespace({ deployment, api, clients }: Stage): Promise<void> {
+  await clients.insist(clients.writeIn("default"));
+  await clients.createToken();
+  await api.pause(3_000);
+  for (const region of deployment.survivors) deployment.clusters.get(systemNamespace)?.replica(region).setUp(false);
+  await clients.insist(clients.writeIn("shop"));
+  clients.begin();
+  await api.pause(3_000);
 }

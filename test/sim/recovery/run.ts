@@ -3,6 +3,7 @@
  * (`episodes.ts`), a majority loses the storage of all namespaces. The operator then runs a command until it succeeds,
  * among faults and clients, and may kill it at any step. `judge.ts` checks the result. `total-loss.ts` follows.
  */
+import { systemNamespace } from "../../../src/support/names/system-namespace.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { findPrincipal } from "../../../workers/features/tokens/lookup.ts";
 import { json } from "../actors/api/answers.ts";
@@ -18,7 +19,7 @@ import { violated } from "../violated.ts";
 import { World } from "../world.ts";
 import { Clients, isOk } from "./clients.ts";
 import { clientNamespaces, Deployment } from "./deployment.ts";
-import { beforeTheLoss, type Stage } from "./episodes.ts";
+import { beforeTheLoss, hideNewNamespace, type Stage } from "./episodes.ts";
 import { judge, type Evidence } from "./judge.ts";
 import { Operator, type CommandLine, type Killer } from "./operator.ts";
 import { readSources } from "./sources.ts";
@@ -53,7 +54,7 @@ export async function simulateRecovery(options: RunOptions, tuning: Tuning): Pro
   try {
     driver.begin(async () => {
       const stage = { deployment, api, clients: new Clients(api), operator };
-      const evidence = await live(stage);
+      const evidence = await live(stage, options.seed % 40 === 19 ? hideNewNamespace : beforeTheLoss);
       const broken = judge(evidence);
       if (broken.length > 0) throw new Error(broken.join("\n"));
       state.slots = deployment.slots;
@@ -80,15 +81,18 @@ export async function simulateRecovery(options: RunOptions, tuning: Tuning): Pro
   };
 }
 
-async function live(stage: Stage): Promise<Evidence> {
+/** @param history what happens before the loss. Chance alone almost never hides a namespace, so some seeds do that on purpose. */
+async function live(stage: Stage, history: (stage: Stage) => Promise<void>): Promise<Evidence> {
   const { deployment, api, clients, operator } = stage;
   const { world, survivors } = deployment;
-  await beforeTheLoss(stage);
+  await history(stage);
   deployment.loseMajority();
   const lost = world.now;
   world.count(`loss-with-${survivors.length}-of-${deployment.first.regions.length}-left`);
   // Messages of the lost regions are still under way. What a survivor has only in memory is no source.
   await api.pause(limits.log.decisionMs);
+  if (history === hideNewNamespace)
+    for (const region of survivors) deployment.clusters.get(systemNamespace)?.replica(region).setUp(true);
   for (const cluster of deployment.clusters.values()) for (const region of survivors) cluster.replica(region).restart();
   const [settled, sources] = [world.now, readSources(deployment, operator.directory, clients.decisions)];
   deployment.first.network.heal();
