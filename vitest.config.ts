@@ -12,6 +12,7 @@ import { buildApiDocument } from "./src/launcher/api-document.ts";
 import { buildConsole } from "./src/launcher/console.ts";
 import { ephemeralTimeKey } from "./src/launcher/time-key.ts";
 import { includedIn, mixedFiles } from "./test/suites.ts";
+import { leaveDeveloperSettings } from "./test/support/developer-settings.ts";
 import { LongestFirst } from "./test/support/longest-first.ts";
 
 /** `test/suites.ts` explains the values. */
@@ -38,11 +39,7 @@ const retry = suite === "quick" ? 0 : { count: 1, condition: /timed out/i };
 // Tests start hundreds of Node processes. With this cache only the first one strips the types of a module and compiles it.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.cache/compiled");
 
-// The servers that tests start would ask for the token of a deployment of the developer.
-delete process.env["SYNOD_TOKEN"];
-delete process.env["SYNOD_TOKEN_NEXT"];
-// No directory can be made below a file. So `synod token` finds no backups of other tests, or of the developer.
-process.env["XDG_STATE_HOME"] = import.meta.filename;
+leaveDeveloperSettings();
 
 /** Node loads the modules itself. Vitest's loader turns each use of an import into a call, which slows long computations. */
 const native = {

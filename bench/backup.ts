@@ -7,6 +7,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { bundleCommand } from "../scripts/package/bundles.ts";
 import { startCluster } from "../src/launcher/cluster.ts";
+import { leaveDeveloperSettings } from "../test/support/developer-settings.ts";
 import { startEtcdMembers } from "../test/support/measuring/etcd.ts";
 import type { Resources } from "../test/support/measuring/resources.ts";
 import { treesOf } from "../test/support/measuring/usage.ts";
@@ -135,6 +136,7 @@ async function measureEtcd(resources: Resources, keys: number): Promise<string[]
   ];
 }
 
+leaveDeveloperSettings();
 await runBenchmark({
   name: "backup",
   method: `Keys of 12 bytes with 64 hexadecimal digits, and three processes of each system. Needs Linux, etcd and etcdctl.

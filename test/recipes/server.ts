@@ -3,11 +3,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { launch } from "../released/launch.ts";
+import { leaveDeveloperSettings } from "../support/developer-settings.ts";
 
 export async function setup(): Promise<() => Promise<void>> {
-  // The server would ask for the token of a deployment of the developer.
-  delete process.env["SYNOD_TOKEN"];
-  delete process.env["SYNOD_TOKEN_NEXT"];
+  leaveDeveloperSettings();
   const directory = mkdtempSync(join(tmpdir(), "synod-recipes-"));
   const server = await launch(join(import.meta.dirname, "../.."), directory);
   process.env["SYNOD_URL"] = server.url;

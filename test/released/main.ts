@@ -10,6 +10,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { leaveDeveloperSettings } from "../support/developer-settings.ts";
 import type { Json } from "./json.ts";
 import { archiveOf, readArchive, writeArchive } from "./archive.ts";
 import { checkoutOf } from "./checkout.ts";
@@ -62,6 +63,8 @@ async function recordSet(version: string, checkout: string, runs: number, name: 
   }
   writeRecording(version, name, recordingOf(all));
 }
+
+leaveDeveloperSettings();
 
 const { values } = parseArgs({
   options: {

@@ -19,6 +19,7 @@ import type { ApiDocument } from "../../scripts/api/document.ts";
 import { checkoutOf } from "../released/checkout.ts";
 import { launch, type Launched } from "../released/launch.ts";
 import { commits, type Release } from "../released/versions.ts";
+import { leaveDeveloperSettings } from "../support/developer-settings.ts";
 import { keepTemporaryFilesInMemory } from "../support/memory-directory.ts";
 import { firstSeed } from "../support/seed.ts";
 import { checkBackup, checkLists, checkNeighbours } from "./aftermath.ts";
@@ -74,6 +75,7 @@ const listener = createServer((request, response) => request.resume().on("end", 
 await once(listener.listen(0, "127.0.0.1"), "listening");
 const sender = { namespace: "default", secret: randomUUID(), port: (listener.address() as AddressInfo).port };
 process.env["SYNOD_TOKEN"] = sender.secret;
+leaveDeveloperSettings();
 keepTemporaryFilesInMemory();
 const directory = mkdtempSync(join(tmpdir(), "synod-requests-"));
 const start = async (): Promise<Launched> => launch(checkout, join(directory, "data"), ["--checks", "private"]);

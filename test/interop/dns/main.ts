@@ -4,13 +4,13 @@
  * ports are free there, and all processes end with the namespace. Needs Linux with user namespaces.
  */
 import { join } from "node:path";
+import { leaveDeveloperSettings } from "../../support/developer-settings.ts";
 import { hasProgram } from "../../support/missing.ts";
 import { runWithoutNetwork } from "../../support/network-namespace.ts";
 
 // Only root has the daemons on the PATH.
 process.env["PATH"] += ":/usr/sbin";
-// The servers and clients of the suite must not use the token of a deployment of the developer.
-delete process.env["SYNOD_TOKEN"];
+leaveDeveloperSettings();
 
 const debianPackages = {
   dig: "bind9-dnsutils",
