@@ -8,8 +8,11 @@ import { replicaOf, Socket, type Message } from "../../watching.ts";
 /** Two of these values fill the common part of the buffer, and one fills its reserve. */
 const large = "x".repeat(10_000);
 
-// Each answer counts as prompt, however busy the machine is.
-beforeEach(() => lower({ watchAllUnackedBytes: 15_000, watchReserveBytes: 5_000, watchPromptMs: 600_000 }));
+// Each answer counts as prompt, however busy the machine is. Some tests lower these limits again. Only `onTestFinished`
+// restores them in the reverse order, so that later files get the real ones.
+beforeEach(() =>
+  onTestFinished(lower({ watchAllUnackedBytes: 15_000, watchReserveBytes: 5_000, watchPromptMs: 600_000 })),
+);
 
 async function open(ns: string, key: string, count: number): Promise<readonly Socket[]> {
   const sockets: Socket[] = [];
