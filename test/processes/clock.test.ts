@@ -90,7 +90,9 @@ it("the guide's auction refuses a bid whose sender pauses between the check and 
   expect((await other.get("auctions/1/open"))?.expires).toBe(closesAt);
   expect(await bid("ada", "5")).toBe(true);
 
-  // On a slow machine, the auction can end before the check. It is then repeated with more time.
+  // On a slow machine, the auction can end before its start or the check. It is then repeated with more time. A start
+  // that comes too late changes nothing, so the first auction must not stay open.
+  await other.delete("auctions/1/open");
   for (let seconds = 1; !hasPaused; seconds *= 2) {
     await openUntil(Date.now() + seconds * 1000);
     expect(await bid("bob", "6")).toBe(false);
