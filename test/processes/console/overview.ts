@@ -71,9 +71,12 @@ it("names a region whose clock is wrong, and turns red when the server stops", a
   await show("");
   await rows.filter({ hasText: /^weurWrong/ }).waitFor();
   await sees(/1 item needs attention.*The clock in weur is (59|60)\.\d s ahead.*synod time --regions/s);
-  expect(await ask("GET", "/status")).toMatchObject({
-    warningDetails: [{ kind: "wrong-clock", region: "weur", severity: "warning", stopsWrites: false }],
-  });
+  // On a busy machine, an object can miss one request for its status, which changes the warnings.
+  await expect
+    .poll(async () => ask("GET", "/status"))
+    .toMatchObject({
+      warningDetails: [{ kind: "wrong-clock", region: "weur", severity: "warning", stopsWrites: false }],
+    });
 
   await server.set({ clockOffsetMs: {} });
   await button("Refresh").click();
