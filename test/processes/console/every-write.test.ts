@@ -3,9 +3,11 @@ import type { Locator } from "playwright-core";
 import { describe, expect } from "vitest";
 import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
-import { announcements, createFixture, guardedPrefix, it, undoAfterTest, type Fixture } from "./fixture.ts";
+import { announcements, createFixture, guardedPrefix, it, undoAfterTest, useBrowser, type Fixture } from "./fixture.ts";
 import { doubleClick, loseNext, writesOf } from "./pointer.ts";
 import { writingButtons, type WritingButton } from "./writing-buttons.ts";
+
+useBrowser();
 
 /** Only a local server has switches. */
 async function serverFor({ file }: WritingButton): Promise<string | undefined> {

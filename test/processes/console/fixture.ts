@@ -34,7 +34,7 @@ const afterTest: (() => unknown)[] = [];
 const faults: string[] = [];
 let count = 0;
 
-beforeAll(async () => {
+async function startShared(): Promise<void> {
   if (chromiumPath === undefined) return;
   const directory = mkdtempSync(join(tmpdir(), "synod-console-"));
   atEnd.push(() => rmSync(directory, { recursive: true }));
@@ -45,14 +45,20 @@ beforeAll(async () => {
   const browser = await startChromium();
   atEnd.push(async () => browser.close());
   shared = { browser, server };
-});
-afterEach(async () => {
-  for (const undo of afterTest.splice(0).toReversed()) await undo();
-  expect(faults.splice(0)).toEqual([]);
-});
-afterAll(async () => {
-  for (const undo of atEnd.toReversed()) await undo();
-});
+}
+
+/** Each test file must call this. Files can share a worker, and this module is then loaded only for the first one. */
+export function useBrowser(): void {
+  beforeAll(startShared);
+  afterEach(async () => {
+    for (const undo of afterTest.splice(0).toReversed()) await undo();
+    expect(faults.splice(0)).toEqual([]);
+  });
+  afterAll(async () => {
+    shared = undefined;
+    for (const undo of atEnd.splice(0).toReversed()) await undo();
+  });
+}
 
 export const undoAfterTest = (undo: () => unknown): void => void afterTest.push(undo);
 
@@ -110,7 +116,7 @@ export async function createFixture(
   server?: string,
   browser?: Browser,
 ): Promise<Fixture> {
-  if (shared === undefined) throw new Error("the browser has not started");
+  if (shared === undefined) throw new Error("the browser has not started: the test file must call useBrowser");
   const [url, namespace] = [server ?? shared.server.url, `console-${(count += 1)}`];
   const synod = new Synod(url, { namespace, timeout: 120 });
   const context = await (browser ?? shared.browser).newContext({
