@@ -1,4 +1,5 @@
 /** Checks that each twin's edits still apply, and give code that can run. `npm run twins` runs the twins, and `test/sim` runs a few. */
+import { posix } from "node:path";
 import { describe, expect, it } from "vitest";
 import { checkers } from "../sim/checkers/all.ts";
 import { allWorkloads } from "../sim/library/run.ts";
@@ -14,6 +15,8 @@ describe("broken twins", () => {
       const changed = appliedAll(edits, source);
       expect(changed).not.toBe(source);
       expect(unknownNames(edits, changed), `names that ${file} does not have`).toEqual([]);
+      const imports = edits.flatMap(({ replace }) => replace.match(/(?<=from ")\.[^"]+/g) ?? []);
+      for (const path of imports) expect(sourceOf(posix.join(file, "..", path))).not.toBe("");
     }
     if (twin.check.startsWith("test/")) expect(sourceOf(twin.check)).not.toBe("");
   });
