@@ -32,7 +32,7 @@ export const calls: Cases = {
       .put(all, all)
       .then(async () => pipeline.get(all))
       .finally(() => pipeline.close());
-    same([read["value"], (await other.get(all))?.bytes], [btoa(String.fromCharCode(...all)), all]);
+    same([read.key, read.value, (await other.get(all))?.bytes], [all, all, all]);
   },
 
   async "a failed condition names the revision, in an error that both copies know"({ client }) {
