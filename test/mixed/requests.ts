@@ -17,6 +17,8 @@ export const furtherRequests: Readonly<Record<string, Requests>> = {
   locks,
   renewals,
   jobs,
+  "conditions of retries and starts": conditions,
+  expires,
   "times of changes": timesOfChanges,
   restore,
   reload,
@@ -26,38 +28,10 @@ export const furtherRequests: Readonly<Record<string, Requests>> = {
  * By part: requests that need newer semantics than the last release has. Over its objects, the last response must be
  * 503 `unknown-semantics`. An entry also covers the parts below its own. After a release, move it to `furtherRequests`.
  */
-export const newerRequests: Readonly<Record<string, Requests>> = {
-  async "write.jobs.run.defineWithUndo"(client) {
-    const steps = { book: { queue: "book" }, cancel: { queue: "cancel", undo: "book" } };
-    await client.send("store a workflow with undo", "PUT /workflows/trip", { steps });
-  },
-  async "write.jobs.run.retry.force"(client) {
-    await client.send("store a workflow", "PUT /workflows/trip", { steps: { book: { queue: "book" } } });
-    const run = `/runs/${textIn((await client.send("start", "POST /workflows/trip/runs", {})).body, "id")}`;
-    await client.send("cancel", `DELETE ${run}`);
-    await client.send("retry by force", `POST ${run}/retry`, { force: true });
-  },
-  async "write.jobs.run.retry.ifEndedAt"(client) {
-    await client.send("store a workflow", "PUT /workflows/trip", { steps: { book: { queue: "book" } } });
-    const run = `/runs/${textIn((await client.send("start", "POST /workflows/trip/runs", {})).body, "id")}`;
-    await client.send("retry on a condition", `POST ${run}/retry`, { ifEndedAt: 1 });
-  },
-  async "write.jobs.schedule.start.mayCancel"(client) {
-    await client.send("set a schedule", "PUT /schedules/yearly", {
-      cron: "@yearly",
-      zone: "UTC",
-      job: { queue: "reports" },
-    });
-    await client.send("start on a condition", "POST /schedules/yearly/start", { mayCancel: null });
-  },
-};
+export const newerRequests: Readonly<Record<string, Requests>> = {};
 
 /** Like `newerRequests`, but only some values of their parts are new. So other requests must still send these parts. */
-export const newerValues: Readonly<Record<string, Requests>> = {
-  "a put with expires": async (client) => client.send("put", "PUT /kv/a?expires=4102444800000", "1"),
-  "a transaction with expires": async (client) =>
-    client.send("add", "POST /txn", { else: [{ add: { key: "a", by: 1, expires: 4_102_444_800_000 } }] }),
-};
+export const newerValues: Readonly<Record<string, Requests>> = {};
 
 /** By part: why no request sends it. An entry also covers the parts below its own. */
 export const notSent: Readonly<Record<string, string>> = {
@@ -172,6 +146,26 @@ async function jobs(client: Client, holder: Headers): Promise<void> {
     holder,
   );
   await client.send("wait for a job", "POST /queues/own-empty/claims", { wait: 1 }, holder);
+}
+
+async function conditions(client: Client): Promise<void> {
+  const steps = { book: { queue: "book" }, cancel: { queue: "cancel", undo: "book" } };
+  await client.send("store a workflow with undo", "PUT /workflows/trip", { steps });
+  await client.send("store a workflow", "PUT /workflows/walk", { steps: { book: steps.book } });
+  const run = `/runs/${textIn((await client.send("start", "POST /workflows/walk/runs", {})).body, "id")}`;
+  await client.send("cancel", `DELETE ${run}`);
+  const ifEndedAt = numberIn((await client.send("read", `GET ${run}`)).body, "endedAt");
+  await client.send("retry by force, on a condition", `POST ${run}/retry`, { force: true, ifEndedAt });
+
+  const yearly = { cron: "@yearly", zone: "UTC", job: { queue: "reports" } };
+  await client.send("set a schedule", "PUT /schedules/yearly", yearly);
+  await client.send("start on a condition", "POST /schedules/yearly/start", { mayCancel: null });
+}
+
+async function expires(client: Client): Promise<void> {
+  const tomorrow = Date.now() + 86_400_000;
+  await client.send("put", `PUT /kv/a?expires=${tomorrow}`, "1");
+  await client.send("add", "POST /txn", { else: [{ add: { key: "b", by: 1, expires: tomorrow } }] });
 }
 
 /** A gateway learns from one group in which form it may send the next (SPEC W4). The last one meets chosen values. */

@@ -47,7 +47,7 @@ describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, 
       expect(await unexpectedResponses(synod)).toEqual([]);
       expect(await lastingProblems(synod)).toEqual([]);
 
-      expect(await readsAfterMove(synod)).toEqual({ key: 200, wider: ["b/1", "c"], watch: 200 });
+      expect(await readsAfterMove(synod)).toEqual({ key: 410, wider: ["c"], watch: 410 });
 
       for (const [part, requests] of Object.entries({ ...newerRequests, ...newerValues })) {
         const answers = [...(await answersTo(synod, requests)).values()];
@@ -64,7 +64,7 @@ describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, 
 
     await withMixed(older, current, async (synod) => {
       expect(await unexpectedResponses(synod, refused)).toEqual([]);
-      expect(await readsAfterMove(synod)).toEqual({ key: 200, wider: ["c"], watch: 200 });
+      expect(await readsAfterMove(synod)).toEqual({ key: 410, wider: ["c"], watch: 410 });
       expect(await lastingProblems(synod)).toEqual([]);
     });
   });
@@ -88,7 +88,7 @@ async function withMixed(gateway: string, objects: string, check: (synod: Mixed)
   }
 }
 
-/** O11: a refusal needs the rule on both sides. The side without it must understand the other. */
+/** O11: a replica marks the result, and the gateway refuses it. */
 async function readsAfterMove({ url }: Mixed): Promise<object> {
   const send = async (path: string, body?: object): Promise<Response> => {
     const put = { method: "PUT", body: JSON.stringify(body), headers: { "content-type": "application/json" } };

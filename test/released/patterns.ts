@@ -10,7 +10,7 @@ export const startMark = "~starts with ";
 
 /** Members and headers whose value depends on the time, the load, the machine, or the version's number. */
 const unsteady: ReadonlySet<string> = new Set([
-  ...["synod-age", "synod-region", "x-consul-lastcontact", "remaining", "doors", "warnings", "counters"],
+  ...["synod-age", "synod-region", "x-consul-lastcontact", "remaining", "warnings", "counters"],
   ...["leading", "applied", "lag", "counter", "floor", "lastVoted", "round", "proposer", "offsetMs", "delayMs"],
   ...[
     "member_id",

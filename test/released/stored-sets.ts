@@ -26,6 +26,7 @@ import {
   writeTokens,
 } from "./stored-operating.ts";
 import { readSharedToken, writeSharedToken } from "./stored-shared.ts";
+import { readUndo, writeUndo } from "./stored-undo.ts";
 import { readWork, workUntilKilled } from "./stored-workers.ts";
 import { includes, type Release } from "./versions.ts";
 
@@ -259,6 +260,16 @@ const lateResult: StoredSet = {
   },
 };
 
+const undo: StoredSet = {
+  shape: "single",
+  write: async (running) => writeUndo(at(running, "undo")),
+  async read(running, notes) {
+    const client = at(running, "undo");
+    await readUndo(client, notes);
+    return new Map(plain(client));
+  },
+};
+
 const sharedToken: StoredSet = {
   shape: "single",
   write: async (running) => writeSharedToken(withoutNamespace(running)),
@@ -347,13 +358,14 @@ const joinedSets = {
     app,
     kept,
     lateResult,
+    undo,
     jobs: withoutKill(jobs),
     kinds,
     expiring,
     workers: killedWorkers,
   }),
   "all-backup": backupOf(
-    joined({ deleted: deleted(readDeleted), restorable, sharedToken, app, kept, lateResult, expiring }),
+    joined({ deleted: deleted(readDeleted), restorable, sharedToken, app, kept, lateResult, undo, expiring }),
     "parts",
   ),
 } as const;

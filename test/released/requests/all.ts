@@ -7,6 +7,7 @@ import { namespaceDeletion } from "../stored-deleted.ts";
 import { readKept, writeKept } from "../stored-kept.ts";
 import { readLateResult, writeLateResult } from "../stored-late.ts";
 import { readSharedToken, writeSharedToken } from "../stored-shared.ts";
+import { readUndo, writeUndo } from "../stored-undo.ts";
 import { additions } from "./additions.ts";
 import { consulKeys, consulSessions } from "./consul.ts";
 import { consulLocality, consulRegistry } from "./consul-services.ts";
@@ -89,6 +90,7 @@ export const groupsInNamespace: Groups = {
   monitor,
   "late results": async (client) => readLateResult(client, await writeLateResult(client)),
   "consul locality": consulLocality,
+  undo: async (client) => readUndo(client, await writeUndo(client)),
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */

@@ -70,6 +70,7 @@ export async function consulSessions(client: Client): Promise<void> {
   await client.send("session with checks", "PUT /v1/session/create", { NodeChecks: ["disk"] });
 
   await client.send("fire an event", "PUT /v1/event/fire/deploy?service=web", "v2");
+  await client.send("fire an event for all", "PUT /v1/event/fire/deploy", "v2");
   await client.send("events", "GET /v1/event/list?name=deploy");
   await client.send("leader", "GET /v1/status/leader");
   await client.send("peers", "GET /v1/status/peers");

@@ -41,6 +41,7 @@ export async function scheduleControl(client: Client): Promise<void> {
   await client.send("read a paused schedule", "GET /schedules/report");
   await sendAndPlan(client, "resume", "POST /schedules/report/resume", {});
   await client.send("start now", "POST /schedules/report/start", {});
+  await client.send("start on a condition", "POST /schedules/report/start", { mayCancel: null });
   await client.send("pause a missing schedule", "POST /schedules/none/pause", {});
   await client.send("interval", "PUT /schedules/yearly", { every: 31_536_000, job: { queue: "reports" } });
 }

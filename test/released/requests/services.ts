@@ -1,17 +1,7 @@
 /** The native registry: registering, lookups, checks, maintenance, many at once, and its event stream. */
 import type { Client } from "../client.ts";
-import { listIn, textIn } from "../json.ts";
 
 const web = { address: "10.0.0.5", port: 8080, tags: ["blue"], meta: { zone: "a" }, region: "wnam" };
-
-/** Asks the server, because the route has another path in the last release. */
-async function pathOfRoute(client: Client, id: string): Promise<string> {
-  const { body } = await client.send("routes", "GET /");
-  // Another group records this response.
-  client.answers.delete("routes");
-  const route = listIn(body, "routes").find((one) => textIn(one, "id") === id);
-  return textIn(route ?? null, "path");
-}
 
 export async function services(client: Client): Promise<void> {
   await client.send("unknown service", "GET /services/web");
@@ -100,8 +90,7 @@ export async function serviceEvents(client: Client): Promise<void> {
   await client.send("deregister", "DELETE /services/web/web-1");
   await one.until(5);
   one.close();
-  const path = await pathOfRoute(client, "watchServices");
-  const all = await client.open("events of all services", `GET ${path}?prefix=w`);
+  const all = await client.open("events of all services", "GET /services/-/events?prefix=w");
   await all.until(1);
   await client.send("register another", "PUT /services/worker/w-1", { ...web, ttl: 6000 });
   await all.until(2);
