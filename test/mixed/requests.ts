@@ -47,10 +47,9 @@ export const notSent: Readonly<Record<string, string>> = {
   "write.jobs.schedule.fire": "only a replica's timer sends it",
 };
 
-/** By part: why it is still decoded, although only a gateway of the last release may send it. */
+/** By part: why it is still decoded, although the current gateway does not send it. */
 export const noLongerSent: Readonly<Record<string, string>> = {
-  "batch.boundsLookups": "that gateway sends it after an announcement that it remembers",
-  "write.jobs.schedule.set.extended": "stored logs have it too",
+  "write.jobs.schedule.set.extended": "stored logs have it",
 };
 
 export const holderRules = (ns: string): readonly object[] => [

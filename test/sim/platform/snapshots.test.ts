@@ -118,17 +118,6 @@ it("[L34] one snapshot from a follower is enough, although it outlasts the histo
   expect(store.appliedSlot - store.firstKeptSlot).toBeLessThan(50);
 });
 
-it("[L7] a loader accepts gaps in every page", async () => {
-  const episode = new Return();
-  const flags = new Set<boolean | undefined>();
-  await episode.begin((request) => {
-    if (request.type === "snapshot") flags.add(request.acceptsGaps);
-    return 0;
-  });
-  await episode.expectCaughtUp(200_000);
-  expect([...flags]).toEqual([true]);
-});
-
 it("[L34] the source keeps the batches after a snapshot until the last of their pages", async () => {
   onTestFinished(lower({ messagePageRows: 4 }));
   const episode = new Return();

@@ -1,15 +1,9 @@
 /** The fields that travel in the envelope arrive, and leave the body as it is. */
 import { expect, it } from "vitest";
 import type { ClientReply, DigestRound, PeerReply, PeerRequest } from "../../../src/replica/messages.ts";
-import { byteString, utf8 } from "../../../src/support/bytes.ts";
 import { revision, slot } from "../../../src/support/brand.ts";
-import {
-  decodeClientReply,
-  decodeClientRequest,
-  encodeClientBody,
-  encodeClientReply,
-} from "../../../src/wire/client-codec.ts";
-import { envelope } from "../../../src/wire/envelope.ts";
+import { decodeClientReply, encodeClientReply } from "../../../src/wire/client-codec.ts";
+import { withMore } from "../../../src/wire/extension.ts";
 import {
   decodePeerReply,
   decodePeerRequest,
@@ -30,7 +24,6 @@ it.for<readonly [PeerRequest, object]>([
   [{ type: "learn", entries: [{ slot: slot(1), value: "v" }], leader: "wnam" }, { round }],
   [{ type: "digest", applied: slot(1), knows: 3 }, { round }],
   [{ type: "snapshot", id: null, cursor: null }, { atLeast: 7 }],
-  [{ type: "snapshot", id: "s", cursor: "c" }, { acceptsGaps: true }],
 ])("[W1] a request keeps its body, and its new fields arrive: %j", ([plain, more]) => {
   const request = { ...plain, ...more };
   const text = encodePeerRequest("enam", request);
@@ -62,9 +55,8 @@ it("[W1] a round that does not fit this version's tables is left out, and the me
   expect(decoded.ok && decoded.body).toEqual(plain);
 });
 
-it("[W1] a batch may have the field boundsLookups, which a gateway of the last release sends", () => {
-  const query = { type: "get", key: byteString(utf8("a")) } as const;
-  const read = { type: "read", consistency: { type: "linearizable" }, query } as const;
-  const batch = `{"type":"batch","boundsLookups":true,"requests":[${encodeClientBody(read)}]}`;
-  expect(decodeClientRequest(envelope(batch))).toMatchObject({ ok: true, body: { type: "batch", requests: [read] } });
+it("[W1] a request for a snapshot's page may have the field acceptsGaps, which 0.15.0 sends", () => {
+  const request = { type: "snapshot", id: "s", cursor: "c" } as const;
+  const decoded = decodePeerRequest(withMore(encodePeerRequest("enam", request), { acceptsGaps: true }));
+  expect(decoded.ok && decoded.body.request).toEqual(request);
 });

@@ -1,6 +1,6 @@
 /** Peers that load snapshots from a replica whose keys and jobs keep changing. */
 import { expect, it, onTestFinished } from "vitest";
-import { newCheckedSnapshot, type PeerReply } from "../../../../src/replica/messages.ts";
+import type { PeerReply } from "../../../../src/replica/messages.ts";
 import { SnapshotServer } from "../../../../src/replica/sync/snapshot-server.ts";
 import { instant, nextSlot } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
@@ -48,7 +48,7 @@ class Peer {
 
   ask(cursor = this.cursor): PeerReply {
     const { server, jobs, random } = this.#source;
-    const request = { type: "snapshot", id: this.#id, cursor, acceptsGaps: true } as const;
+    const request = { type: "snapshot", id: this.#id, cursor } as const;
     return server.page(request, instant(jobs.now), random, this.#region);
   }
 
@@ -162,13 +162,13 @@ it("[L34] [Y8] a backup that outlasts the history has the state of its first pag
   expect(linesOf(backUp(source.jobs, () => source.work(1_000)))).toEqual(linesOf(undisturbed));
 });
 
-it.each([null, newCheckedSnapshot])("[L7] the id %s shares a snapshot only if it has the required slot", (id) => {
+it("[L7] a first page shares a snapshot only if it has the required slot", () => {
   const jobs = new Jobs();
   const [server, random] = [new SnapshotServer(jobs.store), seededRandom(1)];
   jobs.add({});
   const earlier = jobs.store.appliedSlot;
   const open = (atLeast: typeof earlier) =>
-    server.page({ type: "snapshot", id, cursor: null, atLeast }, instant(0), random, "weur");
+    server.page({ type: "snapshot", id: null, cursor: null, atLeast }, instant(0), random, "weur");
   open(earlier);
   jobs.add({});
   expect(open(earlier)).toMatchObject({ slot: earlier });
