@@ -167,7 +167,7 @@ async function expires(client: Client): Promise<void> {
   await client.send("add", "POST /txn", { else: [{ add: { key: "b", by: 1, expires: tomorrow } }] });
 }
 
-/** A gateway learns from one group in which form it may send the next (SPEC W4). The last one meets chosen values. */
+/** Groups of proposals (SPEC W4). The last one meets chosen values. */
 async function decisions(client: Client): Promise<void> {
   for (const [round, ids] of ["abc", "def", "ghi", "jad"].entries()) {
     const proposals = Array.from(ids, (id) => ({ id, value: `${id}${round}` }));

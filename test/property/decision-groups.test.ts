@@ -51,7 +51,6 @@ const groups = fc
 
 const events = fc.record({
   steps: groups,
-  inRuns: fc.boolean(),
   fault: fc.constantFrom("none", "none", "none", "none", "none", "none", "restart", "rollback"),
 });
 
@@ -82,28 +81,28 @@ class Stored {
     this.executor = this.#start();
   }
 
-  ask(steps: readonly ProtocolRequest[], inRuns: boolean): AcceptorReply {
+  ask(steps: readonly ProtocolRequest[]): AcceptorReply {
     const address = { ...addressOf(this.#objects.first.members, "enam"), namespace: this.#objects.place.namespace };
     const sent = { type: "group", address, body: { type: "steps", steps } } as const;
-    const request = bodyOf(decodeAcceptorRequest(encodeAcceptorRequest(sent, inRuns)));
+    const request = bodyOf(decodeAcceptorRequest(encodeAcceptorRequest(sent)));
     expect(request, "W4 the steps arrive unchanged").toEqual(sent);
 
     const reply = this.executor.receive(request);
-    const received = bodyOf(decodeAcceptorReply(encodeAcceptorReply(reply, 0, inRuns)));
+    const received = bodyOf(decodeAcceptorReply(encodeAcceptorReply(reply, 0)));
     expect(received, "W4 the replies arrive unchanged").toEqual(reply);
     return received;
   }
 }
 
-function check(all: readonly { steps: readonly ProtocolRequest[]; inRuns: boolean; fault: string }[]): void {
+function check(all: readonly { steps: readonly ProtocolRequest[]; fault: string }[]): void {
   const stored = new Stored();
   let model = emptyStorage;
 
-  for (const { steps, inRuns, fault } of all) {
+  for (const { steps, fault } of all) {
     if (fault === "restart") stored.restart();
     stored.isFailing = fault === "rollback";
     if (stored.isFailing) {
-      expect(() => stored.ask(steps, false)).toThrow("disk full");
+      expect(() => stored.ask(steps)).toThrow("disk full");
       continue;
     }
 
@@ -111,7 +110,7 @@ function check(all: readonly { steps: readonly ProtocolRequest[]; inRuns: boolea
     const outcomes = steps.map((step) => ({ subject: step.subject, ...stepAcceptor(view, step, 0) }));
     const changes = outcomes.flatMap((outcome) => outcome.persist);
     const isDeclined = shouldDecline(steps, changes);
-    const reply = stored.ask(steps, inRuns);
+    const reply = stored.ask(steps);
     expect(reply.type === "group" ? reply.replies : reply.type, "P6 each step is handled as if it came alone").toEqual(
       isDeclined ? "declined" : outcomes.map((outcome) => withVote(view, outcome.subject, outcome.reply)),
     );

@@ -55,8 +55,8 @@ function together(
   const restore = lower(isCut ? { groupReplyBytes: 1 } : {});
   // Both messages travel in runs (W4).
   const request = { type: "group", address: addressOf(set.members, "a"), body: { type: "steps", steps } } as const;
-  const [storage, sent] = receive(before, bodyOf(decodeAcceptorRequest(encodeAcceptorRequest(request, true))));
-  const reply = bodyOf(decodeAcceptorReply(encodeAcceptorReply(sent, null, true)));
+  const [storage, sent] = receive(before, bodyOf(decodeAcceptorRequest(encodeAcceptorRequest(request))));
+  const reply = bodyOf(decodeAcceptorReply(encodeAcceptorReply(sent)));
   restore();
   assert(reply.type === "group");
   const [alone, replies] = oneByOne(set, before, steps.slice(0, reply.replies.length));
