@@ -25,39 +25,20 @@ describe("a recovery", { timeout: 300_000 }, () => {
     expect(await http("GET ahead/kv/k")).toBe("later");
   });
 
-  /** Responds to `/status` as a gateway that has the warnings only as sentences. */
-  const withoutRecords =
-    ({ gateway }: Pick<ReturnType<typeof setUp>, "gateway">): Kill =>
-    async (request) => {
-      if (!request.url.endsWith("/status")) return false;
-      const status = (await (await gateway.fetch(request)).json()) as object;
-      return Response.json({ ...status, warningDetails: undefined });
-    };
-
-  it("[G58] goes on if the warnings have no records", async () => {
-    const { gateway, run, loseMajority, expectNewest } = setUp();
-    await loseMajority();
-    const { code, text } = await run("recover b --yes", withoutRecords({ gateway }));
-    expect(code, text).toBe(0);
-    await expectNewest();
-  });
-
-  it("[F17] changes nothing under a wrong list of regions, with or without records", async () => {
-    const { gateway, http, fill, must, run, deploy } = setUp();
+  it("[F17] changes nothing under a wrong list of regions", async () => {
+    const { http, fill, must, run, deploy } = setUp();
     await fill("shop", "old");
     await must("backup b --namespace shop");
     await http("PUT shop/kv/k", "new");
     deploy("apac,oc,sam");
-    for (const respond of [() => false, withoutRecords({ gateway })]) {
-      for (const line of ["recover b --yes --namespace shop", "restore b --replace --namespace shop"]) {
-        const changes: string[] = [];
-        const { code, text } = await run(line, async (request) => {
-          if (isChange(request)) changes.push(request.url);
-          return respond(request);
-        }).catch((error: unknown) => ({ code: 1, text: String(error) }));
-        expect({ code, changes }, text).toEqual({ code: 1, changes: [] });
-        expect(text).toContain("SYNOD_REGIONS lacks a list");
-      }
+    for (const line of ["recover b --yes --namespace shop", "restore b --replace --namespace shop"]) {
+      const changes: string[] = [];
+      const { code, text } = await run(line, async (request) => {
+        if (isChange(request)) changes.push(request.url);
+        return false;
+      }).catch((error: unknown) => ({ code: 1, text: String(error) }));
+      expect({ code, changes }, text).toEqual({ code: 1, changes: [] });
+      expect(text).toContain("SYNOD_REGIONS lacks a list");
     }
     deploy(first.join());
     expect(await http("GET shop/kv/k")).toBe("new");

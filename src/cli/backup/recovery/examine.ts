@@ -44,7 +44,7 @@ async function look(session: BackupSession, namespace: string): Promise<Namespac
   const status = await session.send<StatusJson>(namespace, { method: "GET", path: "/status" });
   const { set, acceptors, replicas } = status;
   // F17: with a wrong list of regions, a namespace can look empty or lost.
-  const wrongList = status.warningDetails?.find(({ kind }) => kind === "wrong-regions");
+  const wrongList = status.warningDetails.find(({ kind }) => kind === "wrong-regions");
   if (wrongList !== undefined) throw new CommandError(wrongList.message);
   const isMajority = (count: number): boolean => 2 * count > set.regions.length;
   const enrolled = acceptors.filter(({ identity }) => identity === "enrolled").map(({ region }) => region);

@@ -3,10 +3,10 @@ import { limits } from "../../../../src/support/limits.ts";
 import { durationText } from "../../../../src/support/text/attention.ts";
 import { withNamespace, type Warning, type WarningKind } from "../../../../src/support/text/warnings.ts";
 import type { Item } from "./attention-item.ts";
-import type { Status as FullStatus } from "./schema.ts";
+import type { StatusJson } from "./schema.ts";
 import { hasMajority } from "./summary.ts";
 
-type Status = Pick<FullStatus, "namespace" | "set" | "acceptors" | "replicas" | "backup" | "warningDetails">;
+type Status = Pick<StatusJson, "namespace" | "set" | "acceptors" | "replicas" | "backup" | "warningDetails">;
 
 /** For a token that may not read the status. It learns this much from each failed request. */
 export const noMajority: Item = {

@@ -4,7 +4,7 @@ import { warning, type Warning } from "../../../../src/support/text/warnings.ts"
 import type { RequestContext } from "../../../context.ts";
 import { replicaStatus } from "../../../replica-client/objects.ts";
 import { digestWarnings } from "./rows.ts";
-import type { Status } from "./schema.ts";
+import type { StatusJson } from "./schema.ts";
 import { forNamespace, lagOf, listed } from "./summary.ts";
 
 const missingDigest = (region: string): Warning =>
@@ -14,7 +14,7 @@ const missingDigest = (region: string): Warning =>
   });
 
 /** Asks only the replicas that have just answered, so that a region that hangs does not cost the long timeout. */
-export async function withDigests(context: RequestContext, status: Status): Promise<Status> {
+export async function withDigests(context: RequestContext, status: StatusJson): Promise<StatusJson> {
   const missing: Warning[] = [];
   const hashed = await Promise.all(
     status.replicas.map(async (replica) => {

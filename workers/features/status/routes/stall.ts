@@ -10,11 +10,11 @@ import { system } from "../../../http/permissions/principal.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { replicasOf } from "../../../replica-client/current-regions.ts";
 import { readRevision } from "../../../replica-client/reads.ts";
-import type { Status } from "./schema.ts";
+import type { StatusJson } from "./schema.ts";
 import { mostAdvanced } from "./summary.ts";
 
 /** Reads nothing if the status already says why writes fail. A read would also initialize an unwritten namespace (Z4). */
-export async function stallWarnings(context: RequestContext, status: Status): Promise<readonly Warning[]> {
+export async function stallWarnings(context: RequestContext, status: StatusJson): Promise<readonly Warning[]> {
   if (status.set.epoch === null || status.warningDetails.some(({ stopsWrites }) => stopsWrites)) return [];
 
   // A silent region would use up a part of the read's time.
@@ -41,7 +41,7 @@ function stalled({ namespace }: RequestContext, cause: string): Warning {
  * `stallWarnings` for polls that must write no row in an idle namespace, which a linearizable read can do. Replicas that
  * have stopped at a write are all behind an acceptor's last vote, so the read is needed only then.
  */
-export async function suspectedStallWarnings(context: RequestContext, status: Status): Promise<readonly Warning[]> {
+export async function suspectedStallWarnings(context: RequestContext, status: StatusJson): Promise<readonly Warning[]> {
   const applied = mostAdvanced(status.replicas)?.applied ?? 0;
   if (!status.acceptors.some(({ lastVoted = 0 }) => lastVoted > applied)) return [];
 

@@ -71,6 +71,7 @@ const status: StatusJson = {
     { region: "enam", reachable: true, unserved: null },
   ],
   warnings: [],
+  warningDetails: [],
   counters: { readsRemembered: 1 },
 };
 

@@ -11,9 +11,8 @@ import {
 import { isLostMajority } from "../../../../../src/cli/doctor/session.ts";
 import { statusSchema } from "../../../../../src/cli/doctor/status.ts";
 import type { AttentionItemJson, StatusJson } from "../../../../../src/client/json-types.ts";
-import { warning, warningKinds, warningsIn, type Warning } from "../../../../../src/support/text/warnings.ts";
+import { warning, warningKinds, type Warning } from "../../../../../src/support/text/warnings.ts";
 import { serverItems } from "../../../../../workers/features/status/routes/attention-server.ts";
-import type { Status } from "../../../../../workers/features/status/routes/schema.ts";
 import { listed } from "../../../../../workers/features/status/routes/summary.ts";
 import { reasonsOf } from "../../../../../workers/features/status/routes/reasons.ts";
 import { Site } from "./monitored-site.ts";
@@ -33,15 +32,15 @@ const misleading = [
   "alles in Ordnung",
 ];
 
-async function healthyStatus(): Promise<Status & StatusJson> {
+async function healthyStatus(): Promise<StatusJson> {
   const site = new Site();
   await site.must("PUT /kv/a", "1");
-  return site.must<Status & StatusJson>("GET /status");
+  return site.must<StatusJson>("GET /status");
 }
 
 /** Everything that the monitor, the list, the doctor and the console make of one warning, apart from its words. */
-function judged(healthy: Status & StatusJson, one: Warning) {
-  const status: Status & StatusJson = { ...healthy, ...listed([one]) };
+function judged(healthy: StatusJson, one: Warning) {
+  const status: StatusJson = { ...healthy, ...listed([one]) };
   const items = serverItems(status) as readonly AttentionItemJson[];
   const ofShop = new Map([["shop", [one]]]);
   const findings = [
@@ -77,18 +76,4 @@ it("[G58] a reworded message changes no verdict, and each signal gives a kind th
       kind,
     ).toBe(isCritical);
   }
-});
-
-it("[G58] a sentence without a record is shown, and stops no command", async () => {
-  const { warningDetails: _details, ...healthy } = await healthyStatus();
-  expect(summaryOf(healthy).tone).toBe("good");
-  expect(wrongListFinding(new Map([["shop", warningsIn(healthy)]]))).toBeNull();
-
-  const status = { ...healthy, warnings: ["alles in Ordnung"] };
-  expect(summaryOf(status).tone).toBe("warn");
-  expect(regionsFinding(v.parse(statusSchema, status))).toMatchObject({
-    result: "warning",
-    detail: "alles in Ordnung",
-  });
-  expect(wrongListFinding(new Map([["shop", warningsIn(status)]]))).toBeNull();
 });
