@@ -2,7 +2,7 @@
  * The intended breaks that the checks of the last release meet. Each belongs to a row of the changelog's table of breaks,
  * which `test/unit/released/breaks.test.ts` checks. A row that no check meets needs no entry. A new release empties this list.
  */
-import type { Correction } from "./correct.ts";
+import { everyRequest, gone, type Correction } from "./correct.ts";
 
 /** A step that a user of the last release must take. `test:compatibility` takes it in that release's file, which must then work. */
 export interface Edit {
@@ -23,7 +23,9 @@ export interface Break {
   readonly flags?: readonly string[];
 }
 
-export const breaks: readonly Break[] = [];
+export const breaks: readonly Break[] = [
+  { row: "`Synod-Stack-Limit`", responses: [{ request: everyRequest, now: { "headers.synod-stack-limit": gone } }] },
+];
 
 export const changedResponses: readonly Correction[] = breaks.flatMap(({ responses = [] }) => responses);
 

@@ -5,6 +5,9 @@ import type { Release } from "./versions.ts";
 /** In a correction: the member is no longer answered. */
 export const gone: unique symbol = Symbol("gone");
 
+/** As the `request` of a correction: each request whose recorded answer has the changed path. */
+export const everyRequest = "*";
+
 export interface Correction {
   /** The only release whose answer differs. Default: all releases that recorded the request. */
   readonly version?: Release;
@@ -34,8 +37,10 @@ export const correctionsOf = (release: Release, all: readonly Correction[]): rea
 /** A released answer as it must be now. Of several corrections the later ones count. */
 export function corrected(name: string, released: Json, corrections: readonly Correction[]): Json {
   return corrections
-    .filter(({ request }) => request === name)
-    .flatMap(({ now }) => Object.entries(now))
+    .flatMap(({ request, now }) => {
+      if (request === everyRequest) return Object.entries(now).filter(([at]) => hasPath(released, at.split(".")));
+      return request === name ? Object.entries(now) : [];
+    })
     .reduce((value, [at, changed]) => replaced(value, at.split("."), changed) ?? null, released);
 }
 
@@ -51,6 +56,9 @@ export function idleCorrections(
     ),
   );
 }
+
+const hasPath = (value: Json | undefined, [first, ...rest]: readonly string[]): boolean =>
+  value !== undefined && (first === undefined || (isObject(value) && hasPath(value[first], rest)));
 
 function replaced(
   value: Json | undefined,

@@ -2,9 +2,14 @@
  * Responses about the stored data of a release that differ from what that release answered. They last as long as its
  * data. `released-data.test.ts` prints a ready entry for each difference. `breaks.ts` has the responses of the API.
  */
-import { invalidBody, type Correction } from "./correct.ts";
+import { everyRequest, gone, invalidBody, type Correction } from "./correct.ts";
 
 export const corrections: readonly (Correction & { readonly reason: string })[] = [
+  {
+    request: everyRequest,
+    now: { "headers.synod-stack-limit": gone },
+    reason: "the server shortens a long stack itself, so no worker needs the limit",
+  },
   ...[
     "cluster: /decisions/colour in region 0",
     "cluster: /decisions/colour in region 1",

@@ -11,8 +11,6 @@ export const responseHeaders = {
   "Synod-Lease": "The id of the lease to which the key is attached. The header is absent if the key has no lease",
   "Synod-Expires":
     "When the key expires, in milliseconds since 1970. The header is absent if the key has neither `ttl` nor `expires`",
-  "Synod-Stack-Limit":
-    "The maximum number of characters that Synod stores of a stack trace. A worker sends the stack trace in `failed.stack` when it reports a failed attempt at a job",
   "Synod-Index":
     "In a lookup of a service, the last revision that could have changed the result. To wait for the next change, repeat the lookup with this number in the parameter `index`",
   "Synod-Stale":

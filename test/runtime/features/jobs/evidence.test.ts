@@ -12,7 +12,6 @@ const time = expect.any(Number) as number;
 /** Runs one attempt at the next job of the queue `q`. Without a report, the attempt goes on. */
 async function attempt(ns: string, worker: string, report?: object, more: object = {}): Promise<string> {
   const claim = await postJson(`${ns}/queues/q/claims`, { worker });
-  expect(claim.headers.get("synod-stack-limit")).toBe(String(limits.jobs.jobStackCharacters));
   const { id = "", token } = (await claim.json<ClaimJson>()).jobs[0] ?? {};
   if (report === undefined) return id;
   const reported = await postJson(`${ns}/attempts`, { attempts: [{ id, token, ...report }], ...more });
