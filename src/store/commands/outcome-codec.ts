@@ -55,7 +55,7 @@ interface OutcomeKind<Type extends Outcome["type"]> extends Codec<OutcomeOf<Type
   readonly isSmall: boolean;
 }
 
-/** The last release cannot decode a new outcome or field. So only a command that needs new semantics may have one. */
+/** No released version can decode a new outcome or field. So only a command that needs new semantics may have one. */
 const outcomeTable: { readonly [Type in Outcome["type"]]: OutcomeKind<Type> } = {
   put: {
     tag: "p",
