@@ -4,7 +4,7 @@
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { ClientRequest } from "../../../src/replica/messages.ts";
-import type { RequestContext } from "../../context.ts";
+import { isAbandoned, type RequestContext } from "../../context.ts";
 import { Copies } from "../../http/responses/outcome.ts";
 import { replicasOf } from "../current-regions.ts";
 import { isOpen } from "../refusals.ts";
@@ -46,10 +46,15 @@ export class ReplicaAttempts {
     return this.#open.size > 0;
   }
 
-  /** Sends a copy to the next replica, if one is left and there is time. */
+  /** True for a watch whose clients have all left (N9). */
+  get areAbandoned(): boolean {
+    return this.#request.type === "watch" && isAbandoned(this.#context);
+  }
+
+  /** Sends a copy to the next replica, if one is left, there is time, and somebody waits for the answer. */
   sendNext(): void {
     const region = this.#untried.shift();
-    if (region === undefined || this.#until <= this.#context.now()) return;
+    if (region === undefined || this.#until <= this.#context.now() || this.areAbandoned) return;
     this.copies.sent();
     this.#open.set(region, this.#send(region));
     // The leader may delay only the first copy of a lease renewal (E10).

@@ -19,6 +19,9 @@ export interface EventPage {
 /** Asks a replica for events. Without `maxBytes`, the size limit of the calling watch applies. */
 export type Ask = (followed: WatchFilter, from: EventPosition, waitMs: number, maxBytes?: number) => Promise<EventPage>;
 
+/** Asks on behalf of certain watchers. @param isAbandoned true once all of their clients have left (SPEC N9). */
+export type AskFor = (isAbandoned: () => boolean) => Ask;
+
 /** True if the replica had no later changes. */
 export const isLatest = ({ next, revision }: EventPage): boolean => next.revision > revision;
 

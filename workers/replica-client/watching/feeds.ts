@@ -9,12 +9,18 @@ import { userRange } from "../../../src/store/shared/key-space.ts";
 import { covers } from "../../../src/store/shared/transaction.ts";
 import { isSpent, pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import type { Ask, EventPage, WatchFilter } from "./event-page.ts";
+import type { Ask, AskFor, EventPage, WatchFilter } from "./event-page.ts";
 import { Feed, type Member } from "./feed.ts";
 import { lazyTimersOf } from "./lazy-timers.ts";
 
 const isOfClients = ({ range, also = [] }: WatchFilter): boolean =>
   also.length === 0 && covers(userRange, range.key) && (range.end ?? userRange.end) <= userRange.end;
+
+/** The watchers of one filter. */
+interface Watchers {
+  readonly askFor: AskFor;
+  readonly haveLeft: () => boolean;
+}
 
 /** Waits for events for up to `sharedWatchMs`, and may return earlier without any. @param name the filter's id. */
 export async function readThroughFeed(
@@ -22,18 +28,19 @@ export async function readThroughFeed(
   followed: WatchFilter,
   name: string,
   from: EventPosition,
-  ask: Ask,
+  watchers: Watchers,
 ): Promise<EventPage> {
+  const ask = watchers.askFor(watchers.haveLeft);
   const feed = from.index === 0 && isOfClients(followed) ? feedOf(context, followed) : null;
   if (feed?.isWanted(name, context.now(), context.memory.feedFilters) === true) {
-    if (feed.admits(from, context.now())) return wait(context, feed, { followed, from }, ask);
+    if (feed.admits(from, context.now())) return wait(context, feed, { followed, from }, watchers);
     // N6: a replica skips compacted history only for a request that waits. So on `compacted`, ask again with a wait.
     const page = await ask(followed, from, 0, limits.watches.watchBytes).catch(ifCompacted);
     if (page === null) return ask(followed, from, limits.watches.sharedWatchMs, limits.watches.watchBytes);
     if (page.events.length > 0 || page.next.index > 0) return page;
     feed.offer(page, context.now());
     if (feed.admits(page.next, context.now())) {
-      const waited = await wait(context, feed, { followed, from: page.next }, ask);
+      const waited = await wait(context, feed, { followed, from: page.next }, watchers);
       // N4: the reported revision must not go back, although the feed's replica may be behind the one asked above.
       return waited.revision < page.revision ? { ...waited, revision: page.revision } : waited;
     }
@@ -56,7 +63,7 @@ async function wait(
   context: RequestContext,
   feed: Feed,
   watch: Pick<Member, "followed" | "from">,
-  ask: Ask,
+  watchers: Watchers,
 ): Promise<EventPage> {
   const member: Member = { ...watch, page: null, mustSend: false, wake: () => undefined };
   const waitMs = Math.min(limits.watches.sharedWatchMs, feed.join(member, context.now()) - context.now());
@@ -64,10 +71,14 @@ async function wait(
   for (;;) {
     if (member.mustSend) {
       member.mustSend = false;
-      if (isSpent(context)) {
+      if (isSpent(context) || watchers.haveLeft()) {
         feed.release(member);
         feed.passOn(context.now());
-      } else context.afterwards(send(context, feed, member.followed, ask));
+      } else {
+        // The other members need the answer, even if these watchers leave.
+        const ask = watchers.askFor(() => false);
+        context.afterwards(send(context, feed, member.followed, ask));
+      }
     }
     if (member.page !== null) {
       cancel();

@@ -15,7 +15,8 @@ export class SharedRequest {
   readonly dueAt: number;
   /** After this time the sender is assumed to have been cancelled, and watchers stop waiting for the reply. */
   readonly until: number;
-  readonly #waiting = new Set<(result: SharedAnswer) => void>();
+  /** The watchers that wait, each with the function that tells whether its client has left. */
+  readonly #waiting = new Map<(result: SharedAnswer) => void, () => boolean>();
 
   constructor(from: EventPosition, now: number) {
     this.from = from;
@@ -24,8 +25,8 @@ export class SharedRequest {
   }
 
   /** @returns a function that ends the wait without a result. */
-  join(settle: (result: SharedAnswer) => void): () => void {
-    this.#waiting.add(settle);
+  join(settle: (result: SharedAnswer) => void, hasLeft: () => boolean): () => void {
+    this.#waiting.set(settle, hasLeft);
     return () => void this.#waiting.delete(settle);
   }
 
@@ -33,8 +34,12 @@ export class SharedRequest {
     return this.#waiting.size;
   }
 
+  get haveAllLeft(): boolean {
+    return [...this.#waiting.values()].every((hasLeft) => hasLeft());
+  }
+
   settle(result: SharedAnswer): void {
-    for (const settle of this.#waiting) settle(result);
+    for (const settle of this.#waiting.keys()) settle(result);
     this.#waiting.clear();
   }
 }

@@ -8,7 +8,7 @@ import type { KeyRange } from "../../../src/store/shared/transaction.ts";
 import { assert } from "../../../src/support/assert.ts";
 import { revision, type Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { isWaitOver, type RequestContext, type Wait } from "../../context.ts";
+import { isWaitOver, watchedUntil, type RequestContext, type Wait } from "../../context.ts";
 import { unlessRulesChange } from "../../http/permissions/supervision.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { WatchFilter } from "./event-page.ts";
@@ -50,12 +50,13 @@ export async function readUntil(
   const { isWanted, rules, maxReads = Infinity } = wait;
   // A replica returns the first event whatever its size. Without `isWanted`, no further event is needed.
   const maxBytes = isWanted === undefined ? 1 : limits.watches.watchBytes;
+  const watching = wait.signal === undefined ? context : watchedUntil(context, wait.signal);
   let from = startOf(since + 1);
   try {
     for (let reads = 1; ; reads += 1) {
       const waitMs = Math.min(Math.max(0, Math.ceil(wait.until - context.now())), limits.watches.watchWaitMs);
-      const reading = readEvents(context, filter, from, waitMs, maxBytes);
-      const page = await (rules === undefined ? reading : unlessRulesChange(context, rules, reading));
+      const reading = readEvents(watching, filter, from, waitMs, maxBytes);
+      const page = await (rules === undefined ? reading : unlessRulesChange(watching, rules, reading));
       if (page === null) return { isChanged: true, revision: revision(since) };
       const event = isWanted === undefined ? page.events[0] : page.events.find(isWanted);
       if (event !== undefined) return { isChanged: true, revision: event.entry.modRevision };

@@ -12,8 +12,8 @@ import { encodePosition, isBefore } from "../../../src/wire/watch-codec.ts";
 import { lazyTimersOf } from "./lazy-timers.ts";
 import { firstPauseMs, restAfter, secondPauseMs } from "./rest.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { pause, type RequestContext } from "../../context.ts";
-import { sizeOf, type Ask, type WatchFilter, type EventPage } from "./event-page.ts";
+import { isAbandoned, pause, type RequestContext } from "../../context.ts";
+import { sizeOf, type AskFor, type WatchFilter, type EventPage } from "./event-page.ts";
 import { readThroughFeed } from "./feeds.ts";
 import { SharedRequest, type SharedAnswer } from "./open-request.ts";
 
@@ -23,9 +23,10 @@ export async function readEventsShared(
   followed: WatchFilter,
   from: EventPosition,
   waitMs: number,
-  ask: Ask,
+  askFor: AskFor,
 ): Promise<EventPage> {
-  const lane = new Lane(context, followed, ask);
+  const lane = new Lane(context, followed, askFor);
+  const ask = askFor(() => isAbandoned(context));
   const until = context.now() + waitMs;
   let own: SharedRequest | null = null;
   /** The last reply that this watcher got while catching up on its own. It has no events. */
@@ -61,7 +62,7 @@ export async function readEventsShared(
 /** Waits for the shared request's result, with a timer of this watcher's own request. @returns null after `ms`. */
 async function resultOf(context: RequestContext, request: SharedRequest, ms: number): Promise<SharedAnswer> {
   const { promise, resolve } = Promise.withResolvers<SharedAnswer>();
-  const leave = request.join(resolve);
+  const leave = request.join(resolve, () => isAbandoned(context));
   // This also keeps the request alive if its client has disconnected. Otherwise the platform would cancel it and log
   // an error when the promise is settled.
   context.afterwards(promise);
@@ -82,13 +83,13 @@ const goneOn = (before: EventPage | null, answer: EventPage): EventPage =>
 class Lane {
   readonly #context: RequestContext;
   readonly #followed: WatchFilter;
-  readonly #ask: Ask;
+  readonly #askFor: AskFor;
   readonly #name: string;
 
-  constructor(context: RequestContext, followed: WatchFilter, ask: Ask) {
+  constructor(context: RequestContext, followed: WatchFilter, askFor: AskFor) {
     this.#context = context;
     this.#followed = followed;
-    this.#ask = ask;
+    this.#askFor = askFor;
     this.#name = nameOf(followed);
   }
 
@@ -107,7 +108,7 @@ class Lane {
     const context = this.#context;
     const request = new SharedRequest(from, context.now());
     context.memory.sharedRequests.set(context, this.#name, request, this.#name.length);
-    const work = this.#askRested(from).then(
+    const work = this.#askRested(request).then(
       (answer): SharedAnswer => {
         if (answer.events.length > 0) {
           context.memory.answers.set(context, this.#answerName(from), answer, this.#name.length + sizeOf(answer));
@@ -134,14 +135,16 @@ class Lane {
     else rests.set(this.#context, this.#name, rest, this.#name.length);
   }
 
-  async #askRested(from: EventPosition): Promise<EventPage> {
+  async #askRested(request: SharedRequest): Promise<EventPage> {
     const context = this.#context;
     const rest = context.memory.rests.get(context, this.#name);
     for (const pauseOf of [firstPauseMs, secondPauseMs]) {
       const ms = rest === null ? 0 : pauseOf(rest, context.now());
       if (ms > 0) await pause(context, ms);
     }
-    return readThroughFeed(context, this.#followed, this.#name, from, this.#ask);
+    // The sender has not joined yet if there was no pause.
+    const watchers = { askFor: this.#askFor, haveLeft: () => isAbandoned(context) && request.haveAllLeft };
+    return readThroughFeed(context, this.#followed, this.#name, request.from, watchers);
   }
 
   end(request: SharedRequest): void {

@@ -14,8 +14,8 @@ import { read } from "../reads.ts";
 import { movedProblem } from "../refusals.ts";
 import { askReplicas } from "../stages.ts";
 import { readEventsShared } from "./shared-requests.ts";
-import type { RequestContext } from "../../context.ts";
-import type { WatchFilter, EventPage } from "./event-page.ts";
+import { isAbandoned, type RequestContext } from "../../context.ts";
+import type { AskFor, WatchFilter, EventPage } from "./event-page.ts";
 import { actingAs } from "../../http/permissions/permit.ts";
 import { whilePermitted } from "../../http/permissions/supervision.ts";
 import { needsOfWatch } from "../permissions/message-needs.ts";
@@ -35,6 +35,7 @@ export async function fromNow(context: RequestContext, { range }: Pick<WatchFilt
  * @param waitMs how long to wait for an event, at most `limits.watches.watchWaitMs`. 0: do not wait.
  * @param maxBytes the size limit of the events, unless the request is shared. The first event is returned whatever its
  * size.
+ * @returns no events, and the same position, if the watch's client has left.
  * @throws {Problem} `revision-compacted` if the position is below the history that is kept, `prefix-moved` if the keys
  * have moved, or another problem if no replica could answer.
  */
@@ -75,7 +76,24 @@ export const readFurtherEvents = (
     return readEvents({ ...context, coalesces: false }, followed, from, 1);
   });
 
-function readAdmitted(
+/** N9: the caller would follow up on events or on an error with further calls, which nobody needs. */
+async function readAdmitted(
+  context: RequestContext,
+  followed: WatchFilter,
+  from: EventPosition,
+  waitMs: number,
+  maxBytes: number,
+): Promise<EventPage> {
+  try {
+    const page = await readAloneOrShared(context, followed, from, waitMs, maxBytes);
+    if (!isAbandoned(context)) return page;
+  } catch (error) {
+    if (!isAbandoned(context)) throw error;
+  }
+  return { events: [], next: from, revision: revision(Math.max(0, from.revision - 1)) };
+}
+
+function readAloneOrShared(
   context: RequestContext,
   followed: WatchFilter,
   from: EventPosition,
@@ -85,9 +103,13 @@ function readAdmitted(
   if (waitMs === 0 || !context.coalesces) return ask(context, followed, from, waitMs, maxBytes);
   // Z2: a request for all keys, which several watches share, runs as `system`. Each watch gets only the events of its
   // own filter, whose permissions were checked.
-  return readEventsShared(context, followed, from, waitMs, async (filter, position, ms, bytes = maxBytes) =>
-    ask(filter === followed ? context : actingAs(context, system), filter, position, ms, bytes),
-  );
+  const askFor: AskFor =
+    (haveLeft) =>
+    async (filter, position, ms, bytes = maxBytes) => {
+      const sender = filter === followed ? context : actingAs(context, system);
+      return ask({ ...sender, isAbandoned: haveLeft }, filter, position, ms, bytes);
+    };
+  return readEventsShared(context, followed, from, waitMs, askFor);
 }
 
 async function ask(

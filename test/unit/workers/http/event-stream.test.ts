@@ -12,7 +12,7 @@ type Reader = ReadableStreamDefaultReader<Uint8Array>;
 
 /** Opens a stream and skips its `retry` line. */
 async function opened(source: EventSource, signal = alive): Promise<Reader> {
-  const response = await eventStream(context, signal, source);
+  const response = await eventStream(context, signal, () => source);
   const reader = (response.body as ReadableStream<Uint8Array>).getReader();
   expect(await textOf(reader)).toMatch(/^retry: \d+\n\n$/);
   return reader;
@@ -55,7 +55,7 @@ describe("an event stream", () => {
   });
 
   it("forbids caching by intermediaries", async () => {
-    const { headers } = await eventStream(context, alive, never());
+    const { headers } = await eventStream(context, alive, () => never());
     expect(Object.fromEntries(headers)).toMatchObject({
       "content-type": "text/event-stream",
       "cache-control": "no-store, no-transform",
@@ -100,7 +100,7 @@ describe("an event stream", () => {
       await Promise.reject(new Problem("revision-compacted", "gone"));
       yield [];
     })();
-    await expect(eventStream(context, alive, source)).rejects.toThrow("gone");
+    await expect(eventStream(context, alive, () => source)).rejects.toThrow("gone");
   });
 
   it("ends with a later problem and the position at which to resume", async () => {

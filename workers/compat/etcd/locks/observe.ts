@@ -4,7 +4,7 @@ import type { Entry } from "../../../../src/store/shared/entry.ts";
 import { startOf, type StoreEvent } from "../../../../src/store/engine/history/events.ts";
 import type { KeyRange } from "../../../../src/store/shared/transaction.ts";
 import { Problem } from "../../../http/responses/problems.ts";
-import { isSpent, pause, type RequestContext } from "../../../context.ts";
+import { isSpent, pause, watchedUntil, type RequestContext } from "../../../context.ts";
 import { namespaceDeleted } from "../../../replica-client/tombstones.ts";
 import { readEvents } from "../../../replica-client/watching/watching.ts";
 import { header, keyValue } from "../responses.ts";
@@ -22,7 +22,7 @@ export async function observe(call: EtcdCall, from: Message): Promise<Response> 
   const waitList = waitListOf(from.bytes("name"));
   const { context } = call;
   const lines = new JsonStream(context, call.signal);
-  const observer = new Observer(context, lines, waitList);
+  const observer = new Observer(watchedUntil(context, lines.gone), lines, waitList);
   call.context.afterwards(observer.run().catch(async (error: unknown) => lines.fail(error)));
   return lines.response();
 }

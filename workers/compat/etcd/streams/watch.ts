@@ -56,7 +56,7 @@ export class EtcdWatch {
     wanted: WatchWanted,
     from: EventPosition,
   ) {
-    this.#context = context;
+    this.#context = { ...context, isAbandoned: () => this.#over };
     this.#lines = lines;
     this.#buffer = buffer;
     this.#wanted = wanted;

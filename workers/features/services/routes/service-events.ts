@@ -99,7 +99,8 @@ async function streamOfServices(call: Call<typeof allRoute>): Responds<typeof al
 }
 
 async function stream({ request, context }: Call, scope: Scope): Promise<Response> {
-  return eventStream(context, request.signal, serviceEvents(context, scope, seenIn(request.headers)));
+  const seen = seenIn(request.headers);
+  return eventStream(context, request.signal, (watching) => serviceEvents(watching, scope, seen));
 }
 
 /** @returns the revision of the last read that the client has received completely, or null. */

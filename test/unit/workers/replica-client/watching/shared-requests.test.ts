@@ -84,6 +84,34 @@ describe("watchers that follow the same keys", () => {
     for (const other of others) expect(other).toBe(first);
   });
 
+  it("[N9] go on at the next replica if the sender has left, and another client has not", async () => {
+    const fixture = new WatchFixture();
+    let hasLeft = false;
+    void readEvents({ ...fixture.context, isAbandoned: () => hasLeft }, follow("k"), place(10));
+    const { asked } = await fixture.watch(place(10));
+    hasLeft = true;
+    await fixture.reply(0, { type: "failed", failure: "catching-up", outcome: "not-applied", detail: "later" });
+    await fixture.answer(1, told(12, 12));
+    expect([received(await asked), fixture.calls.length]).toEqual([[12], 2]);
+  });
+
+  it("[N9] do not join a request whose replica is late, and whose clients have left", async () => {
+    const fixture = new WatchFixture();
+    let hasLeft = false;
+    const { transport } = fixture.context;
+    // This call gets no sign of life.
+    const call: typeof transport.call = async (port, to, message, ms) => transport.call(port, to, message, ms);
+    void readEvents({ ...fixture.context, transport: { call }, isAbandoned: () => hasLeft }, follow("k"), place(10));
+    await settled();
+    hasLeft = true;
+    for (let step = 0; step < 20; step += 1) await fixture.pass(100);
+    expect(fixture.calls).toHaveLength(1);
+
+    const { asked } = await fixture.watch(place(10));
+    await fixture.answer(1, told(12, 12));
+    expect(received(await asked)).toEqual([12]);
+  });
+
   it("do not share it with other filters or namespaces", async () => {
     const fixture = new WatchFixture();
     await fixture.watch(place(10));
