@@ -14,6 +14,8 @@ import { ephemeralTimeKey } from "./src/launcher/time-key.ts";
 import { includedIn, mixedFiles } from "./test/suites.ts";
 import { leaveDeveloperSettings } from "./test/support/developer-settings.ts";
 import { LongestFirst } from "./test/support/longest-first.ts";
+// This process starts the runtime of the project `runtime`, whose tests cannot see its output.
+import "./test/support/runtime-warnings/fail-process.ts";
 
 /** `test/suites.ts` explains the values. */
 const suite = process.env["SYNOD_TESTS"];
@@ -142,7 +144,7 @@ export default defineConfig({
           ...native,
           name: "processes",
           include: includedIn("processes", suite),
-          ...withoutRepeats(native.setupFiles),
+          ...withoutRepeats([...native.setupFiles, "test/support/runtime-warnings/fail-tests.ts"]),
           tags,
           globalSetup: ["test/processes/support/bundle-once.ts"],
           // What is waited for comes at once on an idle machine, and some time on a busy one.

@@ -1,5 +1,8 @@
 /** `npm run suite -- NAME`: the checks that need outside programs or packages, or that take too long for `npm test`. */
-import { node, runMenu } from "./menu.ts";
+import { node as plainNode, runMenu } from "./menu.ts";
+
+/** A warning of workerd fails the suite. */
+const node = (file: string): string => plainNode(`--import ./test/support/runtime-warnings/fail-process.ts ${file}`);
 
 runMenu("suite", {
   package: { summary: "the tarball, with publint and attw", command: node("scripts/check-package.ts") },

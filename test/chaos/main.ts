@@ -1,4 +1,5 @@
 /** `npm run chaos`: injects faults into a real cluster, and checks the answers that its clients got. */
+import "../support/runtime-warnings/fail-process.ts";
 import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 /** Installs a tarball and one version of Node into an empty project, and runs programs there with no other Node. */
+import { tapOption } from "../support/runtime-warnings/collector.ts";
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -99,7 +100,8 @@ export async function install(
   mkdirSync(project);
   const shell = new Shell(project, env).with({
     PATH: [join(project, "node_modules/.bin"), env["PATH"]].join(delimiter),
-    NODE_OPTIONS: "",
+    // Only the collector of workerd's warnings stays.
+    NODE_OPTIONS: tapOption,
     // `synod start` would download the same binary.
     SYNOD_WORKERD: runtimeBinary(),
     SYNOD_TOKEN: "root-token-of-the-installed-package",

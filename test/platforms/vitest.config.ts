@@ -1,5 +1,6 @@
 /** `npm run suite -- platforms`: the packed package with other runtimes, other versions of npm, and beside other clients. */
 import { defineConfig } from "vitest/config";
+import "../support/runtime-warnings/fail-process.ts";
 
 export default defineConfig({
   test: {

@@ -1,6 +1,7 @@
 /** `npm run suite -- recipes`: the manual's recipes with the real packages. Keyv's test suite decides the version of Vitest. */
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+import "../support/runtime-warnings/fail-process.ts";
 
 export default defineConfig({
   resolve: { alias: { synod: join(import.meta.dirname, "../../src/client/index.ts") } },
