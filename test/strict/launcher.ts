@@ -32,6 +32,8 @@ export interface Strict {
   readonly evict: (selector: Selector) => Promise<void>;
   /** The platform refuses each call of these objects as too deep, until they restart. */
   readonly stick: (selector: Selector) => Promise<void>;
+  /** No timer of these objects fires any more, until they restart. */
+  readonly stopTimers: (selector: Selector) => Promise<void>;
   /** Sets all clocks forward, and rings the alarms that are then due. Replaces the switch `clockOffsetMs`. */
   readonly skip: (ms: number) => Promise<void>;
   readonly report: () => Promise<Report>;
@@ -78,6 +80,9 @@ export async function startStrict({ switches = {}, environment = {}, code = {} }
     },
     stick: async (selector) => {
       await control("stick", selector);
+    },
+    stopTimers: async (selector) => {
+      await control("stop-timers", selector);
     },
     async skip(ms) {
       skippedMs += ms;

@@ -6,13 +6,19 @@ import { limits } from "../../src/support/limits.ts";
 
 const dataCentres = new Map<string, string>();
 
-/** @returns the data centre's code, "local", or "unknown" if the page does not answer. */
-export async function dataCentre(traceUrl: string | undefined): Promise<string> {
+/**
+ * @param timeoutMs null for a caller that must set no timer.
+ * @returns the data centre's code, "local", or "unknown" if the page does not answer.
+ */
+export async function dataCentre(
+  traceUrl: string | undefined,
+  timeoutMs: number | null = limits.log.statusMs / 2,
+): Promise<string> {
   if (traceUrl === undefined || traceUrl === "") return "local";
   const known = dataCentres.get(traceUrl);
   if (known !== undefined) return known;
   try {
-    const response = await fetch(traceUrl, { signal: AbortSignal.timeout(limits.log.statusMs / 2) });
+    const response = await fetch(traceUrl, { signal: timeoutMs === null ? null : AbortSignal.timeout(timeoutMs) });
     const colo = /^colo=([A-Z]{3})$/m.exec(await response.text())?.[1];
     if (colo === undefined) return "unknown";
     dataCentres.set(traceUrl, colo);

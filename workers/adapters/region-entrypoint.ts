@@ -7,7 +7,8 @@ import { WorkerEntrypoint } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";
 import { isPlan } from "../../src/paxos/membership.ts";
 import type { ObjectAddress, OnAlive, Port } from "./port.ts";
-import { callHere, isPort, openHere } from "./transport.ts";
+import { callerOf } from "./keep-alive.ts";
+import { isPort, openHere, passOnCall } from "./transport.ts";
 import { configOf, isLocationHint } from "../config.ts";
 import type { Bindings } from "../bindings.ts";
 import { systemNamespace } from "../../src/support/names/system-namespace.ts";
@@ -19,8 +20,8 @@ export class RegionEntrypoint extends WorkerEntrypoint<Bindings> {
   async call(secret: unknown, port: unknown, address: unknown, message: unknown, onAlive?: unknown): Promise<string> {
     const target = targetOf(this.env, secret, port, address);
     if (typeof message !== "string" || message.length > limits.log.messageBytes) throw new Error("no such message");
-    return callHere(
-      this.env,
+    return passOnCall(
+      callerOf(this.env, this.ctx),
       target.port,
       target.address,
       message,
@@ -31,7 +32,7 @@ export class RegionEntrypoint extends WorkerEntrypoint<Bindings> {
   /** Opens a connection to an object, for many messages. @throws {Error} as `call` does. */
   async open(secret: unknown, port: unknown, address: unknown): Promise<unknown> {
     const target = targetOf(this.env, secret, port, address);
-    return openHere(this.env, target.port, target.address);
+    return openHere(callerOf(this.env, this.ctx), target.port, target.address);
   }
 
   override fetch(): Response {

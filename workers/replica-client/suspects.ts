@@ -50,7 +50,6 @@ export async function probeSuspect(send: SendToOne, context: RequestContext, sus
   const [next = suspect] = inOrder(context, null);
   const suspectRead = send(withoutWaiting(context), anyRead, until, suspect);
   const nextRead = send(withoutWaiting(context), anyRead, until, next);
-  context.afterwards(Promise.all([suspectRead, nextRead]));
 
   // After the first of the two answers, the suspect gets a short margin for its own.
   await firstOf(context, [suspectRead, nextRead], () => until, until);

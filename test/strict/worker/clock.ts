@@ -40,6 +40,8 @@ export class HostClock {
   readonly #whenRunning: (then: () => void) => void;
   readonly #timers = new Map<number, Timer>();
   #shown = 0;
+  /** True if no timer fires any more. With `frozenClock`, the clock then stands still at the time of the next one. */
+  hasStopped = false;
 
   /** @param whenRunning calls its argument when the request or object may run code. */
   constructor(identity: Identity, whenRunning: (then: () => void) => void) {
@@ -76,7 +78,7 @@ export class HostClock {
       timer.realTimer = real.setTimeout(() => this.#whenRunning(fire), Math.max(0, timer.dueAt - real.now()));
     };
     const fire = (): void => {
-      if (!this.#timers.has(id)) return;
+      if (!this.#timers.has(id) || this.hasStopped) return;
       if (state.switches.frozenClock && this.#nextDueAt() < timer.dueAt) return arm();
       this.#shown = Math.max(this.#shown, timer.dueAt);
       try {

@@ -5,7 +5,7 @@ import { limitedExports } from "./handlers.ts";
 import { Host } from "./host.ts";
 import { isolateOf, isolates, type Env } from "./isolates.ts";
 import { limitedFetch } from "./network.ts";
-import { evict, moveAlarms, stick, wrapperOf } from "./objects.ts";
+import { evict, moveAlarms, stick, stopTimers, wrapperOf } from "./objects.ts";
 import { state } from "./state.ts";
 
 replaceClockAndTimers();
@@ -30,6 +30,7 @@ async function control(action: string, argument: unknown, env: Env): Promise<voi
   if (action === "evict" || action === "evict-one")
     await evict(env, String(argument), action === "evict" ? "all" : "one");
   if (action === "stick") stick(String(argument));
+  if (action === "stop-timers") stopTimers(String(argument));
   if (action === "move-alarms") await moveAlarms(env);
   if (action !== "set") return;
   const changed = argument as Partial<Switches>;

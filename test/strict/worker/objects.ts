@@ -106,6 +106,10 @@ export function stick(selector: string): void {
   for (const { host } of started.values()) host.isStuck ||= applies(selector, host.identity);
 }
 
+export function stopTimers(selector: string): void {
+  for (const { host } of started.values()) host.clock.hasStopped ||= applies(selector, host.identity);
+}
+
 export async function moveAlarms(env: Env): Promise<void> {
   for (const [id, { kind }] of identities) {
     const namespace = env[bindingOf[kind === "standby" ? "checker" : (kind as Kind)]];

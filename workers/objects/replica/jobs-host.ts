@@ -144,7 +144,7 @@ function handlersOf(platform: JobsPlatform): Handlers {
  * fixed order. A later region asks the earlier ones to check the plans, and writes only if none answers (J63).
  */
 function newPlanKeeper(platform: JobsPlatform): PlanKeeper {
-  const { env, executor, sources, after } = platform;
+  const { executor, sources, after } = platform;
   const { store, row } = platform.running;
   const { namespace } = row;
   const { invocation } = executor;
@@ -158,7 +158,7 @@ function newPlanKeeper(platform: JobsPlatform): PlanKeeper {
     earlierRegions: () => (isReplaced(platform) ? null : earlierRegions(platform)),
     // The other replica calls the handlers' Worker, so this call counts like a call of a handler.
     askToCheck: async (region) => {
-      const [transport, hops] = [transportOf(env, after), await invocation.handlerTurn()];
+      const [transport, hops] = [transportOf(platform, after), await invocation.handlerTurn()];
       const reply = await transport.call("replica-plans", { namespace, region }, String(hops), limits.jobs.plansWaitMs);
       return reply !== null;
     },

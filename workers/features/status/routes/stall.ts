@@ -1,6 +1,6 @@
 /**
- * Finds a namespace that serves nothing although all its objects answer, as when a bug stops every replica at the same
- * write. Only a linearizable read shows that. Upholds G58.
+ * Finds replicas that serve nothing although they answer, as when a bug stops them at a write, or when they reach no
+ * acceptor. Only a linearizable read shows that. Upholds G58 and G65.
  */
 import { limits } from "../../../../src/support/limits.ts";
 import { quoted, warning, withNamespace, type Warning } from "../../../../src/support/text/warnings.ts";
@@ -11,22 +11,44 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { replicasOf } from "../../../replica-client/current-regions.ts";
 import { readRevision } from "../../../replica-client/reads.ts";
 import type { StatusJson } from "./schema.ts";
-import { mostAdvanced } from "./summary.ts";
+import { listed, mostAdvanced, seemsToServe } from "./summary.ts";
 
-/** Reads nothing if the status already says why writes fail. A read would also initialize an unwritten namespace (Z4). */
-export async function stallWarnings(context: RequestContext, status: StatusJson): Promise<readonly Warning[]> {
-  if (status.set.epoch === null || status.warningDetails.some(({ stopsWrites }) => stopsWrites)) return [];
+/** False if the status already says why writes fail. A read would also initialize an unwritten namespace (Z4). */
+const needsRead = ({ set, warningDetails }: StatusJson): boolean =>
+  set.epoch !== null && !warningDetails.some(({ stopsWrites }) => stopsWrites);
 
-  // A silent region would use up a part of the read's time.
-  const answering = status.replicas.filter(({ reachable }) => reachable).map(({ region }) => region);
-  const replicas = replicasOf(context).filter((region) => answering.includes(region));
+/** @returns why none of these replicas has served a linearizable read, or null. */
+async function failureAt(context: RequestContext, regions: readonly string[]): Promise<string | null> {
+  const replicas = replicasOf(context).filter((region) => regions.includes(region));
   try {
     await readRevision({ ...actingAs(context, system), replicas }, { type: "linearizable" });
-    return [];
+    return null;
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
-    return [stalled(context, error.message)];
+    return error.message;
   }
+}
+
+/** Like `failureAt`, for a poll that must end before its client gives up. */
+async function promptFailureAt(context: RequestContext, regions: readonly string[]): Promise<string | null> {
+  const ms = limits.requests.stallReadMs;
+  const read = await within(
+    context,
+    ms,
+    failureAt(context, regions).then((failure) => ({ failure })),
+  );
+  return read === null ? `a read got no answer within ${ms / 1000} s` : read.failure;
+}
+
+/** A silent region would use up a part of a read's time. */
+const answering = ({ replicas }: StatusJson): readonly string[] =>
+  replicas.filter(({ reachable }) => reachable).map(({ region }) => region);
+
+export async function stallWarnings(context: RequestContext, status: StatusJson): Promise<readonly Warning[]> {
+  if (!needsRead(status)) return [];
+
+  const failure = await failureAt(context, answering(status));
+  return failure === null ? [] : [stalled(context, failure)];
 }
 
 function stalled({ namespace }: RequestContext, cause: string): Warning {
@@ -42,10 +64,45 @@ function stalled({ namespace }: RequestContext, cause: string): Warning {
  * have stopped at a write are all behind an acceptor's last vote, so the read is needed only then.
  */
 export async function suspectedStallWarnings(context: RequestContext, status: StatusJson): Promise<readonly Warning[]> {
-  const applied = mostAdvanced(status.replicas)?.applied ?? 0;
-  if (!status.acceptors.some(({ lastVoted = 0 }) => lastVoted > applied)) return [];
+  if (!needsRead(status) || !isBehind(status, mostAdvanced(status.replicas)?.applied)) return [];
 
-  const ms = limits.requests.stallReadMs;
-  const found = await within(context, ms, stallWarnings(context, status));
-  return found ?? [stalled(context, `a read got no answer within ${ms / 1000} s`)];
+  const failure = await promptFailureAt(context, answering(status));
+  return failure === null ? [] : [stalled(context, failure)];
+}
+
+const isBehind = ({ acceptors }: StatusJson, applied = 0): boolean =>
+  acceptors.some(({ lastVoted = 0 }) => lastVoted > applied);
+
+/**
+ * Sends a read to each replica that is behind, or has failed its self-test, and marks those that do not serve it.
+ * @param failedSelfTest the regions of the latter.
+ */
+export async function withStalledReplicas(
+  context: RequestContext,
+  status: StatusJson,
+  failedSelfTest: readonly string[],
+): Promise<StatusJson> {
+  if (!needsRead(status)) return status;
+
+  // A replica that is known not to serve has its own warning.
+  const replicas = await Promise.all(
+    status.replicas.map(async (one) => {
+      const isSuspect = seemsToServe(one) && (failedSelfTest.includes(one.region) || isBehind(status, one.applied));
+      const failure = isSuspect ? await promptFailureAt(context, [one.region]) : null;
+      return failure === null ? one : { ...one, leading: false, stalled: failure };
+    }),
+  );
+
+  const command = withNamespace("synod status", status.namespace);
+  const warnings = replicas.flatMap(({ region, stalled: failure }) => {
+    if (failure === undefined) return [];
+    return [
+      warning("stalled-replica", `the replica in ${region} answers, but cannot serve: ${failure}`, { region, command }),
+    ];
+  });
+  const failure = replicas.find((one) => one.stalled !== undefined)?.stalled;
+  if (failure !== undefined && !replicas.some(seemsToServe)) warnings.unshift(stalled(context, failure));
+
+  const leader = replicas.find(({ region }) => region === status.leader)?.stalled === undefined ? status.leader : null;
+  return { ...status, leader, replicas, ...listed([...status.warningDetails, ...warnings]) };
 }

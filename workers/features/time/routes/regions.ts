@@ -74,8 +74,6 @@ export async function measureRegionsOnce(context: RequestContext) {
       if (hasMajority) cancelGraceTimer ??= context.after(limits.time.timeRestMs, graceOver.resolve);
     }),
   );
-  // Calls that outlast the response may finish in the background.
-  context.afterwards(allDone);
 
   await Promise.race([allDone, graceOver.promise]);
   cancelGraceTimer?.();

@@ -141,6 +141,12 @@ checks_unserved{region="wnam"} 4
 checks_unserved{region="enam"} 0
 checks_late_seconds{region="wnam"} 1.5
 checks_late_seconds{region="enam"} 0
+object_restarts_total{region="wnam",object="acceptor"} 0
+object_restarts_total{region="enam",object="acceptor"} 0
+object_restarts_total{region="wnam",object="replica"} 0
+object_restarts_total{region="enam",object="replica"} 0
+object_restarts_total{region="wnam",object="checker"} 0
+object_restarts_total{region="enam",object="checker"} 0
 queues_up 1
 queues_truncated 0
 queue_jobs{queue="mail",state="waiting"} 1
