@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { bundleClient } from "../../scripts/package/bundles.ts";
+import { tapOption } from "../support/runtime-warnings/collector.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "synod-library-"));
 beforeAll(async () => {
@@ -18,7 +19,7 @@ const runNode = (program: string): string =>
   execFileSync(process.execPath, ["--input-type=module", "--eval", program], {
     cwd: directory,
     encoding: "utf8",
-    env: { ...process.env, NODE_OPTIONS: "", FORCE_COLOR: "0" },
+    env: { ...process.env, NODE_OPTIONS: tapOption, FORCE_COLOR: "0" },
   });
 
 it("has readable names in stack traces and in printed objects", () => {

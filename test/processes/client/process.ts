@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { resolve } from "node:path";
 import { expect, it } from "vitest";
 import { createFixture } from "./fixture.ts";
+import { tapOption } from "../../support/runtime-warnings/collector.ts";
 
 const client = resolve(import.meta.dirname, "../../../src/client/index.ts");
 
@@ -21,7 +22,7 @@ const program = `
 it("a program ends after its last line", async () => {
   const { proxy } = await createFixture();
   const child = spawn(process.execPath, ["--input-type=module", "--eval", program], {
-    env: { ...process.env, SYNOD_URL: proxy.url, NODE_OPTIONS: "" },
+    env: { ...process.env, SYNOD_URL: proxy.url, NODE_OPTIONS: tapOption },
   });
   let printed = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (bytes: Buffer) => (printed += String(bytes)));

@@ -9,6 +9,7 @@ import { bundleCommand } from "../../../scripts/package/bundles.ts";
 import { Synod } from "../../../src/client/index.ts";
 import { servedSynod, type Served } from "../../support/served.ts";
 import { FaultyProxy } from "../../support/processes/faulty-proxy.ts";
+import { tapOption } from "../../support/runtime-warnings/collector.ts";
 
 interface StartOptions {
   readonly url?: string;
@@ -40,7 +41,7 @@ export function commandFixture() {
   /** Starts any program without the terminal of the tests. Its scripts can run `$SYNOD`. */
   function startProgram([file = "", ...args]: readonly string[], options: StartOptions = {}) {
     const { url = server.url, input = "", env = {} } = options;
-    const settings = { SYNOD_URL: url, SYNOD_TOKEN: "", SYNOD_NAMESPACE: "", NODE_OPTIONS: "" };
+    const settings = { SYNOD_URL: url, SYNOD_TOKEN: "", SYNOD_NAMESPACE: "", NODE_OPTIONS: tapOption };
     const child = spawn(file, args, {
       env: { ...process.env, ...settings, SYNOD: `${process.execPath} ${command}`, ...env },
       cwd: directory,

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
 import { bundleCommand } from "../../../scripts/package/bundles.ts";
 import { served, type Served } from "../../support/served.ts";
+import { tapOption } from "../../support/runtime-warnings/collector.ts";
 
 export interface Finding {
   readonly check: string;
@@ -48,7 +49,7 @@ export function useDoctor(): Doctor {
     rmSync(directory, { recursive: true, force: true });
   });
   const start: Doctor["start"] = (args, token = "") => {
-    const env = { ...process.env, SYNOD_URL: "", SYNOD_TOKEN: token, SYNOD_NAMESPACE: "mine", NODE_OPTIONS: "" };
+    const env = { ...process.env, SYNOD_URL: "", SYNOD_TOKEN: token, SYNOD_NAMESPACE: "mine", NODE_OPTIONS: tapOption };
     // Longer waits, for a slow machine. A later flag overrides this one.
     const timeout = args.includes("--measure") ? [] : ["--timeout", "300"];
     const child = spawn(process.execPath, [command, "doctor", ...timeout, ...args], { env });

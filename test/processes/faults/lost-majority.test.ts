@@ -17,6 +17,7 @@ import { servedSynod } from "../../support/served.ts";
 import { ask, eventually, statusOf, urlOf } from "../../support/processes/gateway.ts";
 import { commandsOf } from "../support/manual-page.ts";
 import { sessionsOf, typeSession } from "../support/manual-session.ts";
+import { tapOption } from "../../support/runtime-warnings/collector.ts";
 
 const { SYNOD_DRILL_REGIONS = "3", SYNOD_DRILL_MB = "0.2" } = process.env;
 const valueBytes = 50_000;
@@ -31,7 +32,7 @@ beforeAll(async () => bundleCommand(command));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 async function run(url: string, line: string, input = ""): Promise<{ code: number | null; text: string }> {
-  const env = { ...process.env, SYNOD_URL: url, SYNOD_TOKEN: "", SYNOD_NAMESPACE: "", NODE_OPTIONS: "" };
+  const env = { ...process.env, SYNOD_URL: url, SYNOD_TOKEN: "", SYNOD_NAMESPACE: "", NODE_OPTIONS: tapOption };
   return new Promise((resolve) => {
     const child = execFile(
       process.execPath,

@@ -9,6 +9,7 @@ import { bundleCommand, bundleEtcd } from "../../../scripts/package/bundles.ts";
 import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
 import { Disks } from "../../chaos/faults/disks.ts";
+import { tapOption } from "../../support/runtime-warnings/collector.ts";
 
 const rootToken = "Zq7vN2kX9mB4tR8wL5cH3jF6yD1sP0gA";
 
@@ -136,7 +137,7 @@ function requestsTo(url: string): Pick<Site, "ask" | "must" | "moveClock" | "cre
 }
 
 function start(command: string, args: readonly string[], url: string, token: string = rootToken): Running {
-  const env = { ...process.env, SYNOD_URL: url, SYNOD_TOKEN: token, SYNOD_NAMESPACE: "", NODE_OPTIONS: "" };
+  const env = { ...process.env, SYNOD_URL: url, SYNOD_TOKEN: token, SYNOD_NAMESPACE: "", NODE_OPTIONS: tapOption };
   const child = spawn(process.execPath, [command, ...args], { env, stdio: ["ignore", "pipe", "pipe"] });
   onTestFinished(() => void child.kill("SIGKILL"));
   let said = "";

@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect } from "vitest";
 import { blocksOf, patternOf, sessionOf, type Example } from "./manual-page.ts";
+import { tapOption } from "../../support/runtime-warnings/collector.ts";
 
 /** The blocks `console server` or `console cluster` of a page. The test of all pages leaves them out. */
 export const sessionsOf = (page: string, needs: "server" | "cluster"): readonly (readonly Example[])[] =>
@@ -22,7 +23,13 @@ export interface Shell {
 /** Each command must succeed, and print what the page shows. @returns the output of each, with standard error. */
 export async function typeSession(shell: Shell, examples: readonly Example[]): Promise<readonly string[]> {
   expect(examples).not.toEqual([]);
-  const settings = { SYNOD_URL: shell.url, SYNOD_TOKEN: "", SYNOD_NAMESPACE: "", NODE_OPTIONS: "", NO_PROXY: "*" };
+  const settings = {
+    SYNOD_URL: shell.url,
+    SYNOD_TOKEN: "",
+    SYNOD_NAMESPACE: "",
+    NODE_OPTIONS: tapOption,
+    NO_PROXY: "*",
+  };
   const options = { cwd: shell.directory, env: { ...process.env, ...settings, BACKUPS: "drill" } };
   const outputs: string[] = [];
   for (const { command, output } of examples) {
