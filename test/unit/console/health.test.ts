@@ -29,6 +29,7 @@ it.each<[Acceptor, Partial<ReplicaStatusJson>, string, string]>([
   [voter, { reloading: "differs" }, "warn", "Reloading"],
   [voter, { closed: true }, "bad", "Needs a restore"],
   [voter, { halted: "too old" }, "bad", "Stopped"],
+  [voter, { lag: 0, stalled: "no answer" }, "bad", "Cannot serve"],
   [voter, silent, "bad", "Partly reachable"],
   [silent, {}, "bad", "Partly reachable"],
   [silent, silent, "bad", "Unreachable"],

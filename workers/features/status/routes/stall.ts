@@ -3,7 +3,13 @@
  * acceptor. Only a linearizable read shows that. Upholds G58 and G65.
  */
 import { limits } from "../../../../src/support/limits.ts";
-import { quoted, warning, withNamespace, type Warning } from "../../../../src/support/text/warnings.ts";
+import {
+  quoted,
+  warning,
+  withNamespace,
+  type Warning,
+  type WarningKind,
+} from "../../../../src/support/text/warnings.ts";
 import { within, type RequestContext } from "../../../context.ts";
 import { actingAs } from "../../../http/permissions/permit.ts";
 import { system } from "../../../http/permissions/principal.ts";
@@ -73,22 +79,42 @@ export async function suspectedStallWarnings(context: RequestContext, status: St
 const isBehind = ({ acceptors }: StatusJson, applied = 0): boolean =>
   acceptors.some(({ lastVoted = 0 }) => lastVoted > applied);
 
+/** What the survey has shown of one replica, besides its part of the status. */
+export interface Evidence {
+  readonly failsSelfTest: boolean;
+  /** The time of the last write that it has applied. */
+  readonly logTime: number;
+}
+
+/** Under these warnings, writes fail while replicas still serve reads. */
+const kindsWithReads: readonly WarningKind[] = ["full-quota", "full-decisions", "clocks-set-back"];
+
 /**
- * Sends a read to each replica that is behind, or has failed its self-test, and marks those that do not serve it.
- * @param failedSelfTest the regions of the latter.
+ * Sends a read to each replica that has failed its self-test, or is behind and makes no progress. Marks those that do not
+ * serve the read. @param evidence in the order of the replicas.
  */
 export async function withStalledReplicas(
   context: RequestContext,
   status: StatusJson,
-  failedSelfTest: readonly string[],
+  evidence: readonly Evidence[],
 ): Promise<StatusJson> {
-  if (!needsRead(status)) return status;
+  const warningDetails = status.warningDetails.filter(({ kind }) => !kindsWithReads.includes(kind));
+  if (!needsRead({ ...status, warningDetails })) return status;
+
+  const isSuspect = (applied: number | undefined, { failsSelfTest, logTime }: Evidence): boolean => {
+    // In a busy namespace each replica is a little behind, and a read would double the time of the response.
+    const isAdvancing = Math.abs(context.clock() - logTime) < limits.log.statusMs;
+    return failsSelfTest || (isBehind(status, applied) && !isAdvancing);
+  };
 
   // A replica that is known not to serve has its own warning.
   const replicas = await Promise.all(
-    status.replicas.map(async (one) => {
-      const isSuspect = seemsToServe(one) && (failedSelfTest.includes(one.region) || isBehind(status, one.applied));
-      const failure = isSuspect ? await promptFailureAt(context, [one.region]) : null;
+    status.replicas.map(async (one, at) => {
+      const found = evidence[at];
+      const failure =
+        found !== undefined && seemsToServe(one) && isSuspect(one.applied, found)
+          ? await promptFailureAt(context, [one.region])
+          : null;
       return failure === null ? one : { ...one, leading: false, stalled: failure };
     }),
   );

@@ -74,6 +74,6 @@ it("[G58] a reworded message changes no verdict, and each signal gives a kind th
     expect(
       verdicts.findings.slice(1).some((finding) => finding?.result === "failed"),
       kind,
-    ).toBe(isCritical);
+    ).toBe(isCritical || kind === "stalled-replica");
   }
 });
