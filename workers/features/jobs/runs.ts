@@ -61,6 +61,7 @@ export async function runEnded(context: RequestContext, first: FoundRun, wait: W
   while (run.record.state === "running" && !isWaitOver(context, wait)) {
     // Deleting a run produces no watch event, so the run is read again after each poll, even an empty one.
     const { revision } = await readUntil(context, filter, run.revision, { ...wait, maxReads: 1 });
+    if (wait.signal?.aborted === true) break;
     run = await runNamed(context, { type: "session", atLeast: revision }, run.name);
   }
   return run;

@@ -1,5 +1,5 @@
 /** What a watch asks a replica for, and what it gets. */
-import type { Revision } from "../../../src/support/brand.ts";
+import { revision, type Revision } from "../../../src/support/brand.ts";
 import type { EventPosition, EventQuery, StoreEvent } from "../../../src/store/engine/history/events.ts";
 import type { PrefixMove } from "../../../src/store/settings/records.ts";
 
@@ -22,8 +22,15 @@ export type Ask = (followed: WatchFilter, from: EventPosition, waitMs: number, m
 /** Asks on behalf of certain watchers. @param isAbandoned true once all of their clients have left (SPEC N9). */
 export type AskFor = (isAbandoned: () => boolean) => Ask;
 
+/** What a watch gets once its client has left: no events, and the same position (SPEC N9). */
+export const abandonedAt = (from: EventPosition): EventPage => ({
+  events: [],
+  next: from,
+  revision: revision(Math.max(0, from.revision - 1)),
+});
+
 /** True if the replica had no later changes. */
-export const isLatest = ({ next, revision }: EventPage): boolean => next.revision > revision;
+export const isLatest = (page: EventPage): boolean => page.next.revision > page.revision;
 
 /** The approximate size in memory. */
 export const sizeOf = ({ events }: EventPage): number =>

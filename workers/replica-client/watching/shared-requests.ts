@@ -13,7 +13,7 @@ import { lazyTimersOf } from "./lazy-timers.ts";
 import { firstPauseMs, restAfter, secondPauseMs } from "./rest.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { isAbandoned, pause, type RequestContext } from "../../context.ts";
-import { sizeOf, type AskFor, type WatchFilter, type EventPage } from "./event-page.ts";
+import { abandonedAt, sizeOf, type AskFor, type WatchFilter, type EventPage } from "./event-page.ts";
 import { readThroughFeed } from "./feeds.ts";
 import { SharedRequest, type SharedAnswer } from "./open-request.ts";
 
@@ -32,6 +32,7 @@ export async function readEventsShared(
   /** The last reply that this watcher got while catching up on its own. It has no events. */
   let caught: EventPage | null = null;
   for (let position = from, caughtUp = false; ;) {
+    if (isAbandoned(context)) return abandonedAt(from);
     const before = lane.answeredBefore(position);
     if (before !== null) return goneOn(caught, before);
     const leftMs = until - context.now();

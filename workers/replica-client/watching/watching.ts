@@ -15,7 +15,7 @@ import { movedProblem } from "../refusals.ts";
 import { askReplicas } from "../stages.ts";
 import { readEventsShared } from "./shared-requests.ts";
 import { isAbandoned, type RequestContext } from "../../context.ts";
-import type { AskFor, WatchFilter, EventPage } from "./event-page.ts";
+import { abandonedAt, type AskFor, type WatchFilter, type EventPage } from "./event-page.ts";
 import { actingAs } from "../../http/permissions/permit.ts";
 import { whilePermitted } from "../../http/permissions/supervision.ts";
 import { needsOfWatch } from "../permissions/message-needs.ts";
@@ -90,7 +90,7 @@ async function readAdmitted(
   } catch (error) {
     if (!isAbandoned(context)) throw error;
   }
-  return { events: [], next: from, revision: revision(Math.max(0, from.revision - 1)) };
+  return abandonedAt(from);
 }
 
 function readAloneOrShared(

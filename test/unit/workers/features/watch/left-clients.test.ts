@@ -1,5 +1,6 @@
 /** A watch whose client has left makes no further call, whatever then happens. */
 import { describe, expect, it } from "vitest";
+import { supervise } from "../../../../../workers/http/permissions/supervision.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
 
 const instance = { address: "127.0.0.1", port: 80, ttl: 600 };
@@ -65,4 +66,46 @@ describe.each([false, true])("with shared requests: %s", (coalesces) => {
     await store.pass(90_000);
     expect({ calls, tokenChecks: client.reads }).toEqual(before);
   });
+});
+
+it("[N9] [Z3] a request's token is still checked while one of its watches has a client", async () => {
+  const gateway = new Gateway();
+  const client = gateway.token(rule("keys", "read"));
+  const { context } = client;
+  const lost: string[] = [];
+  supervise({ ...context, isAbandoned: () => true }, [], () => undefined);
+  supervise(context, [], ({ code }) => lost.push(code));
+  client.rules = null;
+  await gateway.store.pass(6_000);
+  expect(lost).toEqual(["unauthorized"]);
+});
+
+it("[N9] a cancelled watch of etcd makes no further call, although its stream stays open", async () => {
+  const gateway = new Gateway();
+  const { store, root } = gateway;
+  const { readable, writable } = new TransformStream<string, string>();
+  const writer = writable.getWriter();
+  const send = (line: object): void => void writer.write(`${JSON.stringify(line)}\n`);
+  const pass = async (ms: number): Promise<void> => {
+    for (let left = ms; left > 0; left -= 50) await store.pass(50);
+  };
+
+  let fails = false;
+  const { transport } = gateway.context;
+  const call: typeof transport.call = async (...args) =>
+    transport.call(...args).then((reply) => (fails ? null : reply));
+  gateway.context = { ...gateway.context, transport: { call } };
+  send({ create_request: { key, watch_id: "1" } });
+  const leaving = new AbortController();
+  void follow(root, "POST /v3/watch", readable.pipeThrough(new TextEncoderStream()), leaving.signal, leaving.signal);
+  await pass(1_000);
+  send({ cancel_request: { watch_id: "1" } });
+  await pass(1_000);
+
+  fails = true;
+  const asked = store.asked.length;
+  expect(store.asked.map(({ type }) => type)).toContain("watch");
+  await pass(30_000);
+  expect(store.asked).toHaveLength(asked);
+  leaving.abort();
 });

@@ -88,9 +88,13 @@ describe("watchers that follow the same keys", () => {
     const fixture = new WatchFixture();
     let hasLeft = false;
     void readEvents({ ...fixture.context, isAbandoned: () => hasLeft }, follow("k"), place(10));
+    void readEvents({ ...fixture.context, isAbandoned: () => hasLeft }, follow("k"), place(10));
     const { asked } = await fixture.watch(place(10));
     hasLeft = true;
+    await fixture.pass(1_000);
     await fixture.reply(0, { type: "failed", failure: "catching-up", outcome: "not-applied", detail: "later" });
+    // A copy waits only for the rest of the time, unlike a new request.
+    expect(fixture.sharedRequests[1]?.waitMs).toBe(limits.watches.sharedWatchMs - 1_000);
     await fixture.answer(1, told(12, 12));
     expect([received(await asked), fixture.calls.length]).toEqual([[12], 2]);
   });
@@ -110,6 +114,18 @@ describe("watchers that follow the same keys", () => {
     const { asked } = await fixture.watch(place(10));
     await fixture.answer(1, told(12, 12));
     expect(received(await asked)).toEqual([12]);
+  });
+
+  it("[N9] do no further work when their request fails after a crowd has left", async () => {
+    const fixture = new WatchFixture();
+    const crowd = { hasLeft: false, waits: 0 };
+    const context = { ...fixture.context, isAbandoned: () => crowd.hasLeft, afterwards: () => void (crowd.waits += 1) };
+    const all = Array.from({ length: 50 }, async () => readEvents(context, follow("k"), place(10)));
+    await settled();
+    Object.assign(crowd, { hasLeft: true, waits: 0 });
+    await fixture.refuse(0);
+    expect([crowd.waits, fixture.calls.length]).toEqual([0, 1]);
+    expect((await Promise.all(all)).flatMap(received)).toEqual([]);
   });
 
   it("do not share it with other filters or namespaces", async () => {
