@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { requestOf } from "./encoding.ts";
 import { isRecord, withValue, type Draft, type Field } from "./fields.ts";
-import { curlOf, type Reply, type Request } from "./http.ts";
+import { curlOf, type Reply } from "./http.ts";
 import { judge, relatedTo } from "./judge.ts";
 import type { Route } from "./routes.ts";
 import type { Stage } from "./stage.ts";
@@ -16,15 +16,6 @@ const revokesCaller = /^DELETE \/tokens\/self|acl\/logout/;
 
 /** Any other reply shows that the value has passed the checks of its form. */
 const isRefused = ({ status }: Reply): boolean => [400, 413, 414, 422, 431].includes(status);
-
-/**
- * A known fault: the stream of `POST /v3/watch` breaks off if it has no watch. That happens if the request creates none, as
- * with the body `{}`, or if Synod cancels the watch at once.
- */
-function isEmptyWatchStream({ name }: Route, { body = "" }: Request, { ending, status, text }: Reply): boolean {
-  if (name !== "POST /v3/watch" || ending !== "broken" || status === 500) return false;
-  return !/"create_request":\{/.test(body) || text.includes('"canceled":true');
-}
 
 export const numberOf = (...parts: readonly unknown[]): number =>
   createHash("sha256").update(parts.join(" ")).digest().readInt32BE();
@@ -122,7 +113,6 @@ export class Driver {
 
     this.#tally.count(route.name, reply, sender === limited);
     for (const { kind, detail } of faults) {
-      if (kind === "server error" && isEmptyWatchStream(route, request, reply)) continue;
       this.#tally.fail(
         `${kind}: ${route.name}`,
         () => `${detail}\n  with the ${sender === root ? "root" : "limited"} token: ${curlOf(request)}`,

@@ -13,6 +13,22 @@ const kv = (name: string, created: number, modified: number, version: number, va
   value: b64(value),
 });
 
+it("ends a stream of watches when its body has ended and no watch is left", async () => {
+  const ns = freshNamespace();
+  for (const value of ["1", "2"]) await put(`${ns}/kv/a`, value);
+  await etcd(`${ns}/v3/kv/compaction`, { revision: 3 });
+  const create = (start_revision: number) => ({ create_request: { key: b64("a"), start_revision } });
+
+  const counts = [];
+  for (const messages of [[], [{}], [create(2)], [create(0), { cancel_request: {} }]]) {
+    const lines = await Lines.open(`${ns}/v3/watch`, ...messages);
+    let count = 0;
+    while ((await lines.next()) !== null) count += 1;
+    counts.push(count);
+  }
+  expect(counts).toEqual([0, 0, 2, 2]);
+});
+
 describe("a watch with synod_once", () => {
   /** All messages of the response, which must end by itself. */
   async function once(ns: string, request: object): Promise<readonly unknown[]> {

@@ -1,7 +1,7 @@
 /**
  * The service `Watch`: one stream with many watches. Messages in the request's body create and cancel watches, and ask
  * for their progress. They are processed in order. The answer continues after the body has ended, until the client
- * disconnects.
+ * disconnects or no watch is left.
  *
  * The response's headers are sent only after the client's first message. etcd also holds them back for an empty body.
  */
@@ -96,6 +96,7 @@ export async function watch(call: EtcdCall, body: ReadableStream<Uint8Array> | n
   const stream = new WatchStream(call);
   if (first?.isOnce === true) call.context.afterwards(stream.serveOnce(first, messages));
   else if (first !== null) call.context.afterwards(stream.serve(first, messages));
+  else stream.endRequests();
   return stream.response();
 }
 
@@ -105,6 +106,7 @@ class WatchStream {
   readonly #buffer = new BufferLimit(limits.compat.etcdPendingBytes);
   readonly #watches = new Map<bigint, EtcdWatch>();
   #nextId = 0n;
+  #haveRequestsEnded = false;
 
   constructor(call: EtcdCall) {
     this.#call = call;
@@ -125,9 +127,21 @@ class WatchStream {
         const now = await this.#now();
         for (const request of together) await this.#answer(request, now);
       }
+      this.endRequests();
     } catch (error) {
       await this.#lines.fail(error);
     }
+  }
+
+  /** The client sends no further request. */
+  endRequests(): void {
+    this.#haveRequestsEnded = true;
+    this.#closeIfDone();
+  }
+
+  /** The runtime would break off a response for which nothing can arrive, and log that the Worker has hung. */
+  #closeIfDone(): void {
+    if (this.#haveRequestsEnded && this.#watches.size === 0) this.#lines.close();
   }
 
   /** Answers one request without waiting for events, and ends the response. Only Synod's gRPC bridge asks for this. */
@@ -241,6 +255,7 @@ class WatchStream {
       await this.#lines.fail(error);
     }
     if (this.#watches.get(id) === running) this.#watches.delete(id);
+    this.#closeIfDone();
   }
 
   async #cancel(id: bigint, now: number): Promise<void> {
