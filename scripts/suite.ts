@@ -42,6 +42,7 @@ runMenu("suite", {
     command: `npm install --prefix site --no-save --ignore-scripts && ${node("site/browser.test.ts")}`,
   },
   requests: { summary: "generated requests to the whole HTTP API", command: node("test/requests/main.ts") },
+  rude: { summary: "clients that leave or stop reading, at every route", command: node("test/rude/main.ts") },
   etcd: { summary: "random operations against Synod and etcd", command: node("test/interop/etcd/main.ts") },
   "etcd-load": {
     summary: "the gRPC bridge with 1,000 clients and an outage of a minute",

@@ -62,7 +62,7 @@ const slowRuntime = filesOf("runtime", [
 ]);
 
 /** Tests with processes are slow unless they are listed here. */
-const quickProcesses = filesOf("processes", ["{api,cli,documentation,readme,refused-bodies,start}"]);
+const quickProcesses = filesOf("processes", ["{api,cli,documentation,readme,refused-bodies,rude-subjects,start}"]);
 
 /** Simulations are slow unless they are listed here. */
 const quickSimulations = filesOf("sim", ["trouble/trouble"]);

@@ -21,7 +21,7 @@ export const numberOf = (...parts: readonly unknown[]): number =>
   createHash("sha256").update(parts.join(" ")).digest().readInt32BE();
 
 /** Replaces the values of the document's examples by those of things that exist. */
-function withReal<Value>(value: Value, real: Values): Value {
+export function withReal<Value>(value: Value, real: Values): Value {
   if (Array.isArray(value)) return value.map((item: unknown) => withReal(item, real)) as Value;
   if (!isRecord(value)) return value;
   const realOf = (key: string, one: unknown): unknown =>
