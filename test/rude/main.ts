@@ -59,7 +59,14 @@ async function runAt(name: SiteName): Promise<void> {
 
   const site = await openSite(name, { checkout, secret: root.secret, log });
   try {
-    const plan = { seed: numberOf(seed, name), targets, seconds: (minutes * 60) / names.length, calls, report };
+    const plan = {
+      seed: numberOf(seed, name),
+      targets,
+      shift: siteNames.indexOf(name),
+      seconds: (minutes * 60) / names.length,
+      calls,
+      report,
+    };
     const logged = await Promise.race([run(site, root, plan), fault.promise]);
     if (logged !== undefined) throw logged;
   } finally {

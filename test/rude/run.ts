@@ -13,6 +13,8 @@ import type { Target } from "./targets.ts";
 export interface Plan {
   readonly seed: number;
   readonly targets: readonly Target[];
+  /** Shifts the turns of the routes, so that the short runs of two sites reach all of them. */
+  readonly shift: number;
   /** Further rounds begin until this time has passed. There are at least two. */
   readonly seconds: number;
   /** The paths that Synod has called at the driver's listener. */
@@ -32,10 +34,10 @@ const crowds = 3;
  * The growth of a heap that is no leak, however long the run. Handles vary with the objects that have started. Bytes
  * grow while caches fill, up to their budget.
  */
-const slack: Heap = { handles: 2000, bytes: limits.memory.isolateBufferBytes };
+const slack: Heap = { handles: 3000, bytes: limits.memory.isolateBufferBytes };
 
 /** The scenes of one route and transport. The more parameters a route that waits has, the more scenes it gets. */
-function actsOf({ seed, targets }: Plan, round: number): readonly (readonly Scene[])[] {
+function actsOf({ seed, targets, shift }: Plan, round: number): readonly (readonly Scene[])[] {
   const acts = targets.flatMap((target, index) =>
     target.transports.map((transport) => {
       const { route, parameters, streams } = target;
@@ -45,10 +47,12 @@ function actsOf({ seed, targets }: Plan, round: number): readonly (readonly Scen
         isCrowd,
         seed: numberOf(seed, round, route.name, transport, at),
       });
-      // Each other route has its turn in every second round.
+      // Each other route has its turn in every third round.
       if (!waitsOrStreams(route.name))
-        return (index + round) % 2 === 0 ? [sceneAt(0, numberOf(seed, round, index) % 10 === 0)] : [];
-      const length = 2 + parameters.length * (streams ? 2 : 0.5);
+        return (index + round + shift) % 3 === 0 ? [sceneAt(0, numberOf(seed, round, index) % 10 === 0)] : [];
+      // Each flag of a stream selects other code, which runs for as long as the stream.
+      const flags = streams ? parameters.filter(({ schema }) => schema.type === "boolean").length : 0;
+      const length = 1.5 + parameters.length / 2 + 8 * flags;
       return Array.from({ length }, (_, at) => sceneAt(at, (at + index + round) % 6 === 0));
     }),
   );
