@@ -49,12 +49,7 @@ const native = {
   experimental: { viteModuleRunner: process.argv.includes("--coverage"), nodeLoader: false },
   setupFiles: ["test/support/compile-cache.ts", "test/support/seed-properties.ts"],
   // All cores are busy, so helper threads of the garbage collector only add work.
-  execArgv: [
-    "--min-semi-space-size=32",
-    "--initial-old-space-size=512",
-    "--single-threaded-gc",
-    "--disable-warning=ExperimentalWarning",
-  ],
+  execArgv: ["--min-semi-space-size=32", "--initial-old-space-size=512", "--single-threaded-gc"],
 };
 
 // The Worker imports both.

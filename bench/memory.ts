@@ -18,13 +18,7 @@ function measure(keys: number): readonly Measured[] {
     const flags = ["--expose-gc", `--max-old-space-size=${heapMb}`, "--max-semi-space-size=1"];
     const child = spawnSync(
       process.execPath,
-      [
-        ...flags,
-        "--disable-warning=ExperimentalWarning",
-        resolve(import.meta.dirname, "memory-child.ts"),
-        String(keys),
-        directory,
-      ],
+      [...flags, resolve(import.meta.dirname, "memory-child.ts"), String(keys), directory],
       { encoding: "utf8", maxBuffer: 1024 * 1024, stdio: ["ignore", "pipe", "inherit"] },
     );
     if (child.status !== 0) throw new Error(`${keys} keys: the child ended with ${child.status ?? child.signal}`);

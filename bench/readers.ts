@@ -9,7 +9,7 @@ import { keysOf, progress, runBenchmark, whole, type Report, type Run } from "./
 const thisCheckout = resolve(import.meta.dirname, "..");
 
 function runCase(checkout: string, name: string): Figures {
-  const flags = ["--expose-gc", "--no-concurrent-array-buffer-sweeping", "--disable-warning=ExperimentalWarning"];
+  const flags = ["--expose-gc", "--no-concurrent-array-buffer-sweeping"];
   const args = [...flags, join(import.meta.dirname, "readers/child.ts"), checkout, name];
   return JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8" })) as Figures;
 }

@@ -23,8 +23,8 @@ const miniflare = new Miniflare(
     cf: false, // Otherwise Miniflare fetches this machine's location from the internet.
     modulesRoot: dirname(worker),
     modules: [{ type: "ESModule", path: worker }],
-    compatibilityDate: "2026-11-01",
-    compatibilityFlags: ["enable_request_signal", "no_web_socket_compression", "no_nodejs_global_timers"],
+    compatibilityDate: "2026-12-08",
+    compatibilityFlags: ["no_web_socket_compression", "no_nodejs_global_timers"],
     durableObjects: {
       ACCEPTOR: { className: "Acceptor", useSQLite: true },
       REPLICA: { className: "Replica", useSQLite: true },

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { deadEnds } from "./package/dead-ends.ts";
-import { manualFiles } from "./package/manual.ts";
+import { manualFiles } from "../src/cli/init/manual.ts";
 import { pack } from "./package/pack.ts";
 
 const kB = (bytes: number): string => `${(bytes / 1000).toFixed(1)} kB`;
@@ -25,7 +25,11 @@ try {
   console.log(`${files.length} files, ${kB(size)} packed\n`);
 
   const unbuilt = paths.filter((path) => !/^(dist\/|package\.json$)/.test(path));
-  assert.deepEqual(unbuilt.toSorted(), manualFiles(), "npm and synod init must pack the same files");
+  assert.deepEqual(
+    unbuilt.toSorted(),
+    manualFiles(join(import.meta.dirname, "..")),
+    "npm and synod init must pack the same files",
+  );
   const dead = deadEnds(paths, (path) => readFileSync(join(source, path), "utf8"));
   console.log([...dead, `${dead.length} links and pointers lead nowhere in the package\n`].join("\n"));
   if (dead.length > 0) process.exitCode = 1;

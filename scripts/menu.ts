@@ -8,7 +8,7 @@ export interface Entry {
 }
 
 /** The command that runs a TypeScript file. @param args Node's flags, and then the file. */
-export const node = (args: string): string => `exec "$0" --disable-warning=ExperimentalWarning ${args}`;
+export const node = (args: string): string => `exec "$0" ${args}`;
 
 /** Replaces this process by the chosen command, so that the command gets all signals and sets the exit code. */
 export function runMenu(script: string, entries: Readonly<Record<string, Entry>>): void {

@@ -7,7 +7,7 @@ const node = (file: string): string => plainNode(`--import ./test/support/runtim
 runMenu("suite", {
   package: { summary: "the tarball, with publint and attw", command: node("scripts/check-package.ts") },
   "dry-run": { summary: "the deployment's build with wrangler, and its size", command: node("scripts/dry-run.ts") },
-  installed: { summary: "the installed package on Node 20, 24 and 26", command: node("test/installed/main.ts") },
+  installed: { summary: "the installed package: each verb and each example", command: node("test/installed/main.ts") },
   proxy: { summary: "the installed package behind nginx, over HTTPS", command: node("test/proxy/main.ts") },
   starter: { summary: "the projects of `synod init`", command: node("scripts/check-init.ts") },
   newest: {

@@ -17,7 +17,7 @@ jobs:
     timeout-minutes: 120
     # The container and the checkout are those of ci.yml, which explains them.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --shm-size=2g
     steps:
       - uses: actions/checkout@v6

@@ -6,7 +6,7 @@ services:
   check:
     build:
       dockerfile_inline: |
-        FROM node:24-slim
+        FROM node:26-slim
         WORKDIR /app
         COPY synod-*.tgz ./
         RUN npm install ./synod-*.tgz

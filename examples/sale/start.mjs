@@ -16,13 +16,13 @@ const moduleOf = (name, specifier) => ({ type: "ESModule", path: `/${name}`, con
 /** @param {object} options @returns the Worker's origin. */
 async function startWorker(options) {
   // Without `cf: false`, Miniflare fetches this machine's location from the internet.
-  const common = { host: "127.0.0.1", cf: false, modulesRoot: "/", compatibilityDate: "2026-11-01" };
+  const common = { host: "127.0.0.1", cf: false, modulesRoot: "/", compatibilityDate: "2026-12-08" };
   return (await new Miniflare(convertV4MiniflareOptions({ ...common, ...options })).ready).origin;
 }
 
 const synodUrl = await startWorker({
   modules: [moduleOf("worker.js", "synod/worker")],
-  compatibilityFlags: ["enable_request_signal", "no_web_socket_compression", "no_nodejs_global_timers"],
+  compatibilityFlags: ["no_web_socket_compression", "no_nodejs_global_timers"],
   durableObjects: {
     ACCEPTOR: { className: "Acceptor", useSQLite: true },
     REPLICA: { className: "Replica", useSQLite: true },

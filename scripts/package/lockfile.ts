@@ -31,11 +31,7 @@ export function lockfileOf(project: Locked): object {
     for (const needed of needsOf(found)) keep(needed, path);
   };
   for (const name of needsOf(project)) keep(name, "");
-  // npm compares `engines` with the system's Node, but the project's scripts run on the Node in `node_modules`. With
-  // that member, npm on Node 20 would warn of each tool, and leave out native modules that the tools need.
-  const packages = Object.entries(all)
-    .filter(([path]) => kept.has(path))
-    .map(([path, locked]) => [path, { ...locked, engines: undefined }] as const);
+  const packages = Object.entries(all).filter(([path]) => kept.has(path));
   return { lockfileVersion: 3, requires: true, packages: { "": {}, ...Object.fromEntries(packages) } };
 }
 

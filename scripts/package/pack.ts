@@ -4,7 +4,7 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 import { buildPackage } from "./build.ts";
-import { manualFiles } from "./manual.ts";
+import { manualFiles } from "../../src/cli/init/manual.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 
@@ -20,7 +20,7 @@ export async function pack(directory: string): Promise<Packed> {
   const source = join(directory, "source");
   await buildPackage(join(source, "dist"));
   // npm gets whole folders, so that it makes the same choice as in a clone.
-  for (const name of new Set(manualFiles().map((path) => path.replace(/\/.*/, ""))))
+  for (const name of new Set(manualFiles(root).map((path) => path.replace(/\/.*/, ""))))
     cpSync(join(root, name), join(source, name), { recursive: true });
   // npm 10 runs `prepare` despite --ignore-scripts.
   const scripts = { ...manifest.scripts, prepare: undefined };

@@ -1,8 +1,7 @@
 /** Compression and checksums of backups, with what Node and Workers both provide. */
 
 export async function sha256(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
-  const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
-  return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)).toHex();
 }
 
 export async function gzip(text: string): Promise<Uint8Array<ArrayBuffer>> {

@@ -71,7 +71,7 @@ const worker :Workerd.Worker = (
   modules = [(name = "gateway", esModule = embed ${quote(config.module)})${imports.join("")}],
   compatibilityDate = ${quote(config.compatibilityDate)},
   # As in wrangler.toml.
-  compatibilityFlags = ["enable_request_signal", "no_web_socket_compression", "no_nodejs_global_timers", "global_fetch_strictly_public"],
+  compatibilityFlags = ["no_web_socket_compression", "no_nodejs_global_timers", "global_fetch_strictly_public"],
   durableObjectNamespaces = [
 ${objects.map(([, className, key]) => `    (className = ${quote(className)}, uniqueKey = ${quote(key)}, enableSql = true),\n`).join("")}  ],
   durableObjectStorage = (localDisk = ${quote(storageName)}),

@@ -20,7 +20,7 @@ async function waitUntilGone(pids: ReadonlySet<number>): Promise<void> {
 
 // The keeper prints `locked`. If it cannot lock, it prints `held` or an error, and ends. Each input line is `+pid`
 // (kill this process at the end), `-pid` (it has ended), or `"path"` as JSON (remove this directory at the end).
-const lock = await lockFile(process.argv[2] ?? "");
+const lock = lockFile(process.argv[2] ?? "");
 if (typeof lock === "string") {
   process.stdout.write(`${lock}\n`);
 } else {

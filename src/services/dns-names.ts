@@ -98,5 +98,4 @@ function addressIn(labels: readonly string[]): DnsTarget {
 }
 
 /** Encodes an IP address in hex, as the first label of a name like `0a000005.addr.synod`. */
-export const addressLabel = (address: Uint8Array): ByteString =>
-  Array.from(address, (byte) => byte.toString(16).padStart(2, "0")).join("") as ByteString;
+export const addressLabel = (address: Uint8Array): ByteString => address.toHex() as ByteString;

@@ -1,5 +1,5 @@
 /** A field of a JSON answer that holds bytes: as text if they are UTF-8, else as base64 with a field that says so. */
-import { base64Of, hasManyEscapes, textOf } from "../support/bytes.ts";
+import { hasManyEscapes, textOf } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
 
 type BytesFields<Name extends string, Encoding extends string> = Readonly<
@@ -16,7 +16,7 @@ export function bytesField<Name extends string, Encoding extends string>(
   bytes: Uint8Array,
 ): BytesFields<Name, Encoding> {
   const text = textForJson(bytes);
-  return (text === null ? { [name]: base64Of(bytes), [encoding]: "base64" } : { [name]: text }) as BytesFields<
+  return (text === null ? { [name]: bytes.toBase64(), [encoding]: "base64" } : { [name]: text }) as BytesFields<
     Name,
     Encoding
   >;

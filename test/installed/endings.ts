@@ -9,7 +9,7 @@ import type { Scenarios, Shell } from "./installation.ts";
 async function runProgram(shell: Shell, name: string): Promise<void> {
   const entryPoints = [join(import.meta.dirname, "programs", `${name}.ts`)];
   const outfile = join(shell.directory, `${name}.mjs`);
-  buildSync({ entryPoints, outfile, bundle: true, format: "esm", platform: "node", target: "node20" });
+  buildSync({ entryPoints, outfile, bundle: true, format: "esm", platform: "node" });
   await shell.run(`node ${name}.mjs`);
 }
 

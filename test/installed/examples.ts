@@ -10,16 +10,12 @@ import type { Scenarios, Shell } from "./installation.ts";
 
 const folder = join(import.meta.dirname, "../../examples");
 
-/**
- * Node 20 runs no TypeScript, so `NAME.ts` is compiled to `NAME.js`. That step adds no function that Node 20 lacks.
- * @returns the names of the programs.
- */
+/** @returns the names of the programs. */
 export function copyExamples({ directory }: Shell): readonly string[] {
   cpSync(join(folder, "javascript"), directory, { recursive: true });
-  const entryPoints = globSync("*.ts", { cwd: folder }).map((name) => join(folder, name));
-  buildSync({ entryPoints, outdir: directory, target: "node20" });
+  for (const name of globSync("*.ts", { cwd: folder })) cpSync(join(folder, name), join(directory, name));
   // The other programs import `connect.mjs`.
-  return globSync("*.{js,mjs}", { cwd: directory }).filter((name) => name !== "connect.mjs");
+  return globSync("*.{ts,mjs}", { cwd: directory }).filter((name) => name !== "connect.mjs");
 }
 
 async function runUntil(shell: Shell, line: string, expected: RegExp): Promise<void> {
@@ -54,14 +50,14 @@ console.log(JSON.stringify(await callThroughLibraries(newService)));`;
 
 export const examples: Scenarios = {
   async "examples of locks"(shell) {
-    await shell.run("node nightly.js", /^cleaned up$/);
+    await shell.run("node nightly.ts", /^cleaned up$/);
     await shell.run("node nightly.mjs 2026-12-24", /stored refunds/);
     for (const file of ["leader.js", "leader.mjs"]) await runUntil(shell, `node ${file} ada`, /ada leads/);
   },
 
   async "examples of watches"(shell) {
     for (const key of ["config", "config/colour"]) await shell.run(`synod kv put ${key} blue`);
-    for (const file of ["configuration.js", "config.mjs"]) await runUntil(shell, `node ${file}`, /blue/);
+    for (const file of ["configuration.ts", "config.mjs"]) await runUntil(shell, `node ${file}`, /blue/);
   },
 
   async "examples of services"(shell) {
@@ -92,19 +88,19 @@ export const examples: Scenarios = {
   async "examples of jobs"(shell) {
     await shell.run(`synod enqueue mail '{"userId":"ada"}'`);
     await runUntil(shell, "node mailer.mjs", /sent to ada/);
-    await shell.run("node push.js", /^sending a mail to user-17\ndone { sent: true }$/);
+    await shell.run("node push.ts", /^sending a mail to user-17\ndone { sent: true }$/);
     shell.write("text.txt", "tea or tea");
-    const worker = shell.start("node word-count.js");
-    await shell.run("node word-count.js text.txt counts.tsv");
+    const worker = shell.start("node word-count.ts");
+    await shell.run("node word-count.ts text.txt counts.tsv");
     await shell.run("cat counts.tsv", /^2\ttea\n1\tor$/);
     await worker.stop();
   },
 
   async "example with ffmpeg"(shell) {
-    const worker = shell.start("node film.js");
+    const worker = shell.start("node film.ts");
     if (spawnSync("ffmpeg", ["-version"]).status === 0) {
       await shell.run("ffmpeg -f lavfi -i color=s=64x48:r=2:d=2 -c:v ffv1 in.mkv");
-      await shell.run("node film.js in.mkv out.mp4");
+      await shell.run("node film.ts in.mkv out.mp4");
       await shell.run("test -s out.mp4");
     } else {
       console.warn("WARNING: ffmpeg is not installed, so the example encodes no film");
@@ -115,6 +111,6 @@ export const examples: Scenarios = {
   async "rest of the library"(shell) {
     shell.write("rest.mjs", rest);
     // The pipeline needs WebSocket.
-    await shell.run("node --experimental-websocket rest.mjs", /^5 computed$/);
+    await shell.run("node rest.mjs", /^5 computed$/);
   },
 };

@@ -1,14 +1,11 @@
-/** Installs a tarball and one version of Node into an empty project, and runs programs there with no other Node. */
-import { tapOption } from "../support/runtime-warnings/collector.ts";
+/** Installs a tarball into an empty project, and runs programs there. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { run, until, userEnvironment } from "../../scripts/package/new-project.ts";
 import { runtimeBinary } from "../../src/launcher/programs.ts";
-
-/** The oldest version that the package supports, and two that users install today. */
-export const nodeVersions = ["20.20.2", "24.21.0", "26.15.1"] as const;
+import { tapOption } from "../support/runtime-warnings/collector.ts";
 
 /** No program needs this long, even on a machine that is very busy. */
 const patienceMs = 600_000;
@@ -89,12 +86,7 @@ export class Shell {
   }
 }
 
-export async function install(
-  scratch: string,
-  tarball: string,
-  packages: readonly string[] = [],
-  nodeVersion: string = nodeVersions[0],
-): Promise<Shell> {
+export async function install(scratch: string, tarball: string, packages: readonly string[] = []): Promise<Shell> {
   const project = join(scratch, "project");
   const env = userEnvironment(scratch);
   mkdirSync(project);
@@ -106,9 +98,8 @@ export async function install(
     SYNOD_WORKERD: runtimeBinary(),
     SYNOD_TOKEN: "root-token-of-the-installed-package",
   });
-  shell.write("package.json", JSON.stringify({ type: "module", allowScripts: { node: true } }));
-  run(project, env, "npm", "install", tarball, `node@${nodeVersion}`, ...packages);
-  assert.equal(await shell.run("node --version"), `v${nodeVersion}`);
+  shell.write("package.json", JSON.stringify({ type: "module" }));
+  run(project, env, "npm", "install", tarball, ...packages);
   return shell;
 }
 

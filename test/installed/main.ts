@@ -1,11 +1,10 @@
 /**
  * `npm run suite -- installed`: installs the packed package outside the repository, and runs every verb of the command, the
- * library's examples and a recovery on Node 20, 24 and 26, side by side. It fails if no scenario uses a verb or an example.
- * Needs the npm registry. `--only TEXT` runs the scenarios whose name contains the text, and `--node 26` one version.
+ * library's examples and a recovery. It fails if no scenario uses a verb or an example.
+ * Needs the npm registry. `--only TEXT` runs the scenarios whose name contains the text.
  * `--tarball FILE` tests that package instead.
  */
-import { mkdirSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { pack } from "../../scripts/package/pack.ts";
 import type { Command } from "../../src/cli/command.ts";
@@ -15,13 +14,13 @@ import { checkSignals } from "../machines/signals.ts";
 import { bridges } from "./bridges.ts";
 import { endings } from "./endings.ts";
 import { copyExamples, examples } from "./examples.ts";
-import { install, nodeVersions, withServer, type Shell } from "./installation.ts";
+import { install, withServer, type Shell } from "./installation.ts";
 import { recovery } from "./recovery.ts";
 import { verbs } from "./verbs.ts";
 
 const commands = await loadCommands();
 
-/** For each version of Node. Some scenarios mostly wait. */
+/** Some scenarios mostly wait. */
 const atOnce = 3;
 
 /** Such as `synod kv get`. A command whose first argument may also be a directory has its verbs only in its usage. */
@@ -30,8 +29,7 @@ function formsOf({ name, usage, verbs: declared }: Command): readonly string[] {
   return [`synod ${name}`, ...all.map((verb) => `synod ${name} ${verb}`)];
 }
 
-const filter = { type: "string", default: "" } as const;
-const { values } = parseArgs({ options: { only: filter, node: filter, tarball: { type: "string" } } });
+const { values } = parseArgs({ options: { only: { type: "string", default: "" }, tarball: { type: "string" } } });
 
 /** The project's folder is not on the `PATH` here, until the manual's line puts it there. */
 const signals = async ({ directory, env }: Shell): Promise<void> =>
@@ -42,8 +40,6 @@ const scenarios = Object.entries({ recovery, signals, ...inOwnNamespace, ...exam
   name.includes(values.only),
 );
 if (scenarios.length === 0) throw new RangeError(`no scenario has "${values.only}" in its name`);
-const versions = nodeVersions.filter((version) => version.startsWith(values.node));
-if (versions.length === 0) throw new RangeError(`--node must begin one of ${nodeVersions.join(", ")}`);
 
 const scratch = makeScratch("installed");
 process.setMaxListeners(Infinity);
@@ -53,16 +49,15 @@ function fail(message: string): void {
   process.exitCode = 1;
 }
 
-async function runScenarios(version: string, project: Shell): Promise<void> {
+async function runScenarios(project: Shell): Promise<void> {
   const left = [...scenarios];
   const work = async (shell: Shell): Promise<void> => {
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
       const [name, scenario] = next;
-      const title = `Node ${version}, ${name}`;
       const startedAt = Date.now();
       await scenario(name in inOwnNamespace ? shell.with({ SYNOD_NAMESPACE: name }) : shell).then(
-        () => console.log(`ok      ${title}: ${Math.round((Date.now() - startedAt) / 1000)} s`),
-        (error: unknown) => fail(`${title}: ${error instanceof Error ? error.message : String(error)}`),
+        () => console.log(`ok      ${name}: ${Math.round((Date.now() - startedAt) / 1000)} s`),
+        (error: unknown) => fail(`${name}: ${error instanceof Error ? error.message : String(error)}`),
       );
     }
   };
@@ -72,16 +67,10 @@ async function runScenarios(version: string, project: Shell): Promise<void> {
     await Promise.all(Array.from({ length: atOnce }, async () => work(shell)));
   });
   const unused = required.filter((form) => !project.history.some((line) => `${line} `.startsWith(`${form} `)));
-  if (values.only === "" && unused.length > 0) fail(`no scenario has run on Node ${version}: ${unused.join(", ")}`);
+  if (values.only === "" && unused.length > 0) fail(`no scenario has run: ${unused.join(", ")}`);
 }
 
 const tarball = resolve(values.tarball ?? (await pack(scratch)).tarball);
-// An installation blocks this process, so all of them come before the first scenario.
-const projects = new Map<string, Shell>();
-for (const version of versions) {
-  mkdirSync(join(scratch, version));
-  projects.set(version, await install(join(scratch, version), tarball, [], version));
-}
-await Promise.all([...projects].map(async ([version, project]) => runScenarios(version, project)));
+await runScenarios(await install(scratch, tarball));
 // A scenario that has failed may have left programs running.
 process.exit();

@@ -2,7 +2,7 @@
  * On small histories the checker agrees with a brute-force search over all orders and revisions (`oracle.ts`). The
  * tests cover both verdicts, single keys, the whole store and repeated values.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { checkLinearizable } from "./check.ts";
 import { keysOf } from "./key-value-calls.ts";
@@ -11,6 +11,7 @@ import { checkRegisters, checkStore, storeModel } from "./key-value-model.ts";
 import { apply, emptyStore, isLinearizable } from "./oracle.ts";
 import { checkTransactions, named, transactionModel } from "./transaction-model.ts";
 import { prepare } from "./unknown-outcomes.ts";
+import { detailsOf } from "../support/properties.ts";
 
 const conditions: fc.Arbitrary<Condition> = fc.oneof(
   { weight: 3, arbitrary: fc.constant<Condition>({ type: "always" }) },
@@ -136,14 +137,14 @@ interface Tally {
   neededUnknown: number;
 }
 
-function compare(
+async function compare(
   keys: readonly string[],
   check: typeof checkStore,
   numRuns: number,
   made: fc.Arbitrary<readonly KeyValueCall[]> = histories(keys),
-): Tally {
+): Promise<Tally> {
   const tally: Tally = { linearizable: 0, violated: 0, neededUnknown: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(made, (calls) => {
       const expected = isLinearizable(calls) ? "linearizable" : "violated";
       const verdict = check(calls);
@@ -158,38 +159,38 @@ function compare(
   return tally;
 }
 
-test("one key: the verdicts agree", () => {
-  const tally = compare(["x"], checkRegisters, 6000);
+test("one key: the verdicts agree", async () => {
+  const tally = await compare(["x"], checkRegisters, 6000);
   expect(tally.linearizable).toBeGreaterThan(1500);
   expect(tally.violated).toBeGreaterThan(1000);
   expect(tally.neededUnknown).toBeGreaterThan(150);
 });
 
-test("two keys and lists: the verdicts on the whole store agree", () => {
-  const tally = compare(["x", "y"], checkStore, 4000);
+test("two keys and lists: the verdicts on the whole store agree", async () => {
+  const tally = await compare(["x", "y"], checkStore, 4000);
   expect(tally.linearizable).toBeGreaterThan(1000);
   expect(tally.violated).toBeGreaterThan(700);
   expect(tally.neededUnknown).toBeGreaterThan(50);
 });
 
-test("two keys and transactions: the verdicts on the whole store agree", () => {
+test("two keys and transactions: the verdicts on the whole store agree", async () => {
   const keys = ["x", "y"];
-  const tally = compare(keys, checkStore, 3000, histories(keys, transactional));
+  const tally = await compare(keys, checkStore, 3000, histories(keys, transactional));
   expect(tally.linearizable).toBeGreaterThan(700);
   expect(tally.violated).toBeGreaterThan(500);
   expect(tally.neededUnknown).toBeGreaterThan(50);
 });
 
-test("without transactions the two models of the whole store agree", () => {
-  compare(["x", "y"], checkTransactions, 2000);
+test("without transactions the two models of the whole store agree", async () => {
+  await compare(["x", "y"], checkTransactions, 2000);
 });
 
-test("the whole-store model agrees without the per-key check", () => {
-  compare(["x", "y"], (calls) => checkLinearizable(storeModel(keysOf(calls)), prepare(calls)), 3000);
+test("the whole-store model agrees without the per-key check", async () => {
+  await compare(["x", "y"], (calls) => checkLinearizable(storeModel(keysOf(calls)), prepare(calls)), 3000);
 });
 
-test("the model's counter saves work and changes no verdict", () => {
-  fc.assert(
+test("the model's counter saves work and changes no verdict", async () => {
+  await fc.assert(
     fc.property(histories(["x", "y"]), (calls) => {
       const { counter, ...without } = storeModel(keysOf(calls));
       expect(counter).toBeDefined();
@@ -226,9 +227,9 @@ const twins: Readonly<Record<string, (calls: readonly KeyValueCall[]) => string>
   "each key by itself is the whole store": (calls) => checkRegisters(calls).type,
 };
 
-test.each(Object.keys(twins))("broken twin: %s", (name) => {
+test.each(Object.keys(twins))("broken twin: %s", async (name) => {
   const twin = twins[name];
-  const found = fc.check(
+  const found = await detailsOf(
     fc.property(histories(["x", "y"]), (calls) => twin?.(calls) === checkStore(calls).type),
     { numRuns: 20_000 },
   );
@@ -318,9 +319,9 @@ test("a failed comparison excludes a revision for an unknown write", () => {
   expect(checkLinearizable(transactionModel(), careless(calls)).type).toBe("linearizable");
 });
 
-test.each(Object.keys(transactionTwins))("broken twin of transactions: %s", (name) => {
+test.each(Object.keys(transactionTwins))("broken twin of transactions: %s", async (name) => {
   const twin = transactionTwins[name];
-  const found = fc.check(
+  const found = await detailsOf(
     fc.property(histories(["x", "y"], transactional), (calls) => twin?.(calls) === checkTransactions(calls).type),
     { numRuns: 20_000 },
   );

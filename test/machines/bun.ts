@@ -26,10 +26,8 @@ const synod = `${bun.join(" ")} node_modules/.bin/synod`;
 const server = shell.start(`${synod} start --port 0 --json`);
 const url = await server.prints(/"url":"(.+?)"/);
 await assert.rejects(shell.run(`${synod} start --port 0`), /another Synod is running/);
-// Without SQLite, this Node has the locks of Node 20.
-const withoutSqlite = shell.with({ NODE_OPTIONS: "--no-experimental-sqlite" });
 const underNode = `'${process.execPath}' node_modules/.bin/synod`;
-await assert.rejects(withoutSqlite.start(`${underNode} start --port 0 --json`).prints(/"url"/), /another Synod/);
+await assert.rejects(shell.start(`${underNode} start --port 0 --json`).prints(/"url"/), /another Synod/);
 await shell.run(`${synod} lock a --url ${url} -- echo done`, /^done$/);
 
 // The job kills `synod`, so only the watchdog can end the job.
@@ -51,7 +49,7 @@ assert.ok((await clockAfter(2_000)) <= (await clockAfter(0)), "the clock of a la
 await server.stop();
 await until("the end of the server", async () => (await fetch(url).catch(() => null)) === null);
 
-const nodeServer = withoutSqlite.start(`${underNode} start --port 0 --json`);
+const nodeServer = shell.start(`${underNode} start --port 0 --json`);
 await nodeServer.prints(/"url"/);
 await assert.rejects(shell.start(`${synod} start --port 0 --json`).prints(/"url"/), /another Synod/);
 await nodeServer.stop();

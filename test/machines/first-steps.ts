@@ -1,6 +1,6 @@
 /**
  * A new user's first steps in this clone: `npm ci`, `npm start`, the three main jobs with the command, and the test kit.
- * GitHub runs it on macOS and Windows, and the gate on Linux. So it needs only Node 24: no package, and no POSIX shell.
+ * GitHub runs it on macOS and Windows, and the gate on Linux. So it needs only Node: no package, and no POSIX shell.
  *
  *   node test/machines/first-steps.ts [--skip-install]
  */

@@ -60,11 +60,7 @@ async function expectToEnd(program: string, [file = "", ...args]: readonly strin
   }
 }
 
-const run = (program: string): readonly string[] => [
-  process.execPath,
-  "--disable-warning=ExperimentalWarning",
-  program,
-];
+const run = (program: string): readonly string[] => [process.execPath, program];
 
 it("neither waits nor grows when its pipe is not read, and ends", async () => {
   const program = writeChatter();

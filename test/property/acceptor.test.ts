@@ -2,7 +2,7 @@
  * Tests the acceptor with random messages against a reference model of all its replies. Also tests a decision attempt
  * with random answers.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ballot, outranks, sameBallot, type Ballot } from "../../src/paxos/ballot.ts";
 import { startAttempt, stepAttempt } from "../../src/paxos/decision.ts";
@@ -48,8 +48,8 @@ interface ReplyHistory {
   floor: number;
 }
 
-test("[A1] [A2] [A3] [A4] for any messages, the promise never decreases, no lower ballot is accepted and all votes are reported", () => {
-  fc.assert(
+test("[A1] [A2] [A3] [A4] for any messages, the promise never decreases, no lower ballot is accepted and all votes are reported", async () => {
+  await fc.assert(
     fc.property(fc.array(requests, { maxLength: 40 }), fc.array(fc.nat(), { maxLength: 10 }), (sequence, again) => {
       const acceptor = new MemoryAcceptor("a", enrolledStorage(members, "a"));
       const said = new Map<Subject, ReplyHistory>();
@@ -107,10 +107,10 @@ const pasts = fc.record({
   c: fc.option(fc.constantFrom(ballot(1, "p1", "x"), ballot(1, "p2", "x"), ballot(2, "p2", "x"))),
 });
 
-test("[P1] [P4] [Q2] [C1] however answers are permuted and repeated, an attempt sends one value and learns only that", () => {
+test("[P1] [P4] [Q2] [C1] however answers are permuted and repeated, an attempt sends one value and learns only that", async () => {
   const kinds = fc.constantFrom("promise", "accepted", "outranked", "trimmed", "silence");
   const arrivals = fc.array(fc.tuple(regions, kinds), { maxLength: 16 });
-  fc.assert(
+  await fc.assert(
     fc.property(pasts, arrivals, fc.option(fc.constant("mine")), (past, sequence, value) => {
       let step = startAttempt(decisionSubject("who"), members, own, value);
       const promisers = new Set<string>();
@@ -145,9 +145,9 @@ test("[P1] [P4] [Q2] [C1] however answers are permuted and repeated, an attempt 
   );
 });
 
-test("[P3] the value sent is that of the highest ballot among the first majority of promises", () => {
+test("[P3] the value sent is that of the highest ballot among the first majority of promises", async () => {
   const orders = fc.shuffledSubarray(["a", "b", "c"] as const, { minLength: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(pasts, orders, (past, order) => {
       let step = startAttempt(decisionSubject("who"), members, own, "mine");
       for (const region of order.slice(0, 2)) {

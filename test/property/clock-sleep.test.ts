@@ -1,5 +1,5 @@
 /** A machine sleeps at each moment of a clock's start, and of a later round. The real library runs on virtual time. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Synod, type RunningClock } from "../../src/client/index.ts";
 import { httpTimeSource, SynodClock, usualPlatform } from "../../src/client/time.ts";
@@ -141,7 +141,7 @@ describe.each(Object.entries(kinds))("a clock that follows %s", (_, kind: Kind) 
       during === "the start" && !stopsClock && sleepMs > timeoutMs / 2;
     const survivable = stories.filter((story) => !outlastsStart(story));
     await fc.assert(
-      fc.asyncProperty(survivable, async (story) => play(kind, story)),
+      fc.property(survivable, async (story) => play(kind, story)),
       { numRuns: 100 },
     );
   });

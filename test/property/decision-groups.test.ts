@@ -2,7 +2,7 @@
  * Sends random groups through the codec to an acceptor on SQLite, which restarts and whose transactions fail. Its replies
  * and rows must be those of an acceptor in memory, which gets each step alone.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { shouldDecline, stepAcceptor, withVote } from "../../src/paxos/acceptor.ts";
 import { ballot } from "../../src/paxos/ballot.ts";
@@ -18,6 +18,7 @@ import { AcceptorExecutor } from "../../workers/objects/acceptor/acceptor-execut
 import { AcceptorObjects, bodyOf } from "../support/acceptor-objects.ts";
 import { lower } from "../support/lower-limits.ts";
 import { addressOf, emptyStorage, persist, viewOf } from "../support/memory-acceptor.ts";
+import { withErrorInReport } from "../support/properties.ts";
 
 const ballots = [1, 2, 3].map((round) => ballot(round, "p", "p"));
 /** More than one statement can bind. The ids sort in this order. */
@@ -132,12 +133,12 @@ function check(all: readonly { steps: readonly ProtocolRequest[]; fault: string 
 
 test.each([3, limits.decisions.cachedPromises])(
   "[P6] [D1] [W4] an acceptor that caches %i promises stores a group as it would each step alone",
-  (cachedPromises) => {
+  async (cachedPromises) => {
     const restore = lower({ cachedPromises });
     try {
-      fc.assert(fc.property(fc.array(events, { minLength: 4, maxLength: 10 }), check), {
+      await fc.assert(fc.property(fc.array(events, { minLength: 4, maxLength: 10 }), check), {
         numRuns: 150,
-        includeErrorInReport: true,
+        ...withErrorInReport,
       });
     } finally {
       restore();

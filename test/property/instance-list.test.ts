@@ -1,5 +1,5 @@
 /** The rules of a cached list of instances hold after any order of events, as overlapping refreshes can cause it. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { InstanceJson, LookupJson } from "../../src/client/json-types.ts";
 import * as rules from "../../src/client/services/list-rules.ts";
@@ -51,7 +51,7 @@ interface Step {
 }
 
 /** Checks each beginning of random histories. */
-function forEachStep(check: (last: Step, steps: readonly Step[]) => void): void {
+async function forEachStep(check: (last: Step, steps: readonly Step[]) => void): Promise<void> {
   const history = fc.array(fc.tuple(event, duration), { maxLength: 12, size: "max" });
   const property = fc.property(
     fc.constantFrom(0, 2_000, 30_000),
@@ -67,7 +67,7 @@ function forEachStep(check: (last: Step, steps: readonly Step[]) => void): void 
       }
     },
   );
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 }
 
 const planOf = ({ state, callAt }: Step, needsInstance = false): rules.Plan =>
@@ -76,8 +76,8 @@ const planOf = ({ state, callAt }: Step, needsInstance = false): rules.Plan =>
 const isTrouble = ({ happened }: Step): boolean =>
   happened.type === "late" || happened.type === "outage" || (happened.type === "found" && happened.tookMs >= 1_000);
 
-test("[S16] a call takes a list without a wait only if that is younger than maxAge, or Synod has been slow since", () => {
-  forEachStep((last, steps) => {
+test("[S16] a call takes a list without a wait only if that is younger than maxAge, or Synod has been slow since", async () => {
+  await forEachStep((last, steps) => {
     if (planOf(last).waits) return;
     const found = steps.findLastIndex(({ happened }) => happened.type === "found");
     const ageMs = last.callAt - (steps[found]?.at ?? -Infinity);
@@ -87,8 +87,8 @@ test("[S16] a call takes a list without a wait only if that is younger than maxA
   });
 });
 
-test("[S16] while a refresh is late, only a call that would otherwise fail waits, and for at most 2 s", () => {
-  forEachStep((last) => {
+test("[S16] while a refresh is late, only a call that would otherwise fail waits, and for at most 2 s", async () => {
+  await forEachStep((last) => {
     const { happened, state, at, callAt } = last;
     if (happened.type !== "late" || state.list === null || callAt >= at + timeoutMs) return;
     const mayWait = state.list.instances.length === 0 && callAt < at + 2_000;
@@ -98,23 +98,23 @@ test("[S16] while a refresh is late, only a call that would otherwise fail waits
   });
 });
 
-test("[S16] a further late refresh does not prolong the wait for an instance", () => {
-  forEachStep(({ before, happened, state, at }) => {
+test("[S16] a further late refresh does not prolong the wait for an instance", async () => {
+  await forEachStep(({ before, happened, state, at }) => {
     if (happened.type !== "late") return;
     expect(rules.waitForInstanceMs(state, at)).toBeLessThanOrEqual(rules.waitForInstanceMs(before, at));
   });
 });
 
-test("[S16] a list gets a lower revision exactly from the latest linearizable lookup", () => {
-  forEachStep(({ before, happened, state }) => {
+test("[S16] a list gets a lower revision exactly from the latest linearizable lookup", async () => {
+  await forEachStep(({ before, happened, state }) => {
     if (happened.type !== "found" || happened.revision >= (before.list?.revision ?? 0)) return;
     const counts = !happened.wasOvertaken && ["exact", "change"].includes(happened.source);
     expect(state.list?.revision).toBe(counts ? happened.revision : before.list?.revision);
   });
 });
 
-test("[S28] no call waits for a routine refresh, and none begins while the last lookup is in trouble", () => {
-  forEachStep((last, steps) => {
+test("[S28] no call waits for a routine refresh, and none begins while the last lookup is in trouble", async () => {
+  await forEachStep((last, steps) => {
     const plan = planOf(last, true);
     if (plan.refresh !== "routine") return;
     const { happened } = steps.findLast((step) => ["found", "late", "outage"].includes(step.happened.type)) ?? last;

@@ -1,5 +1,5 @@
 /** A client reads a run or a schedule, others change it, and the client then acts on the condition of what it has read. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { ScheduleCommand } from "../../src/store/jobs/schedules/commands.ts";
 import { scheduleCodec } from "../../src/store/jobs/schedules/record.ts";
@@ -20,7 +20,7 @@ function started() {
 
 const runOf = (id: string) => ({ workflow, run: runOfId(id)?.run ?? "" });
 
-it("[J106] a retry on a condition happens exactly if nobody has retried the run since the read", () => {
+it("[J106] a retry on a condition happens exactly if nobody has retried the run since the read", async () => {
   const check = fc.property(histories, (history) => {
     const { flows, id } = started();
     const retry = { type: "retry", ...runOf(id), from: "only" } as const;
@@ -36,10 +36,10 @@ it("[J106] a retry on a condition happens exactly if nobody has retried the run 
       if (seen === endedAt) endedAt = 0;
     }
   });
-  fc.assert(check, { numRuns: 60 });
+  await fc.assert(check, { numRuns: 60 });
 });
 
-it("[J106] a start on a condition happens exactly if it cancels no other run than the one that was read", () => {
+it("[J106] a start on a condition happens exactly if it cancels no other run than the one that was read", async () => {
   const check = fc.property(histories, (history) => {
     const { flows, steer, id } = started();
     let running: string | null = id;
@@ -57,5 +57,5 @@ it("[J106] a start on a condition happens exactly if it cancels no other run tha
       }
     }
   });
-  fc.assert(check, { numRuns: 60 });
+  await fc.assert(check, { numRuns: 60 });
 });

@@ -2,7 +2,7 @@
  * Random histories of one queue, against a plain list of jobs: which worker gets which job, which reports count, and
  * that no job is lost or runs after its end. Restarts and snapshots in between must change nothing.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { defaultSettings, type JobRecord, type QueueSettings } from "../../src/store/jobs/storage/record.ts";
 import { noCounts } from "../../src/store/jobs/queues/throughput.ts";
@@ -352,8 +352,8 @@ class Judge {
 const first = (jobs: readonly PlainJob[]): PlainJob | undefined =>
   jobs.toSorted((a, b) => b.priority - a.priority || (a.name < b.name ? -1 : 1))[0];
 
-test("[J1] [J2] [J3] [J4] [J36] [J38] [J93] [J94] whatever happens, each job has one valid attempt at most, and none is lost", () => {
-  fc.assert(
+test("[J1] [J2] [J3] [J4] [J36] [J38] [J93] [J94] whatever happens, each job has one valid attempt at most, and none is lost", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 60, size: "max" }), (steps) => {
       const judge = new Judge();
       for (const one of steps) {

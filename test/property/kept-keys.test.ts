@@ -2,7 +2,7 @@
  * Random requests with a few keys, against a plain map of those keys. The store keeps only one done job and one done run,
  * so most keys outlast theirs. Restarts, snapshots and restores in between must change nothing.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { jobId } from "../../src/store/jobs/storage/keys.ts";
 import { jobPrefixes } from "../../src/store/shared/key-space.ts";
@@ -12,6 +12,7 @@ import { done, newJob } from "../support/store/job-driver.ts";
 import { Flows, queue, workflow } from "../support/store/workflow-driver.ts";
 import { rowsIn } from "../unit/store/jobs/stored.ts";
 import { backUp, restore } from "../unit/store/restore/driver.ts";
+import { withErrorInReport } from "../support/properties.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
@@ -197,9 +198,9 @@ class Judge {
   }
 }
 
-test("[J98] [J100] a key stays taken for a day after its job or run was deleted, and no follow-up job is lost", () => {
+test("[J98] [J100] a key stays taken for a day after its job or run was deleted, and no follow-up job is lost", async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 15, maxLength: 40 }), (steps) => {
       const judge = new Judge(seen);
       for (const one of steps) {
@@ -209,7 +210,7 @@ test("[J98] [J100] a key stays taken for a day after its job or run was deleted,
       judge.checkEnd();
     }),
     // The twins rely on these runs, so they are the same each time.
-    { numRuns: 60, seed: 1, endOnFailure: true, includeErrorInReport: true },
+    { numRuns: 60, seed: 1, endOnFailure: true, ...withErrorInReport },
   );
   const kinds = ["add", "follow", "start"].flatMap((type) => [`${type} taken`, `${type} free`]);
   expect([...seen].toSorted()).toEqual([...kinds, "dead", "replace free"].toSorted());

@@ -1,5 +1,5 @@
 /** Keys with a ttl against a model without leases: a map from which a key vanishes at its time. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SEMANTICS } from "../../src/store/shared/semantics.ts";
 import { instant } from "../../src/support/brand.ts";
@@ -29,7 +29,7 @@ const step = fc.record({
   afterMs: fc.constantFrom(0, 1, 9, 10),
 });
 
-test("[E15] [E16] [E18] [E20] commands see a key until its time, and no lease outlives its key", () => {
+test("[E15] [E16] [E18] [E20] commands see a key until its time, and no lease outlives its key", async () => {
   let [expired, late] = [0, 0];
   const property = fc.property(fc.array(step, { maxLength: 40, size: "max" }), (steps) => {
     const driver = new Driver({ limits: smallLimits });
@@ -96,6 +96,6 @@ test("[E15] [E16] [E18] [E20] commands see a key until its time, and no lease ou
       expect(unused.filter(({ granted }) => !granted)).toEqual([]);
     }
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
   expect(Math.min(expired, late)).toBeGreaterThan(0);
 });

@@ -1,5 +1,5 @@
 /** The chunks of `job_order` and their cache answer as a table with one row for each entry does. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { OrderTable } from "../../src/store/jobs/storage/order-table.ts";
 import { PendingRows } from "../../src/store/engine/pending/pending-rows.ts";
@@ -22,9 +22,9 @@ const step = fc.record({
   next: fc.constantFrom("nothing", "nothing", "flush", "flush", "restart", "other lists"),
 });
 
-it("[L3] reads the same entries, however it has divided and cached them", () => {
+it("[L3] reads the same entries, however it has divided and cached them", async () => {
   const earlier = fc.uniqueArray(fc.nat(400), { maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(earlier, fc.array(step, { minLength: 5, maxLength: 25, size: "max" }), (single, steps) => {
       const sql = new NodeSql();
       createTables(sql);

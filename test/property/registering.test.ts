@@ -3,7 +3,7 @@
  * and removals are compared with a model that knows no keys and no commands. After each step the statuses and the ttls of the
  * leases must be the model's, and the store must hold no other keys or leases.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { remainderOf, statesLeftBy } from "../../src/services/checks/expired-checks.ts";
 import * as keys from "../../src/services/keys.ts";
@@ -246,7 +246,7 @@ const examples = (["node", "instance"] as const).map((of): [Step[]] => {
 describe("registering", () => {
   it("[S8] keeps statuses when repeated, applies every changed setting, and leaves nothing behind", async () => {
     let repeated = 0;
-    const property = fc.asyncProperty(fc.array(stepArbitrary, { minLength: 8, maxLength: 24 }), async (steps) => {
+    const property = fc.property(fc.array(stepArbitrary, { minLength: 8, maxLength: 24 }), async (steps) => {
       const run = new Run();
       let last: Exclude<Step, { type: "again" }> | null = null;
       for (const step of steps) {

@@ -1,5 +1,5 @@
 /** Random histories of one workflow run: failures, cancels, retries and late reports in any order. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { RunName } from "../../src/store/jobs/workflows/keys.ts";
 import { done, failed, released } from "../support/store/job-driver.ts";
 import { putStep, transaction } from "../support/store/transactions.ts";

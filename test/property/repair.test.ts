@@ -1,6 +1,6 @@
 /** Repairs runs at random, and compares them with a reference that only remembers which jobs are done. */
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Outcome } from "../../src/store/shared/command.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
@@ -11,9 +11,10 @@ import { failed as failedUpdate } from "../support/store/job-driver.ts";
 import { Flows, queue, type Task } from "../support/store/workflow-driver.ts";
 import { backUp, restore } from "../unit/store/restore/driver.ts";
 import { cleanUp, histories, Player, type History, type Observer } from "./repair-histories.ts";
+import { withErrorInReport } from "../support/properties.ts";
 
 /** To shrink a failure, remove `endOnFailure`: that takes hundreds of runs. */
-const options = { seed: firstSeed, endOnFailure: true, includeErrorInReport: true };
+const options = { seed: firstSeed, endOnFailure: true, ...withErrorInReport };
 
 class Reference implements Observer {
   readonly #steps: History["steps"];
@@ -51,7 +52,7 @@ class Reference implements Observer {
   }
 }
 
-test("[J95] [J96] no job that is done runs again without `from`, and only tolerated jobs stay dead", () => {
+test("[J95] [J96] no job that is done runs again without `from`, and only tolerated jobs stay dead", async () => {
   const property = fc.property(histories, (history) => {
     const flows = new Flows({ limits: { jobCommandKeys: history.jobCommandKeys } });
     const reference = new Reference(history);
@@ -68,7 +69,7 @@ test("[J95] [J96] no job that is done runs again without `from`, and only tolera
     expect(flows.state.dead, "a replaced job stays dead").toBe(tolerated);
     flows.sql.close();
   });
-  fc.assert(property, { ...options, numRuns: 200 });
+  await fc.assert(property, { ...options, numRuns: 200 });
 });
 
 /** Applies each batch to the store of a release, too. */
@@ -105,7 +106,7 @@ test("[L3] under semantics 9, each batch gives the outcomes and the bytes of ver
     const older = new Released({ limits: { jobCommandKeys: history.jobCommandKeys } });
     new Player(new BesideRelease(older), history).play();
   });
-  fc.assert(property, { ...options, numRuns: 20 });
+  await fc.assert(property, { ...options, numRuns: 20 });
 });
 
 const dead = failedUpdate({ retry: false });

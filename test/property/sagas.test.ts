@@ -2,7 +2,7 @@
  * Random sagas on the real store, with an outside world that records each step's effect. The steps fail at random, and an
  * operator retries from random steps. A run that is done must have the effect of each step.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { done, failed } from "../support/store/job-driver.ts";
 import { Flows, queue } from "../support/store/workflow-driver.ts";
@@ -20,7 +20,7 @@ const anyRounds = fc.array(fc.record({ failing: anyName, from: fc.option(anyName
   maxLength: 5,
 });
 
-it("[J104] a run that is done after its retries has no undone step", () => {
+it("[J104] a run that is done after its retries has no undone step", async () => {
   const seen = { refused: 0, repaired: 0 };
   const property = fc.property(anySaga, anyRounds, (saga, rounds) => {
     const steps: Record<string, object> = {};
@@ -54,6 +54,6 @@ it("[J104] a run that is done after its retries has no undone step", () => {
     expect([...effects].toSorted(), "a run is done without the effect of a step").toEqual(names);
     if (wasUndone) seen.repaired += 1;
   });
-  fc.assert(property, { numRuns: 150 });
+  await fc.assert(property, { numRuns: 150 });
   expect(Object.values(seen)).not.toContain(0);
 });

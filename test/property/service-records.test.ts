@@ -1,5 +1,5 @@
 /** Registry records survive a round trip, invalid ones are rejected, and the key ranges of names never overlap. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import * as keys from "../../src/services/keys.ts";
 import type { InstanceRef, InstanceRecord } from "../../src/services/model.ts";
@@ -35,8 +35,8 @@ const record: fc.Arbitrary<InstanceRecord> = fc
   .map((parts) => recordOf(parts));
 
 describe("[S4] records", () => {
-  test("survive a round trip, and equal records have equal bytes", () => {
-    fc.assert(
+  test("survive a round trip, and equal records have equal bytes", async () => {
+    await fc.assert(
       fc.property(record, (one) => {
         const bytes = encodeInstance(one);
         const back = decodeInstance(bytes);
@@ -47,8 +47,8 @@ describe("[S4] records", () => {
     );
   });
 
-  test("are rejected if a member is missing, extra or of the wrong type", () => {
-    fc.assert(
+  test("are rejected if a member is missing, extra or of the wrong type", async () => {
+    await fc.assert(
       fc.property(record, fc.nat(), fc.constantFrom("missing", "more", "other"), (one, at, how) => {
         const parts: Record<string, unknown> = JSON.parse(new TextDecoder().decode(encodeInstance(one))) as never;
         const names = Object.keys(parts);
@@ -63,12 +63,12 @@ describe("[S4] records", () => {
     );
   });
 
-  test("are never decoded from garbage, and decoding never throws", () => {
+  test("are never decoded from garbage, and decoding never throws", async () => {
     const garbage = fc.oneof(
       fc.uint8Array({ maxLength: 80 }),
       fc.json().map((json) => utf8(json)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(garbage, (bytes) => {
         expect(decodeInstance(bytes)).toBeNull();
         expect(decodeState(bytes)).toBeNull();
@@ -77,9 +77,9 @@ describe("[S4] records", () => {
     );
   });
 
-  test("of checks also survive a round trip", () => {
+  test("of checks also survive a round trip", async () => {
     const state = fc.record({ status: fc.constantFrom("passing", "warning", "critical"), output: text });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...checks), state, (definition, said) => {
         expect(decodeState(encodeState(said))).toEqual(said);
         const check = { definition, state: said };
@@ -103,8 +103,8 @@ const check = named(/^[aA0.:@-]{1,3}$/, keys.checkName);
 const ref: fc.Arbitrary<InstanceRef> = fc.record({ service, node, instance });
 
 describe("[S5] keys", () => {
-  test("of a service lie in its own range, and in no other service's", () => {
-    fc.assert(
+  test("of a service lie in its own range, and in no other service's", async () => {
+    await fc.assert(
       fc.property(ref, check, service, (one, of, other) => {
         for (const key of [keys.instanceKey(one), keys.stateKey(one, of)]) {
           expect(covers(keys.serviceRange(one.service), key)).toBe(true);
@@ -115,8 +115,8 @@ describe("[S5] keys", () => {
     );
   });
 
-  test("of sorted services form sorted ranges that contain no other registry keys", () => {
-    fc.assert(
+  test("of sorted services form sorted ranges that contain no other registry keys", async () => {
+    await fc.assert(
       fc.property(service, service, node, check, (a, b, host, of) => {
         const [first, second] = [a, b].map(keys.serviceRange).toSorted((x, y) => (x.key < y.key ? -1 : 1)) as [
           KeyRange,
@@ -135,8 +135,8 @@ describe("[S5] keys", () => {
     );
   });
 
-  test("identify their owner uniquely, with node names in lower case", () => {
-    fc.assert(
+  test("identify their owner uniquely, with node names in lower case", async () => {
+    await fc.assert(
       fc.property(ref, ref, check, (one, other, of) => {
         const small = { ...one, node: one.node.toLowerCase() };
         expect(keys.serviceKeyOf(keys.instanceKey(one))).toEqual({ type: "instance", ref: small });
@@ -151,8 +151,8 @@ describe("[S5] keys", () => {
     );
   });
 
-  test("that are malformed are rejected", () => {
-    fc.assert(
+  test("that are malformed are rejected", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const key = byteString(bytes);
         const read = keys.serviceKeyOf(key);

@@ -1,5 +1,5 @@
 /** A lookup's filters and order select the right instances, for random instances and lookups. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { worstOf } from "../../src/services/health.ts";
 import { wholeService } from "../../src/services/lookup.ts";
@@ -61,8 +61,8 @@ const names = (found: readonly InstanceView[]): readonly string[] => found.map(k
 const lower = (texts: readonly string[]): readonly string[] => texts.map((text) => text.toLowerCase());
 
 describe("[S4] a lookup's result", () => {
-  test("is what passes every filter, and nothing else", () => {
-    fc.assert(
+  test("is what passes every filter, and nothing else", async () => {
+    await fc.assert(
       fc.property(instances, filters, (all, asked) => {
         const right = all.filter(({ status, region: at, tags, meta }) => {
           const wanted = { passing: ["passing"], healthy: ["passing", "warning"], any: statuses }[asked.health];
@@ -79,8 +79,8 @@ describe("[S4] a lookup's result", () => {
     );
   });
 
-  test("with failover contains exactly the matches of the first region that has any, those with weight preferred", () => {
-    fc.assert(
+  test("with failover contains exactly the matches of the first region that has any, those with weight preferred", async () => {
+    await fc.assert(
       fc.property(instances, filters, fc.uniqueArray(region, { minLength: 1 }), (all, asked, failover) => {
         const matches = select(all, lookup(asked)).instances.filter((one) => failover.includes(one.region));
         const weighted = matches.filter(({ status, weights }) => status === "critical" || weights[status] > 0);
@@ -95,8 +95,8 @@ describe("[S4] a lookup's result", () => {
 });
 
 describe("[S4] for every order", () => {
-  test("each instance appears once, and a limit truncates the result and reports that", () => {
-    fc.assert(
+  test("each instance appears once, and a limit truncates the result and reports that", async () => {
+    await fc.assert(
       fc.property(instances, order, fc.integer({ min: 1, max: 14 }), (all, asked, limit) => {
         const whole = select(all, lookup({ order: asked }));
         expect(names(whole.instances).toSorted()).toEqual(names(all).toSorted());
@@ -108,8 +108,8 @@ describe("[S4] for every order", () => {
     );
   });
 
-  test("the nearest instances come first, with or without shuffling", () => {
-    fc.assert(
+  test("the nearest instances come first, with or without shuffling", async () => {
+    await fc.assert(
       fc.property(instances, fc.uniqueArray(region), fc.option(fc.nat(), { nil: undefined }), (all, regions, seed) => {
         const near = { type: "near", regions, ...(seed === undefined ? {} : { seed }) } as const;
         const refs = select(all, lookup({ order: near })).instances.map((one) =>
@@ -120,8 +120,8 @@ describe("[S4] for every order", () => {
     );
   });
 
-  test("round robin advances by one instance and reaches all of them", () => {
-    fc.assert(
+  test("round robin advances by one instance and reaches all of them", async () => {
+    await fc.assert(
       fc.property(instances, fc.nat(1_000_000), (all, seed) => {
         const firsts = all.map((_, i) => {
           const turned = { type: "round-robin", seed: seed + i } as const;
@@ -132,8 +132,8 @@ describe("[S4] for every order", () => {
     );
   });
 
-  test("instances without weight come last", () => {
-    fc.assert(
+  test("instances without weight come last", async () => {
+    await fc.assert(
       fc.property(instances, fc.nat(), (all, seed) => {
         const drawn = select(all, lookup({ order: { type: "weighted", seed } })).instances;
         const weights = drawn.map(({ status, weights: of }) => (status === "critical" ? 0 : of[status]));
@@ -143,8 +143,8 @@ describe("[S4] for every order", () => {
     );
   });
 
-  test("the pages together equal the whole result", () => {
-    fc.assert(
+  test("the pages together equal the whole result", async () => {
+    await fc.assert(
       fc.property(instances, fc.integer({ min: 1, max: 5 }), (all, limit) => {
         const pages: string[] = [];
         let after: Lookup["after"] = null;
@@ -180,8 +180,8 @@ test("[S4] instances come first in proportion to their weights", () => {
   }
 });
 
-test("[S4] health is the worst check status in any order, and passing without checks", () => {
-  fc.assert(
+test("[S4] health is the worst check status in any order, and passing without checks", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...statuses)), (said) => {
       const worst = said.includes("critical") ? "critical" : said.includes("warning") ? "warning" : "passing";
       expect(worstOf(said)).toBe(worst);

@@ -3,7 +3,7 @@
  * revision plus one". Comparisons, tokens and compactions therefore succeed about as often as they fail. The reference
  * model supplies the state.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Batch, Command, Condition, Fence, Operation, Part } from "../../src/store/shared/command.ts";
 import { asTransaction } from "../../src/store/shared/atomic.ts";
 import { changesKeyTwice, prefixRange } from "../../src/store/shared/transaction.ts";

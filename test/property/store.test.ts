@@ -1,5 +1,5 @@
 /** Compares the store with a simple model in random runs, and tests its codec with random input. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { decodeBatch } from "../../src/store/commands/batch-codec.ts";
 import { decodeCommand, encodeCommand } from "../../src/store/commands/command-codec.ts";
@@ -23,6 +23,7 @@ import {
 } from "./store-drafts.ts";
 import { StoreModel } from "./store-model.ts";
 import { inOrder, rangeOf } from "./transaction-model.ts";
+import { detailsOf } from "../support/properties.ts";
 
 const everything: KeyRange = { key: "\0" as ByteString, end: "\u00ff" as ByteString };
 
@@ -319,13 +320,13 @@ const kinds = [
 ];
 
 describe("the store against its model", () => {
-  test("[L3] [V1] [V2] [V3] [N1] [N3] outcomes, all revisions, leases and events agree, across restarts and snapshots", () => {
+  test("[L3] [V1] [V2] [V3] [N1] [N3] outcomes, all revisions, leases and events agree, across restarts and snapshots", async () => {
     let [cleared, swept] = [0, 0];
     const seen = new Map<string, number>();
     const count = (outcome: Outcome): void => {
       for (const kind of kindsOf(outcome)) seen.set(kind, (seen.get(kind) ?? 0) + 1);
     };
-    fc.assert(
+    await fc.assert(
       fc.property(run, (drawn) => {
         const { store, sql } = agree(drawn, count);
         if (store.compactedRevision > 0) cleared += 1;
@@ -369,8 +370,8 @@ describe("the store against its model", () => {
           : command,
       ),
     ],
-  ])("twin: %s, and the model notices", (_, distorted) => {
-    const check = fc.check(
+  ])("twin: %s, and the model notices", async (_, distorted) => {
+    const check = await detailsOf(
       fc.property(run, (drawn) => {
         agree(drawn, undefined, distorted);
       }),
@@ -379,10 +380,10 @@ describe("the store against its model", () => {
     expect(check.failed).toBe(true);
   });
 
-  test("[L7] [N3] a snapshot of a changing store has the state at its slot and the events before it", () => {
+  test("[L7] [N3] a snapshot of a changing store has the state at its slot and the events before it", async () => {
     let [gone, whole] = [0, 0];
     const pace = fc.record({ every: fc.integer({ min: 1, max: 8 }), first: fc.nat({ max: 8 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(draftLog, limits, fc.integer({ min: 0, max: 30 }), pace, probe, (log, limits, at, pace, one) => {
         const texts = textsOf(log);
         const source = new Driver({ limits });
@@ -413,8 +414,8 @@ describe("the store against its model", () => {
 });
 
 describe("the codec", () => {
-  test("a command survives a round trip with a stable encoding", () => {
-    fc.assert(
+  test("a command survives a round trip with a stable encoding", async () => {
+    await fc.assert(
       fc.property(draftLog, (log) => {
         const model = new StoreModel(smallLimits);
         for (const batch of batchesOf(log, model)) {
@@ -432,13 +433,13 @@ describe("the codec", () => {
     );
   });
 
-  test("never throws, and accepts no JSON that breaks a store", () => {
+  test("never throws, and accepts no JSON that breaks a store", async () => {
     const anything = fc.oneof(
       fc.string(),
       fc.json(),
       fc.jsonValue().map((part) => JSON.stringify([1, 5, [part]])),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anything, (text) => {
         const batch = decodeBatch(text);
         if (!("type" in batch)) new Driver().applyText(text);

@@ -1,5 +1,5 @@
 /** An operator changes the push settings of a queue at random, while late reports of marked responses arrive. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { Push } from "../../src/store/jobs/storage/record.ts";
 import { Jobs } from "../support/store/job-driver.ts";
@@ -17,8 +17,8 @@ const anyPush = fc.record(
 );
 const anyEvents = fc.array(fc.oneof(fc.constant("marked" as const), fc.option(anyPush)), { minLength: 10 });
 
-it("[J75] a marked response makes only its own URL strict, and overrules no operator", () => {
-  fc.assert(
+it("[J75] a marked response makes only its own URL strict, and overrules no operator", async () => {
+  await fc.assert(
     fc.property(anyEvents, (events) => {
       const jobs = new Jobs();
       let wanted: Push | null = null;

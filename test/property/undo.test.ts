@@ -2,11 +2,12 @@
  * Random sagas in which each step has a clean-up with `undo`. Workers finish and fail the jobs in a random order, and return
  * any value. Clients cancel and retry the run. After a failure, exactly the steps that have done something are undone.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { smallLimits } from "../support/store/driver.ts";
 import { done, failed } from "../support/store/job-driver.ts";
 import { Flows, queue, type Task } from "../support/store/workflow-driver.ts";
+import { withErrorInReport } from "../support/properties.ts";
 
 /** `parts` null: a single job. */
 const shape = fc.record({
@@ -18,7 +19,7 @@ const shape = fc.record({
 const kinds = ["claim", "claim", "done", "done", "done", "cancel and retry"] as const;
 const actions = fc.array(fc.tuple(fc.constantFrom(...kinds), fc.nat(20)), { maxLength: 14, size: "max" });
 
-test("[J99] a step with undo runs exactly if the run fails and its step has a done job", () => {
+test("[J99] a step with undo runs exactly if the run fails and its step has a done job", async () => {
   const seen = new Set<string>();
   const shapes = fc.array(shape, { minLength: 1, maxLength: 4 });
   const property = fc.property(shapes, actions, fc.boolean(), (steps, todo, failsByDeadline) => {
@@ -73,6 +74,6 @@ test("[J99] a step with undo runs exactly if the run fails and its step has a do
     if (worked.size < steps.length) seen.add("nothing to undo");
   });
   // The twins rely on these runs, so they are the same each time.
-  fc.assert(property, { numRuns: 150, seed: 1, endOnFailure: true, includeErrorInReport: true });
+  await fc.assert(property, { numRuns: 150, seed: 1, endOnFailure: true, ...withErrorInReport });
   expect([...seen].toSorted()).toEqual(["done", "interrupted", "nothing to undo"]);
 });

@@ -3,7 +3,7 @@
  * of all parts before it, skipped steps must get no job, steps with `onFailure` only after a failure, and every run must end.
  * Commands have a small budget, so timers do much of the work.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { loadFrom, smallLimits } from "../support/store/driver.ts";
 import { done, failed } from "../support/store/job-driver.ts";
@@ -42,7 +42,7 @@ const kinds = [
 ] as const;
 const actions = fc.array(fc.tuple(fc.constantFrom(...kinds), fc.nat(20)), { maxLength: 50, size: "max" });
 
-test("[J5] [J7] [J30] [J31] [J32] [J39] every job gets all results before it, and every run ends", () => {
+test("[J5] [J7] [J30] [J31] [J32] [J39] every job gets all results before it, and every run ends", async () => {
   const seen = { merges: 0, skipped: 0, handled: 0 };
   const property = fc.property(shapes, actions, budgets, deadlines, (steps, todo, jobCommandKeys, deadline) => {
     const before = (at: number): string[] =>
@@ -128,7 +128,7 @@ test("[J5] [J7] [J30] [J31] [J32] [J39] every job gets all results before it, an
       steps.map(({ onFailure }, at) => onFailure || isSkipped(String(at))),
     );
   });
-  fc.assert(property, {
+  await fc.assert(property, {
     numRuns: process.env["SYNOD_WORKFLOWS"] === "long" ? 500 : 8,
     examples: [
       [

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { delimiter, dirname, join } from "node:path";
+import { join } from "node:path";
 import { until } from "../../scripts/package/new-project.ts";
 import { Shell, withServer } from "../installed/installation.ts";
 import { certificateAuthority } from "../support/certificates.ts";
@@ -48,9 +48,8 @@ async function startEtcdBridge(shell: Shell) {
 const put = { key: btoa("colour"), value: btoa("blue") };
 
 interface Setting {
-  /** Has the company's variables, and a current Node. */
+  /** Has the company's variables. */
   readonly current: Shell;
-  readonly node20: Shell;
   /** Synod's address on loopback. */
   readonly localUrl: string;
 }
@@ -60,17 +59,16 @@ const scenarios: Readonly<Record<string, (setting: Setting) => Promise<void>>> =
     await current.run(`${manual.optIn} synod doctor`, /\n0 failed/);
   },
 
-  async "the doctor names a missing opt-in"({ current, node20 }) {
+  async "the doctor names a missing opt-in"({ current }) {
     await fails(current, "synod doctor", /set NODE_USE_ENV_PROXY=1.*\n.*Through a company's proxy/);
-    await fails(node20, `${manual.optIn} synod doctor`, /run Node 22\.21.*\n.*Through a company's proxy/);
   },
 
-  async "a wrong password"({ current, node20 }) {
+  async "a wrong password"({ current }) {
     const cause = /the proxy in HTTPS_PROXY answered 407: check the login/;
     for (const command of ["doctor", "kv put a b", "lock a -- true", "time"]) {
       await fails(withProxy(current, "s3cret@old"), `${manual.optIn} synod ${command}`, cause);
     }
-    await fails(withProxy(node20, "s3cret@old"), `${manual.optIn} node private-instance.js ./dispatcher.js`, cause);
+    await fails(withProxy(current, "s3cret@old"), `${manual.optIn} node private-instance.js ./dispatcher.js`, cause);
   },
 
   async "a host that the proxy refuses"({ current }) {
@@ -83,9 +81,9 @@ const scenarios: Readonly<Record<string, (setting: Setting) => Promise<void>>> =
     await fails(schemeless, `${manual.optIn} synod doctor`, /Invalid URL/);
   },
 
-  async "service.fetch reaches a private instance"({ current, node20 }) {
+  async "service.fetch reaches a private instance"({ current }) {
     await current.run(`${manual.optIn} node private-instance.js ./plain.js`, /^200$/);
-    await node20.run(`${manual.optIn} node private-instance.js ./dispatcher.js`, /^200$/);
+    await current.run(`${manual.optIn} node private-instance.js ./dispatcher.js`, /^200$/);
     // Without the manual's empty variables, the proxy answers for the instance.
     await current.run("env NODE_USE_ENV_PROXY=1 node private-instance.js ./plain.js", /^403$/);
   },
@@ -146,12 +144,11 @@ await withServer(project, "", async (direct) => {
   await using nginx = await startNginx({ directory, certificate, upstream: localUrl });
 
   const SYNOD_URL = nginx.url.replace("127.0.0.1", squid.allowedHost);
-  const node20 = withProxy(direct.with({ SYNOD_URL, NODE_EXTRA_CA_CERTS: authority.certFile }));
-  const current = node20.with({ PATH: [dirname(process.execPath), node20.env["PATH"]].join(delimiter) });
+  const current = withProxy(direct.with({ SYNOD_URL, NODE_EXTRA_CA_CERTS: authority.certFile }));
 
   for (const [name, scenario] of Object.entries(scenarios)) {
     try {
-      await scenario({ current, node20, localUrl });
+      await scenario({ current, localUrl });
       console.log(`ok      ${name}`);
     } catch (error) {
       console.log(`FAILED  ${name}: ${error instanceof Error ? error.message : String(error)}`);

@@ -1,11 +1,11 @@
 /**
- * `npm run suite -- proxy`: uses the installed package on Node 20 through Debian's nginx, with TLS and an API token. The
- * faults of the network run on the repository's Node. Needs the npm registry.
+ * `npm run suite -- proxy`: uses the installed package through Debian's nginx, with TLS and an API token.
+ * Needs the npm registry.
  *
  *   --faults        runs the long scenarios with faults instead, on Node and Deno
  *   --squid         runs all scenarios of `company.ts` instead, behind Debian's squid and without a network
  *   --only TEXT     runs the scenarios whose name contains the text
- *   --node VERSION  runs the faults on that version of Node, such as `latest`
+ *   --node VERSION  runs the faults on a newer Node, such as `latest`
  *   --tarball FILE  tests that package instead
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,20 +1,20 @@
 /** Writes the programs that the scenarios run into the project that has the installed package. */
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { buildSync, transformSync } from "esbuild";
+import { buildSync } from "esbuild";
 import type { Shell } from "../installed/installation.ts";
-import { blocksOf } from "../processes/support/manual-page.ts";
 
-/** What the guide's recipe imports, with the dependency of `p-limit`. undici 8 does not run on Node 20. */
-export const recipePackages = ["undici@7.30.1", "p-limit@7.1.1", "yocto-queue@1.2.1"] as const;
+/** The guide names this major version, as a remedy for a proxy that hangs. */
+export const recipePackages = ["undici@7.30.1"] as const;
 
 /** The long timeout is for a busy machine. */
 const plainClient = `import { Synod } from "synod";
 const { SYNOD_URL: url, SYNOD_TOKEN: token, TIMEOUT = "300" } = process.env;
 export const synod = new Synod(url, { token, timeout: Number(TIMEOUT) });`;
 
-const http2Client = `import { Agent, setGlobalDispatcher } from "undici";
-setGlobalDispatcher(new Agent({ allowH2: true }));
+/** Node speaks HTTP/2 by default, but not every proxy does. */
+const http1Client = `import { Agent, setGlobalDispatcher } from "undici";
+setGlobalDispatcher(new Agent({ allowH2: false }));
 ${plainClient}`;
 
 const pipeline = `import { existsSync } from "node:fs";
@@ -31,13 +31,10 @@ pipeline.close();`;
 export function writePrograms(shell: Shell): void {
   const { directory } = shell;
   const entryPoints = [join(import.meta.dirname, "programs/*.ts")];
-  buildSync({ entryPoints, outdir: directory, bundle: true, platform: "node", format: "esm", target: "node20" });
+  buildSync({ entryPoints, outdir: directory, bundle: true, platform: "node", format: "esm" });
   cpSync(join(import.meta.dirname, "../../examples/python"), directory, { recursive: true });
 
-  const recipe = blocksOf("docs/guides/client.md").find(({ text }) => text.includes('from "undici"'));
-  if (recipe === undefined) throw new Error("the library's guide has no recipe with undici");
-  shell.write("recipe.js", transformSync(`${plainClient}\n${recipe.text}`, { loader: "ts" }).code);
   shell.write("plain.js", plainClient);
-  shell.write("http2.js", http2Client);
+  shell.write("http1.js", http1Client);
   shell.write("pipeline.js", pipeline);
 }

@@ -13,7 +13,7 @@ export interface Setting {
   readonly shell: Shell;
   /** The same with the root token. */
   readonly operator: Shell;
-  /** As `operator`, but its `node` is a current one, which speaks HTTP/2 by default. */
+  /** As `operator`, with Deno, and with the Node of `--node`. */
   readonly current: Shell;
   /** For a scenario that needs its own nginx. */
   readonly site: Site;
@@ -26,7 +26,7 @@ export const curl = 'curl --silent --show-error -H "Authorization: Bearer $SYNOD
 export const urlOf = (shell: Shell): string => shell.env["SYNOD_URL"] ?? "";
 const inNamespace = (shell: Shell, name: string): Shell => shell.with({ SYNOD_URL: `${urlOf(shell)}/ns/${name}` });
 
-const namespaces = "default,plain,http2,waits-plain,waits-http2,consul,guide,keys,streams,burst";
+const namespaces = "default,plain,http1,waits-plain,waits-http1,consul,guide,keys,streams,burst";
 
 /** Also creates the namespaces of the scenarios, which a rule with a pattern does not allow. */
 export async function withApiToken(operator: Shell): Promise<Shell> {
@@ -43,7 +43,7 @@ export const waiting: Scenarios = {
     await using nginx = await startNginx(site);
     const shell = shared.with({ SYNOD_URL: nginx.url });
 
-    const pipeline = shell.start("node --experimental-websocket pipeline.js");
+    const pipeline = shell.start("node pipeline.js");
     await pipeline.prints(/connected/);
 
     shell.write("token", shell.env["SYNOD_TOKEN"] ?? "");
@@ -55,7 +55,7 @@ export const waiting: Scenarios = {
     const checker = shell.start("synod check --address 127.0.0.1");
     await checker.prints(/no checks yet/);
 
-    const programs = ["plain", "http2"].map((client) =>
+    const programs = ["plain", "http1"].map((client) =>
       inNamespace(shell, `waits-${client}`).with({ TIMEOUT: "15" }).start(`node waits.js ./${client}.js`),
     );
     for (const program of programs) await program.prints(/cut now/);
@@ -96,7 +96,7 @@ export const waiting: Scenarios = {
 /** These run one after another. */
 export const working: Scenarios = {
   async "the library"({ shell }) {
-    for (const client of ["plain", "http2"]) {
+    for (const client of ["plain", "http1"]) {
       await inNamespace(shell, client).run(`node features.js ./${client}.js`);
     }
   },
@@ -161,7 +161,7 @@ export const working: Scenarios = {
     assert.equal((await operator.run(`${curl} $SYNOD_URL/ns/restored/kv/large`)).length, largest.length);
   },
 
-  async "500 locks with the guide's recipe"({ shell }) {
-    await inNamespace(shell, "burst").run("node burst.js ./recipe.js");
+  async "500 locks at once"({ shell }) {
+    await inNamespace(shell, "burst").run("node burst.js ./plain.js");
   },
 };

@@ -50,7 +50,7 @@ export class Driver {
     const { route, real } = await this.#furnished(given);
     const { secret, ...known } = real;
     const realValues = Object.values(known).filter((value) => value !== undefined);
-    const drafts = randomDrafts(route, realValues, numberOf(this.#seed, route.name, round), count);
+    const drafts = await randomDrafts(route, realValues, numberOf(this.#seed, route.name, round), count);
 
     await this.#send(route, route.example, secret, false);
     for (const [at, draft] of drafts.entries()) await this.#send(route, draft, secret, (at + round) % 4 === 0);

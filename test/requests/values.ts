@@ -1,5 +1,5 @@
 /** Generates the values of fields: random ones from a seed, and growing ones for the search of a limit. Pure. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isRecord, valueAt, withValue, type Draft, type Field } from "./fields.ts";
 import type { Route } from "./routes.ts";
 
@@ -91,12 +91,12 @@ function valuesOf(field: Field, realValues: readonly unknown[]): fc.Arbitrary<un
 }
 
 /** Changes one to three fields of a plausible request. @param realValues such as the id of a lease that exists. */
-export function randomDrafts(
+export async function randomDrafts(
   route: Route,
   realValues: readonly unknown[],
   seed: number,
   count: number,
-): readonly Draft[] {
+): Promise<readonly Draft[]> {
   if (route.fields.length === 0) return [];
   // Most routes have the same headers, which would otherwise crowd out the route's own fields.
   const changes = route.fields.map((field) => ({
@@ -111,7 +111,7 @@ export function randomDrafts(
         chosen[0]?.[0].drafts[variant] ?? route.example,
       ),
     );
-  return fc.sample(drafts, { seed, numRuns: count, unbiased: true });
+  return fc.sample(fc.noBias(drafts), { seed, numRuns: count });
 }
 
 /** One way in which a value can grow. */

@@ -1,5 +1,5 @@
 /** Like fast-check's unit `binary`, which first builds a table of all 1.1 million characters. That takes seconds. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const [firstSurrogate, surrogates, characters] = [0xd800, 0x800, 0x110000];
 

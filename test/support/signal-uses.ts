@@ -1,4 +1,4 @@
-/** The ways in which a program obeys a signal with the functions of the web platform. Runs in Node 20 and in workerd. */
+/** The ways in which a program obeys a signal with the functions of the web platform. Runs in Node and in workerd. */
 
 /** Starts work that only the signal ends. The promise then resolves or rejects. */
 export type SignalUse = (signal: AbortSignal) => Promise<unknown>;

@@ -9,7 +9,7 @@ const repository = fileURLToPath(new URL("../..", import.meta.url));
 export async function checksThatCatch({ name, scenario }: TimeTwin): Promise<readonly string[]> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const hook = ["--import", "./test/time/twin-hook.ts"];
-  const args = ["--disable-warning=ExperimentalWarning", ...hook, "test/time/main.ts", "--only", scenario, "--faults"];
+  const args = [...hook, "test/time/main.ts", "--only", scenario, "--faults"];
   const child = spawn(process.execPath, args, {
     cwd: repository,
     env: { ...process.env, SYNOD_TIME_TWIN: name },

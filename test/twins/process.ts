@@ -7,7 +7,7 @@ export const environmentName = "SYNOD_TWIN";
 
 /** Node checks a cached module against its text, so no twin gets the mistake of another. */
 const compileCache = join(root, "node_modules/.cache/compiled");
-export const nodeFlags = ["--disable-warning=ExperimentalWarning", "--min-semi-space-size=32", "--single-threaded-gc"];
+export const nodeFlags = ["--min-semi-space-size=32", "--single-threaded-gc"];
 const exitTimeoutMs = 10_000;
 
 export interface Ended {

@@ -124,16 +124,9 @@ function sessionOn(connection: Duplex): ServerHttp2Session | null {
   server.on("session", (session) => started.push(session)).emit("connection", connection);
   const [session] = started;
   if (session === undefined) return null;
-  let cancelled = 0;
-  const countCancelled = (): void => {
-    cancelled += 1;
-    if (cancelled === etcdLimits.cancelledCalls && !session.destroyed) session.goaway();
-  };
-  session.on("stream", (stream) => stream.on("aborted", countCancelled));
   let timeout: NodeJS.Timeout | undefined;
   const pings = setInterval(() => {
     if (session.destroyed) return;
-    cancelled = 0;
     timeout = setTimeout(() => session.destroy(), etcdLimits.pingTimeoutMs).unref();
     session.ping(() => clearTimeout(timeout));
   }, etcdLimits.pingMs).unref();

@@ -5,7 +5,6 @@ import { decodeValue, percent } from "../../client/keys/encoding.ts";
 import { readPages } from "../../client/transport/reads.ts";
 import type { Transport } from "../../client/transport/transport.ts";
 import { log } from "../../program/output.ts";
-import { base64Of } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { clearProgress, counted, showProgress } from "../progress.ts";
 
@@ -63,4 +62,4 @@ async function deletePage(synod: Synod, page: KeyPageJson): Promise<PrefixDelete
   return { deleted, revision };
 }
 
-const encoded = ({ key, keyEncoding }: EntryJson): string => base64Of(decodeValue(key, keyEncoding));
+const encoded = ({ key, keyEncoding }: EntryJson): string => decodeValue(key, keyEncoding).toBase64();

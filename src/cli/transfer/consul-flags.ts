@@ -3,7 +3,7 @@ import type { FlagsPageJson } from "../../client/json-types.ts";
 import { decodeValue, percent } from "../../client/keys/encoding.ts";
 import { readPages } from "../../client/transport/reads.ts";
 import type { Transport } from "../../client/transport/transport.ts";
-import { base64Of, byteString, textOf } from "../../support/bytes.ts";
+import { byteString, textOf } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { CommandError } from "../../program/errors.ts";
 import { inBatches } from "./batches.ts";
@@ -45,6 +45,6 @@ export async function writeFlags(transport: Transport, records: readonly StoredR
 function operationOf({ key, value, consulFlags, revision }: StoredRecord): string {
   const name = textOf(key);
   if (name === null) throw new CommandError(`the key ${quoted(key)} has Consul's flags, but is not UTF-8`);
-  const fields = JSON.stringify({ Verb: "cas", Key: name, Value: base64Of(value), Index: revision });
+  const fields = JSON.stringify({ Verb: "cas", Key: name, Value: value.toBase64(), Index: revision });
   return `{"KV":${fields.slice(0, -1)},"Flags":${consulFlags}}}`;
 }

@@ -2,7 +2,7 @@
 import { causeOf } from "../../client/errors/call-site.ts";
 import { Synod, SynodError, type Change, type Entry, type Value, type Watched } from "../../client/index.ts";
 import { Transport, type TransportOptions } from "../../client/transport/transport.ts";
-import { base64Of, textOf, utf8 } from "../../support/bytes.ts";
+import { textOf, utf8 } from "../../support/bytes.ts";
 import type { Flag } from "../command.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
 import { withVariableHint } from "../../program/token-advice.ts";
@@ -103,12 +103,12 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
 /** The value as the API shows it: text, or base64 with `encoding`. */
 export function valueToJson({ bytes }: Pick<Value, "bytes">): object {
   const text = textOf(bytes);
-  return text === null ? { value: base64Of(bytes), encoding: "base64" } : { value: text };
+  return text === null ? { value: bytes.toBase64(), encoding: "base64" } : { value: text };
 }
 
 export function keyToJson(bytes: Uint8Array): object {
   const text = textOf(bytes);
-  return text === null ? { key: base64Of(bytes), keyEncoding: "base64" } : { key: text };
+  return text === null ? { key: bytes.toBase64(), keyEncoding: "base64" } : { key: text };
 }
 
 export const entryToJson = (entry: Entry): object => ({

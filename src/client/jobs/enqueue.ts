@@ -1,5 +1,4 @@
 /** Sends the job of an `enqueue`. Concurrent jobs for one queue share a request. */
-import { isWellFormed } from "../../support/text/well-formed.ts";
 import { utf8Length } from "../../support/bytes.ts";
 import { jobLimits } from "../../support/limits/jobs.ts";
 import { jsonOf } from "../arguments/json.ts";
@@ -48,7 +47,7 @@ const resultOf = ({ status, ...added }: AddResultJson): Added | typeof sendAlone
   status > 201 ? sendAlone : { ...added, created: status === 201 };
 
 const isText = (text: string | undefined, mostBytes: number): boolean =>
-  text === undefined || (text !== "" && isWellFormed(text) && utf8Length(text) <= mostBytes);
+  text === undefined || (text !== "" && text.isWellFormed() && utf8Length(text) <= mostBytes);
 
 /** False for options that could make the server refuse the whole request. `replace` needs a further permission. */
 const mayShare = ({ key, group, onConflict, priority = 0, delay = 0, attempts = 1 }: EnqueueOptions): boolean =>

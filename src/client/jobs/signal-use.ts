@@ -45,7 +45,7 @@ function isSeen(probe: (signal: AbortSignal) => unknown): boolean {
   try {
     probe(makeWatchedController(() => (isUsed = true)).signal);
   } catch {
-    // The platform lacks the function, as Node 20.2 lacks `AbortSignal.any`. No handler can use it either.
+    // The platform refuses the function, as Workers refuse a signal in some places. No handler can use it either.
     return true;
   }
   return isUsed;

@@ -76,7 +76,7 @@ const isEqual = (offered: Binary, expected: Binary): boolean =>
 
 function fromBase64(text: string): Binary | null {
   try {
-    return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+    return Uint8Array.fromBase64(text);
   } catch {
     return null;
   }

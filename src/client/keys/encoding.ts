@@ -1,6 +1,5 @@
 /** Converts keys and values to their forms in JSON and in URLs, and back. No conversion loses a byte. */
-import { isWellFormed } from "../../support/text/well-formed.ts";
-import { base64Of, bytesOf, isAscii, utf8 } from "../../support/bytes.ts";
+import { isAscii, utf8 } from "../../support/bytes.ts";
 import { hasEscapes } from "../../support/json/json-shape.ts";
 import { invalid } from "../error.ts";
 import { remedies, type Remedy } from "../arguments/mistakes.ts";
@@ -14,13 +13,13 @@ const encoder = new TextEncoder();
 export const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
 
 export const decodeValue = (text: string, encoding: string | undefined): Uint8Array =>
-  encoding === undefined ? utf8(text) : bytesOf(atob(text));
+  encoding === undefined ? utf8(text) : Uint8Array.fromBase64(text);
 
 /** @throws {SynodError} */
 export function bytesFrom(value: Bytes, what: string, remedy: Remedy = remedies.key): Uint8Array {
   checkArgument(what, value, is.bytes, remedy);
   if (typeof value !== "string") return value;
-  if (!isWellFormed(value)) throw invalid(`${what} contains half of a surrogate pair: pass bytes`);
+  if (!value.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair: pass bytes`);
   return encoder.encode(value);
 }
 
@@ -40,7 +39,7 @@ const fields = (
   const text = decoder.decode(bytes);
   // The decoder replaces what is not UTF-8.
   const isText = !text.includes("\uFFFD") && hasFewEscapes(text, bytes.length);
-  return isText ? { [name]: text } : { [name]: base64Of(bytes), [encoding]: "base64" };
+  return isText ? { [name]: text } : { [name]: bytes.toBase64(), [encoding]: "base64" };
 };
 
 export const keyFields = (key: Bytes): Readonly<Record<string, string>> => fields("key", "keyEncoding", key);

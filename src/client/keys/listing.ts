@@ -1,5 +1,4 @@
 /** Reads the keys of a range page by page, all at the revision of the first page. */
-import { base64Of } from "../../support/bytes.ts";
 import type { EntryJson, KeyPageJson, TxnResultJson } from "../json-types.ts";
 import { is } from "../arguments/options.ts";
 import {
@@ -82,7 +81,7 @@ export async function readRange(
 ): Promise<Listing> {
   if (!("prefix" in range)) {
     const { signal, timeoutMs } = options;
-    const keys = encodedRange(range, (bytes, what) => base64Of(bytesFrom(bytes, what)));
+    const keys = encodedRange(range, (bytes, what) => bytesFrom(bytes, what).toBase64());
     const get = { ...keys, keyEncoding: "base64", revision: options.revision };
     const query = queryOf(transport, options);
     const { revision, results } = await sendTxn(transport, readOnly(get), { signal, timeoutMs }, query);

@@ -1,5 +1,4 @@
 /** The names of rate limits. Visitors often choose a part of them, so the library accepts any string. */
-import { isWellFormed, toWellFormed } from "../../support/text/well-formed.ts";
 import { utf8, utf8Length } from "../../support/bytes.ts";
 import { rateLimitLimits } from "../../support/limits/rate-limits.ts";
 import { invalid } from "../error.ts";
@@ -11,14 +10,14 @@ const keptCharacters = 128;
 /** Whether the server accepts the name as it is. @throws {SynodError} `invalid-argument` unless it is a string. */
 export function isPlainName(method: string, name: string): boolean {
   checkArgument(`${method}: the name`, name, is.string);
-  return name !== "" && utf8Length(name) <= rateLimitLimits.nameBytes && !name.includes("\0") && isWellFormed(name);
+  return name !== "" && utf8Length(name) <= rateLimitLimits.nameBytes && !name.includes("\0") && name.isWellFormed();
 }
 
 /** Stands for a name that is not plain: its beginning, and a hash of all of it. */
 export async function hashedName(name: string): Promise<string> {
   const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", Uint8Array.from(utf8(JSON.stringify(name)))));
-  const beginning = toWellFormed(name.slice(0, keptCharacters)).replaceAll("\0", "\ufffd");
-  return `${beginning}#${Array.from(hash, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
+  const beginning = name.slice(0, keptCharacters).toWellFormed().replaceAll("\0", "\ufffd");
+  return `${beginning}#${hash.toHex()}`;
 }
 
 /** Slashes are escaped, so that URL parsers remove no part of a name such as `login/..`. */

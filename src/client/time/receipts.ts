@@ -4,7 +4,7 @@
  */
 import { checkArgument, is } from "../arguments/options.ts";
 import { refuseSurplus } from "../arguments/surplus.ts";
-import { base64Of, bytesOfBase64, utf8 } from "../../support/bytes.ts";
+import { base64url, bytesOfBase64, utf8 } from "../../support/bytes.ts";
 import { chainedBytes, contradictionsIn, decodeReceipt, statementBytes } from "../../time/receipt.ts";
 import type { Contradiction, Receipt } from "../../time/receipt.ts";
 
@@ -43,8 +43,6 @@ export type ChainVerdict =
 const copied = (bytes: Uint8Array): Uint8Array<ArrayBuffer> => new Uint8Array(bytes);
 const digestOf = async (bytes: Uint8Array): Promise<Uint8Array> =>
   new Uint8Array(await crypto.subtle.digest("SHA-256", copied(bytes)));
-const base64url = (bytes: Uint8Array): string =>
-  base64Of(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 
 /**
  * Computes the hash of a signed time receipt. To build a chain of receipts, send the hash as the parameter `previous`
@@ -57,9 +55,7 @@ export async function receiptHash(
   refuseSurplus("receiptHash", arguments, 1);
   checkArgument("receiptHash: the receipt", receipt, is.object);
   const radiusMs = "radiusMs" in receipt ? receipt.radiusMs : receipt.radius_ms;
-  return [...(await digestOf(chainedBytes({ ...receipt, radiusMs })))]
-    .map((byte) => byte.toString(16).padStart(2, "0"))
-    .join("");
+  return (await digestOf(chainedBytes({ ...receipt, radiusMs }))).toHex();
 }
 
 /**
@@ -91,12 +87,12 @@ export async function receiptKeys(value: unknown): Promise<readonly ReceiptKey[]
 export async function receiptKey(x: string): Promise<ReceiptKey | null> {
   refuseSurplus("receiptKey", arguments, 1);
   checkArgument("receiptKey: the key", x, is.string);
-  const raw = bytesOfBase64(`${x.replaceAll("-", "+").replaceAll("_", "/")}=`);
+  const raw = bytesOfBase64(x, base64url);
   if (raw?.length !== 32) return null;
   try {
     const key = await crypto.subtle.importKey("raw", raw, "Ed25519", false, ["verify"]);
     return {
-      kid: base64url(await digestOf(utf8(`{"crv":"Ed25519","kty":"OKP","x":"${x}"}`))),
+      kid: (await digestOf(utf8(`{"crv":"Ed25519","kty":"OKP","x":"${x}"}`))).toBase64(base64url),
       verify: async (bytes, signature) => crypto.subtle.verify("Ed25519", key, signature, bytes),
     };
   } catch {

@@ -6,7 +6,6 @@ import { isInWorker } from "./runtime.ts";
 interface Platform {
   readonly process?: {
     readonly pid?: number;
-    readonly env: Readonly<Record<string, string | undefined>>;
     readonly getBuiltinModule?: (name: "os") => { hostname(): string };
   };
   readonly Deno?: { readonly permissions: { querySync(wanted: object): { readonly state: string } } };
@@ -30,8 +29,8 @@ function hostOn({ process, Deno }: Platform): string | undefined {
     // Without the permission, Deno would stop the program to ask for it.
     if (Deno !== undefined && Deno.permissions.querySync({ name: "sys", kind: "hostname" }).state !== "granted")
       return undefined;
-    // Node has `getBuiltinModule` since 20.16. Loading the module in the usual way would break bundlers for browsers.
-    return (process?.getBuiltinModule?.("os").hostname() ?? process?.env["HOSTNAME"])?.slice(0, 128);
+    // Loading the module in the usual way would break bundlers for browsers.
+    return process?.getBuiltinModule?.("os").hostname().slice(0, 128);
   } catch {
     return undefined;
   }

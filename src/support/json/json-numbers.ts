@@ -41,9 +41,6 @@ function* respelledNumbersIn(text: string): Generator<WrittenNumber, void> {
   }
 }
 
-/** TypeScript's library does not declare `JSON.rawJSON` yet. Node 20 lacks it, so the CLI must not call it. */
-export const rawJson = (text: string): unknown => (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(text);
-
 const fieldOf = (parent: unknown, name: string | number): unknown =>
   typeof parent === "object" && parent !== null && Object.hasOwn(parent, name) ? Reflect.get(parent, name) : undefined;
 
@@ -61,7 +58,7 @@ export function keepDigits<Value>(
     if (!matters(path, number)) continue;
     const name = path.at(-1) ?? "value";
     const parent = ["value", ...path].slice(0, -1).reduce<unknown>(fieldOf, root);
-    if (typeof fieldOf(parent, name) === "number") Reflect.set(parent as object, name, rawJson(number));
+    if (typeof fieldOf(parent, name) === "number") Reflect.set(parent as object, name, JSON.rawJSON(number));
   }
   return root.value;
 }

@@ -2,8 +2,7 @@
  * Small predicates for strict reading of JSON, used by all codecs. They never throw, because they read input from other
  * components. Invalid input becomes a `Malformed` value.
  */
-import { isWellFormed } from "../text/well-formed.ts";
-import { base64Of, packBytes } from "../bytes.ts";
+import { packBytes } from "../bytes.ts";
 
 /** Invalid input. `reason` is for operators, not for programs. */
 export interface Malformed {
@@ -30,7 +29,7 @@ export function packValue(value: Uint8Array): string {
   const packed = packBytes(value);
   if (!packed.startsWith("t") || !hasEscapes(packed)) return packed;
   const asBase64 = Math.ceil(value.length / 3) * 4 + 1;
-  return JSON.stringify(packed).length - 2 <= asBase64 ? packed : `b${base64Of(value)}`;
+  return JSON.stringify(packed).length - 2 <= asBase64 ? packed : `b${value.toBase64()}`;
 }
 
 /** True if JSON escapes a character of this well-formed text. */
@@ -46,7 +45,7 @@ export const isWhole = (value: unknown, low: number, high: number): value is num
 
 /** Non-empty text without lone surrogates, which would change when the text is encoded as UTF-8. */
 export const isText = (value: unknown, maxCharacters: number): value is string =>
-  typeof value === "string" && value.length > 0 && value.length <= maxCharacters && isWellFormed(value);
+  typeof value === "string" && value.length > 0 && value.length <= maxCharacters && value.isWellFormed();
 
 /** The latest time that a JavaScript date can represent. Sums with all durations in this code stay below 2^53. */
 export const latestTime = 8_640_000_000_000_000;

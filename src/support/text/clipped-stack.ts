@@ -1,5 +1,4 @@
 /** Shortens the stack of a failed attempt at a job. The library and the gateway both call it. Pure. */
-import { toWellFormed } from "./well-formed.ts";
 import { jobLimits } from "../limits/jobs.ts";
 
 const gap = "\n… (shortened) …\n";
@@ -8,5 +7,5 @@ const gap = "\n… (shortened) …\n";
 export function clippedStack(stack: string): string {
   const half = Math.floor((jobLimits.jobStackCharacters - gap.length) / 2);
   const fits = stack.length <= jobLimits.jobStackCharacters;
-  return toWellFormed(fits ? stack : `${stack.slice(0, half)}${gap}${stack.slice(-half)}`);
+  return (fits ? stack : `${stack.slice(0, half)}${gap}${stack.slice(-half)}`).toWellFormed();
 }

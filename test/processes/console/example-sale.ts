@@ -67,19 +67,8 @@ async function startProxy({ appUrl, synodUrl }: Sale): Promise<{ server: string;
   return { server: proxy.url, preflights };
 }
 
-/** Removes what Firefox 114, Safari 16.4 or Chrome 111 lacks, and sets the machine's clock an hour ahead. */
-function imitateOldDevice(): void {
-  const newer: readonly (readonly [object, ...string[]])[] = [
-    [URL, "canParse", "parse"],
-    [AbortSignal, "any"],
-    [Promise, "withResolvers", "try"],
-    [Object, "groupBy"],
-    [String.prototype, "isWellFormed", "toWellFormed"],
-    [Array.prototype, "toSorted", "toReversed", "toSpliced", "with"],
-    [Uint8Array, "fromBase64"],
-    [Uint8Array.prototype, "toBase64"],
-  ];
-  for (const [owner, ...names] of newer) for (const name of names) Reflect.deleteProperty(owner, name);
+/** Sets the machine's clock an hour ahead. */
+function imitateWrongClock(): void {
   const now = Date.now.bind(Date);
   Date.now = () => now() + 3_600_000;
 }
@@ -96,7 +85,7 @@ it("the sale shows its winner in two tabs, and ten proposals of a page need one 
   const { server, preflights } = await startProxy(sale);
   const { page: first, context } = await createFixture({ proxy: { server } });
   const second = await context.newPage();
-  await second.addInitScript(imitateOldDevice);
+  await second.addInitScript(imitateWrongClock);
   for (const tab of [first, second]) {
     await tab.goto(sale.appUrl);
     await shown(tab, "[role=timer]").toMatch(/^The sale closes in \d{3}\.\d s/);

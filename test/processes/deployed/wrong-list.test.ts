@@ -28,7 +28,7 @@ class Deployment {
   async deploy(variables: Readonly<Record<string, string>>): Promise<void> {
     await this.#miniflare?.dispose();
     const bindings = { SYNOD_TOKEN: token, ...variables };
-    const workers = [{ ...worker, bindings, durableObjects, compatibilityFlags: ["enable_request_signal"] }];
+    const workers = [{ ...worker, bindings, durableObjects }];
     this.#miniflare = new Miniflare({
       ...convertV4MiniflareOptions({ workers, host: "127.0.0.1", port: 0, cf: false }),
       resourcePersistencePath: this.#data,

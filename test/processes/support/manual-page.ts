@@ -72,7 +72,11 @@ export function sessionOf(session: string): readonly Example[] {
 
 /** Matches the output that a page shows. `…` stands for any text in its line, and alone in a line for any lines. */
 export function patternOf(output: string): RegExp {
-  const literal = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&").replaceAll(/ +/g, " +");
+  const literal = (text: string): string =>
+    text
+      .split(/ +/)
+      .map((word) => RegExp.escape(word))
+      .join(" +");
   const lines = output.trim().split("\n");
   const patterns = lines.map((line) =>
     line.trim() === "…" ? "(?:.*\\n)*" : ` *${line.trim().split("…").map(literal).join(".*")} *\\n`,

@@ -1,4 +1,4 @@
-/** Calls a service through real HTTP libraries. Runs in Node 20 and in workerd, against the servers of `instances.ts`. */
+/** Calls a service through real HTTP libraries. Runs in Node and in workerd, against the servers of `instances.ts`. */
 import { Hono } from "hono";
 import { hc } from "hono/client";
 import { proxy as forward } from "hono/proxy";

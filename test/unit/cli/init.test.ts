@@ -16,9 +16,11 @@ const emptyDirectory = (): string => mkdtempSync(join(scratch, "project-"));
 
 const source = emptyDirectory();
 mkdirSync(join(source, "dist"));
-writeFileSync(join(source, "package.json"), '{"name":"synod","scripts":{"prepare":"build"}}');
+writeFileSync(
+  join(source, "package.json"),
+  '{"name":"synod","files":["dist","docs/*","!docs/internal.md"],"scripts":{"prepare":"build"}}',
+);
 writeFileSync(join(source, "dist/templates.json"), JSON.stringify(templates()));
-writeFileSync(join(source, "dist/manual.json"), '["docs/keys.md"]');
 mkdirSync(join(source, "docs"));
 for (const name of ["keys.md", "internal.md"]) writeFileSync(join(source, "docs", name), name);
 const project = { source, template: "app", name: "shop" } as const;

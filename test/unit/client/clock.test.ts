@@ -1,6 +1,6 @@
 /** The client's clock in virtual time: its error bounds, commit wait and the HTTP time source. */
 import { getEventListeners } from "node:events";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { SynodClock } from "../../../src/client/time/clock.ts";
 import type { ClockPlatform } from "../../../src/client/time/platform.ts";
 import { httpTimeSource, regionsAt, type Fetch } from "../../../src/client/time/time-source.ts";
@@ -127,11 +127,7 @@ describe("the client's clock", () => {
     const { latest } = clock.now();
     let waited = false;
     const { signal } = new AbortController();
-    // Node 20 does not have it.
-    const missing = vi.spyOn(Promise, "withResolvers");
-    onTestFinished(() => missing.mockRestore());
     const waiting = clock.waitUntilAfter(latest, signal).then(() => (waited = true));
-    expect(missing).not.toHaveBeenCalled();
     await world.runFor(latest - start - world.now);
     expect(waited).toBe(false);
     await world.runFor(60);

@@ -206,17 +206,4 @@ describe("a timeout", () => {
     const messages = new Set(errors.map(({ message }) => message));
     expect([...messages]).toEqual([expect.stringMatching(/within 15 s\. Check that Synod runs/)]);
   });
-
-  it.each([
-    { scheme: "https", code: "UND_ERR_CONNECT_TIMEOUT", isAdvised: true },
-    { scheme: "https", code: "ECONNRESET", isAdvised: false },
-    { scheme: "http", code: "UND_ERR_CONNECT_TIMEOUT", isAdvised: false },
-  ])("after $code over $scheme names the recipe for busy programs: $isAdvised", async ({ scheme, code, isAdvised }) => {
-    vi.spyOn(globalThis, "fetch")
-      .mockRejectedValueOnce(new TypeError("fetch failed", { cause: { code } }))
-      .mockImplementation(async () => new Promise(() => undefined));
-    const error = (await within(16_000, new Synod(`${scheme}://127.0.0.1:1`).get("a"))) as Error;
-    expect(error).toMatchObject({ code: "deadline" });
-    expect(error.message.includes('"Busy Node programs"')).toBe(isAdvised);
-  });
 });

@@ -224,11 +224,6 @@ describe("HTTPS_PROXY without Node's opt-in", () => {
     expect(new Transport(url, {}).unreachable(expired).message).not.toContain("PROXY");
   });
 
-  it("blames Node's version if the opt-in has had no effect", () => {
-    vi.stubEnv("NODE_USE_ENV_PROXY", "1");
-    expect(new Transport(url, {}).unreachable(unknownHost).message).toContain("to use it, run Node 22.21");
-  });
-
   it("[I25] gives the bridge for etcd no proxy", () => {
     expect(proxyOptionsFor(url)).toEqual({});
   });

@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { makeWatchedController, probeForHiddenUse } from "../../../src/client/jobs/signal-use.ts";
 
-it("[G9] this version of Node hides no use of a signal", () => {
+it("[G9] Node hides no use of a signal", () => {
   expect(probeForHiddenUse()).toBe(false);
 });
 

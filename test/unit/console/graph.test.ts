@@ -1,5 +1,5 @@
 /** The graph of a workflow in the console. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { layOut } from "../../../console/views/jobs/layout.ts";
 import { kindOf, needsOf, progressOf } from "../../../console/views/jobs/steps.ts";
@@ -9,9 +9,9 @@ import { parseWithDigits } from "../../../src/support/json/json-numbers.ts";
 const layoutOf = (needs: Readonly<Record<string, readonly string[]>>, last?: readonly string[]) =>
   layOut(new Map(Object.entries(needs)), last);
 
-it("puts each step after those that it needs, and no node or edge onto a node", () => {
+it("puts each step after those that it needs, and no node or edge onto a node", async () => {
   const graphs = fc.array(fc.uniqueArray(fc.nat(20), { maxLength: 4 }), { minLength: 1, maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(graphs, (lists) => {
       const needs = lists.map(
         (list, at) => [`s${at}`, list.filter((one) => one < at).map((one) => `s${one}`)] as const,

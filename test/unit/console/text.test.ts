@@ -1,5 +1,5 @@
 /** How the console writes names, figures and values. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import {
   bytesOfHex,
@@ -22,8 +22,8 @@ import { isGlobal } from "../../../workers/http/routing/paths.ts";
 import { curlOf, fieldsOf, operationsOf, type Document } from "../../../console/views/openapi.ts";
 import { openApiText } from "../../../workers/features/openapi/routes/document.js";
 
-it("keeps every byte of a name through an address, and of a value through hex", () => {
-  fc.assert(
+it("keeps every byte of a name through an address, and of a value through hex", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       const { encoded } = nameOfBytes(bytes);
       expect(encoded).not.toMatch(/[/?&#+ ]/);
@@ -80,8 +80,8 @@ it("shows invisible characters, and edits only text that a field keeps", () => {
   expect(["a\0", "a\rb", "a\r\nb\n"].filter(isPlain)).toEqual([]);
 });
 
-it("indents JSON like JSON.stringify, but keeps its digits", () => {
-  fc.assert(
+it("indents JSON like JSON.stringify, but keeps its digits", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.jsonValue({ maxDepth: 4 })), (value) => {
       expect(indented(JSON.stringify(value, undefined, "\t"))).toBe(JSON.stringify(value, undefined, 2));
     }),
@@ -91,9 +91,9 @@ it("indents JSON like JSON.stringify, but keeps its digits", () => {
   expect(indented("[".repeat(1_000) + "]".repeat(1_000))?.length).toBeLessThan(100_000);
 });
 
-it("finds a difference that contains both texts", () => {
+it("finds a difference that contains both texts", async () => {
   const text = fc.array(fc.constantFrom("a", "b", "c", "")).map((lines) => lines.join("\n"));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (before, after) => {
       const without = (left: string): string =>
         differenceOf(before, after)

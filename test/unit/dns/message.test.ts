@@ -1,5 +1,5 @@
 /** The DNS codec agrees with another implementation (dns-packet), and handles arbitrary input. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import packet from "dns-packet";
 import { describe, expect, it } from "vitest";
 import { byteString, utf8 } from "../../../src/support/bytes.ts";
@@ -116,8 +116,8 @@ const expected = (found: readonly DnsRecord[]) =>
   found.map(({ name, ttl, data: of }) => ({ name: name.join("."), type: of.type, ttl, data: oracleData(of) }));
 
 describe("the writer", () => {
-  it("is understood by dns-packet, whatever it writes", () => {
-    fc.assert(
+  it("is understood by dns-packet, whatever it writes", async () => {
+    await fc.assert(
       fc.property(records, records, records, fc.boolean(), (answers, authorities, additionals, withEdns) => {
         const asked = query(web, dnsTypes.ANY, withEdns ? { edns } : {});
         const bytes = encodeReply(asked, reply(answers, { authorities, additionals }));
@@ -135,8 +135,8 @@ describe("the writer", () => {
     );
   });
 
-  it("omits whole records that do not fit, and reports the truncation", () => {
-    fc.assert(
+  it("omits whole records that do not fit, and reports the truncation", async () => {
+    await fc.assert(
       fc.property(records, records, fc.integer({ min: 60, max: 600 }), (answers, additionals, atMost) => {
         const bytes = encodeReply(query(web, dnsTypes.ANY, { edns }), reply(answers, { additionals }), atMost);
         expect(bytes.length).toBeLessThanOrEqual(atMost);
@@ -184,7 +184,7 @@ describe("the writer", () => {
 });
 
 describe("parseQuery", () => {
-  it("reads what dns-packet writes", () => {
+  it("reads what dns-packet writes", async () => {
     const arbitrary = fc.record({
       id: uint16s,
       name: names,
@@ -196,7 +196,7 @@ describe("parseQuery", () => {
       // dns-packet replaces 0 with its default of 4096.
       udp: fc.integer({ min: 1, max: 65_535 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, ({ id, name, type, rd, cd, opt, dnssecOk, udp }) => {
         const additionals: packet.Answer[] = opt
           ? [
@@ -229,9 +229,9 @@ describe("parseQuery", () => {
     );
   });
 
-  it("reads what it wrote, any bytes in a label", () => {
+  it("reads what it wrote, any bytes in a label", async () => {
     const bytesLabels = fc.array(fc.uint8Array({ minLength: 1, maxLength: 63 }).map(byteString), { maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(bytesLabels, fc.boolean(), (name, withEdns) => {
         const asked = query(name, 33, withEdns ? { edns } : {});
         expect(parseQuery(encodeQuery(asked))).toEqual({ type: "query", query: asked });
@@ -298,7 +298,7 @@ describe("parseQuery", () => {
     expect(parseQuery(bytes)).toMatchObject({ type: "refused", refusal: { code: dnsCodes.FORMERR } });
   });
 
-  it("accepts or rejects any bytes without throwing", () => {
+  it("accepts or rejects any bytes without throwing", async () => {
     const mutated = fc
       .tuple(fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255))), fc.nat(good.length))
       .map(([changes, length]) => {
@@ -306,7 +306,7 @@ describe("parseQuery", () => {
         for (const [at, value] of changes) bytes[at] = value;
         return bytes.slice(0, length);
       });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 600 }), mutated), (bytes) => {
         const judged = parseQuery(bytes);
         if (judged.type === "none") return;
@@ -394,8 +394,8 @@ describe("forwarding", () => {
     expect(decoded.additionals).toMatchObject([{ type: "OPT" }]);
   });
 
-  it("cuts whatever the writer wrote", () => {
-    fc.assert(
+  it("cuts whatever the writer wrote", async () => {
+    await fc.assert(
       fc.property(
         records,
         records,

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { expect, it } from "vitest";
 import { deadEnds } from "../../../scripts/package/dead-ends.ts";
-import { manualFiles } from "../../../scripts/package/manual.ts";
+import { manualFiles } from "../../../src/cli/init/manual.ts";
 
 function deadEndsWith(path: string, text: string): readonly string[] {
   const files = new Map([
@@ -15,7 +15,7 @@ function deadEndsWith(path: string, text: string): readonly string[] {
 }
 
 it("the package's pages link only to files of the package; name any other by its path in the repository", () => {
-  const paths = manualFiles();
+  const paths = manualFiles(`${import.meta.dirname}/../../..`);
   expect(deadEnds(paths, (path) => readFileSync(resolve(import.meta.dirname, "../../..", path), "utf8"))).toEqual([]);
   expect(paths.filter((path) => path.startsWith("docs/")).length).toBeGreaterThan(20);
   expect(paths.filter((path) => path.includes("internals"))).toEqual([]);

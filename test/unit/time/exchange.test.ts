@@ -1,5 +1,5 @@
 /** Timestamp exchanges: published test values, and the error bounds. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { dispersionOf, exchange, exchangeOfTimestamps } from "../../../src/time/exchange.ts";
 import { fromUnixMs } from "../../../src/time/timestamps.ts";
@@ -29,9 +29,9 @@ describe("exchange", () => {
     expect(exchange(stamps(0, 10, 10, 20), 1)).toEqual({ offset: 0, delay: 20, errorBound: 11 });
   });
 
-  it("bounds the error for any path asymmetry", () => {
+  it("bounds the error for any path asymmetry", async () => {
     const ms = fc.integer({ min: 0, max: 100_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(ms, ms, ms, fc.integer({ min: -1_000_000, max: 1_000_000 }), (there, inside, back, difference) => {
         const t1 = 1_800_000_000_000;
         const t2 = t1 + there + difference;

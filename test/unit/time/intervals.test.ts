@@ -1,5 +1,5 @@
 /** The interval from an exchange contains the true offset for any delays, ticks and rates, and widens with age. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { refusalOfAnswer } from "../../../src/time/answer.ts";
 import { causalityInterval, middle, widened } from "../../../src/time/estimator/causality.ts";
@@ -22,11 +22,11 @@ describe("causality intervals", () => {
     expect(middle(interval)).toBe(5.5);
   });
 
-  it("contain the true offset for any delays, ticks and offsets", () => {
+  it("contain the true offset for any delays, ticks and offsets", async () => {
     const ms = fc.double({ min: 0, max: 1000, noNaN: true });
     const tick = fc.constantFrom(0, 0.1, 1, 3, 16);
     const difference = fc.double({ min: -1e6, max: 1e6, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(ms, ms, ms, difference, tick, tick, fc.boolean(), (out, held, back, lead, own, theirs, frozen) => {
         const [left, came, went, returned] = [500, 500 + out, 500 + out + held, 500 + out + held + back];
         const t2 = floored(came + lead, theirs);
@@ -43,14 +43,14 @@ describe("causality intervals", () => {
     );
   });
 
-  it("of one source, combined and aged, contain the true offset under assumption A", () => {
+  it("of one source, combined and aged, contain the true offset under assumption A", async () => {
     const exchangeAt = fc.record({
       pause: fc.double({ min: 1, max: 100_000, noNaN: true }),
       out: fc.double({ min: 0, max: 300, noNaN: true }),
       back: fc.double({ min: 0, max: 300, noNaN: true }),
     });
     const ppm = fc.double({ min: -200, max: 200, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(exchangeAt, { minLength: 1, maxLength: 40 }), ppm, (exchanges, ppm) => {
         const source = new EstimatedSource("one", 1);
         source.begin(0);

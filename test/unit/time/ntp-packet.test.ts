@@ -1,5 +1,5 @@
 /** NTP packets: known byte sequences, requests of real clients and arbitrary input. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   answerTo,
@@ -68,8 +68,8 @@ describe("decodePacket", () => {
     expect(encodePacket(packet)).toEqual(bytes);
   });
 
-  it("never throws, and accepts only 48 bytes followed by whole words", () => {
-    fc.assert(
+  it("never throws, and accepts only 48 bytes followed by whole words", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(decodePacket(bytes) === null).toBe(bytes.length < packetBytes || bytes.length % 4 !== 0);
         expect(parseRequest(bytes).type).toMatch(/^(question|refused)$/);
@@ -83,13 +83,13 @@ describe("decodePacket", () => {
     expect(decodePacket(buffer.subarray(20, 68))).toEqual(decodePacket(padded("23")));
   });
 
-  it("is the inverse of encodePacket", () => {
-    fc.assert(
+  it("is the inverse of encodePacket", async () => {
+    await fc.assert(
       fc.property(packets, (packet) => {
         expect(decodePacket(encodePacket(packet))).toEqual(packet);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: packetBytes, maxLength: packetBytes }), (bytes) => {
         const packet = decodePacket(bytes);
         expect(packet === null ? null : encodePacket(packet)).toEqual(bytes);

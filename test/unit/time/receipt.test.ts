@@ -1,5 +1,5 @@
 /** Receipts: the signed bytes, decoding, and what a chain of receipts proves. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   chainedBytes,
@@ -33,7 +33,7 @@ describe("what is signed", () => {
     expect(text(chainedBytes(receipt))).toBe(`${text(statementBytes(receipt))}signature ${receipt.signature}\n`);
   });
 
-  it("differs for any two receipts that differ", () => {
+  it("differs for any two receipts that differ", async () => {
     const receipts = fc.record({
       nonce: fc.stringMatching(/^[A-Za-z0-9_-]{1,8}$/),
       region: fc.option(fc.stringMatching(/^[a-z]{1,4}$/)),
@@ -41,7 +41,7 @@ describe("what is signed", () => {
       t3: fc.nat(20),
       radiusMs: fc.nat(20),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(receipts, receipts, (a, b) => {
         const same = text(statementBytes({ ...receipt, ...a })) === text(statementBytes({ ...receipt, ...b }));
         expect(same).toBe(JSON.stringify(a) === JSON.stringify(b));
@@ -81,8 +81,8 @@ describe("decodeReceipt", () => {
     expect(decodeReceipt({ ...receiptJson(receipt), [member]: value })).toBeNull();
   });
 
-  it("never throws", () => {
-    fc.assert(fc.property(fc.anything(), (value) => void decodeReceipt(value)));
+  it("never throws", async () => {
+    await fc.assert(fc.property(fc.anything(), (value) => void decodeReceipt(value)));
   });
 });
 
@@ -111,13 +111,13 @@ describe("contradictionsIn", () => {
     expect(contradictionsIn([at(midnight + 2000), at(midnight + 900)])).toHaveLength(1);
   });
 
-  it("never reports clocks that are within their bounds", () => {
+  it("never reports clocks that are within their bounds", async () => {
     const step = fc.record({
       passed: fc.nat(1000),
       radius: fc.nat(50),
       wrong: fc.double({ min: -1, max: 1, noNaN: true }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
         let truth = 1_800_000_000_000;
         const chain = steps.map(({ passed, radius, wrong }) => at((truth += passed) + radius * wrong, radius));
@@ -126,8 +126,8 @@ describe("contradictionsIn", () => {
     );
   });
 
-  it("always accuses one that is too late for the next", () => {
-    fc.assert(
+  it("always accuses one that is too late for the next", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(100)), fc.integer({ min: 21, max: 500 }), (between, ahead) => {
         const honest = between.map((more, i) => at(1000 + i + (more % 2)));
         const chain = [at(2000 + ahead), ...honest, at(2000)];

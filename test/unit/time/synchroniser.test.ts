@@ -1,5 +1,5 @@
 /** The synchroniser's rounds, plans and error bounds, with a manual clock and scripted sources. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../src/support/random.ts";
 import type { Answer } from "../../../src/time/answer.ts";
@@ -137,9 +137,9 @@ describe("the guaranteed time", () => {
     expect(width()).toBe(before);
   });
 
-  it("never steers without a majority, whatever the sources answer", () => {
+  it("never steers without a majority, whatever the sources answer", async () => {
     const kinds = fc.array(fc.constantFrom("honest", "silent", "liar"), { minLength: 1, maxLength: 7 });
-    fc.assert(
+    await fc.assert(
       fc.property(kinds, (kinds) => {
         const names = kinds.map((kind, i) => `${kind}-${i}`);
         const world = new World(names, (source, unixMs) => {

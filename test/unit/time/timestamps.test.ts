@@ -1,5 +1,5 @@
 /** NTP's number formats: published instants and differences, and the precision of conversions. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   differenceSeconds,
@@ -62,10 +62,10 @@ describe("64-bit timestamps", () => {
     expect(fromUnixMs(Date.UTC(2036, 1, 7, 6, 28, 16))).not.toBe(unknownTimestamp);
   });
 
-  it("come back as they were, whatever the era, with any pivot within 68 years", () => {
+  it("come back as they were, whatever the era, with any pivot within 68 years", async () => {
     const instants = fc.integer({ min: Date.UTC(1902, 0, 1), max: Date.UTC(2370, 0, 1) });
     const years68 = 68 * 365 * 86_400_000;
-    fc.assert(
+    await fc.assert(
       fc.property(instants, fc.integer({ min: -years68, max: years68 }), (unixMs, apart) => {
         // A timestamp's own step is 2.3e-7 ms.
         expect(Math.abs(toUnixMs(fromUnixMs(unixMs), unixMs + apart) - unixMs)).toBeLessThan(1e-6);

@@ -1,5 +1,5 @@
 /** The virtual clock never goes back. It slews within its limits, and steps only forward and only when allowed. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { defaultSettings } from "../../../src/time/settings.ts";
 import { VirtualClock } from "../../../src/time/virtual-clock.ts";
@@ -50,7 +50,7 @@ describe("the virtual clock", () => {
     expect(clock.read(1000)).toBe(1_001_001);
   });
 
-  it("never goes back and never stands still, with any corrections", () => {
+  it("never goes back and never stands still, with any corrections", async () => {
     const update = fc.record({
       pause: fc.integer({ min: 1, max: 1_000_000 }),
       offset: fc.integer({ min: -2_000_000, max: 2_000_000 }),
@@ -58,7 +58,7 @@ describe("the virtual clock", () => {
       within: fc.nat(2000),
       anyStep: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(update, { minLength: 1, maxLength: 20 }), (updates) => {
         const clock = new VirtualClock(defaultSettings);
         let now = 0;

@@ -12,7 +12,7 @@ const holding = (...rules: readonly Rule[]) => ({ root: false, number: 1, rules 
 const keys = (more: Partial<Rule> = {}): Rule => ({ ns: "n", on: "keys", may: ["read"], ...more });
 const span = (from: string, until: string | null) => onSpan("keys:read", { from, until } as needs.Span);
 
-it("[Z1] a range is covered exactly if each of its names is", () => {
+it("[Z1] a range is covered exactly if each of its names is", async () => {
   const letters = ["\0", "\x01", "\x02"];
   const longer = (names: readonly string[], by: readonly string[]) =>
     names.flatMap((name) => by.map((one) => name + one));
@@ -29,7 +29,7 @@ it("[Z1] a range is covered exactly if each of its names is", () => {
     const expected = all.filter((one) => one >= from && (until === null || one < until)).every(isAllowed);
     expect(covers(holding(...rules), "n", span(from, until))).toBe(expected);
   });
-  fc.assert(property, { numRuns: 2000, seed: 1 });
+  await fc.assert(property, { numRuns: 2000, seed: 1 });
 });
 
 it("[Z1] adjacent rules cover a range together, and are all named", () => {

@@ -3,7 +3,7 @@
  * so one value that the decoder refuses would fail them all. Each case sends values at and beside one limit through the
  * real route and the real codec.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { limits } from "../../../src/support/limits.ts";
 import { decodeClientReply, decodeClientRequest } from "../../../src/wire/client-codec.ts";
@@ -187,7 +187,7 @@ it.each(cases)("[W3] the replica decodes %s", async (_, all) => {
     await gateway.root.send(...request);
     expect(refusals).toEqual([]);
   };
-  await fc.assert(fc.asyncProperty(all, isDecoded), { numRuns: 40, ignoreEqualValues: true, endOnFailure: true });
+  await fc.assert(fc.property(all, isDecoded), { numRuns: 40, plugins: [fc.ignoreEqualValues()], endOnFailure: true });
 
   expect(gateway.store.asked.length, "the route has refused every value").toBeGreaterThan(0);
 });

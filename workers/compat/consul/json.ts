@@ -3,7 +3,6 @@
  * `ServiceID`), as old clients send them. Unknown fields are refused, as in Consul. Numbers are kept as text, because
  * flags are uint64. Pure.
  */
-import { rawJson } from "../../../src/support/json/json-numbers.ts";
 import { locationIn } from "../../http/bodies/json-faults.ts";
 import { quotesHint } from "../../http/bodies/field-faults.ts";
 import { nearestName, suggestion } from "../../../src/support/text/did-you-mean.ts";
@@ -13,7 +12,7 @@ import { ConsulError } from "./errors.ts";
 import { NumberText, parseWithNumberTexts } from "../number-text.ts";
 
 /** An integer of any size, which `JSON.stringify` writes without quotes. @param digits must be a valid integer. */
-export const integerJson = (digits: string | bigint): unknown => rawJson(String(digits));
+export const integerJson = (digits: string | bigint): unknown => JSON.rawJSON(String(digits));
 
 const failed = (why: string): ConsulError => new ConsulError(400, `Request decode failed: ${why}`);
 

@@ -121,8 +121,7 @@ function messageIn(text: string): Uint8Array {
   if (text.length > Math.ceil((limits.compat.dnsQuestionBytes * 4) / 3)) {
     throw new Problem("too-large", `a question has at most ${limits.compat.dnsQuestionBytes} bytes`);
   }
-  const binary = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
-  return Uint8Array.from(binary, (character) => character.charCodeAt(0));
+  return Uint8Array.fromBase64(text, { alphabet: "base64url" });
 }
 
 async function message(call: Call, bytes: Uint8Array): Promise<Response> {

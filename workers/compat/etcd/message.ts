@@ -3,7 +3,7 @@
  * name, unknown fields ignored, null as absent, int64 as string or number, bytes in padded base64, enums by name or
  * number. Callers read all fields of a request before they validate it. Pure.
  */
-import { bytesOf, bytesOfBase64 } from "../../../src/support/bytes.ts";
+import { bytesOfBase64 } from "../../../src/support/bytes.ts";
 import { EtcdError } from "./errors.ts";
 import { NumberText } from "../number-text.ts";
 
@@ -159,5 +159,5 @@ function base64(text: string): Uint8Array<ArrayBuffer> {
     const at = /^[A-Za-z0-9+/]*/.exec(plain)?.[0].length ?? 0;
     throw new EtcdError(3, `illegal base64 data at input byte ${at}`);
   }
-  return bytesOf(atob(plain));
+  return Uint8Array.fromBase64(plain);
 }

@@ -2,7 +2,7 @@
  * Encodes answers like etcd's JSON gateway: zero values are left out, int64 are strings, and bytes are base64. Each
  * answer begins with a header that names the cluster, the member and the revision of its store. Pure.
  */
-import { base64Of, utf8 } from "../../../src/support/bytes.ts";
+import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
@@ -50,7 +50,7 @@ function identity(name: string): string {
 /** The region that answered, from the headers of a read or write. */
 export const regionIn = (headers: Readonly<Record<string, string>>): string => headers["synod-region"] ?? "";
 
-export const base64OfKey = (key: Entry["key"]): string => base64Of(userKeyBytes(key) ?? new Uint8Array(0));
+export const base64OfKey = (key: Entry["key"]): string => (userKeyBytes(key) ?? new Uint8Array(0)).toBase64();
 
 /** Encodes an entry like `message` does, but faster, because one answer may have a hundred thousand entries. */
 export function keyValue({ key, value, createRevision, modRevision, version, lease }: Entry): object {
@@ -60,7 +60,7 @@ export function keyValue({ key, value, createRevision, modRevision, version, lea
   if (createRevision > 0) json["create_revision"] = String(createRevision);
   if (modRevision > 0) json["mod_revision"] = String(modRevision);
   if (version > 0) json["version"] = String(version);
-  if (value.length > 0) json["value"] = base64Of(value);
+  if (value.length > 0) json["value"] = value.toBase64();
   const number = lease === null ? null : leaseToJson(lease);
   if (number !== null && number !== "0" && number !== "") json["lease"] = number;
   return json;

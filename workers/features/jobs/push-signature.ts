@@ -1,6 +1,6 @@
 /** Signs a push as the Standard Webhooks specification says (SPEC J47). No message of this file contains a secret. */
 import { assert } from "../../../src/support/assert.ts";
-import { base64Of, bytesOfBase64, utf8 } from "../../../src/support/bytes.ts";
+import { bytesOfBase64, utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 
 const prefix = "whsec_";
@@ -26,7 +26,7 @@ export async function signatureHeaders(
     const bytes = keyIn(secret);
     assert(bytes !== null, "J47 a stored secret was validated");
     const key = await crypto.subtle.importKey("raw", bytes, { name: "HMAC", hash: "SHA-256" }, false, ["sign"]);
-    return `v1,${base64Of(new Uint8Array(await crypto.subtle.sign("HMAC", key, signed)))}`;
+    return `v1,${new Uint8Array(await crypto.subtle.sign("HMAC", key, signed)).toBase64()}`;
   });
   const signature = (await Promise.all(signatures)).join(" ");
   return { "webhook-id": id, "webhook-timestamp": timestamp, "webhook-signature": signature };

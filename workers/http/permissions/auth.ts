@@ -1,5 +1,5 @@
 /** Reads the secret of a request, and compares it with the root token. Pure. */
-import { bytesOfBase64, textOf } from "../../../src/support/bytes.ts";
+import { base64url, bytesOfBase64, textOf } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { Problem } from "../responses/problems.ts";
 import { sameSecret } from "./secrets.ts";
@@ -64,12 +64,7 @@ function subprotocolApiToken(headers: Headers): string | undefined {
   if (first !== subprotocol || more.length > 0) return undefined;
   const encoded = /^bearer-base64url\.([\w-]+)$/.exec(second ?? "")?.[1];
   if (encoded === undefined) return /^bearer\.(\S+)$/.exec(second ?? "")?.[1];
-  const bytes = bytesOfBase64(
-    encoded
-      .replaceAll("-", "+")
-      .replaceAll("_", "/")
-      .padEnd(Math.ceil(encoded.length / 4) * 4, "="),
-  );
+  const bytes = bytesOfBase64(encoded, base64url);
   return bytes === null ? undefined : (textOf(bytes) ?? undefined);
 }
 

@@ -4,7 +4,7 @@
  * Pure.
  */
 import { revision, type ByteString, type Revision } from "../../../src/support/brand.ts";
-import { base64Of, byteString, bytesOf, bytesOfBase64 } from "../../../src/support/bytes.ts";
+import { base64url, byteString, bytesOf, bytesOfBase64 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { Problem } from "../responses/problems.ts";
 import { parsedParameter, textParameter, type Parameter } from "./parameters.ts";
@@ -15,14 +15,12 @@ export interface Cursor {
 }
 
 export function encodeCursor({ revision, after }: Cursor): string {
-  const base64 = base64Of(bytesOf(`${revision}:${after}`));
-  return base64.replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
+  return bytesOf(`${revision}:${after}`).toBase64(base64url);
 }
 
 /** @throws {Problem} if `encodeCursor` cannot have written `text`. */
 export function decodeCursor(text: string): Cursor {
-  const base64 = text.replaceAll("-", "+").replaceAll("_", "/");
-  const bytes = /[+/=]/.test(text) ? null : bytesOfBase64(base64.padEnd(Math.ceil(base64.length / 4) * 4, "="));
+  const bytes = bytesOfBase64(text, base64url);
   const [, digits = "", after = ""] =
     /^(0|[1-9][0-9]{0,15}):(.+)$/s.exec(bytes === null ? "" : byteString(bytes)) ?? [];
   const at = Number(digits);

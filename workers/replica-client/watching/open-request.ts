@@ -35,7 +35,7 @@ export class SharedRequest {
   }
 
   get haveAllLeft(): boolean {
-    return [...this.#waiting.values()].every((hasLeft) => hasLeft());
+    return this.#waiting.values().every((hasLeft) => hasLeft());
   }
 
   settle(result: SharedAnswer): void {

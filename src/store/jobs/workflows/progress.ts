@@ -2,7 +2,6 @@
  * Advances workflow runs: starts each step whose predecessors are done, and ends the run (SPEC J5, J31, J32, J39). That
  * happens in the command that ended a job or brought an event. Work beyond its budget is left to a timer (SPEC J7).
  */
-import { groupBy } from "../../../support/group-by.ts";
 import type { JobWork } from "../queues/work.ts";
 import type { StepDefinition } from "./definition.ts";
 import { cancelledPartEnded, cancelParts, completeIfFinished, continueJobs, partEnded } from "./job-steps.ts";
@@ -17,7 +16,7 @@ import { continueWaiting } from "./waiting-steps.ts";
 /** Advances the runs whose jobs this command has ended. Jobs that a failing run cancels here need no second pass. */
 export function settleParts(work: JobWork): void {
   const followers: string[] = [];
-  for (const [id, ended] of groupBy(work.takeEndedParts(), ({ part }) => part.run)) {
+  for (const [id, ended] of Map.groupBy(work.takeEndedParts(), ({ part }) => part.run)) {
     const run = OpenRun.withId(work, id);
     if (run === null) continue;
     const { state, stopping } = run.record;

@@ -2,7 +2,6 @@
 import { evictDurableObject, runInDurableObject } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
-import { base64Of } from "../../../../src/support/bytes.ts";
 import { lower } from "../../../support/lower-limits.ts";
 import { freshNamespace, get, patiently, postJson, put, send } from "../../api.ts";
 import { b64, etcd, etcdError, Lines, post } from "../../compat/etcd/client.ts";
@@ -10,7 +9,7 @@ import { ClientEnd, upgrade } from "../../sockets.ts";
 import { replicaOf, Socket } from "../../watching.ts";
 
 const bytes = new Uint8Array(1.5 * 1024 * 1024).map((_, at) => at % 251);
-const value = base64Of(bytes);
+const value = bytes.toBase64();
 const other = `AAAA${value.slice(4)}`;
 const key = b64("a");
 
@@ -27,7 +26,7 @@ it("[L17] /kv stores it without a row of 2 MB, and reads it after an eviction", 
   const ns = freshNamespace();
   await write(ns);
   await evictDurableObject(replicaOf(ns));
-  expect(named(base64Of(await (await get(`${ns}/kv/a`)).bytes()))).toBe("value");
+  expect(named((await (await get(`${ns}/kv/a`)).bytes()).toBase64())).toBe("value");
   const acceptor = env.ACCEPTOR.get(env.ACCEPTOR.idFromName(`${ns.slice("/ns/".length)}/wnam`));
   const longest = async (object: DurableObjectStub, table: string): Promise<unknown> =>
     runInDurableObject(

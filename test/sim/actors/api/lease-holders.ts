@@ -2,7 +2,7 @@
  * Clients that attach keys to leases through the native and etcd APIs. They renew each lease for a while, then revoke
  * it or let it expire.
  */
-import { base64Of, utf8 } from "../../../../src/support/bytes.ts";
+import { utf8 } from "../../../../src/support/bytes.ts";
 import { json } from "./answers.ts";
 import { keyPrefix, type ApiDriver, type Sent } from "./driver.ts";
 
@@ -35,7 +35,7 @@ export class ApiLeaseHolders {
   async #tie(client: string, lease: string): Promise<void> {
     const api = this.#api;
     const [key, mark] = [`${keyPrefix}${client}`, api.mark(client)];
-    const etcd = { key: base64Of(utf8(key)), value: base64Of(utf8(mark)), lease };
+    const etcd = { key: utf8(key).toBase64(), value: utf8(mark).toBase64(), lease };
     const sent: Sent = api.rng.chance(0.5)
       ? { method: "PUT", path: `/kv/${key}?lease=${lease}`, body: mark }
       : { method: "POST", path: "/v3/kv/put", body: etcd };

@@ -2,14 +2,14 @@
  * Clients of locks and elections in the native, etcd and Consul APIs. They wait for a lock and write under it. Then
  * they release it, crash or let it expire.
  */
-import { base64Of, utf8 } from "../../../../src/support/bytes.ts";
+import { utf8 } from "../../../../src/support/bytes.ts";
 import { json } from "./answers.ts";
 import type { ApiCall, ApiDriver, Held } from "./driver.ts";
 
 const ttlSeconds = 2;
 /** A lease with this TTL outlasts the run, so its queue entry must be removed explicitly. */
 const longSeconds = 3_600;
-const base64 = (text: string): string => base64Of(utf8(text));
+const base64 = (text: string): string => utf8(text).toBase64();
 
 export class ApiLockers {
   readonly #api: ApiDriver;

@@ -2,11 +2,11 @@
  * Clients that read keys, services and decisions through the native, etcd and Consul APIs. They read single keys, whole
  * ranges of several pages, and paged listings.
  */
-import { base64Of, utf8 } from "../../../../src/support/bytes.ts";
+import { utf8 } from "../../../../src/support/bytes.ts";
 import { json } from "./answers.ts";
 import { keyNames, keyPrefix, type ApiCall, type ApiDriver } from "./driver.ts";
 
-const base64 = (text: string): string => base64Of(utf8(text));
+const base64 = (text: string): string => utf8(text).toBase64();
 const pageKeys = 5;
 
 export class ApiReaders {

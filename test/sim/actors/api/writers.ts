@@ -2,10 +2,10 @@
  * Clients that write keys and propose decisions through the native, etcd and Consul APIs. They send single writes,
  * transactions, batches and deletions. Unique marks in the values identify the writes in the log.
  */
-import { base64Of, utf8 } from "../../../../src/support/bytes.ts";
+import { utf8 } from "../../../../src/support/bytes.ts";
 import { keyNames, keyPrefix, type ApiCall, type ApiDriver, type Sent } from "./driver.ts";
 
-const base64 = (text: string): string => base64Of(utf8(text));
+const base64 = (text: string): string => utf8(text).toBase64();
 
 /** Keys that hold one of two values. */
 const flags = ["flag/a", "flag/b"];

@@ -1,6 +1,6 @@
 /** The DNS bridge: its cache, its upstream queries, and its responses to any input over real sockets. */
 import packet from "dns-packet";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect } from "node:net";
@@ -153,7 +153,7 @@ describe("Bridge", () => {
       return bytes;
     });
     await fc.assert(
-      fc.asyncProperty(fc.oneof(fc.uint8Array({ maxLength: 100 }), mutated), async (bytes) => {
+      fc.property(fc.oneof(fc.uint8Array({ maxLength: 100 }), mutated), async (bytes) => {
         const answer = await bridge.answer(bytes, "udp");
         const isQuestion = bytes.length >= 12 && ((bytes[2] ?? 0) & 0x80) === 0;
         expect(answer !== null).toBe(isQuestion);

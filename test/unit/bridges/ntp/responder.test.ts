@@ -1,5 +1,5 @@
 /** The NTP bridge's response to a datagram: the time, a kiss-o'-death packet or nothing. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Responder, type ClockReading } from "../../../../src/bridges/ntp/responder.ts";
 import { decodePacket, encodePacket, kissCode, type NtpPacket } from "../../../../src/time/ntp-packet.ts";
@@ -95,7 +95,7 @@ describe("Responder", () => {
     expect(responder.counts.answered).toBe(10_000);
   });
 
-  it("answers any input with 48 bytes of mode 4 or 2, or drops it", () => {
+  it("answers any input with 48 bytes of mode 4 or 2, or drops it", async () => {
     const responder = new Responder(() => reading(start));
     let base = 0;
     const datagrams = fc.oneof(
@@ -103,7 +103,7 @@ describe("Responder", () => {
       fc.uint8Array({ minLength: 48, maxLength: 48 }),
       fc.uint8Array({ minLength: 47, maxLength: 47 }).map((rest) => Uint8Array.of(0x23, ...rest)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(datagrams, (bytes) => {
         base += 1_000;
         const answer = responder.answer(bytes, "a", reading(start), base);

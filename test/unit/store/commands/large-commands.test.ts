@@ -5,7 +5,7 @@ import { batchOverheadBytes, semanticsOfLength } from "../../../../src/store/com
 import type { Operation } from "../../../../src/store/shared/command.ts";
 import { semanticsOf } from "../../../../src/store/commands/operation-table.ts";
 import { leaseId, slot } from "../../../../src/support/brand.ts";
-import { base64Of, utf8 } from "../../../../src/support/bytes.ts";
+import { utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { bytesField } from "../../../../src/wire/bytes-field.ts";
 import { Driver, enqueue, key, loadFrom, put, smallLimits, together, txn } from "../../../support/store/driver.ts";
@@ -42,7 +42,7 @@ describe("[L16] semantics 6 are needed", () => {
       }),
     ],
     ["a restored text", 5, (value) => page(`t${value.slice(2)}é`)],
-    ["restored bytes", 5, (value) => page(`b${base64Of(utf8(value))}`)],
+    ["restored bytes", 5, (value) => page(`b${utf8(value).toBase64()}`)],
   ])("above 512 KiB in %s", (_, before, operationWith) => {
     const needed = [0, 1].map((more) => semanticsOf({ operation: operationWith("x".repeat(512 * KiB + more)) }));
     expect(needed).toEqual([before, 6]);

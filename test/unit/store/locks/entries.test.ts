@@ -1,5 +1,5 @@
 /** A busy lock, whose deleted entries stay in the history. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { leaseId, revision, type ByteString, type Revision } from "../../../../src/support/brand.ts";
 import { allOf, Ranges, rangeStart } from "../../../../src/store/engine/keys/ranges.ts";
@@ -30,7 +30,7 @@ it("[K1] guarded writes and new entries do not read the history of their queue a
   expect(write()).toEqual(["refused", "put", "refused"]);
 });
 
-it("[K21] the cache of wait lists returns the same page as the table", () => {
+it("[K21] the cache of wait lists returns the same page as the table", async () => {
   const step = fc.record({
     action: fc.constantFrom("join", "join", "leave", "restart"),
     lease: fc.constantFrom("a", "b", "c", "d"),
@@ -51,7 +51,7 @@ it("[K21] the cache of wait lists returns the same page as the table", () => {
       expect(driver.store.waitListPage(query, bounds)).toEqual(driver.store.range(query, rangeStart, bounds));
     }
   });
-  fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: 20 });
 });
 
 it.each([0, 1])(

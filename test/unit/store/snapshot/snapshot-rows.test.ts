@@ -1,5 +1,5 @@
 /** Tests the encoding of the rows of a snapshot. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeRows, encodeRow, type SnapshotRow } from "../../../../src/store/snapshot/snapshot-rows.ts";
 import { leaseId, logTime, requestId, revision, slot, type ByteString } from "../../../../src/support/brand.ts";
@@ -59,12 +59,12 @@ const row: fc.Arbitrary<SnapshotRow> = fc.oneof(
   })),
 );
 
-test("every row of a snapshot survives a round trip", () => {
+test("every row of a snapshot survives a round trip", async () => {
   const kinds = new Set<string>();
   const check = (rows: readonly SnapshotRow[]): void => {
     for (const { type } of rows) kinds.add(type);
     expect(decodeRows(`[${rows.map(encodeRow).join(",")}]`)).toEqual(rows);
   };
-  fc.assert(fc.property(fc.array(row, { maxLength: 5 }), check), { numRuns: 300, seed: 1 });
+  await fc.assert(fc.property(fc.array(row, { maxLength: 5 }), check), { numRuns: 300, seed: 1 });
   expect(kinds.size).toBe(8);
 });

@@ -1,5 +1,5 @@
 /** A store that groups the outcomes of a request behaves like one that gives each a row. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { outcomeGroups } from "../../../../src/store/engine/schema.ts";
 import type { Command } from "../../../../src/store/shared/command.ts";
@@ -125,7 +125,7 @@ const step = fc.record({
   restarts: fc.boolean(),
 });
 
-test("[X7, L2, L7, L13] split, repeated and expired requests give the same outcomes, digests and snapshots as with rows", () => {
+test("[X7, L2, L7, L13] split, repeated and expired requests give the same outcomes, digests and snapshots as with rows", async () => {
   let groups = 0;
   const property = fc.property(fc.array(step, { minLength: 3, maxLength: 6 }), (steps) => {
     const [grouped, plain] = [open(), open(logSemantics.rulesOf080)];
@@ -148,6 +148,6 @@ test("[X7, L2, L7, L13] split, repeated and expired requests give the same outco
     const loaded = loadFrom(grouped, (page) => steps.slice(page, page + 1).forEach((one) => apply(one, false)));
     expect(loaded.store.digest()).toBe(digest);
   });
-  fc.assert(property, { numRuns: 8 });
+  await fc.assert(property, { numRuns: 8 });
   expect(groups).toBeGreaterThan(8);
 });

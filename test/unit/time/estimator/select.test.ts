@@ -1,5 +1,5 @@
 /** Source selection: worked examples, and safety against a minority of falsetickers. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { cluster, combine } from "../../../../src/time/estimator/combine.ts";
 import { leapVote, select } from "../../../../src/time/estimator/select.ts";
@@ -59,7 +59,7 @@ describe("selection by interval majority", () => {
     expect(selected).toMatchObject({ agreed: { low: 1, high: 5 } });
   });
 
-  it("always contains the true offset if more than half of the sources are correct", () => {
+  it("always contains the true offset if more than half of the sources are correct", async () => {
     const number = fc.integer({ min: -1000, max: 1000 });
     const honest = fc.tuple(fc.nat(100), fc.nat(100));
     const liar = fc.tuple(number, fc.nat(500));
@@ -72,7 +72,7 @@ describe("selection by interval majority", () => {
           fc.array(liar, { minLength: liars, maxLength: liars }),
         ),
       );
-    fc.assert(
+    await fc.assert(
       fc.property(sources, ([truth, honest, liars]) => {
         const selected = select([
           ...liars.map(([low, width]) => ({ low, high: low + width })),
@@ -85,9 +85,9 @@ describe("selection by interval majority", () => {
     );
   });
 
-  it("never agrees where no point is in more than half of all intervals", () => {
+  it("never agrees where no point is in more than half of all intervals", async () => {
     const intervals = fc.array(fc.tuple(fc.nat(60), fc.nat(20)), { minLength: 1, maxLength: 7 });
-    fc.assert(
+    await fc.assert(
       fc.property(intervals, fc.nat(6), (drawn, silent) => {
         const list = drawn.map(([low, width]) => ({ low, high: low + width }));
         const associations = list.length + silent;

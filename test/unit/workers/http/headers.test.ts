@@ -1,5 +1,5 @@
 /** Conditions, request identities and cursors: the parts of a request outside its body. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { revision } from "../../../../src/support/brand.ts";
 import { byteString, utf8 } from "../../../../src/support/bytes.ts";
@@ -116,8 +116,8 @@ describe("the identity of a write", () => {
 });
 
 describe("cursors", () => {
-  it("come back as they were, and need no escaping", () => {
-    fc.assert(
+  it("come back as they were, and need no escaping", async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 1025 }), (at, bytes) => {
         const cursor = { revision: revision(at), after: byteString(bytes) };
         const text = encodeCursor(cursor);

@@ -1,5 +1,5 @@
 /** Parsing of paths and queries loses no bytes and decodes nothing twice. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { byteString } from "../../../../src/support/bytes.ts";
 import { decisionIdIn, instanceIn, keyIn, serviceIn } from "../../../../workers/http/routing/names.ts";
@@ -42,8 +42,8 @@ describe("the parts of a URL", () => {
 });
 
 describe("percent-decoding", () => {
-  it("gives every byte back", () => {
-    fc.assert(
+  it("gives every byte back", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         const text = [...bytes].map((byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");
         expect(percentDecoded(text)).toEqual(bytes);

@@ -2,7 +2,7 @@
  * Strict JSON parsing. Text in the form of `JSON.stringify` takes a fast path without a second scan. Both paths must
  * give the same result for any input. The tests force the scan by appending a space.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { strictJson } from "../../../../workers/http/bodies/strict-json.ts";
@@ -19,12 +19,6 @@ function alike(text: string): ReturnType<typeof strictJson> {
   expect(said[0]).toBe(said[1]);
   return answer;
 }
-
-/**
- * After Node 24 has parsed a field name with a backslash, `JSON.parse` can return that name for another name that has
- * an escape. Random texts therefore have no such names. workerd does not have this fault.
- */
-const hasBackslashInName = (text: string): boolean => /\\(?:\\|u005c)(?:[^"\\]|\\.)*"\s*:/i.test(text);
 
 /** Serializes a value with the details that `JSON.stringify` loses: -0, infinities and lone surrogates. */
 function shape(value: unknown): string {
@@ -131,12 +125,11 @@ describe("strict JSON", () => {
   it(
     "rejects exactly duplicate members and excessive nesting, and otherwise equals JSON.parse",
     { tags: "long" },
-    () => {
+    async () => {
       const seen = { quick: 0, slow: 0, refused: 0 };
-      fc.assert(
+      await fc.assert(
         fc.property(document, fc.constantFrom("", "", " ", "\n\t"), (document, blank) => {
           const text = written(document, blank);
-          fc.pre(!hasBackslashInName(text));
           const answer = alike(text);
           expect(answer.ok).toBe(!saysTwice(document) && depthOf(document) <= limits.requests.jsonDepth);
           if (answer.ok) expect(shape(answer.value)).toBe(shape(JSON.parse(text)));
@@ -149,18 +142,17 @@ describe("strict JSON", () => {
     },
   );
 
-  it("accepts any output of JSON.stringify", () => {
-    fc.assert(
+  it("accepts any output of JSON.stringify", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 10 }), (value) => {
         const text = JSON.stringify(value);
-        fc.pre(!hasBackslashInName(text));
         expect(shape(alike(text))).toBe(shape({ ok: true, value: JSON.parse(text) as unknown }));
       }),
       { numRuns: 1_000 },
     );
   });
 
-  it("both paths agree on corrupted texts", { tags: "long" }, () => {
+  it("both paths agree on corrupted texts", { tags: "long" }, async () => {
     const piece = fc.constantFrom(
       ...unitsOf('{}[]",:\\ \t\n-+.eE019ntf\ufeff\u0000\u2028\ud800é'),
       '"a":1,',
@@ -169,12 +161,11 @@ describe("strict JSON", () => {
       "//",
     );
     let stillJson = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(document, fc.nat(), fc.nat(3), piece, (document, seed, length, piece) => {
         const text = written(document, "");
         const at = seed % (text.length + 1);
         const corrupted = text.slice(0, at) + piece + text.slice(at + length);
-        fc.pre(!hasBackslashInName(corrupted));
         if (alike(corrupted).ok) stillJson += 1;
       }),
       { numRuns: 3_000 },
@@ -182,13 +173,13 @@ describe("strict JSON", () => {
     expect(stillJson).toBeGreaterThan(50);
   });
 
-  it("both paths agree on arbitrary text", () => {
-    fc.assert(
+  it("both paths agree on arbitrary text", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: anyCharacter }), (text) => void alike(text)),
       { numRuns: 1_000 },
     );
     const unit = fc.constantFrom(...unitsOf('{}[]",:\\ 01au'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, maxLength: 12 }), (text) => void alike(text)),
       { numRuns: 3_000 },
     );

@@ -1,5 +1,5 @@
 /** The limits of one invocation, for replicas that call each other in any order. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { PeerRequest } from "../../../../src/replica/messages.ts";
 import { limits } from "../../../../src/support/limits.ts";
@@ -40,11 +40,11 @@ class Replica {
   }
 }
 
-it("[W2] no order of calls makes a chain that leaves no room for an acceptor and a Checker", () => {
+it("[W2] no order of calls makes a chain that leaves no room for an acceptor and a Checker", async () => {
   const types = fc.constantFrom("learn", "digest", "forward", "ping", "catch-up", "snapshot");
   const calls = fc.array(fc.tuple(fc.nat(2), fc.nat(1), types, fc.nat(30)), { minLength: 60, maxLength: 200 });
   let deepest = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(calls, (all) => {
       const replicas = [new Replica(), new Replica(), new Replica()] as const;
       for (const [from, next, type, dice] of all) {

@@ -3,7 +3,7 @@
  * and its lock holder. If another API deletes and creates a key again, the old companions are ignored. Pure.
  */
 import type { ByteString, LeaseId } from "../../../../src/support/brand.ts";
-import { base64Of, bytesOf, textOf, utf8 } from "../../../../src/support/bytes.ts";
+import { bytesOf, textOf, utf8 } from "../../../../src/support/bytes.ts";
 import type { Entry } from "../../../../src/store/shared/entry.ts";
 import { parseJson } from "../../../../src/support/json/json-shape.ts";
 import { integerJson } from "../json.ts";
@@ -105,7 +105,7 @@ export function pairJson(pair: Pair, withValue = true): object {
     LockIndex: lockIndex,
     Key: keyText(key),
     Flags: integerJson(flags),
-    Value: withValue && value.length > 0 ? base64Of(value) : null,
+    Value: withValue && value.length > 0 ? value.toBase64() : null,
     ...(session === null ? {} : { Session: session }),
     CreateIndex: createIndex,
     ModifyIndex: modifyIndex,

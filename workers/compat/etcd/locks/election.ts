@@ -5,7 +5,6 @@
  * lease.
  */
 import { leaseId, type ByteString } from "../../../../src/support/brand.ts";
-import { base64Of } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { userKey } from "../../../../src/store/shared/key-space.ts";
 import { header, keyValue, message } from "../responses.ts";
@@ -28,13 +27,13 @@ export async function campaign(call: EtcdCall, from: Message): Promise<GrantingA
   const { context } = call;
   const prepare = async (taken: WaitListEntry): Promise<void> => {
     const { stored, created, session, found } = taken;
-    if (found === null || base64Of(found.value) === base64Of(value)) return;
+    if (found === null || found.value.toBase64() === value.toBase64()) return;
     await writeValue(call, { stored, created, lease: session.lease }, value);
   };
   const { entry } = await hold(call, waitListOf(name), requested, value, prepare).catch(withoutCode);
   const leader = message({
-    name: base64Of(name),
-    key: base64Of(entry.key),
+    name: name.toBase64(),
+    key: entry.key.toBase64(),
     rev: String(entry.created),
     lease: String(entry.session.lease),
   });

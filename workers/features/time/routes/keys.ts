@@ -2,7 +2,7 @@
  * The Ed25519 key that signs time responses, imported once per isolate. `/time/keys` serves its public half. A
  * deployment stores the key as a secret. A local server creates a temporary one, and then reports `ephemeral: true`.
  */
-import { base64Of, bytesOfBase64, utf8 } from "../../../../src/support/bytes.ts";
+import { base64url, bytesOfBase64, utf8 } from "../../../../src/support/bytes.ts";
 import type { Bindings } from "../../../bindings.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 
@@ -33,7 +33,7 @@ async function generatedSecret(): Promise<string> {
   };
   const pkcs8 = (await crypto.subtle.exportKey("pkcs8", privateKey)) as ArrayBuffer;
   // A concurrent request may have finished first, and may have signed with its key.
-  generated ??= base64Of(new Uint8Array(pkcs8));
+  generated ??= new Uint8Array(pkcs8).toBase64();
   return generated;
 }
 
@@ -59,10 +59,10 @@ async function imported(secret: string): Promise<TimeKey> {
   const { signing, x } = pair;
   const thumbprint = await crypto.subtle.digest("SHA-256", utf8(`{"crv":"Ed25519","kty":"OKP","x":"${x}"}`));
   return {
-    kid: base64Of(new Uint8Array(thumbprint)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", ""),
+    kid: new Uint8Array(thumbprint).toBase64(base64url),
     x,
     async sign(message) {
-      return base64Of(new Uint8Array(await crypto.subtle.sign("Ed25519", signing, message)));
+      return new Uint8Array(await crypto.subtle.sign("Ed25519", signing, message)).toBase64();
     },
   };
 }

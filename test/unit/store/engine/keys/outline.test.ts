@@ -1,5 +1,5 @@
 /** Folders, sizes and wait lists, page by page. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { answer } from "../../../../../src/replica/reads/query.ts";
 import { lockSpace } from "../../../../../src/store/shared/key-space.ts";
@@ -39,7 +39,7 @@ const numbered = (prefix: string, count: number): string[] => Array.from({ lengt
 it(
   "the pages have each key and folder of their revision once, whatever is deleted or written later",
   { tags: "long" },
-  () => {
+  async () => {
     onTestFinished(lower({ outlineKeys: 3 }));
     const text = (minLength: number, maxLength: number) =>
       fc.string({ unit: fc.constantFrom("a", "/", "0", "\0"), minLength, maxLength });
@@ -82,7 +82,7 @@ it(
         expect(listed).toEqual([...new Set(expected)].toSorted());
       },
     );
-    fc.assert(property, { numRuns: 150 });
+    await fc.assert(property, { numRuns: 150 });
   },
 );
 

@@ -1,5 +1,5 @@
 /** A store with pending rows gets the same random batches as one that writes directly. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { recordKey } from "../../../../../src/store/jobs/storage/keys.ts";
 import type { JobCommand } from "../../../../../src/store/jobs/commands.ts";
@@ -77,8 +77,8 @@ function digestAfterRestart({ sql, options }: Driver): string {
   return digest;
 }
 
-function play(seed: number, limits: Partial<StoreLimits>, steps: number): Pair["rows"] {
-  const numbers = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 40 * steps });
+async function play(seed: number, limits: Partial<StoreLimits>, steps: number): Promise<Pair["rows"]> {
+  const numbers = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 40 * steps });
   const below = (bound: number): number => (numbers.pop() ?? 0) % bound;
   const pick = <Item>(first: Item, ...rest: readonly Item[]): Item => rest[below(rest.length + 1)] ?? first;
   const name = (): string => pick<string>(...names);
@@ -165,11 +165,11 @@ function play(seed: number, limits: Partial<StoreLimits>, steps: number): Pair["
   return pair.rows;
 }
 
-function compare(seed: number, steps: number): void {
-  const { direct, pending } = play(seed, { endedJobs: 5 }, steps);
+async function compare(seed: number, steps: number): Promise<void> {
+  const { direct, pending } = await play(seed, { endedJobs: 5 }, steps);
   expect(pending / direct).toBeLessThan(0.85);
   // The rows of batches are cleared after a few slots.
-  play(seed, { ...smallLimits, snapshotPageRows: 50, snapshotPageBytes: 10_000 }, steps);
+  await play(seed, { ...smallLimits, snapshotPageRows: 50, snapshotPageBytes: 10_000 }, steps);
 }
 
 it("[L28] [L29] gives the same results with fewer rows, across restarts, snapshots and backups", () => compare(0, 150));

@@ -1,5 +1,5 @@
 /** Tests the encoding of transactions, and their limits. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { decodeChanges, eachSuperseded, type ChangedKey } from "../../../../../src/store/engine/history/changes.ts";
 import { changesKeyTwice } from "../../../../../src/store/shared/transaction.ts";
@@ -34,21 +34,25 @@ const sent = (packed: unknown): unknown => JSON.parse(JSON.stringify(packed));
 describe("a round trip preserves", () => {
   const runs = { numRuns: 300, seed: 1 };
   /** Asserts that packing and reading returns the original value. */
-  function comesBack<T>(drawn: fc.Arbitrary<T>, pack: (one: T) => unknown, read: (packed: unknown) => T | null): void {
+  async function comesBack<T>(
+    drawn: fc.Arbitrary<T>,
+    pack: (one: T) => unknown,
+    read: (packed: unknown) => T | null,
+  ): Promise<void> {
     const check = (one: T): void => {
       expect(read(sent(pack(one)))).toEqual(one);
     };
-    fc.assert(fc.property(drawn, check), runs);
+    await fc.assert(fc.property(drawn, check), runs);
   }
 
-  test("ranges and queries", () => {
-    comesBack(keyRange, packRange, readRange);
-    comesBack(rangeQuery, packRangeQuery, readRangeQuery);
+  test("ranges and queries", async () => {
+    await comesBack(keyRange, packRange, readRange);
+    await comesBack(rangeQuery, packRangeQuery, readRangeQuery);
   });
 
-  test("transactions, except those that may change a key twice", () => {
+  test("transactions, except those that may change a key twice", async () => {
     let taken = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(transactions, (one) => {
         const twice = changesKeyTwice(one);
         if (!twice) taken += 1;
@@ -60,13 +64,13 @@ describe("a round trip preserves", () => {
     expect(taken).toBeLessThan(290);
   });
 
-  test("answers", () => {
-    comesBack(rangeResult, packRangeResult, readRangeResult);
-    comesBack(responses, (all) => all.map(packResponse), readResponses);
+  test("answers", async () => {
+    await comesBack(rangeResult, packRangeResult, readRangeResult);
+    await comesBack(responses, (all) => all.map(packResponse), readResponses);
   });
 
-  test("changes, in however many parts", () => {
-    fc.assert(
+  test("changes, in however many parts", async () => {
+    await fc.assert(
       fc.property(changes, fc.integer({ min: 1, max: 2000 }), (drawn, times) => {
         const all = Array.from({ length: times }, () => drawn).flat();
         const parts = encodeChanges(all);
@@ -246,14 +250,14 @@ describe("[V1] a transaction that may change a key twice is refused", () => {
     );
   }
 
-  test("[V1] exactly if some choice of branches does so, whatever the comparisons say", () => {
+  test("[V1] exactly if some choice of branches does so, whatever the comparisons say", async () => {
     let refused = 0;
     const check = (one: Transaction): void => {
       const twice = runsOf(one).some(conflicts);
       if (twice) refused += 1;
       expect(changesKeyTwice(one)).toBe(twice);
     };
-    fc.assert(fc.property(transactions, check), { numRuns: 1000, seed: 1 });
+    await fc.assert(fc.property(transactions, check), { numRuns: 1000, seed: 1 });
     expect(refused).toBeGreaterThan(100);
   });
 

@@ -1,5 +1,5 @@
 /** Tests that paused time does not count for `startWithin`, against a sum of the other time. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { limits } from "../../../../../src/support/limits.ts";
@@ -9,7 +9,7 @@ const dayMs = 86_400_000;
 const open = { paused: false, concurrency: null };
 const days = fc.array(fc.constantFrom(open, open, { paused: true }, { concurrency: 0 }), { maxLength: 12 });
 
-test("[J84] a job expires only by the days on which it was ready in an open queue", () => {
+test("[J84] a job expires only by the days on which it was ready in an open queue", async () => {
   const property = fc.property(days, fc.nat(2), (all, delayDays) => {
     const jobs = new Jobs();
     jobs.set({ startWithinMs: 2 * dayMs });
@@ -24,7 +24,7 @@ test("[J84] a job expires only by the days on which it was ready in an open queu
     const openDays = all.map((_, day) => all.slice(day + delayDays).filter((one) => one === open).length);
     expect(added.map((job) => jobs.job(job).state === "dead")).toEqual(openDays.map((count) => count > 2));
   });
-  fc.assert(property, { numRuns: 30, seed: 1 });
+  await fc.assert(property, { numRuns: 30, seed: 1 });
 });
 
 test("[J84] a job survives more pauses than its queue remembers", () => {

@@ -53,8 +53,8 @@ describe("a duration", () => {
     expect(durationText(nanoseconds)).toBe(text);
   });
 
-  it("is read back as it was written", () => {
-    fc.assert(
+  it("is read back as it was written", async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n }), (nanoseconds) => {
         expect(durationOf(durationText(nanoseconds))).toBe(nanoseconds);
       }),

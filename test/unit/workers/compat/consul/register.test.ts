@@ -1,5 +1,5 @@
 /** A registration from a Consul client is either accepted completely or rejected with an error in Consul's format. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { agentNode } from "../../../../../src/services/keys.ts";
 import { asRegistered } from "../../../../../src/services/checks/probes.ts";
@@ -183,9 +183,9 @@ describe("what a client sends", () => {
       ...own,
     }));
 
-  it("is a registration that can be stored, or a 400", { tags: "long" }, () => {
+  it("is a registration that can be stored, or a 400", { tags: "long" }, async () => {
     let stored = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(body, (sent) => {
         let read: NewService;
         try {
@@ -204,9 +204,9 @@ describe("what a client sends", () => {
     expect(stored).toBeGreaterThan(0);
   });
 
-  it("is a check that can be stored, or a 400", () => {
+  it("is a check that can be stored, or a 400", async () => {
     const owner = { node: agentNode, instance: null, id: null, name: "check" };
-    fc.assert(
+    await fc.assert(
       fc.property(one([...ofCheck, "Name"]), (sent) => {
         try {
           expect(checkOf(fields(sent), owner, allowed, "").definition.check).toMatch(/./);

@@ -1,7 +1,7 @@
 /** etcd's locks and elections with a failure between any two steps. Only the real holder gets a success response. */
 import { describe, expect, it } from "vitest";
 import type { ClientRequest } from "../../../../../src/replica/messages.ts";
-import { base64Of, utf8 } from "../../../../../src/support/bytes.ts";
+import { utf8 } from "../../../../../src/support/bytes.ts";
 import { prefixRange } from "../../../../../src/store/shared/transaction.ts";
 import type { EtcdCall } from "../../../../../workers/compat/etcd/calls.ts";
 import { campaign, leader } from "../../../../../workers/compat/etcd/locks/election.ts";
@@ -25,9 +25,9 @@ const callIn = (store: OneStore, signal = new AbortController().signal): EtcdCal
 
 const wanting = (lease: number | null): Message =>
   new Message({
-    name: base64Of(utf8("l")),
+    name: utf8("l").toBase64(),
     ...(lease === null ? {} : { lease: new NumberText(String(lease)) }),
-    value: base64Of(utf8(`by ${lease}`)),
+    value: utf8(`by ${lease}`).toBase64(),
   });
 
 const kinds = { lock, campaign } as const;
@@ -200,5 +200,5 @@ it("[K1] the leader is the candidate that came first, whatever its lease", async
   const store = new OneStore();
   for (const name of ["l/2", "l/1"]) store.do(put(name, "v"));
   const answer = await leader(callIn(store), wanting(null));
-  expect(answer).toMatchObject({ kv: { key: base64Of(utf8("l/2")) } });
+  expect(answer).toMatchObject({ kv: { key: utf8("l/2").toBase64() } });
 });
