@@ -13,7 +13,7 @@ import type { Target } from "./targets.ts";
 export interface Plan {
   readonly seed: number;
   readonly targets: readonly Target[];
-  /** Shifts the turns of the routes, so that the short runs of two sites reach all of them. */
+  /** Shifts the turns of the routes, so that the short runs of the three sites together reach all of them. */
   readonly shift: number;
   /** Further rounds begin until this time has passed. There are at least two. */
   readonly seconds: number;
@@ -47,12 +47,12 @@ function actsOf({ seed, targets, shift }: Plan, round: number): readonly (readon
         isCrowd,
         seed: numberOf(seed, round, route.name, transport, at),
       });
-      // Each other route has its turn in every third round.
+      // Each other route has its turn in every sixth round.
       if (!waitsOrStreams(route.name))
-        return (index + round + shift) % 3 === 0 ? [sceneAt(0, numberOf(seed, round, index) % 10 === 0)] : [];
+        return (index + round + 2 * shift) % 6 === 0 ? [sceneAt(0, numberOf(seed, round, index) % 10 === 0)] : [];
       // Each flag of a stream selects other code, which runs for as long as the stream.
       const flags = streams ? parameters.filter(({ schema }) => schema.type === "boolean").length : 0;
-      const length = 1.5 + parameters.length / 2 + 8 * flags;
+      const length = 1 + parameters.length / 4 + 5 * flags;
       return Array.from({ length }, (_, at) => sceneAt(at, (at + index + round) % 6 === 0));
     }),
   );
