@@ -5,7 +5,7 @@ import { buildSync } from "esbuild";
 import type { Shell } from "../installed/installation.ts";
 
 /** The guide names this major version, as a remedy for a proxy that hangs. */
-export const recipePackages = ["undici@7.30.1"] as const;
+export const recipePackages = ["undici@7.30.4"] as const;
 
 /** The long timeout is for a busy machine. */
 const plainClient = `import { Synod } from "synod";

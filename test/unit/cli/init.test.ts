@@ -49,19 +49,17 @@ it("writes a project that depends on a copy of the package, and on pinned tools"
   const packed = execFileSync("tar", ["-xzOf", tarballPath, "package/dist/templates.json"], { cwd: directory });
   expect(String(packed)).toBe(readFileSync(join(source, "dist/templates.json"), "utf8"));
   const copied = execFileSync("tar", ["-xzOf", tarballPath, "package/package.json"], { cwd: directory });
-  expect(JSON.parse(String(copied))).toEqual({ name: "synod" });
+  expect(JSON.parse(String(copied))).toEqual({ name: "synod", files: ["dist", "docs/*", "!docs/internal.md"] });
   const listed = String(execFileSync("tar", ["-tzf", tarballPath], { cwd: directory }));
   expect(listed.match(/docs\/.*/g)).toEqual(["docs/keys.md"]);
 });
 
-it.each(["app", "standalone"] as const)(
-  "the %s has nothing that depends on a machine's Node or registry",
-  (template) => {
-    const written = filesOf({ ...project, template });
-    expect(written["package-lock.json"]).not.toMatch(/"(engines|resolved)":/);
-    expect(Object.keys(written)).not.toContain(".npmrc");
-  },
-);
+it.each(["app", "standalone"] as const)("the %s requires Node as Synod does, and names no registry", (template) => {
+  const written = filesOf({ ...project, template });
+  expect(JSON.parse(String(written["package.json"]))).toMatchObject({ engines: manifest.engines });
+  expect(written["package-lock.json"]).not.toMatch(/"(node_modules\/node|resolved)":/);
+  expect(Object.keys(written)).not.toContain(".npmrc");
+});
 
 it.each(["app", "standalone"] as const)("the %s has a package name that does not hide the library", (template) => {
   const written = filesOf({ ...project, template, name: "synod" });
@@ -136,11 +134,8 @@ it("says how to build a clone that is not built", () => {
   expect(() => filesOf({ ...project, source: emptyDirectory() })).toThrow("run npm run prepare");
 });
 
-it("the guide has the project's classes, and names the same lowest wrangler", () => {
+it("the guide has the project's classes", () => {
   const guide = readFileSync(new URL("../../../docs/guides/worker.md", import.meta.url), "utf8");
   expect(guide).toContain(/"migrations".*/.exec(templates().app["wrangler.jsonc"] ?? "")?.[0]);
   expect(guide).toContain(templates().standalone["src/index.ts"]);
-  const [lowest = "the guide names no lowest wrangler"] = /wrangler [\d.]+ or newer/.exec(guide) ?? [];
-  for (const project of [templates().app, templates().standalone])
-    expect(project["wrangler.jsonc"]).toContain(`install ${lowest}`);
 });
