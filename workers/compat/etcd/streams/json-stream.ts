@@ -29,10 +29,10 @@ export class JsonStream {
     this.#context = context;
     this.#outbox = new Outbox(context, () => this.#cut());
     this.#writtenAt = context.now();
-    if (signal.aborted) this.#gone.abort();
     signal.addEventListener("abort", () => this.#end(), { once: true });
     // Z3: the stream ends when its API token expires or is revoked, even while it only waits for the client.
     this.#stopSupervising = supervise(context, [], (why) => void this.fail(why));
+    if (signal.aborted) this.#end();
   }
 
   /** Fires when the client has disconnected or the answer has ended. */

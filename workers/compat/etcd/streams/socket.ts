@@ -65,7 +65,10 @@ async function* untilGone(
   gone: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
   const reader = body?.getReader();
-  gone.addEventListener("abort", () => void reader?.cancel().catch(() => undefined), { once: true });
+  const cancel = (): void => void reader?.cancel().catch(() => undefined);
+  // A client may leave before its first message. A read that never ends would keep the request in memory for good.
+  if (gone.aborted) return cancel();
+  gone.addEventListener("abort", cancel, { once: true });
   for (;;) {
     const next = await reader?.read();
     if (next === undefined || next.done) return;
