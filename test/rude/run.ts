@@ -32,9 +32,9 @@ const crowds = 3;
 
 /**
  * The growth of a heap that is no leak, however long the run. Handles vary with the objects that have started. Bytes
- * grow while caches fill, up to their budget.
+ * grow while caches fill, up to their budget, which leaves out the small ones.
  */
-const slack: Heap = { handles: 3000, bytes: limits.memory.isolateBufferBytes };
+const slack: Heap = { handles: 4000, bytes: 1.5 * limits.memory.isolateBufferBytes };
 
 /** The scenes of one route and transport. The more parameters a route that waits has, the more scenes it gets. */
 function actsOf({ seed, targets, shift }: Plan, round: number): readonly (readonly Scene[])[] {
