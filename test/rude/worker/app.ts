@@ -21,6 +21,9 @@ export default {
     const [, path, afterMs] = /^http:\/\/[^/]+(\/hasty\/(\d+))\//.exec(url) ?? [];
     if (path === undefined) return fetch(url, { method, headers, body, signal });
 
+    // The runtime never frees a WebSocket that the app drops without accepting it, and tells Synod nothing.
+    if (headers.has("upgrade")) return fetch(url.replace(path, ""), { method, headers, signal });
+
     const whole = body === null ? null : await request.arrayBuffer().catch(() => null);
     fetch(url.replace(path, ""), { method, headers, body: whole }).catch(() => undefined);
     await scheduler.wait(Number(afterMs));
