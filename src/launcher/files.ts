@@ -31,7 +31,12 @@ export function makeDirectory(path: string): void {
     if (isDirectory(path)) return;
     const parent = dirname(path);
     if (parent !== path) makeDirectory(parent);
-    mkdirSync(path, { mode: 0o700 });
+    try {
+      mkdirSync(path, { mode: 0o700 });
+    } catch (error) {
+      // Another start may have created it meanwhile.
+      if (!isDirectory(path)) throw error;
+    }
   });
 }
 
