@@ -22,7 +22,7 @@ export async function pack(directory: string): Promise<Packed> {
   // npm gets whole folders, so that it makes the same choice as in a clone.
   for (const name of new Set(manualFiles(root).map((path) => path.replace(/\/.*/, ""))))
     cpSync(join(root, name), join(source, name), { recursive: true });
-  // npm 10 runs `prepare` despite --ignore-scripts.
+  // The package is built already, and this folder lacks the sources that `prepare` needs.
   const scripts = { ...manifest.scripts, prepare: undefined };
   writeFileSync(join(source, "package.json"), JSON.stringify({ ...manifest, scripts }, undefined, 2));
   const printed = execFileSync("npm", ["pack", source, "--offline", "--json"], { cwd: directory, encoding: "utf8" });

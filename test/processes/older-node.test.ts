@@ -26,15 +26,18 @@ function runOn(major: number, line: string): readonly [number | null, string] {
   return [status, stdout + stderr];
 }
 
-it.each([manifest.scripts.start, manifest.scripts.prepare, "node dist/synod.js start"])(
-  "%s stops with one sentence",
-  (line) => {
-    expect(runOn(required - 1, line)).toEqual([
-      1,
-      `synod: this needs Node ${required} or newer, but runs on Node ${required - 1}.0.0\n`,
-    ]);
-  },
-);
+it.each([
+  manifest.scripts.start,
+  manifest.scripts.prepare,
+  "node dist/synod.js start",
+  "node dist/testing.js",
+  "node dist/testing.cjs",
+])("%s stops with one sentence", (line) => {
+  expect(runOn(required - 1, line)).toEqual([
+    1,
+    `synod: this needs Node ${required} or newer, but runs on Node ${required - 1}.0.0\n`,
+  ]);
+});
 
 it("a Node with a longer number passes", () => {
   expect(runOn(100, "node dist/synod.js --version")).toEqual([0, `${manifest.version}\n`]);

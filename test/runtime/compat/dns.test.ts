@@ -63,7 +63,8 @@ const data = async (name: string, kind = "A"): Promise<readonly string[]> =>
 describe("/dns-query in messages", () => {
   it("answers GET and POST alike, with the question's id and letters", async () => {
     const asked = question("wEb.service.synod", "A", {
-      header: { id: 77, opcode: 0, recursionDesired: true, checkingDisabled: true },
+      // In base64url, this id has both characters that differ from base64.
+      header: { id: 0xfbff, opcode: 0, recursionDesired: true, checkingDisabled: true },
     });
     const bytes = encodeQuery(asked);
     const responses = [await get(`${ns}/dns-query?dns=${base64url(bytes)}`), await post(bytes)];
@@ -73,7 +74,7 @@ describe("/dns-query in messages", () => {
       expect(response.headers.get("cache-control")).toBe(maxAge);
       expect(response.headers.get("synod-consistency")).toBe("local");
       const answer = await response.bytes();
-      expect(uint16(answer, 0)).toBe(77);
+      expect(uint16(answer, 0)).toBe(0xfbff);
       // An answer, authoritative, recursion was desired, checking disabled, NOERROR.
       expect(uint16(answer, 2)).toBe(0x8510);
       const places = parseAnswer(answer);

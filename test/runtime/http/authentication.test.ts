@@ -169,6 +169,7 @@ describe("a token with characters that a subprotocol may not have", () => {
   it.each([
     ["twelve-chars-a/b+c==", "dHdlbHZlLWNoYXJzLWEvYitjOQ", 401],
     ["twelve-chars-a/b+c==", "dHdlbHZlLWNoYXJzLWEvYitjPT0", 101],
+    ["twelve-chars-a???>>>???", "dHdlbHZlLWNoYXJzLWE_Pz8-Pj4_Pz8", 101],
   ])("%s may come as base64url: %s", async (token, encoded, status) => {
     const headers = { upgrade: "websocket", "sec-websocket-protocol": `synod, bearer-base64url.${encoded}` };
     const response = await at({ SYNOD_OPEN: "", SYNOD_TOKEN: token }, "/time", { headers });
