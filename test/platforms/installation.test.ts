@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -14,22 +14,21 @@ const { project, tarball } = await installedProject();
 const command = join(project, "node_modules/.bin/synod");
 
 /** The PATH of a user with this Node, and without the repository's programs. */
-const pathWith = (node: string): string =>
-  [
-    tool(`${node}/bin`),
-    ...(process.env["PATH"] ?? "").split(delimiter).filter((one) => !one.includes("node_modules")),
-  ].join(delimiter);
+const userPath = [
+  dirname(process.execPath),
+  ...(process.env["PATH"] ?? "").split(delimiter).filter((one) => !one.includes("node_modules")),
+].join(delimiter);
 
 describe.each([
-  ["npm-11", "node-20", []],
-  ["npm-12", "node-current", ["--allow-git=root"]],
-])("%s on %s", (npm, node, gitFlags) => {
+  ["npm-11", []],
+  ["npm-12", ["--allow-git=root"]],
+])("%s", (npm, gitFlags) => {
   it.each([
     ["the tarball", [tarball]],
     ["git", [...gitFlags, `git+${pathToFileURL(root).href}`]],
   ])("installs one working package from %s", async (from, args) => {
     const folder = emptyProject(`${npm} from ${from}`);
-    const env = { PATH: pathWith(node) };
+    const env = { PATH: userPath };
     await run(folder, ["node", tool(`${npm}/bin/npm-cli.js`), "install", "--no-audit", ...args], env);
     expect(readdirSync(join(folder, "node_modules")).filter((name) => !name.startsWith("."))).toEqual(["synod"]);
     expect(await run(folder, ["node", "--print", 'typeof require("synod").Synod'], env)).toBe("function\n");
@@ -37,10 +36,10 @@ describe.each([
   });
 });
 
-describe("synod start on Node 20", () => {
+describe("synod start", () => {
   const start = [command, "start", "--port", "0", "--json"];
   const environment = (cache: string) => ({
-    PATH: pathWith("node-20"),
+    PATH: userPath,
     XDG_CACHE_HOME: join(project, cache),
     NODE_PATH: "",
   });

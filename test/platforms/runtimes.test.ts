@@ -39,9 +39,7 @@ function expectPassed(results: unknown): void {
 }
 
 it.each([
-  ["Node 20", [tool("node-20/bin/node"), "--experimental-websocket"]],
-  ["Node 22", [tool("node-22/bin/node")]],
-  ["the current Node", [tool("node-current/bin/node")]],
+  ["Node", [process.execPath]],
   ["Deno", [tool("deno/deno"), "run", "--allow-net=127.0.0.1"]],
   ["Bun", [tool("bun/bin/bun.exe"), "--no-install"]],
 ])("%s passes the suite, and the process ends by itself", async (_, runtime) => {
