@@ -3,7 +3,7 @@
  *
  * VitePress reads pages that stay readable on GitHub, and its search needs no other host. It is a dependency of `site`
  * alone, so `npm ci` does not install it. VitePress 1 asks for Vite 5, and `site/package.json` replaces that with Vite
- * 6.
+ * 6. Its plugin for Vue accepts no later major, and VitePress 2 has only alphas.
  */
 import { resolve } from "node:path";
 import { defineConfig } from "vitepress";
