@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, it } from "vitest";
 import { RandomStream } from "../../../support/random-stream.ts";
 import { firstSeed } from "../../../support/seed.ts";
 import { rows, type Row } from "./calls.ts";
-import { arrangements, startSite, testApp, type Site } from "./site.ts";
+import { arrangements, startSite, testApp, type Arrangement, type Site } from "./site.ts";
 import type { Visit, Visits } from "./visit.ts";
 
 const leastRounds = 10;
@@ -15,14 +15,14 @@ const wantedInside = 4;
 
 /**
  * The visitors of a row who have left inside its call. The runtime has cancelled their routes, unless the row is one that
- * outlasts its visitor.
+ * outlasts its visitor, or Synod is embedded: its calls of objects keep the app's request alive (W5).
  */
-async function leftInside(site: Site, name: string, row: Row): Promise<readonly Visit[]> {
+async function leftInside(site: Site, arrangement: Arrangement, name: string, row: Row): Promise<readonly Visit[]> {
   const visits = Object.entries((await site.visit("/visits")) as Visits)
     .filter(([path]) => path.startsWith(`/${name}/`))
     .map(([, visit]) => visit);
   if (row.outlastsVisitor) return visits.filter(({ mustFinish }) => mustFinish);
-  return visits.filter((visit) => visit.hasLeft && !("result" in visit));
+  return visits.filter((visit) => visit.hasLeft && (arrangement === "embedded" || !("result" in visit)));
 }
 
 /** One visitor leaves after `leaveMs`, and a patient one arrives after `followMs`. @returns what the patient one gets. */
@@ -51,16 +51,16 @@ describe.each(arrangements)("[G56] visitors who leave harm no patient visitor: %
     const callMs = performance.now() - began;
 
     for (let round = 0; round < mostRounds; round += 1) {
-      if (round >= leastRounds && (await leftInside(site, name, row)).length >= wantedInside) break;
+      if (round >= leastRounds && (await leftInside(site, arrangement, name, row)).length >= wantedInside) break;
       const [leaveMs, followMs] = [random.between(0, callMs), random.between(0, callMs)];
       expect(await playRound(site, `/${name}/${name}-${round}`, leaveMs, followMs)).toEqual(row.expected);
     }
     expect(await site.visit(`/${name}/${name}-afterwards`)).toEqual(row.expected);
 
-    expect(await leftInside(site, name, row)).not.toEqual([]);
+    expect(await leftInside(site, arrangement, name, row)).not.toEqual([]);
     if (!row.outlastsVisitor) return;
     const unfinished = async (): Promise<unknown> =>
-      (await leftInside(site, name, row)).filter(({ result }) => result !== row.expected);
+      (await leftInside(site, arrangement, name, row)).filter(({ result }) => result !== row.expected);
     await expect.poll(unfinished, { timeout: 25_000 }).toEqual([]);
   });
 });

@@ -60,7 +60,11 @@ const succeeds = (call: Row["call"]): Row => ({
   expected: "done",
 });
 
-const respondWithPort = async (url: string): Promise<Response> => new Response(new URL(url).port);
+/** The pause lets a visitor leave after the lookup, which no visitor can cancel. */
+async function respondWithPort(url: string): Promise<Response> {
+  await new Promise((resolve) => setTimeout(resolve, 20));
+  return new Response(new URL(url).port);
+}
 
 /** The slowest rows come first, because only five run at a time. */
 export const rows: Readonly<Record<string, Row>> = {
