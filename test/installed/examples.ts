@@ -52,7 +52,7 @@ export const examples: Scenarios = {
   async "examples of locks"(shell) {
     await shell.run("node nightly.ts", /^cleaned up$/);
     await shell.run("node nightly.mjs 2026-12-24", /stored refunds/);
-    for (const file of ["leader.js", "leader.mjs"]) await runUntil(shell, `node ${file} ada`, /ada leads/);
+    for (const file of ["leader.ts", "leader.mjs"]) await runUntil(shell, `node ${file} ada`, /ada leads/);
   },
 
   async "examples of watches"(shell) {

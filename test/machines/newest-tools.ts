@@ -22,7 +22,7 @@ import { doMainJobs } from "./main-jobs.ts";
 import { makeScratch } from "./scratch.ts";
 
 const scratch = makeScratch("newest");
-/** This project has Node and cf, which a user installs outside of the app. */
+/** This project has the newest Node and cf, which a user installs outside of the app. */
 const system = join(scratch, "system");
 const user = userEnvironment(scratch);
 const env = {
@@ -137,13 +137,14 @@ write(app, {
   "package.json": JSON.stringify({ type: "module", scripts: { dev: `wrangler ${devArguments}` }, allowScripts }),
   "tsconfig.json": starter["tsconfig.json"] ?? assert.fail("the starter has no tsconfig.json"),
 });
-const cloudflareTools = [
-  "wrangler",
-  "@cloudflare/vite-plugin",
-  "@cloudflare/vitest-plugin",
-  "@cloudflare/workers-types",
-];
-install(app, tarball, ...[...cloudflareTools, "hono", "typescript", "vite", "vitest"].map((name) => `${name}@latest`));
+const cloudflareTools = ["wrangler", "@cloudflare/vitest-plugin", "@cloudflare/workers-types"];
+// The guide names this version, because later ones do not read wrangler.jsonc.
+install(
+  app,
+  tarball,
+  "@cloudflare/vite-plugin@1",
+  ...[...cloudflareTools, "hono", "typescript", "vite", "vitest"].map((name) => `${name}@latest`),
+);
 await checkWrangler(app);
 await checkVite(app);
 checkVitest(app, starter);
