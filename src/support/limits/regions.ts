@@ -4,6 +4,8 @@ export const regionLimits = {
   regionLists: 32,
   /** How often a gateway may look for an empty system namespace in the unlisted regions. Strangers can cause that. */
   unlistedCheckMs: 60_000,
+  /** The same after their silence, during which API tokens get 503. */
+  unlistedRetryMs: 5_000,
   /** How long a replica prepares for an announced change of regions: several times the longest request. */
   plannedChangeMs: 20_000,
   /** How long a request waits for the new regions' replicas to load the store. Short, to leave time for the change. */
