@@ -119,6 +119,17 @@ describe("the client's clock", () => {
     clock.stop();
   });
 
+  it("refuses to wait for the `latest` of an unknown time, which stays legal in before and after", async () => {
+    const world = new World();
+    const clock = clockIn(world, gateway(world));
+    clock.start();
+    const { latest } = clock.now();
+    await expect(clock.waitUntilAfter(latest)).rejects.toThrow("the time was unknown");
+    await world.runFor(5000);
+    expect([latest, clock.before(latest), clock.after(latest)]).toEqual([Infinity, true, false]);
+    await clock.waitUntilAfter(-Infinity);
+  });
+
   it("commit wait: returns only when the instant has passed on all clocks", async () => {
     const world = new World();
     const clock = clockIn(world, gateway(world));
