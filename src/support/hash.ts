@@ -14,8 +14,12 @@ export class Hash {
   }
 
   hex(): string {
-    const mixed = [this.#low ^ (this.#high >>> 15), this.#high ^ (this.#low >>> 13)];
-    return mixed.map((half) => (half >>> 0).toString(16).padStart(8, "0")).join("");
+    return this.shortHex() + hexOf(this.#high ^ (this.#low >>> 13));
+  }
+
+  /** The first 8 digits of `hex`. */
+  shortHex(): string {
+    return hexOf(this.#low ^ (this.#high >>> 15));
   }
 
   #word(word: number): void {
@@ -37,5 +41,8 @@ export class Hash {
   }
 }
 
+/** Two halves, because the engine is slow to print a number above 2^31. */
+const hexOf = (word: number): string =>
+  (0x10000 | (word >>> 16)).toString(16).slice(1) + (0x10000 | (word & 0xffff)).toString(16).slice(1);
 const nextLow = (low: number, word: number): number => Math.imul(low ^ word, 0x01000193);
 const nextHigh = (high: number, word: number): number => Math.imul(high ^ word, 0x5f356495) ^ (high >>> 16);

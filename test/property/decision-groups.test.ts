@@ -131,10 +131,10 @@ function check(all: readonly { steps: readonly ProtocolRequest[]; fault: string 
   expect(stored.executor.storage.decisionBytes(), "O10 each vote counts once").toBe(sizes.reduce((a, b) => a + b, 0));
 }
 
-test.each([3, limits.decisions.cachedPromises])(
-  "[P6] [D1] [W4] an acceptor that caches %i promises stores a group as it would each step alone",
-  async (cachedPromises) => {
-    const restore = lower({ cachedPromises });
+test.each([3, limits.decisions.cachedHeads])(
+  "[P6] [D1] [W4] an acceptor that caches %i rows stores a group as it would each step alone",
+  async (cachedHeads) => {
+    const restore = lower({ cachedHeads });
     try {
       await fc.assert(fc.property(fc.array(events, { minLength: 4, maxLength: 10 }), check), {
         numRuns: 150,

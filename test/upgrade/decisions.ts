@@ -1,5 +1,5 @@
 /** Two rivals propose for each id, through different gateways. Both must get one value, and it must stay. */
-import { memberOf, textIn } from "../released/json.ts";
+import { listIn, memberOf, textIn } from "../released/json.ts";
 import { expectStatus, Violation, type Caller } from "./caller.ts";
 import type { Workload } from "./load.ts";
 
@@ -8,6 +8,7 @@ const rivals = ["ada", "bob"];
 export function decisions(caller: Caller): Workload {
   const chosen = new Map<string, string>();
   let round = 0;
+  let groups = 0;
 
   const race = async (id: string): Promise<void> => {
     const replies = await Promise.all(rivals.map(async (value) => caller.write(`PUT /decisions/${id}`, value)));
@@ -26,6 +27,19 @@ export function decisions(caller: Caller): Workload {
     await Promise.all([race(`left-${round}`), race(`right-${round}`)]);
   };
 
+  // The acceptors bundle the votes of a large group (D5).
+  const proposeMany = async (): Promise<void> => {
+    const proposals = Array.from({ length: 10 }, (_, at) => ({ id: `group-${groups}-${at}`, value: `value-${at}` }));
+    groups += 1;
+    const { json } = expectStatus(await caller.write("POST /decisions", { proposals }), "a group of proposals", 200);
+    for (const [at, result] of listIn(json, "results").entries()) {
+      const { id = "", value } = proposals[at] ?? {};
+      if (memberOf(result, "problem") !== null) continue;
+      if (textIn(result, "value") !== value) throw new Violation(`${id} got ${JSON.stringify(result)}`);
+      if (at % 5 === 0) chosen.set(id, value);
+    }
+  };
+
   const audit = async (): Promise<string> => {
     for (const [id, winner] of chosen) {
       const { json, text } = await caller.write(`PUT /decisions/${id}`, "late");
@@ -34,5 +48,5 @@ export function decisions(caller: Caller): Workload {
     return `${chosen.size} decisions`;
   };
 
-  return { clients: [raceForTwo], audit };
+  return { clients: [raceForTwo, proposeMany], audit };
 }

@@ -93,7 +93,11 @@ function stepStage(task: Handover, round: Round, place: Place, helped: boolean):
 function noted(task: Handover, round: Round): Handover {
   const missing = new Map(task.missing);
   const absent = new Set(task.absent);
-  for (const answer of round.answers) if (answer.reply === null) absent.add(keyOf(answer));
+  for (const answer of round.answers) {
+    // D4: an old acceptor with a damaged row still has its other pages. A new one can never get beyond that row.
+    const isStuck = answer.role === "new" && answer.reply?.type === "declined";
+    if (answer.reply === null || isStuck) absent.add(keyOf(answer));
+  }
   for (const [region, report] of reportsOf(round, "new")) {
     if (report.member === setDigest(task.set.members)) missing.set(region, report.missing);
     else {

@@ -5,27 +5,27 @@
 import { assert } from "../../support/assert.ts";
 import { slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
+import { compareText } from "../../support/storage/sql.ts";
 import { higherBallot, lowestBallot, outranks, sameBallot, survivorBallot } from "../ballot.ts";
 import type { AcceptorSet } from "../membership.ts";
 import { decisionSubject, type Subject, type Vote } from "../messages.ts";
-import type { DecisionRow, DecisionsPage, LogPage, Missing, Page } from "./messages.ts";
+import type { DecisionRow, DecisionsPage, LogPage, Missing, Page, PageBounds } from "./messages.ts";
 
 /** Sorts before every decision, because no id is empty. */
 export const BEFORE_DECISIONS: Subject = decisionSubject("");
+
+/** An ordinary page of all decisions, without the damaged ones. */
+export const salvageBounds = (): PageBounds => ({
+  prefix: BEFORE_DECISIONS,
+  rows: limits.log.messagePageRows,
+  salvage: true,
+});
 
 export const nothingMissing: Missing = Object.freeze({ log: null, decisions: null });
 export const isComplete = ({ log, decisions }: Missing): boolean => log === null && decisions === null;
 
 /** Compares as SQLite does, by UTF-8 bytes. The operator `<` compares UTF-16, which orders emoji differently. */
-export function compareSubjects(a: string, b: string): number {
-  for (let at = 0; at < a.length && at < b.length; at += 1) {
-    const inA = a.codePointAt(at);
-    const inB = b.codePointAt(at);
-    assert(inA !== undefined && inB !== undefined, "the position lies within both subjects");
-    if (inA !== inB) return inA - inB;
-  }
-  return a.length - b.length;
-}
+export const compareSubjects: (a: string, b: string) => number = compareText;
 
 /** How many of these values fit into one page. At least one does. */
 export function fitting(
@@ -80,8 +80,9 @@ export function mergeDecisions(after: Subject, pages: readonly DecisionsPage[], 
   const [end = null] = pages.flatMap((page) => page.upTo ?? []).toSorted(compareSubjects);
   const bySubject = new Map<Subject, DecisionRow>();
   for (const row of pages.flatMap((page) => page.rows)) {
-    if (end === null || compareSubjects(row.subject, end) <= 0)
-      bySubject.set(row.subject, mergeRows(bySubject.get(row.subject) ?? row, row));
+    const other = bySubject.get(row.subject);
+    if (other !== undefined) bySubject.set(row.subject, mergeRows(other, row));
+    else if (end === null || compareSubjects(row.subject, end) <= 0) bySubject.set(row.subject, row);
   }
   const all = [...bySubject.values()].toSorted((a, b) => compareSubjects(a.subject, b.subject));
   const values = all.map((row) => row.vote?.value);

@@ -16,8 +16,8 @@ const silentMs = 70_000;
 /** Longer than all tries for a region that never answers. */
 const mostMs = 30 * 60_000;
 
-const isWorking = ({ amnesia, storage: { storedIdentity } }: AcceptorNode): boolean =>
-  amnesia === null && isComplete(storedIdentity?.missing ?? nothingMissing);
+const isWorking = ({ amnesia, hasDamagedRows, storage: { storedIdentity } }: AcceptorNode): boolean =>
+  amnesia === null && !hasDamagedRows && isComplete(storedIdentity?.missing ?? nothingMissing);
 
 async function untilSilent(cluster: Cluster): Promise<void> {
   const { world } = cluster;

@@ -37,7 +37,8 @@ function withHistories() {
   /** As if the acceptors were stored without the time of their creation. */
   const forgetCreation = (): void => {
     for (const region of first) {
-      deployment.acceptorSql(region).all("UPDATE acceptor SET enrolment = json_remove(enrolment, '$.createdAt')");
+      const forget = "UPDATE acceptor SET enrolment = json_remove(enrolment, '$.createdAt'), checksum = NULL";
+      deployment.acceptorSql(region).all(forget);
       deployment.restart(region);
     }
   };

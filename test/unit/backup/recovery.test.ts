@@ -3,6 +3,7 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { addNamespace } from "../../../workers/features/tokens/namespaces.ts";
+import { votePage } from "../../../workers/features/decisions/acceptor-set/transfer.ts";
 import { first, five } from "../workers/features/regions/deployment.ts";
 import { isChange, setUp, type Kill } from "./operator.ts";
 
@@ -81,6 +82,24 @@ describe("a recovery", { timeout: 300_000 }, () => {
     });
     await must("recover b --yes --namespace ahead");
     expect(await http("GET ahead/kv/k")).toBe("new");
+  });
+
+  it.each(["a", "b"])("[D4] keeps a survivor's other decisions if its row of %s is damaged", async (damaged) => {
+    const { deployment, http, must, lost } = setUp();
+    const ids = ["a", "b", "c"];
+    await http("PUT n/kv/k", "v");
+    for (const id of ids) await http(`PUT n/decisions/${id}`, "1700");
+    const change = "UPDATE decisions SET value = replace(value, '1700', '9700') WHERE id = ?";
+    deployment.acceptorSql("weur").all(change, `decision/${damaged}`);
+    deployment.restart("weur");
+    for (const region of lost) deployment.wipe(region);
+
+    const saved = await deployment.until(
+      votePage(deployment.gateway("weur").context, "weur", damaged === "a" ? null : "a"),
+    );
+    expect(saved.decisions.map(({ id }) => id)).toEqual(ids.filter((id) => id > damaged));
+    await must("recover b --yes --namespace n");
+    for (const id of ids) expect(await http(`GET n/decisions/${id}`)).toContain(id === damaged ? "404" : '"1700"');
   });
 
   it("[Y13] waits for a region that is busy for a while, before and after the plan", async () => {

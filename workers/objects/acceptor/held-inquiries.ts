@@ -7,6 +7,7 @@ import { stillInheriting } from "../../../src/paxos/change/acceptor.ts";
 import { subjectsVotedBy, type AcceptorRequest, type Subject } from "../../../src/paxos/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { After } from "../../adapters/timers.ts";
+import { DamagedRow } from "../../adapters/stored-votes.ts";
 import type { AcceptorExecutor } from "./acceptor-executor.ts";
 
 export class HeldInquiries {
@@ -28,8 +29,8 @@ export class HeldInquiries {
     return (
       this.#count < limits.decisions.heldInquiries &&
       admit(storage.storedIdentity, storage.counter, request.address).admitted &&
-      stillInheriting(storage, storage.storedIdentity, subject) === null &&
-      !this.#hasVote(subject)
+      !this.#hasVote(subject) &&
+      stillInheriting(storage, storage.storedIdentity, subject) === null
     );
   }
 
@@ -59,6 +60,12 @@ export class HeldInquiries {
   }
 
   #hasVote(subject: Subject): boolean {
-    return this.#executor.storage.subjectState(subject).highest > 0;
+    try {
+      return this.#executor.storage.subjectState(subject).highest > 0;
+    } catch (error) {
+      // An inquiry about a damaged row is declined at once.
+      if (error instanceof DamagedRow) return true;
+      throw error;
+    }
   }
 }
