@@ -2,10 +2,14 @@
  * Compares Synod's rates with a rival's. Each gets one turn in every round, in alternating order, and a ratio is that of one
  * round's turns. So a change of the machine's speed affects both alike.
  */
+import { setTimeout } from "node:timers/promises";
 import { median } from "../test/support/measuring/report.ts";
 import { progress, whole, type Ratio, type Table } from "./run.ts";
 
 export type Turn<Result> = (round: number) => Promise<Result>;
+
+/** After a burst, acceptors write the rows that they have put off (SPEC D6). That must not slow down the rival's turn. */
+export const letSettle = async (): Promise<void> => setTimeout(1_000);
 
 /** @returns the results of each side, by round. */
 export async function inTurns<Result>(rounds: number, sides: readonly Turn<Result>[]): Promise<Result[][]> {

@@ -10,14 +10,15 @@ import { installedEtcd } from "./servers/etcd.ts";
 import { startSynodCluster } from "./servers/synod.ts";
 
 const batches = { callers: [1], rival: "etcd3", operations: putsPerRequest } as const;
-/** The batches come last, because they leave the most data. */
+/** The loads that leave the most data come last. */
 const loads: Readonly<Record<WriteLoad, Load>> = {
   decisions: { title: httpLoads.decisions, callers: [1, 64, 512], rival: "etcd3" },
-  "random-ids": { title: httpLoads["random-ids"], callers: [64, 512], rival: "etcd3" },
+  "random-ids": { title: httpLoads["random-ids"], callers: [512, 64], rival: "etcd3", stored: 100_000 },
   puts: { title: httpLoads.puts, callers: [1, 64, 512], rival: "etcd3" },
   "new-keys": { title: "puts of new random keys", callers: [64, 512], rival: "etcd3" },
   batch: { ...batches, title: `puts in a \`batch\` of ${putsPerRequest}` },
   "new-batch": { ...batches, title: "the same with new random keys" },
+  "million-ids": { title: "decisions with random ids, after a million", callers: [512], rival: "etcd3", stored: 1e6 },
 };
 const parts = ["http", ...keysOf(loads)] as const;
 const flags = { only: `of ${parts.join(", ")} (all)` };
@@ -53,7 +54,8 @@ async function measure(run: Run<keyof typeof flags>): Promise<Report> {
 await runBenchmark({
   name: "writes",
   method: `Three processes of each system, without distance. One Node process calls each library with its default options, and wrk sends plain HTTP.
-Decisions have rising ids, and puts repeat ${keyCount} keys, unless the row says otherwise. etcd gets a batch as one transaction. Needs etcd and wrk.`,
+Decisions have rising ids, and puts repeat ${keyCount} keys, unless the row says otherwise. Random ids of the library follow 100,000 others.
+etcd gets a batch as one transaction. Needs etcd and wrk.`,
   rounds: 5,
   flags,
   measure,

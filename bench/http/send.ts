@@ -1,6 +1,7 @@
 /** Prepares a system for the loads of `loads.ts`, and sends them. */
 import type { Resources } from "../../test/support/measuring/resources.ts";
 import type { System } from "../../test/support/measuring/system.ts";
+import { letSettle } from "../comparison.ts";
 import type { Run } from "../run.ts";
 import { base64 } from "../servers/etcd.ts";
 import { keyCount, keyOf, manyConnections, putsPerRequest, requestsOf, valueOf, type Load } from "./loads.ts";
@@ -23,8 +24,12 @@ export async function send(resources: Resources, system: System, load: Load, tur
 export const turnOf =
   ({ resources, isQuick }: Pick<Run, "resources" | "isQuick">, system: System, load: Load, connections: number) =>
   async (round: number): Promise<number> => {
-    if (!isQuick) await send(resources, system, load, { connections, seconds: 1, round });
-    return (await send(resources, system, load, { connections, seconds: isQuick ? 1 : 2, round })).perSecond;
+    // With random ids, the unmeasured part must outlast the decisions whose rows acceptors put off.
+    const isRandom = load === "random-ids";
+    if (!isQuick) await send(resources, system, load, { connections, seconds: isRandom ? 4 : 1, round });
+    const { perSecond } = await send(resources, system, load, { connections, seconds: isQuick ? 1 : 2, round });
+    if (isRandom) await letSettle();
+    return perSecond;
   };
 
 /**

@@ -8,7 +8,7 @@ import type { BullMq } from "../jobs/bullmq.ts";
 import { data } from "../jobs/contender.ts";
 import { times } from "../run.ts";
 
-export type WriteLoad = "decisions" | "random-ids" | "puts" | "new-keys" | "batch" | "new-batch";
+export type WriteLoad = "decisions" | "random-ids" | "million-ids" | "puts" | "new-keys" | "batch" | "new-batch";
 export type LibraryLoad = WriteLoad | "linearizable" | "locks" | "add" | "limit" | "reserve" | "enqueue";
 
 /** A library and its server. `module` is the path from which the library is loaded. */
@@ -31,9 +31,11 @@ const keys = times(keyCount, keyOf);
 const keyAt = (index: number): string => keys[index % keyCount] ?? "";
 const sum = (values: readonly number[]): number => values.reduce((left, right) => left + right, 0);
 
+const isDecision = (load: LibraryLoad): boolean => ["decisions", "random-ids", "million-ids"].includes(load);
+
 /** The key or id of a load's nth write. */
 function namesOf(load: LibraryLoad, prefix: string): (index: number) => string {
-  if (load === "random-ids" || load === "new-keys" || load === "new-batch") return () => `${prefix}/${randomUUID()}`;
+  if (["random-ids", "million-ids", "new-keys", "new-batch"].includes(load)) return () => `${prefix}/${randomUUID()}`;
   return (index) => `${prefix}/${load === "decisions" ? index : keyAt(index)}`;
 }
 
@@ -52,7 +54,7 @@ export async function openClient(target: Target, load: LibraryLoad, name: string
 function synodClient({ Synod, op }: typeof Library, url: string, load: LibraryLoad, name: string): Client {
   const [synod, nameAt] = [new Synod(url), namesOf(load, name)];
   if (load === "linearizable") return reader(async (key) => (await synod.get(key))?.text());
-  if (load === "decisions" || load === "random-ids") {
+  if (isDecision(load)) {
     const applied = async (): Promise<number> => {
       let count = 0;
       for await (const _ of synod.decisions({ prefix: `${name}/` })) count += 1;
@@ -106,7 +108,7 @@ async function etcd3Client(url: string, load: LibraryLoad, name: string): Promis
   const [etcd, nameAt] = [new Etcd3({ hosts: url }), namesOf(load, name)];
   if (load === "linearizable") return reader(async (key) => etcd.get(key).string());
   if (load === "locks") return locker(name, async (lock) => (await etcd.lock(lock).acquire()).release());
-  if (load === "decisions" || load === "random-ids") {
+  if (isDecision(load)) {
     const create = async (key: string, value: string): Promise<boolean> =>
       (await etcd.if(key, "Create", "==", 0).then(etcd.put(key).value(value)).else(etcd.get(key)).commit()).succeeded;
     return { ...proposer(nameAt, create), applied: async () => etcd.getAll().prefix(`${name}/`).count() };

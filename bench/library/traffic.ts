@@ -21,6 +21,15 @@ export class Traffic {
     return ((this.#calls - before) * 1e3) / ms;
   }
 
+  /** Calls until this many calls have been made since the start. @returns their number. */
+  async fill(callers: number, calls: number): Promise<number> {
+    const caller = async (): Promise<void> => {
+      while (this.#calls < calls) await this.#client.call(this.#calls++);
+    };
+    await Promise.all(times(callers, caller));
+    return this.#calls;
+  }
+
   /** @returns the number of calls. @throws {Error} if the server has applied another number of writes. */
   async verify(): Promise<number> {
     const applied = (await this.#client.applied?.(this.#calls)) ?? this.#calls;

@@ -51,7 +51,7 @@ export function headlineOf(text: string): string {
   const [farLock, , farEtcdLock] = rowIn(text, "distant-writes", far);
   const [hungProposal = "", hungCreate = ""] = rowIn(text, "outage", "decision").slice(3);
   const [lookupRate = "", readRate = ""] = rowIn(text, "lookups", "lookups of 100 instances", "63");
-  const [proposalRate = "", createRate = ""] = rowIn(text, "http-decisions", "decisions", "63");
+  const [proposalRate = "", createRate = ""] = rowIn(text, "http-decisions", "decisions with random ids", "63");
   const [libraryRate = "", etcd3Rate = ""] = rowIn(text, "writes", "decisions", "512");
   const [randomRate = "", etcd3RandomRate = ""] = rowIn(text, "writes", "decisions with random ids", "512");
 
@@ -63,17 +63,17 @@ export function headlineOf(text: string): string {
       ...withWinner("lower", medianIn(hungProposal), medianIn(hungCreate)),
     ],
     [
+      "Decisions a second with random ids, from 512 callers of the library (etcd: npm's `etcd3`)",
+      ...withWinner("higher", randomRate, etcd3RandomRate),
+    ],
+    ["The same with rising ids", ...withWinner("higher", libraryRate, etcd3Rate)],
+    [
+      "Decisions a second with random ids, over plain HTTP (etcd: its JSON gateway)",
+      ...withWinner("higher", proposalRate, createRate),
+    ],
+    [
       "Lookups a second, of one service with 100 instances, over plain HTTP",
       ...withWinner("higher", lookupRate, readRate),
-    ],
-    [
-      "Decisions a second with rising ids, from 512 callers of the library (etcd: npm's `etcd3`)",
-      ...withWinner("higher", libraryRate, etcd3Rate),
-    ],
-    ["The same with random ids", ...withWinner("higher", randomRate, etcd3RandomRate)],
-    [
-      "Decisions a second with rising ids, over plain HTTP (etcd: its JSON gateway)",
-      ...withWinner("higher", proposalRate, createRate),
     ],
     [`A lock from ${far}`, ...withWinner("lower", `${farLock} ms`, `${farEtcdLock} ms`)],
     [
