@@ -136,6 +136,7 @@ export function Schedule({ name }: { readonly name: Name }): VNode {
                 Starts: targetOf(json),
                 "If missed": json.missed,
                 "On overlap": json.overlap,
+                "Replaced runs": json.cleanUp !== undefined && (json.cleanUp ? "clean up" : "do not clean up"),
                 Started: countText(json.started),
                 Skipped: `${countText(json.skipped)}${json.lastSkipped === undefined ? "" : `, last: ${json.lastSkipped.reason}`}`,
                 "Last start": lastOf(json),

@@ -17,6 +17,9 @@ export const Jobs = jobs(
     },
     charge: async (job: OrderStep) => `charged for ${job.data.input.item}`,
     ship: async (job: OrderStep) => `shipped ${job.data.input.item}`,
+    // A step that has failed may still have taken effect. So look the work up by your own key, and undo what you find.
+    refund: async (job: OrderStep) => `refunded any payment for ${job.data.input.item}`,
+    recall: async (job: OrderStep) => `recalled any parcel with ${job.data.input.item}`,
     // The mail is a separate job, so the trial ends on time even if the mail fails.
     remind: async (job: TrialStep) => {
       job.withResult({ jobs: [{ queue: "mail", data: { userId: job.data.input.user } }] });
@@ -36,6 +39,9 @@ export const Jobs = jobs(
         steps: {
           charge: { queue: "charge" },
           ship: { queue: "ship", after: ["charge"] },
+          // These run if a step fails, or after `run.cancel({ cleanUp: true })`.
+          refund: { queue: "refund", onFailure: true },
+          recall: { queue: "recall", onFailure: true },
         },
       },
       trial: {

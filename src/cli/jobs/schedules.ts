@@ -7,9 +7,10 @@ import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained } fro
 import { valueIn } from "../verbs/json-input.ts";
 import { noteFiltering } from "../verbs/filtered.ts";
 import { checkForm, printResponse, printEach, verbsOf } from "../verbs/verbs.ts";
+import { cleanUpFlags, cleanUpIn } from "./clean-up-flags.ts";
 
 const forms = [
-  "put NAME [CRON] --zone ZONE|--every SECONDS --queue NAME|--workflow NAME [--data DATA] [--missed HOW] [--overlap HOW] [--jitter SECONDS]",
+  "put NAME [CRON] --zone ZONE|--every SECONDS --queue NAME|--workflow NAME [--data DATA] [--missed HOW] [--overlap HOW] [--clean-up|--no-clean-up] [--jitter SECONDS]",
   "get NAME [--next N]",
   "pause NAME",
   "resume NAME",
@@ -30,6 +31,7 @@ const flags = {
     about: "if the last one has not ended: allow (default), skip or replace",
     offers: ["allow", "skip", "replace"],
   },
+  ...cleanUpFlags,
   jitter: { value: "SECONDS", about: "delay each start by a fixed part of this time (0)" },
   next: { value: "N", about: "how many planned times to show (5)" },
   ...alwaysJson,
@@ -45,6 +47,7 @@ export const schedule = command({
   flags,
   notes: `Example: synod schedule put nightly '30 2 * * *' --zone Europe/Berlin --queue reports
 start adds the job or run now, also while the schedule is paused.
+--overlap replace needs --clean-up or --no-clean-up if the workflow has a clean-up.
 ${connectionNotes}`,
   run: async (invocation) =>
     explained(async () => {
@@ -57,11 +60,11 @@ ${connectionNotes}`,
       const named = clientOf(values, verb === "start" ? "same-store" : "never").schedule(name);
       if (verb === "get") return printResponse(await named.get({ next: readInteger("--next", values.next) }));
       if (verb === "pause" || verb === "resume" || verb === "start") return printResponse(await named[verb]());
-      return printResponse(await (verb === "put" ? named.put(settingsOf(cron, values)) : named.delete()));
+      return printResponse(await (verb === "put" ? named.put(settingsOf(cron, invocation)) : named.delete()));
     }),
 });
 
-function settingsOf(cron: string | undefined, values: Invocation<keyof typeof flags>["values"]): ScheduleSettings {
+function settingsOf(cron: string | undefined, { values, switches }: Invocation<keyof typeof flags>): ScheduleSettings {
   const { zone, queue, workflow, missed, overlap } = values;
   const every = readInteger("--every", values.every);
   if ((cron === undefined) === (every === undefined))
@@ -79,6 +82,7 @@ function settingsOf(cron: string | undefined, values: Invocation<keyof typeof fl
     zone,
     missed,
     overlap,
+    cleanUp: cleanUpIn(switches),
     jitter: readInteger("--jitter", values.jitter),
     ...target,
   } as ScheduleSettings;

@@ -42,7 +42,8 @@ class RunWaits {
     if (run?.state !== "running") return [];
     if (run.stopping > 0 || run.follows.length > 0) {
       const whose = run.stopping > 0 ? "its cancelled jobs" : "the jobs of the run that it replaces";
-      return [{ reason: "stopping", message: `The run waits until ${whose} have stopped.` }];
+      const which = run.stopping > 0 ? "" : `, including any clean-up: see ${run.follows.join(", ")}`;
+      return [{ reason: "stopping", message: `The run waits until ${whose} have stopped${which}.` }];
     }
     return (this.#read(pinnedKey(name), readSteps) ?? []).flatMap((step) => {
       const record = this.#read(stepKey(name, step.name), stepForm.read);

@@ -19,9 +19,14 @@ interface Named {
   /** The steps that must be done first. This step's jobs get their results. */
   readonly after: readonly string[];
   readonly condition?: StepCondition;
-  /** J31: the step runs only when the run fails. */
+  /** J31: the step is a clean-up. It runs only when the run fails, or is cancelled with its clean-up. */
   readonly onFailure?: true;
-  /** J99: the step runs only if this other step has done something. With it, `onFailure` is set and `after` has it. */
+  /**
+   * J99: this clean-up also runs if a step that it needs was skipped, or has failed. Each new clean-up that needs a step
+   * has this field. Only workflows of 0.15.0 and earlier lack it, and are skipped as they were then (J109).
+   */
+  readonly runsInDoubt?: true;
+  /** J109: only in workflows of 0.15.0. The step is skipped unless this other step has reported a result. */
   readonly undo?: string;
 }
 
@@ -68,6 +73,8 @@ export interface Workflow {
 }
 
 export const hasEach = (step: StepDefinition): boolean => step.type === "jobs" && step.each !== null;
+
+export const isCleanUp = (step: StepDefinition): boolean => step.onFailure === true;
 
 export const hasOtherwise = (step: StepDefinition): boolean => step.type === "event" && step.otherwise !== undefined;
 

@@ -145,7 +145,8 @@ function sharedFields(run: OpenRun, step: JobStep, finished: readonly Finished[]
       lists.push(field(earlier, embed(step.name, `finished/${earlier}`, json)));
     } else if (!omitted.includes(earlier)) omitted.push(earlier);
   }
-  const failure = { step: run.record.failedStep, message: run.record.error };
+  const { failedStep, error, isCancelled } = run.record;
+  const failure = { step: failedStep, message: error, ...(isCancelled && { cancelled: true }) };
   return [
     field("run", JSON.stringify(runId(run.name))),
     field("step", JSON.stringify(step.name)),

@@ -1,16 +1,16 @@
 /**
- * Advances workflow runs: starts each step whose predecessors are done, and ends the run (SPEC J5, J31, J32, J39). That
+ * Advances workflow runs: starts each step whose predecessors are done, and ends the run (SPEC J5, J31, J32, J39, J107). That
  * happens in the command that ended a job or brought an event. Work beyond its budget is left to a timer (SPEC J7).
  */
 import type { JobWork } from "../queues/work.ts";
-import type { StepDefinition } from "./definition.ts";
+import { isCleanUp, type StepDefinition } from "./definition.ts";
 import { cancelledPartEnded, cancelParts, completeIfFinished, continueJobs, partEnded } from "./job-steps.ts";
 import { OpenRun } from "./open-run.ts";
-import { hasEnded, isActive, isInPhase, isSkipped } from "./readiness.ts";
+import { hasEnded, isActive, isInPhase, isSkipped, omissionOf } from "./readiness.ts";
 import type { RunState } from "./record.ts";
 import { cancelReplacedJobs } from "./replaced-jobs.ts";
 import { retireOldRuns } from "./retention.ts";
-import { followersOf, noteStopped, waitsForStops } from "./stopping.ts";
+import { followersOf, noteStopped, waitsForStops, wakeFollowers } from "./stopping.ts";
 import { continueWaiting } from "./waiting-steps.ts";
 
 /** Advances the runs whose jobs this command has ended. Jobs that a failing run cancels here need no second pass. */
@@ -33,6 +33,7 @@ export function settleParts(work: JobWork): void {
   }
 }
 
+export const cancelError = "the run was cancelled";
 export const deadlineError = (ms: number): string => `the run did not end within its deadline of ${ms / 1000} s`;
 export const stepError = (run: OpenRun, step: string): string => `step ${step}: ${run.step(step).error}`;
 
@@ -62,7 +63,7 @@ export function advance(run: OpenRun): void {
   const times = names.flatMap((name) => run.step(name).wakeAt ?? []).concat(deadline?.at ?? []);
   if (!names.every((name) => hasEnded(run, name)))
     run.change({ wakeAt: times.length === 0 ? null : Math.min(...times) });
-  else if (run.isFailing) endRun(run, "failed", run.record.error);
+  else if (run.isFailing) endCleanUp(run);
   else {
     for (const step of run.definitions) if (step.onFailure === true) run.skipStep(step.name);
     endRun(run, "done", null);
@@ -81,10 +82,27 @@ function completeFinishedSteps(run: OpenRun): boolean {
 }
 
 function continueStep(run: OpenRun, step: StepDefinition): void {
-  if (run.step(step.name).state === "pending" && isSkipped(run, step)) return run.skipStep(step.name);
+  if (run.step(step.name).state === "pending" && isSkipped(run, step)) return skip(run, step);
   run.changeStep(step.name, { state: "running" });
   if (step.type === "jobs") continueJobs(run, step);
   else continueWaiting(run, step);
+}
+
+function skip(run: OpenRun, step: StepDefinition): void {
+  const error = omissionOf(run, step);
+  run.skipStep(step.name);
+  if (error !== null) run.changeStep(step.name, { error });
+}
+
+/** J107: a cancelled run whose clean-up is incomplete ends as failed, because only that state calls an operator. */
+function endCleanUp(run: OpenRun): void {
+  if (!run.record.isCancelled) return endRun(run, "failed", run.record.error);
+  const incomplete = run.definitions.filter(isCleanUp).find(({ name }) => {
+    const { state, skipped, error } = run.step(name);
+    return state === "failed" || (skipped && error !== null);
+  });
+  if (incomplete === undefined) return endRun(run, "cancelled", null);
+  endRun(run, "failed", `${cancelError}, but its clean-up is incomplete: ${stepError(run, incomplete.name)}`);
 }
 
 function stopStep(run: OpenRun, step: StepDefinition): void {
@@ -93,8 +111,8 @@ function stopStep(run: OpenRun, step: StepDefinition): void {
 }
 
 /** Fails the run, after its steps with `onFailure` if it has any. @param failedStep null if the deadline has passed. */
-function fail(run: OpenRun, failedStep: string | null, error: string): void {
-  if (!run.definitions.some((step) => step.onFailure === true)) return endRun(run, "failed", error);
+export function fail(run: OpenRun, failedStep: string | null, error: string): void {
+  if (!run.definitions.some(isCleanUp)) return endRun(run, "failed", error);
   for (const step of run.work.hasRulesOf040 ? run.definitions : []) {
     const { state, open } = run.step(step.name);
     if (step.type === "jobs" && isInPhase(run, step) && state !== "done")
@@ -107,6 +125,7 @@ function fail(run: OpenRun, failedStep: string | null, error: string): void {
 
 /** Ends the run, and cancels its waiting and running jobs in the same command. */
 export function endRun(run: OpenRun, state: Exclude<RunState, "running">, error: string | null): void {
+  if (run.isFailing && run.work.hasRulesOf0160) wakeFollowers(run);
   for (const step of run.definitions) stopStep(run, step);
   run.change({ state, error, endedAt: run.work.now, wakeAt: null });
   retireOldRuns(run.work, run.name.workflow, state);

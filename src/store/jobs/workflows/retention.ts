@@ -6,6 +6,7 @@ import type { ByteString } from "../../../support/brand.ts";
 import { wholeNamespace } from "../storage/order.ts";
 import { digestOf, endOfKeptKey, keepKey } from "../queues/kept-keys.ts";
 import type { JobWork } from "../queues/work.ts";
+import { hasCleanUpBegun } from "./begun-clean-up.ts";
 import { inputName } from "./definition.ts";
 import { contentsOf, runCountsKey, runKey, runOfId, uniqueRunKey, type RunName } from "./keys.ts";
 import { OpenRun } from "./open-run.ts";
@@ -27,8 +28,13 @@ export function retireOldRuns(work: JobWork, workflow: string, state: RunState):
 }
 
 /** J33: true if a new run may take this run's deduplication key, because it was cancelled or is past its retention. */
-export const isKeyFree = ({ work, record }: OpenRun): boolean =>
-  work.hasJobRows && (record.state === "cancelled" || (record.state !== "running" && keptUntil(record) <= work.now));
+export function isKeyFree(run: OpenRun): boolean {
+  const { work, record } = run;
+  if (!work.hasJobRows || record.state === "running") return false;
+  if (keptUntil(record) <= work.now) return true;
+  // A repeated request would ship the refunded order, because the bank ignores a second payment with its key.
+  return record.state === "cancelled" && !(work.hasRulesOf0160 && hasCleanUpBegun(run));
+}
 
 function retire(work: JobWork, name: RunName | null): void {
   // Skips a run that this command has changed, because `keysAfter` would miss its new keys.

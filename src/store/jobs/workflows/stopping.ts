@@ -1,6 +1,7 @@
 /**
  * Keeps track of the jobs that a workflow run has cancelled and that still run. Until they have ended, neither the run
- * nor a run that replaces it starts a step (SPEC J39). The queue ends such a job within one lease.
+ * nor a run that replaces it starts a step (SPEC J39). The queue ends such a job within one lease. A run also waits for
+ * the clean-up of the run that it replaces (J108).
  */
 import { abort, cancel } from "../queues/attempts.ts";
 import type { JobName } from "../storage/keys.ts";
@@ -43,7 +44,10 @@ export function noteStopped(run: OpenRun, job: JobName): boolean {
 }
 
 const stillStopping = (work: JobWork, ids: readonly string[]): readonly string[] =>
-  ids.filter((id) => (OpenRun.withId(work, id)?.record.stopping ?? 0) > 0);
+  ids.filter((id) => {
+    const run = OpenRun.withId(work, id);
+    return run !== null && (run.record.stopping > 0 || (work.hasRulesOf0160 && run.isFailing));
+  });
 
 /** Forgets the replaced runs that have stopped. @returns true if the run must not start or continue a step yet. */
 export function waitsForStops(run: OpenRun): boolean {
@@ -59,3 +63,8 @@ export function runsToFollow(work: JobWork, replaced: readonly OpenRun[]): reado
 
 export const followersOf = ({ work, name }: OpenRun): readonly string[] =>
   work.order.page(runId(name), "followers", { after: null, limit: Infinity }).map((follower) => follower.name);
+
+/** Called when the run's clean-up ends. A timer continues the followers, so that one command advances no chain of runs. */
+export function wakeFollowers(run: OpenRun): void {
+  for (const id of followersOf(run)) OpenRun.withId(run.work, id)?.change({ wakeAt: run.work.now });
+}

@@ -1,6 +1,6 @@
 /**
- * Decides whether the retry of a run would keep a step that a clean-up has undone (SPEC J104). Such a run would end as done
- * without that step's work, such as a trip without its flight. Called only by `runs.ts`. Deterministic (SPEC L3).
+ * The rule of semantics 11 for retries (SPEC J109): it guesses whether a retry would keep a step that a clean-up has undone.
+ * It serves only the logs of 0.15.0, and a log whose regions are not all upgraded. Deterministic (SPEC L3).
  */
 import { needsOf, type StepDefinition } from "./definition.ts";
 import type { OpenRun } from "./open-run.ts";

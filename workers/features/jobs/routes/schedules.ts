@@ -40,6 +40,7 @@ import {
   setCommandIn,
   scheduleToJson,
   settingsToJson,
+  undecidedText,
 } from "./schedule-json.ts";
 import { noWorkflow } from "./workflows.ts";
 import { lookingUp, onName } from "../../../../src/tokens/needs.ts";
@@ -387,6 +388,7 @@ async function set(call: Call<typeof setRoute>): Responds<typeof setRoute> {
     "",
     body.bytes,
   );
+  if (verdict === "undecided") throw new Problem("invalid-body", undecidedText(target.name), { headers });
   await awaitMajorityApplied(context);
   const paused = state?.paused ?? false;
   const preview = previewOf(settings.cron, settings.zone, settledTo, null, paused ? 0 : previewedTimes);

@@ -5,7 +5,7 @@
 import type * as v from "valibot";
 import type { ScheduleCommand } from "../../../../../src/store/jobs/schedules/commands.ts";
 import { isQueueName } from "../../../../../src/store/jobs/storage/keys.ts";
-import { workflowText, type Workflow } from "../../../../../src/store/jobs/workflows/definition.ts";
+import { isCleanUp, workflowText, type Workflow } from "../../../../../src/store/jobs/workflows/definition.ts";
 import { utf8Length } from "../../../../../src/support/bytes.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { isDoctorNamespace } from "../../../../../src/support/names/doctor-namespace.ts";
@@ -14,7 +14,7 @@ import type { HandlerSource } from "../../../../adapters/port.ts";
 import type { RequestContext } from "../../../../context.ts";
 import { faultText, readBy } from "../../../../http/bodies/field-faults.ts";
 import { declaredBy } from "../../declarations.ts";
-import { scheduleSchema, setCommandIn } from "../schedule-json.ts";
+import { scheduleSchema, setCommandIn, undecidedText } from "../schedule-json.ts";
 import { workflowIn, workflowSchema } from "../workflow-json.ts";
 
 export interface Plans {
@@ -61,8 +61,13 @@ export async function plansOf(
     return workflow;
   });
   const schedules = validated("schedules", scheduleSchema, (sent, name) => {
-    if (sent.run !== undefined && typeof workflows.get(sent.run.workflow) !== "object")
-      throw new Error(`run.workflow: no valid workflow ${sent.run.workflow} is declared`);
+    if (sent.run !== undefined) {
+      const workflow = workflows.get(sent.run.workflow);
+      if (typeof workflow !== "object")
+        throw new Error(`run.workflow: no valid workflow ${sent.run.workflow} is declared`);
+      if (sent.overlap === "replace" && sent.cleanUp === undefined && workflow.steps.some(isCleanUp))
+        throw new Error(undecidedText(sent.run.workflow));
+    }
     return setCommandIn(name, sent, clock());
   });
   return { workflows, schedules, isComplete: !answers.includes(null) };
