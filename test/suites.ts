@@ -98,6 +98,7 @@ const gate = [
   ...filesOf("{linearizability,model,property,time}", ["*"]),
   ...filesOf("sim", [
     "backups/scheduled",
+    "bank/bank",
     "cost/{awake,strangers}",
     "drills/drills",
     "gray/{far-leader,log-time,recent-reads,revocations,sale,slow-tokens}",
