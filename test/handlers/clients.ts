@@ -85,7 +85,7 @@ async function order(actor: Actor, how: "failure" | "deadline" | "cancel"): Prom
   );
   await actor.sleep(rng.between(300, 1_500));
   if (run === null) return;
-  if (how === "cancel") noteIf(actor, "run-cancelled", (await orNull(run.cancel())) !== null);
+  if (how === "cancel") noteIf(actor, "run-cancelled", (await orNull(run.cancel({ cleanUp: false }))) !== null);
   else await orNull(run.get({ wait: 3 }));
   if (key !== undefined && rng.chance(0.5)) {
     const successor = await orNull(synod.workflow(workflow).start({ key, charge, reserve }, { key }));

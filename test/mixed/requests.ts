@@ -28,10 +28,12 @@ export const furtherRequests: Readonly<Record<string, Requests>> = {
  * By part: requests that need newer semantics than the last release has. Over its objects, the last response must be
  * 503 `unknown-semantics`. An entry also covers the parts below its own. After a release, move it to `furtherRequests`.
  */
-export const newerRequests: Readonly<Record<string, Requests>> = {};
+export const newerRequests: Readonly<Record<string, Requests>> = { "write.jobs.run.cleanUp": cancelWithCleanUp };
 
 /** Like `newerRequests`, but only some values of their parts are new. So other requests must still send these parts. */
-export const newerValues: Readonly<Record<string, Requests>> = {};
+export const newerValues: Readonly<Record<string, Requests>> = {
+  "write.jobs.schedule.set.settings": scheduleWithCleanUp,
+};
 
 /** By part: why no request sends it. An entry also covers the parts below its own. */
 export const notSent: Readonly<Record<string, string>> = {
@@ -50,6 +52,7 @@ export const notSent: Readonly<Record<string, string>> = {
 /** By part: why it is still decoded, although the current gateway does not send it. */
 export const noLongerSent: Readonly<Record<string, string>> = {
   "write.jobs.schedule.set.extended": "stored logs have it",
+  "write.jobs.run.defineWithUndo": "the logs of 0.15.0 have it",
 };
 
 export const holderRules = (ns: string): readonly object[] => [
@@ -147,10 +150,24 @@ async function jobs(client: Client, holder: Headers): Promise<void> {
   await client.send("wait for a job", "POST /queues/own-empty/claims", { wait: 1 }, holder);
 }
 
+const saga = { steps: { book: { queue: "book" }, cancel: { queue: "cancel", onFailure: true, after: ["book"] } } };
+
+async function cancelWithCleanUp(client: Client): Promise<void> {
+  await client.send("store a saga", "PUT /workflows/trip", saga);
+  const run = `/runs/${textIn((await client.send("start", "POST /workflows/trip/runs", {})).body, "id")}`;
+  await client.send("cancel without the clean-up", `DELETE ${run}?clean-up=false`);
+  await client.send("clean up", `DELETE ${run}?clean-up=true`);
+}
+
+async function scheduleWithCleanUp(client: Client): Promise<void> {
+  await client.send("store a saga", "PUT /workflows/trip", saga);
+  const yearly = { cron: "@yearly", zone: "UTC", overlap: "replace", cleanUp: true, run: { workflow: "trip" } };
+  await client.send("set a schedule", "PUT /schedules/yearly", yearly);
+}
+
 async function conditions(client: Client): Promise<void> {
-  const steps = { book: { queue: "book" }, cancel: { queue: "cancel", undo: "book" } };
-  await client.send("store a workflow with undo", "PUT /workflows/trip", { steps });
-  await client.send("store a workflow", "PUT /workflows/walk", { steps: { book: steps.book } });
+  await client.send("store a saga", "PUT /workflows/trip", saga);
+  await client.send("store a workflow", "PUT /workflows/walk", { steps: { book: saga.steps.book } });
   const run = `/runs/${textIn((await client.send("start", "POST /workflows/walk/runs", {})).body, "id")}`;
   await client.send("cancel", `DELETE ${run}`);
   const ifEndedAt = numberIn((await client.send("read", `GET ${run}`)).body, "endedAt");

@@ -102,6 +102,7 @@ it("step 1 pauses the queues and schedules of an app with data", async () => {
   });
 
   // These entries come last, because `wrangler dev` warns of a cron.
+  replace("wrangler.jsonc", /"triggers": .*\n/, "");
   write(app, { "wrangler.jsonc": withEntries(read("wrangler.jsonc"), backupEntries) });
   await type(firstDeploymentOf(deployingPage));
   expect(api.uploads.at(-1)?.bindings).toContain("BACKUPS");

@@ -43,11 +43,6 @@ async function startBank(lostResponses: number) {
   let requests = 0;
   const server = createServer((request, response) => {
     void json(request).then((order) => {
-      if (request.url === "/refunds") {
-        payments.delete((order as { readonly payment: string }).payment);
-        response.end();
-        return;
-      }
       requests += 1;
       const key = request.headers["idempotency-key"] ?? requests;
       if (!payments.has(key)) payments.set(key, order);
@@ -115,27 +110,30 @@ describe.each([
   });
 });
 
-const saga = fragmentOf("workflows", "/refunds");
-const sagaWithUndo = saga.replace("onFailure: true", 'undo: "charge"');
+/** The bank and the warehouse of the guide's saga. The response to each request in `lost` never arrives. */
+async function startServices(lost: string) {
+  const done = new Set<string | undefined>();
+  const server = createServer(({ method, url: path }, response) => {
+    if (method === "PUT") done.add(path);
+    else done.delete(path);
+    if (`${method} ${path}` === lost) response.destroy();
+    else response.end();
+  });
+  const { url: address, stop } = await served(server);
+  onTestFinished(stop);
+  return { env: { BANK_URL: address, WAREHOUSE_URL: address }, done };
+}
 
 it.each([
-  { title: "the guide's saga refunds a charge whose responses were all lost", code: saga, lost: 3, paid: [] },
-  { title: "the guide's saga refunds a charge if shipping fails", code: saga, lost: 0, paid: [] },
-  {
-    title: "a saga with undo keeps a charge whose responses were all lost",
-    code: sagaWithUndo,
-    lost: 3,
-    paid: [order],
-  },
-])("$title", async ({ code, lost, paid }) => {
-  const bank = await startBank(lost);
-  const ship = 'synod.work("ship", () => new Response(null, { status: 422 }));';
-  const { synod } = await startApp(payment + step + ship + code, bank.env);
-  await synod.queue("charge").update({ backoff: { delay: 0 } });
+  ["nothing", "done", ["/payments/7", "/parcels/7"]],
+  ["PUT /payments/7", "failed", []],
+  ["PUT /parcels/7", "failed", []],
+])("if the responses to %s are lost, the guide's saga is %s, and leaves %j", async (lost, state, left) => {
+  const services = await startServices(lost);
+  const { synod } = await startApp(fragmentOf("workflows", "/parcels"), services.env);
+  for (const queue of ["charge", "ship"]) await synod.queue(queue).update({ backoff: { delay: 0 } });
   const started = await synod.workflow("purchase").start(order);
-  expect((await started.ended()).state).toBe("failed");
-  expect(bank.requests()).toBe(Math.max(lost, 1));
-  expect(bank.paid()).toEqual(paid);
+  expect([(await started.ended()).state, [...services.done]]).toEqual([state, left]);
 });
 
 it("the guide's fan-out sums more results than a job's data holds", async () => {
@@ -144,12 +142,11 @@ it("the guide's fan-out sums more results than a job's data holds", async () => 
   expect((await started.ended()).steps["sum"]?.result).toBe(2002);
 });
 
-it("a clean-up step without each learns what a step has finished before it failed", async () => {
+it("a clean-up step learns what a step has finished before it failed", async () => {
   const synod = new Synod(`${url()}/ns/seats`);
   onTestFinished(() => synod.close());
   await synod.workflow("seats").put({
     reserve: { queue: "seats", each: "input", concurrency: 1, attempts: 1 },
-    releaseEach: { queue: "seats", onFailure: true, each: "reserve" },
     release: { queue: "seats", onFailure: true, after: ["reserve"] },
   });
   const worker = synod.work<StepData>("seats", { onFailure: () => undefined }, ({ data }) => {
@@ -159,6 +156,5 @@ it("a clean-up step without each learns what a step has finished before it faile
   const started = await synod.workflow("seats").start(["free", "taken"]);
   const { steps } = await started.ended();
   await worker.stop();
-  expect(steps["releaseEach"]?.skipped).toBe(true);
   expect(steps["release"]?.result).toEqual([{ index: 0, result: "free" }]);
 });

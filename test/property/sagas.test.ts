@@ -20,7 +20,8 @@ const anyRounds = fc.array(fc.record({ failing: anyName, from: fc.option(anyName
   maxLength: 5,
 });
 
-it("[J104] a run that is done after its retries has no undone step", async () => {
+// A log with semantics 11 accepts a retry that repeats the undone steps. From 12 on, no such run becomes done.
+it.for([11, 12])("[J104] [J109] under semantics %d, a run that is done has no undone step", async (semantics) => {
   const seen = { refused: 0, repaired: 0 };
   const property = fc.property(anySaga, anyRounds, (saga, rounds) => {
     const steps: Record<string, object> = {};
@@ -30,7 +31,7 @@ it("[J104] a run that is done after its retries has no undone step", async () =>
       const cleanUp = { undo: { undo: name }, if: { if: name }, after: { after: [name] } };
       if (naming !== null) steps[`undo-${name}`] = { queue, onFailure: true, ...cleanUp[naming] };
     }
-    const flows = new Flows().define(steps);
+    const flows = new Flows().upgrade(semantics).defineAs0150(steps);
     const run = flows.start();
 
     const effects = new Set<string>();
@@ -55,5 +56,5 @@ it("[J104] a run that is done after its retries has no undone step", async () =>
     if (wasUndone) seen.repaired += 1;
   });
   await fc.assert(property, { numRuns: 150 });
-  expect(Object.values(seen)).not.toContain(0);
+  expect([seen.refused > 0, seen.repaired > 0]).toEqual([true, semantics === 11]);
 });

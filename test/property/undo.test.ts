@@ -1,5 +1,5 @@
 /**
- * Random sagas in which each step has a clean-up with `undo`. Workers finish and fail the jobs in a random order, and return
+ * Random sagas of 0.15.0, in which each step has a clean-up with `undo`. Workers finish and fail the jobs in a random order, and return
  * any value. Clients cancel and retry the run. After a failure, exactly the steps that have done something are undone.
  */
 import * as fc from "fast-check";
@@ -19,7 +19,7 @@ const shape = fc.record({
 const kinds = ["claim", "claim", "done", "done", "done", "cancel and retry"] as const;
 const actions = fc.array(fc.tuple(fc.constantFrom(...kinds), fc.nat(20)), { maxLength: 14, size: "max" });
 
-test("[J99] a step with undo runs exactly if the run fails and its step has a done job", async () => {
+test("[J109] a step with undo runs exactly if the run fails and its step has a done job", async () => {
   const seen = new Set<string>();
   const shapes = fc.array(shape, { minLength: 1, maxLength: 4 });
   const property = fc.property(shapes, actions, fc.boolean(), (steps, todo, failsByDeadline) => {
@@ -32,7 +32,7 @@ test("[J99] a step with undo runs exactly if the run fails and its step has a do
       ];
     });
     // The run cannot end without the event.
-    const flows = new Flows({ limits: smallLimits }).define(
+    const flows = new Flows({ limits: smallLimits }).defineAs0150(
       { ...Object.fromEntries(definitions), end: { event: "e" } },
       20,
     );
@@ -68,7 +68,7 @@ test("[J99] a step with undo runs exactly if the run fails and its step has a do
       undone.push(task.step.slice(2));
       return done();
     });
-    expect(undone.toSorted(), "[J99] the undone steps").toEqual([...worked].toSorted());
+    expect(undone.toSorted(), "[J109] the undone steps").toEqual([...worked].toSorted());
     expect(flows.run(run)?.state).toBe("failed");
     for (const name of worked) seen.add(flows.step(run, name).state === "done" ? "done" : "interrupted");
     if (worked.size < steps.length) seen.add("nothing to undo");

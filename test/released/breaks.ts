@@ -2,7 +2,7 @@
  * The intended breaks that the checks of the last release meet. Each belongs to a row of the changelog's table of breaks,
  * which `test/unit/released/breaks.test.ts` checks. A row that no check meets needs no entry. A new release empties this list.
  */
-import { everyRequest, gone, type Correction } from "./correct.ts";
+import { everyRequest, gone, refusedRetry, type Correction } from "./correct.ts";
 
 /** A step that a user of the last release must take. `test:compatibility` takes it in that release's file, which must then work. */
 export interface Edit {
@@ -25,6 +25,11 @@ export interface Break {
 
 export const breaks: readonly Break[] = [
   { row: "`Synod-Stack-Limit`", responses: [{ request: everyRequest, now: { "headers.synod-stack-limit": gone } }] },
+  { row: "A step with `undo`", responses: [{ request: "undo: workflow", now: { "body.steps.cancel.undo": gone } }] },
+  {
+    row: "after a clean-up has begun",
+    responses: [{ request: "undo: retry from the undone step", now: refusedRetry }],
+  },
 ];
 
 export const changedResponses: readonly Correction[] = breaks.flatMap(({ responses = [] }) => responses);

@@ -31,6 +31,16 @@ export const invalidBody: Correction["now"] = {
   },
 };
 
+/** In a correction: the retry of a failed run is now refused. */
+export const refusedRetry: Correction["now"] = {
+  status: 409,
+  headers: "~object",
+  body: {
+    ...{ type: "urn:synod:problem:run-conflict", title: "~string", status: 409, detail: "~string" },
+    ...{ code: "run-conflict", retryable: false, outcome: "not-applied", state: "failed" },
+  },
+};
+
 export const correctionsOf = (release: Release, all: readonly Correction[]): readonly Correction[] =>
   all.filter(({ version = release }) => version === release);
 

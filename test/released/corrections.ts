@@ -2,7 +2,7 @@
  * Responses about the stored data of a release that differ from what that release answered. They last as long as its
  * data. `released-data.test.ts` prints a ready entry for each difference. `breaks.ts` has the responses of the API.
  */
-import { everyRequest, gone, invalidBody, type Correction } from "./correct.ts";
+import { everyRequest, gone, invalidBody, refusedRetry, type Correction } from "./correct.ts";
 
 export const corrections: readonly (Correction & { readonly reason: string })[] = [
   {
@@ -30,6 +30,11 @@ export const corrections: readonly (Correction & { readonly reason: string })[] 
     request: `${set}: sharedToken, remove the mark`,
     now: invalidBody,
     reason: "no request sets or removes the mark `shared`, which goes on protecting its token",
+  })),
+  ...["all-killed", "all-backup"].map((set) => ({
+    request: `${set}: undo, retry from the undone step`,
+    now: refusedRetry,
+    reason: "a bank ignores a repeated charge, so each retry after a clean-up needs `force`",
   })),
   ...["kinds: status", "kinds: status of a trimmed log"].map((request) => ({
     version: "0.3.0" as const,

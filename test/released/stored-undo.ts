@@ -27,7 +27,8 @@ export async function writeUndo(client: Client): Promise<Json> {
   const steps = {
     book: { queue: "book" },
     pay: { queue: "pay", after: ["book"] },
-    cancel: { queue: "cancel", undo: "book" },
+    // The recordings of 0.15.0 have `undo: "book"` instead.
+    cancel: { queue: "cancel", onFailure: true, after: ["book"] },
   };
   await client.send("define", "PUT /workflows/trip", { steps });
   const { body } = await client.send("start", "POST /workflows/trip/runs", {});

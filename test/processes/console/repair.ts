@@ -83,7 +83,7 @@ it("demands a step for the retry after a clean-up, and says what each choice doe
   const id = await startRun(fixture, {
     charge: { queue: "charge" },
     ship: { queue: "ship", after: ["charge"], attempts: 1 },
-    refund: { queue: "refund", onFailure: true, if: "charge" },
+    refund: { queue: "refund", onFailure: true },
   });
   await finish(fixture, "charge", { done: "R-1" });
   await finish(fixture, "ship", { failed: { message: "no stock" } });
@@ -91,25 +91,50 @@ it("demands a step for the retry after a clean-up, and says what each choice doe
   await show(`runs/${id}`);
   await button("Retry run").click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByText("The clean-up has run: refund").waitFor();
+  await dialog.getByText("The clean-up has begun: refund").waitFor();
   await button("Retry run", dialog).click();
 
   const choose = async (label: string) => dialog.getByLabel("Retry from").selectOption({ label });
   await choose("Where the run stopped");
-  await dialog.getByText("this retry does not repeat: charge.").waitFor();
+  await dialog.getByText("This retry could ship a refunded order.").waitFor();
   expect(await violationsOf(page)).toEqual([]);
-  await choose("The clean-up step refund");
-  await dialog.getByText("done: refund. The run then ends as failed.").waitFor();
   await choose("The start of charge");
   await dialog.getByText("done: charge, ship.").waitFor();
-  expect(await dialog.innerText()).not.toContain("does not repeat");
+  expect(await dialog.innerText()).toContain("Retry anyway");
+  await choose("The clean-up step refund");
+  await dialog.getByText("done: refund. Only clean-up steps run.").waitFor();
+  expect(await dialog.innerText()).not.toContain("Retry anyway");
   await button("Retry run", dialog).click();
   await dialog.waitFor({ state: "detached" });
-  expect(writesOf(fixture)).toEqual(['{"from":"charge"}']);
-  expect((await synod.run(id).get()).steps).toMatchObject({ charge: { state: "running" }, ship: { state: "pending" } });
+  expect(writesOf(fixture)).toEqual(['{"from":"refund"}']);
+  expect((await synod.run(id).get()).steps).toMatchObject({ charge: { state: "done" }, refund: { state: "running" } });
 });
 
-it("[J104] retries without the undone step only if the box is ticked", async () => {
+it("[J107] has a button for each way to cancel a run with a clean-up, and starts that later", async () => {
+  const fixture = await createFixture();
+  const { synod, page, show, button } = fixture;
+  const steps = { charge: { queue: "charge" }, refund: { queue: "refund", onFailure: true } };
+  const press = async (label: string, id: string): Promise<readonly unknown[]> => {
+    const dialog = page.getByRole("dialog");
+    await button(label).click();
+    await button(label, dialog).click();
+    await dialog.waitFor({ state: "detached" });
+    const run = await synod.run(id).get();
+    return [run.state, run.steps["refund"]?.state];
+  };
+
+  const first = await startRun(fixture, steps);
+  await show(`runs/${first}`);
+  expect(await press("Cancel without clean-up", first)).toEqual(["cancelled", "pending"]);
+  expect(await press("Clean up", first)).toEqual(["running", "running"]);
+  expect(await press("Stop the clean-up", first)).toEqual(["cancelled", "cancelled"]);
+
+  const second = await startRun(fixture, steps);
+  await show(`runs/${second}`);
+  expect(await press("Cancel and clean up", second)).toEqual(["running", "running"]);
+});
+
+it("[J104] retries the other steps only if the box is ticked", async () => {
   const fixture = await createFixture();
   const { page, show, button } = fixture;
   const id = await startRun(fixture, {

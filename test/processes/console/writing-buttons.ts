@@ -120,7 +120,7 @@ export const writingButtons: readonly WritingButton[] = [
   { file: "jobs/schedules.tsx", label: "Pause schedule", kind: "direct", prepare: schedule(false) },
   { file: "jobs/schedules.tsx", label: "Resume schedule", kind: "direct", prepare: schedule(true) },
   { file: "jobs/start-now.tsx", label: "Start now", kind: "dialog", prepare: schedule(false) },
-  { file: "jobs/run.tsx", label: "Cancel run", kind: "dialog", prepare: run({ queue: "ship" }) },
+  { file: "jobs/cancel-run.tsx", label: "Cancel run", kind: "dialog", prepare: run({ queue: "ship" }) },
   { file: "jobs/retry-run.tsx", label: "Retry run", kind: "dialog", prepare: run({ queue: "ship" }, true) },
   {
     file: "jobs/send-event.tsx",

@@ -105,10 +105,13 @@ it("[J62] a new queue and a new schedule run although the first region fails aft
   await strict.set({ hung: [] });
 });
 
-it("[J65] synod doctor names a wrong schedule of the new code", async () => {
+it("[J65] synod doctor and /monitor fail for a wrong schedule of the new code", async () => {
   await strict.set({ versions: { "*": "new" } });
   const { child, ended } = doctor.start(["--url", strict.url]);
   // The later checks take seconds.
   child.stdout?.on("data", (bytes: Buffer) => String(bytes).includes("data-centres") && child.kill("SIGKILL"));
-  expect((await ended).stdout).toMatch(/^warning +namespaces +in default: Jobs declares schedules\.short, .*cron/m);
+  expect((await ended).stdout).toMatch(/^failed +namespaces +in default: Jobs declares schedules\.short, .*cron/im);
+
+  const response = await fetch(`${strict.url}/monitor`);
+  expect([response.status, await response.text()]).toEqual([503, expect.stringContaining("schedules.short")]);
 });

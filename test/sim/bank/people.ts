@@ -35,7 +35,7 @@ export async function shop({ world, rng }: Town, { synod, process }: Program, or
   if (habit !== "keeps") {
     await process.sleep(rng.between(0, rng.pick([1_000, 12_000])));
     const refusal = await refusalOf(run.cancel());
-    if (!/cleanUp: true .* cleanUp: false/.test(refusal?.message ?? ""))
+    if (refusal?.code !== "invalid-argument" || !/cleanUp: true .* cleanUp: false/.test(refusal.message))
       throw new Error(`[J107] a cancel without a choice was not refused: ${refusal?.message}`);
 
     const { state } = await run.cancel({ cleanUp: habit === "cancels" });
@@ -104,7 +104,7 @@ export class Operator {
     if (advice === undefined || advice.includes("the run is done")) return;
     if (advice.includes("wait for its end")) return this.#retry(run, from);
 
-    const step = /--from (\S+)/.exec(advice)?.[1];
+    const step = /`--from (\S+)`/.exec(advice)?.[1];
     if (step !== undefined) {
       world.count("refusal-names-clean-up");
       return this.#retry(run, step);

@@ -38,7 +38,10 @@ export async function runShop(seed: number, isPushed: boolean): Promise<Readonly
   };
   const play = async (name: string, main: (program: Program) => Promise<unknown>): Promise<void> => {
     let isOver = false;
-    town.start(name, async (program) => void (await main(program).then(() => (isOver = true))));
+    town.start(name, async (program) => {
+      await main(program);
+      isOver = true;
+    });
     await passUntil(() => isOver);
   };
 

@@ -21,8 +21,7 @@ function definition(version: number): Sent {
     review: { event: "approved", within: 30 },
     [mergeOf(version)]: { queue, after: ["encode", "rest", "review"] },
     extra: { queue, if: "split.wrote" },
-    discard: { queue, undo: "encode" },
-    // `split` is never skipped, so neither is this step.
+    discard: { queue, onFailure: true, after: ["encode"] },
     clean: { queue, onFailure: true, after: ["split", "discard"] },
   };
   return { method: "PUT", path: "/workflows/film", body: { steps, deadline: deadlineSeconds } };
@@ -74,7 +73,7 @@ export async function startRuns(api: ApiDriver, client: string): Promise<void> {
     await api.pause(rng.between(1_000, 12_000));
     if (ids.length === 0) continue;
     if (rng.chance(0.9)) await send("POST", `/runs/${ids.at(-1)}/events/approved`, {});
-    if (rng.chance(0.2)) await send("DELETE", `/runs/${ids.at(-1)}`);
+    if (rng.chance(0.2)) await send("DELETE", `/runs/${ids.at(-1)}?clean-up=false`);
     if (rng.chance(0.5)) await send("POST", `/runs/${rng.pick(ids)}/retry`, {});
   }
 }
@@ -90,7 +89,7 @@ export async function repairRuns(api: ApiDriver, client: string): Promise<void> 
       await api.pause(rng.between(100, 1_500));
       if (typeof id !== "string") break;
       await send("POST", `/runs/${id}/events/approved`, {});
-      if (rng.chance(0.4) && (await send("DELETE", `/runs/${id}`))["state"] === "done") break;
+      if (rng.chance(0.4) && (await send("DELETE", `/runs/${id}?clean-up=false`))["state"] === "done") break;
       await send("POST", `/runs/${id}/retry`, { force: true });
     }
   }

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { exercise } from "../exercise.ts";
 import { keepsFewJobs } from "./kept-keys.ts";
 
-const happened = ["job-key-kept", "job-follow-up-dead", "run-undone", "run-had-nothing-to-undo"];
+const happened = ["job-key-kept", "job-follow-up-dead", "run-failure-checked"];
 
 it("[J98] [J99] [J100] hold while workers, regions and clocks fail", async () => {
   // The regions change with the seed 9, and one is upgraded with the seed 5.

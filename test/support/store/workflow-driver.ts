@@ -4,7 +4,7 @@ import { dataKey } from "../../../src/store/jobs/storage/keys.ts";
 import { storedText } from "../../../src/store/jobs/storage/record.ts";
 import type { NewRun, RunResult, RunCommand } from "../../../src/store/jobs/workflows/commands.ts";
 import { defineCommand } from "../../../src/store/jobs/workflows/commands.ts";
-import { workflowText } from "../../../src/store/jobs/workflows/definition.ts";
+import { workflowText, type Workflow } from "../../../src/store/jobs/workflows/definition.ts";
 import { contentsOf, runKey, stepKey, workflowKey, type RunName } from "../../../src/store/jobs/workflows/keys.ts";
 import { runForm, stepForm, type RunRecord, type StepRecord } from "../../../src/store/jobs/workflows/record.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
@@ -34,7 +34,25 @@ export interface Task {
 
 export class Flows extends Jobs {
   define(steps: object, deadline?: number): this {
-    const definition = workflowIn(v.parse(workflowSchema, { steps, deadline }));
+    return this.#define(workflowIn(v.parse(workflowSchema, { steps, deadline })));
+  }
+
+  /** Stores a workflow as 0.15.0 did, also with the clean-ups that a new definition cannot have. */
+  defineAs0150(steps: object, deadline?: number): this {
+    const sent = steps as Readonly<Record<string, { onFailure?: boolean; undo?: string; after?: string[] }>>;
+    const ordinary = Object.entries(sent).map(([name, { undo, after = [], ...step }]) => [
+      name,
+      { ...step, onFailure: false, after: after.concat(undo ?? []) },
+    ]);
+    const plain = workflowIn(v.parse(workflowSchema, { steps: Object.fromEntries(ordinary) as object, deadline }));
+    const stored = plain.steps.map((step) => {
+      const { undo, onFailure = undo !== undefined } = sent[step.name] ?? {};
+      return { ...step, ...(onFailure && { onFailure }), ...(undo !== undefined && { undo }) };
+    });
+    return this.#define({ ...plain, steps: stored });
+  }
+
+  #define(definition: Workflow): this {
     const text = workflowText(definition);
     const put = {
       key: workflowKey(workflow),
@@ -42,8 +60,9 @@ export class Flows extends Jobs {
       condition: { type: "always" },
       keepIfEqual: true,
     } as const;
+    if (definition.steps.some(({ undo }) => undo !== undefined)) this.send({ type: "defineWithUndo", workflow, text });
     // A log below semantics 4 has no command `define`.
-    if (this.semantics >= logSemantics.jobRows) this.send(defineCommand(workflow, definition));
+    else if (this.semantics >= logSemantics.jobRows) this.send(defineCommand(workflow, definition));
     else this.one({ type: "put", ...put });
     return this;
   }

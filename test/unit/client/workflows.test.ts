@@ -22,6 +22,8 @@ test.each<[string, (synod: Synod) => Promise<unknown>, unknown]>([
   ["POST /runs/w:1-0/retry", async (synod) => synod.run("w:1-0").retry({ from: "only" }), { from: "only" }],
   ["POST /runs/w:1-0/retry", async (synod) => synod.run("w:1-0").retry({ force: true }), { force: true }],
   ["DELETE /runs/w:1-0", async (synod) => synod.run("w:1-0").cancel(), undefined],
+  ["DELETE /runs/w:1-0?clean-up=true", async (synod) => synod.run("w:1-0").cancel({ cleanUp: true }), undefined],
+  ["DELETE /runs/w:1-0?clean-up=false", async (synod) => synod.run("w:1-0").cancel({ cleanUp: false }), undefined],
   ["PUT /schedules/s", async (synod) => synod.schedule("s").put(every), every],
   ["POST /schedules/s/pause", async (synod) => synod.schedule("s").pause(), undefined],
   ["POST /schedules/s/resume", async (synod) => synod.schedule("s").resume(), undefined],

@@ -8,7 +8,7 @@ const definition = {
   reserve: { queue, each: "list" },
   list: { queue },
   audit: { queue },
-  refund: { queue, onFailure: true, if: "charge" },
+  refund: { queue, onFailure: true },
 } as const;
 const done = { state: "done", jobs: { open: 0, done: 1, failed: 0 } } as const;
 
@@ -17,9 +17,10 @@ it("names the steps that depend on the chosen step through others", () => {
 });
 
 it.each([
-  [{ state: "failed" }, ["charge"]],
-  [{ state: "pending" }, []],
-  [{ state: "done", skipped: true }, []],
-] as const)("after the clean-up step %o, warns that %j may be undone", (refund, undone) => {
-  expect(planOfRetry({ definition, steps: { charge: done, refund } }, null).undone).toEqual(undone);
+  [{ state: "failed" }, [true, true, false]],
+  [{ state: "pending" }, [false, false, false]],
+  [{ state: "done", skipped: true }, [false, false, false]],
+] as const)("[J104] after the clean-up step %o, the retries need force: %j", (refund, expected) => {
+  const run = { definition, steps: { charge: done, refund } };
+  expect([null, "list", "refund"].map((from) => planOfRetry(run, from).needsForce)).toEqual(expected);
 });

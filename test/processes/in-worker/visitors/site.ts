@@ -32,6 +32,8 @@ export interface Site {
   readonly visit: (path: string) => Promise<unknown>;
   /** A visitor who can leave. Resolves when its POST request is sent. */
   readonly request: (path: string, body?: string) => Promise<OpenRequest>;
+  /** Runs the app's cron trigger. @returns its outcome. */
+  readonly cron: () => Promise<string>;
   readonly stop: () => Promise<void>;
 }
 
@@ -103,6 +105,7 @@ export async function startSite(entry: string, arrangement: Arrangement): Promis
     url: url.origin,
     visit: async (path) => (await fetch(new URL(path, url), { method: "POST" })).json(),
     request: async (path, body = "") => openRequest(url, path, body),
+    cron: async () => (await (await miniflare.getWorker("app")).scheduled({})).outcome,
     stop: async () => miniflare.dispose(),
   };
 }

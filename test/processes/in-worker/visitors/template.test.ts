@@ -1,5 +1,5 @@
 /** The project of `synod init` lets every route finish, also one that takes no lock. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -33,4 +33,17 @@ it("a new route of the template finishes after its visitor has left", async () =
   await expect.poll(step).toBe("1");
   leave();
   await expect.poll(step, { timeout: 25_000 }).toBe("2");
+});
+
+it("[J62] the template's cron trigger stores its schedule, although nobody has visited", async () => {
+  expect(readFileSync(join(template, "../../wrangler.jsonc"), "utf8")).toMatch(/"triggers": \{ "crons": \["/);
+  const site = await startSite(template, "embedded");
+  onTestFinished(site.stop);
+  // Unlike a request about schedules, this one stores none.
+  const hasData = async (): Promise<boolean> =>
+    Number((await fetch(`${site.url}/synod/kv`)).headers.get("synod-revision")) > 1;
+
+  expect(await hasData()).toBe(false);
+  expect(await site.cron()).toBe("ok");
+  await expect.poll(hasData).toBe(true);
 });

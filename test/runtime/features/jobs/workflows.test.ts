@@ -123,17 +123,17 @@ describe("the clean-up of a run", () => {
     expect(await shown(run)).toMatchObject({ state: "failed", error: "step book: sold out" });
   });
 
-  it("[J104] lets a retry continue only from the undone step, or by force", async () => {
+  it("[J104] lets a retry continue only by force", async () => {
     const trip = {
       flight: { queue: "q" },
       hotel: { queue: "q", after: ["flight"] },
-      cancelFlight: { queue: "q", onFailure: true, if: "flight" },
+      cancelFlight: { queue: "q", onFailure: true },
     };
     const { run, work } = await started(trip, {});
     const booked = () => ({ done: "booked" });
-    for (const retry of [{ from: "flight" }, { force: true }]) {
+    for (const retry of [{ from: "flight", force: true }, { force: true }]) {
       for (const handler of [booked, broken, booked]) await work(handler);
-      for (const body of [{}, { from: "hotel" }, { force: false }])
+      for (const body of [{}, { from: "flight" }, { from: "hotel" }, { force: false }])
         await expectProblem(await postJson(`${run}/retry`, body), 409, "run-conflict", "not-applied");
       expect((await postJson(`${run}/retry`, retry)).status).toBe(200);
     }

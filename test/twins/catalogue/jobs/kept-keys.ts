@@ -27,12 +27,12 @@ const dropsFollowUp = {
 
 const undoesOnlyWholeSteps = {
   area,
-  rule: "J99",
+  rule: "J109",
   wrong: "A step that has failed halfway keeps its reservations.",
   file: "src/store/jobs/workflows/readiness.ts",
   find: " && !hasDoneJob(run, step.undo)",
   replace: "",
-  expected: /\[J99\] the undone steps/,
+  expected: /\[J109\] the undone steps/,
 };
 
 export const keptKeys: readonly Twin[] = [
@@ -42,26 +42,26 @@ export const keptKeys: readonly Twin[] = [
   { ...dropsFollowUp, name: "drops-a-follow-up-job-in-a-cluster", check: simulated },
   { ...undoesOnlyWholeSteps, name: "undoes-only-whole-steps", check: "test/property/undo.test.ts" },
   {
-    name: "undoes-a-step-that-has-not-run-in-a-cluster",
+    name: "undoes-a-step-that-has-not-run",
     area,
-    rule: "J99",
+    rule: "J109",
     wrong: "A step with `undo` runs after every failure, and refunds what was never charged.",
     file: "src/store/jobs/workflows/readiness.ts",
     find: "step.undo !== undefined && ",
     replace: "false && ",
-    check: simulated,
-    expected: /\[J99\] the undone steps/,
+    check: "test/property/undo.test.ts",
+    expected: /\[J109\] the undone steps/,
   },
   {
     name: "undoes-no-result-from-before-a-retry",
     area,
-    rule: "J99",
+    rule: "J109",
     wrong: "A run that fails right after its retry overlooks the jobs that were done before.",
     file: "src/store/jobs/workflows/readiness.ts",
     find: "if (part === null) return false;",
     replace: "return false;",
     check: "test/property/undo.test.ts",
-    expected: /\[J99\] the undone steps/,
+    expected: /\[J109\] the undone steps/,
   },
   {
     name: "forgets-the-key-with-its-run",

@@ -24,6 +24,7 @@ process.getBuiltinModule = (name) => {
 
 export function withLimitedWaitUntil(app: App): App {
   return {
+    ...app,
     async fetch(request, env, ctx) {
       const limit = Promise.withResolvers<void>();
       const startLimit = (): void => void setTimeout(limit.resolve, limitMs);

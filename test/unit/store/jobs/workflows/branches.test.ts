@@ -68,7 +68,7 @@ describe("a step with onFailure", () => {
   const order = {
     charge: { queue },
     ship: { queue, after: ["charge"] },
-    refund: { queue, onFailure: true, if: "charge", after: ["charge", "ship"] },
+    refund: { queue, onFailure: true, after: ["charge", "ship"] },
     tell: { queue, onFailure: true, after: ["refund", "ship"] },
   };
 
@@ -80,7 +80,7 @@ describe("a step with onFailure", () => {
   });
 
   test.each([
-    [["charge"], "charge tell"],
+    [["charge"], "charge refund tell"],
     [["ship"], "charge ship refund tell"],
     [["ship", "refund"], "charge ship refund tell"],
   ])("[J31] after a failure of %j gives the jobs %s, and the run keeps its first error", (failing, steps) => {
@@ -164,7 +164,7 @@ describe("a deadline", () => {
     flows.wake();
     expect(flows.store.firstTimer("runTimers")).toBe(Infinity);
     expect(worked(flows)).toMatchObject([{ failure: { step: null } }]);
-    flows.send({ type: "retry", ...run, from: null });
+    flows.forceRetry(run);
     expect([flows.run(run)?.state, flows.store.firstTimer("runTimers")]).toEqual(["running", flows.now + 60_000]);
   });
 });
@@ -230,7 +230,7 @@ describe("an event with otherwise", () => {
   test("[J83] is awaited again only if a retry repeats its step", () => {
     const { flows, run, pay } = waited(60_000);
     worked(flows, "remind");
-    flows.send({ type: "retry", ...run, from: null });
+    flows.forceRetry(run);
     expect([pay(), stepsOf(worked(flows))]).toEqual(["wrong-state", "remind"]);
     flows.send({ type: "retry", ...run, from: "payment" });
     expect([pay(), stepsOf(worked(flows)), flows.step(run, "payment").timedOut]).toEqual(["changed", "ship", false]);

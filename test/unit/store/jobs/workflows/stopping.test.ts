@@ -91,7 +91,7 @@ describe("a step with onFailure", () => {
   });
 
   test("[J40] gets the result of a step that finished in the meantime, and its condition sees it", () => {
-    const { flows, run, others } = failing({ ...order, refund: { ...order.refund, if: "charge" } });
+    const { flows, run, others } = failing({ ...order, refund: { ...order.refund, if: "charge", equals: "ch_1" } });
     expect(flows.end(others[0], done("ch_1"))).toBe("ok");
     expect(flows.work()).toMatchObject({
       results: { charge: "ch_1" },
@@ -140,11 +140,12 @@ describe("a step with onFailure", () => {
     });
   });
 
-  test("[J40] can have a job for each part of a step that finished in the meantime", () => {
-    const { flows, others } = failing(
-      { book: { queue }, seat: { queue, each: "input" }, undo: { queue, onFailure: true, each: "seat" } },
-      2,
-    );
+  test("[J40] [J109] of 0.15.0 can have a job for each part of a step that finished in the meantime", () => {
+    const steps = { book: { queue }, seat: { queue, each: "input" }, undo: { queue, onFailure: true, each: "seat" } };
+    const flows = new Flows().defineAs0150(steps);
+    flows.start(2);
+    const [book, ...others] = flows.tasks();
+    flows.end(book, dead);
     for (const task of others) flows.end(task, done(`seat ${task.index}`));
     expect(flows.tasks().map(({ item }) => item)).toEqual(["seat 0", "seat 1"]);
   });
@@ -196,7 +197,7 @@ describe("a step with onFailure", () => {
     flows.wake();
     flows.end(charge, done("old"));
     flows.work();
-    flows.send({ type: "retry", ...run, from: null });
+    flows.forceRetry(run);
     expect(stepsOf(flows.tasks())).toBe("book charge");
   });
 
@@ -282,8 +283,8 @@ describe("a retry from a step with onFailure", () => {
     expect([stepsOf(flows.tasks()), flows.run(run)?.error]).toEqual(["refund tell", error]);
   });
 
-  test("[J31] starts no clean-up in a run that has not failed, and continues a cancelled one", () => {
-    const flows = new Flows().define(steps, 5);
+  test("[L3] below semantics 12 starts no clean-up in a run that has not failed, and continues a cancelled one", () => {
+    const flows = new Flows().upgrade(11).define(steps, 5);
     const [cancelled, finished] = [flows.start(), flows.start()];
     flows.send({ type: "cancel", ...cancelled });
     flows.work();

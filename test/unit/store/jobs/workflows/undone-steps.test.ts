@@ -1,4 +1,4 @@
-/** Which retries of a run the store accepts after a clean-up. */
+/** Which retries of a run a log with the semantics of 0.15.0 accepts after a clean-up. */
 import { describe, expect, test } from "vitest";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { done, failed } from "../../../../support/store/job-driver.ts";
@@ -10,11 +10,12 @@ const order = {
   pack: { queue, after: ["charge"] },
   ship: { queue, after: ["pack"] },
 };
+const flowsOf0150 = (): Flows => Object.assign(new Flows(), { semantics: logSemantics.rulesOf0150 });
 const cleanUp = (fields: object = {}) => ({ queue, onFailure: true, ...fields });
 
 /** A run in which these steps have failed, and all others that could start are done. */
-function failedRun(steps: object, failing: readonly string[] = ["ship"], flows = new Flows()) {
-  const run = flows.define(steps).start();
+function failedRun(steps: object, failing: readonly string[] = ["ship"], flows = flowsOf0150()) {
+  const run = flows.defineAs0150(steps).start();
   flows.work(({ step }) => (failing.includes(step) ? failed({ retry: false }) : done(step)));
   expect(flows.run(run)?.state).toBe("failed");
   return { flows, run };
@@ -27,7 +28,7 @@ const acceptedFroms = (steps: object, failing?: readonly string[]): readonly (st
     return flows.send({ type: "retry", ...run, from })?.verdict === "changed";
   });
 
-describe("[J104] after a clean-up", () => {
+describe("[J109] after a clean-up", () => {
   test.each([
     { undo: "charge" },
     { undo: "charge", after: ["check"] },
@@ -84,7 +85,10 @@ describe("[J104] after a clean-up", () => {
   });
 
   test("of a job that was done before an earlier retry, a plain retry is refused", () => {
-    const flows = new Flows().define({ reserve: { queue, each: "input" }, release: cleanUp({ undo: "reserve" }) }, 5);
+    const flows = flowsOf0150().defineAs0150(
+      { reserve: { queue, each: "input" }, release: cleanUp({ undo: "reserve" }) },
+      5,
+    );
     const run = flows.start(2);
     const [first, second] = flows.tasks();
     flows.end(first);
@@ -100,7 +104,7 @@ describe("[J104] after a clean-up", () => {
   });
 
   test("that was cancelled, a plain retry is refused too", () => {
-    const flows = new Flows().define({ ...order, refund: cleanUp({ undo: "charge" }) });
+    const flows = flowsOf0150().defineAs0150({ ...order, refund: cleanUp({ undo: "charge" }) });
     const run = flows.start();
     for (const update of [done(), done(), failed({ retry: false })]) flows.end(flows.tasks()[0], update);
     flows.send({ type: "cancel", ...run });
@@ -111,7 +115,7 @@ describe("[J104] after a clean-up", () => {
   });
 });
 
-describe("[J104] a plain retry is accepted", () => {
+describe("[J109] a plain retry is accepted", () => {
   test("if the clean-up was skipped, or no step was done", () => {
     expect(acceptedFroms({ ...order, refund: cleanUp({ if: "charge" }) }, ["charge"])).toContain(null);
     expect(acceptedFroms({ ...order, alert: cleanUp() }, ["check"])).toContain(null);

@@ -1,0 +1,50 @@
+/** What a handler gets for the results that were too large for its job's data. */
+import { inspect } from "node:util";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import type { StepData } from "../../../src/client/index.ts";
+import { Queue } from "./scripted-queue.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const ofStep = { run: "w:7-0", step: "release", input: null, results: { charge: 1 }, omitted: ["reserve"] };
+const ofCleanUp = { ...ofStep, failure: { step: "ship", message: "no" } };
+
+async function reportOf(data: object, read: (data: StepData) => unknown): Promise<unknown> {
+  const queue = new Queue();
+  queue.more = { data };
+  queue.work((job) => read(job.data as StepData), { onFailure: () => undefined });
+  await vi.advanceTimersByTimeAsync(1);
+  return queue.reported[0];
+}
+
+it.each<(data: StepData) => unknown>([
+  ({ finished }) => finished?.["reserve"] ?? [],
+  ({ finished }) => Object.values(finished ?? {}).flat(),
+  ({ results }) => results["reserve"] ?? [],
+  ({ errors }) => errors?.["reserve"] ?? [],
+])("[J111] %s fails, and names the remedy", async (read) => {
+  const failed = { message: expect.stringContaining('.parts("reserve")') as string, retry: true };
+  expect(await reportOf(ofCleanUp, read)).toMatchObject({ failed });
+});
+
+it.each<[string, (data: StepData) => unknown, unknown]>([
+  ["read the other results", ({ results, finished }) => [results["charge"], finished?.["charge"]], [1, null]],
+  ["copy the results", ({ results }) => ({ ...results, reserve: [] }), { charge: 1, reserve: [] }],
+  ["assign the list", ({ results }) => Object.assign(results, { reserve: [2] }), { charge: 1, reserve: [2] }],
+  ["write the data as JSON", (data) => JSON.parse(JSON.stringify(data)) as unknown, ofCleanUp],
+  ["log the data", (data) => inspect(data).includes("omitted"), true],
+])("[J111] a handler can still %s", async (_, read, done) => {
+  expect(await reportOf(ofCleanUp, read)).toEqual({ id: "q:1-0", token: 7, done });
+});
+
+it("[J111] the JSON of a clean-up's data keeps the lists that fit", async () => {
+  const data = { ...ofCleanUp, finished: { seats: [{ index: 0, result: 1 }] } };
+  expect(await reportOf(data, (given) => JSON.stringify(given))).toMatchObject({ done: JSON.stringify(data) });
+});
+
+it("[J111] an ordinary step has no `finished`, and an ordinary job keeps its data", async () => {
+  expect(await reportOf(ofStep, ({ finished }) => finished === undefined)).toMatchObject({ done: true });
+  const odd = { ...ofStep, results: null };
+  expect(await reportOf(odd, (data) => data)).toMatchObject({ done: odd });
+});

@@ -1,0 +1,375 @@
+/** Clean-ups, and the cancels and retries of their runs, through the routes. */
+import { describe, expect, it } from "vitest";
+import { logSemantics, SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
+import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
+
+const queue = "q";
+
+interface Data {
+  readonly step: string;
+  readonly index?: number;
+}
+
+interface Claimed {
+  readonly id: string;
+  readonly token: number;
+  readonly data: Data;
+}
+
+const dies = { failed: { message: "no", retry: false } };
+const succeeds = { done: { ok: true } };
+const failingAt =
+  (...steps: readonly string[]) =>
+  ({ step }: Data) =>
+    steps.includes(step) ? dies : succeeds;
+const cleanUp = (fields: object = {}) => ({ queue, onFailure: true, ...fields });
+
+class Shop {
+  readonly gateway = new Gateway();
+  readonly root: Client = this.gateway.root;
+  run = "";
+  /** The data of the jobs that the last `work` has run. */
+  ran: Data[] = [];
+
+  static async start(steps: object, semantics: number = SEMANTICS): Promise<Shop> {
+    const shop = new Shop();
+    shop.gateway.store.driver.semantics = semantics;
+    await shop.root.must("PUT /workflows/order", { steps });
+    shop.run = `/runs/${String(await shop.order())}`;
+    return shop;
+  }
+
+  async order(): Promise<unknown> {
+    return (await this.root.must("POST /workflows/order/runs", { key: "order-7", input: { items: 3 } }))["id"];
+  }
+
+  async claim(): Promise<Claimed | undefined> {
+    return ((await this.root.must(`POST /queues/${queue}/claims`, {}))["jobs"] as readonly Claimed[])[0];
+  }
+
+  async report(job: Claimed | undefined, outcome: object): Promise<void> {
+    await this.root.must("POST /attempts", { attempts: [{ id: job?.id, token: job?.token, ...outcome }] });
+  }
+
+  /** @returns the steps of the jobs, in the order in which they ran. */
+  async work(outcomeOf: (data: Data) => object = () => succeeds): Promise<string> {
+    this.ran = [];
+    for (let job = await this.claim(); job !== undefined; job = await this.claim()) {
+      this.ran.push(job.data);
+      await this.report(job, outcomeOf(job.data));
+    }
+    return this.ran.map(({ step }) => step).join(" ");
+  }
+
+  readonly get = async () => this.root.must(`GET ${this.run}`);
+  readonly state = async () => (await this.get())["state"];
+  readonly cancel = async (cleansUp: boolean) => this.#answer(`DELETE ${this.run}?clean-up=${cleansUp}`);
+  readonly retry = async (body: object = {}) => this.#answer(`POST ${this.run}/retry`, body);
+
+  /** @returns the run's state, or the words of the refusal. */
+  async #answer(line: string, body?: object): Promise<unknown> {
+    const { json } = await this.root.send(line, body);
+    return json["detail"] ?? json["state"];
+  }
+}
+
+const order = { charge: { queue }, ship: { queue, after: ["charge"] }, refund: cleanUp(), recall: cleanUp() };
+
+describe("[J99] a definition", () => {
+  const steps = { charge: { queue }, reserve: { queue, each: "input.items" }, paid: { event: "paid" } };
+
+  it.each([
+    [{ queue, undo: "charge" }, "wrong.undo: charge can fail after it has taken effect: replace undo by onFailure"],
+    [cleanUp({ undo: "reserve" }), "wrong.undo"],
+    [cleanUp({ if: "charge" }), "wrong.if: charge can fail after it has taken effect: remove if"],
+    [cleanUp({ if: "charge", after: ["charge"] }), "wrong.if"],
+    [{ sleep: 5, onFailure: true, if: "charge" }, "wrong.if"],
+    [cleanUp({ each: "reserve" }), "wrong.each: reserve has no list of results if it fails halfway"],
+    [cleanUp({ each: "reserve.seats" }), "give this step the each of reserve"],
+  ])("is refused with the step %j", async (wrong, detail) => {
+    const { status, json } = await new Gateway().root.send("PUT /workflows/order", { steps: { ...steps, wrong } });
+    expect([status, json["detail"]]).toEqual([400, expect.stringContaining(detail)]);
+  });
+
+  it.each([
+    { if: "paid" },
+    { if: "input.gift" },
+    { unless: "charge" },
+    { each: "input.items" },
+    { after: ["reserve"] },
+  ])("may have a clean-up with %j, and is stored again as the same version", async (fields) => {
+    const { root } = await Shop.start({ ...steps, right: cleanUp(fields) });
+    const stored = await root.must("GET /workflows/order");
+    expect(await root.must("PUT /workflows/order", { steps: stored["steps"] })).toMatchObject({ version: 1 });
+  });
+});
+
+describe("[J99] a clean-up", () => {
+  const checked = { check: { queue }, ship: { queue, after: ["check"] } };
+  const returning = (result: unknown) => (data: Data) => (data.step === "check" ? { done: result } : dies);
+
+  it.each([
+    [{ if: "check.isVip" }, { isVip: true }, "check ship undo"],
+    [{ if: "check.isVip" }, { isVip: false }, "check ship"],
+    [{ unless: "check.isVip" }, { isVip: true }, "check ship"],
+    [{ if: "check", equals: "paid" }, "free", "check ship"],
+    [{ each: "check.items", tolerate: 2 }, { items: [1, 2] }, "check ship undo undo"],
+  ])("with %j follows the result %j of a step that is done", async (fields, result, ran) => {
+    const shop = await Shop.start({ ...checked, undo: cleanUp(fields) });
+    expect(await shop.work(returning(result))).toBe(ran);
+  });
+
+  it.each([{ if: "check.paid" }, { if: "check", equals: "paid" }, { unless: "check.paid", equals: null }])(
+    "with %j runs if that step has failed, or was cancelled",
+    async (fields) => {
+      const steps = { ...checked, undo: cleanUp(fields) };
+      expect(await (await Shop.start(steps)).work(failingAt("check"))).toBe("check undo");
+
+      const shop = await Shop.start(steps);
+      await shop.report(await shop.claim(), { failed: { message: "the response was lost" } });
+      await shop.cancel(false);
+      await shop.retry();
+      await shop.cancel(true);
+      expect(await shop.work()).toBe("undo");
+    },
+  );
+
+  it("is skipped if its condition reads a step that has never begun", async () => {
+    const shop = await Shop.start({ ...checked, undo: cleanUp({ if: "ship.parcel" }) });
+    expect(await shop.work(failingAt("check"))).toBe("check");
+  });
+
+  it("runs after steps that were skipped, and after a clean-up that has failed", async () => {
+    const shop = await Shop.start({
+      charge: { queue },
+      wrap: { queue, if: "input.gift" },
+      unwrap: cleanUp({ if: "input.gift" }),
+      refund: cleanUp({ after: ["wrap", "unwrap"] }),
+      tell: cleanUp({ if: "refund.ok" }),
+    });
+    expect(await shop.work(failingAt("charge", "refund"))).toBe("charge refund tell");
+  });
+
+  it("without its list says so if that step may have taken effect", async () => {
+    const shop = await Shop.start({
+      ...checked,
+      undo: cleanUp({ each: "check.ids" }),
+      other: cleanUp({ each: "ship.ids" }),
+    });
+    await shop.cancel(true);
+
+    const { state, error, steps } = await shop.get();
+    expect([state, error]).toEqual([
+      "failed",
+      expect.stringContaining("step undo: skipped, because check.ids is unknown"),
+    ]);
+    expect(steps).toMatchObject({ undo: { skipped: true, error: expect.any(String) as string } });
+    expect(steps).toHaveProperty("other", { state: "done", skipped: true, result: null });
+  });
+
+  it("[L3] is skipped as in 0.15.0 while the log has semantics 11", async () => {
+    const shop = await Shop.start({ ...checked, undo: cleanUp({ if: "check.paid" }) }, logSemantics.rulesOf0150);
+    expect(await shop.work(failingAt("check"))).toBe("check");
+  });
+});
+
+describe("[J104] once a clean-up has begun", () => {
+  it.each(["charge", "ship"])("after a failure of %s, only force retries other steps", async (failing) => {
+    const shop = await Shop.start(order);
+    await shop.work(failingAt(failing));
+
+    for (const from of [undefined, "charge", "ship"]) expect(await shop.retry({ from })).toContain("Start a new run");
+    expect(await shop.retry({ from: "refund" })).toBe("running");
+    expect(await shop.retry()).toContain("wait for its end");
+    expect([await shop.work(), await shop.state()]).toEqual(["refund", "failed"]);
+
+    await shop.retry({ force: true });
+    await shop.cancel(false);
+    expect(await shop.retry()).toBe("running");
+    await shop.work();
+    expect(await shop.state()).toBe("done");
+  });
+
+  it("the refusal names a clean-up that is dead, whose retry repeats the other dead ones", async () => {
+    const shop = await Shop.start({ ...order, alert: cleanUp() });
+    await shop.work(failingAt("ship", "refund", "recall"));
+
+    expect(await shop.retry({ from: "charge" })).toContain('from: "recall"');
+    await shop.retry({ from: "refund" });
+    expect(await shop.work()).toBe("recall refund");
+  });
+
+  it("a retry is still refused if the clean-up was reset, and cancelled before it began again", async () => {
+    const shop = await Shop.start({ charge: { queue }, refund: cleanUp() });
+    await shop.cancel(true);
+    const refund = await shop.claim();
+    await shop.cancel(false);
+    // The repeated clean-up waits for the first one to stop.
+    await shop.retry({ from: "refund" });
+    await shop.cancel(false);
+    await shop.report(refund, succeeds);
+
+    expect((await shop.get())["steps"]).toMatchObject({ refund: { state: "pending" } });
+    expect(await shop.retry()).toContain('from: "refund"');
+  });
+
+  it("does not hold if each clean-up was skipped, or has only waited", async () => {
+    const shop = await Shop.start({
+      charge: { queue },
+      undo: cleanUp({ if: "input.gift" }),
+      rest: { sleep: 9, onFailure: true },
+    });
+    await shop.work(failingAt("charge"));
+    await shop.cancel(false);
+    expect(await shop.retry()).toBe("running");
+  });
+});
+
+describe("[J107] a cancel", () => {
+  it("needs a choice in each state of a run with a clean-up, and changes no run that has ended", async () => {
+    const shop = await Shop.start(order);
+    const refusal = { status: 400, json: { detail: expect.stringMatching(/cleanUp: true.*cleanUp: false/) as string } };
+    expect(await shop.root.send(`DELETE ${shop.run}`)).toMatchObject(refusal);
+    await shop.work();
+
+    expect(await shop.root.send(`DELETE ${shop.run}`)).toMatchObject(refusal);
+    expect([await shop.cancel(true), await shop.work()]).toEqual(["done", ""]);
+    expect(await shop.retry({ from: "refund" })).toContain("it has not failed");
+  });
+
+  it.each(["", "?clean-up=true", "?clean-up=false"])("with %j ends a run without a clean-up at once", async (query) => {
+    const shop = await Shop.start({ charge: { queue } });
+    expect(await shop.root.must(`DELETE ${shop.run}${query}`)).toMatchObject({ state: "cancelled" });
+  });
+
+  it("waits for the running job, cleans up once, and keeps the run's key", async () => {
+    const shop = await Shop.start({ ...order, refund: cleanUp({ after: ["charge"] }) });
+    const charge = await shop.claim();
+    expect([await shop.cancel(true), await shop.cancel(true), await shop.work()]).toEqual(["running", "running", ""]);
+    await shop.report(charge, { done: "ch_1" });
+
+    expect((await shop.work()).split(" ").toSorted()).toEqual(["recall", "refund"]);
+    const failure = { step: null, cancelled: true };
+    expect(shop.ran.find(({ step }) => step === "refund")).toMatchObject({ results: { charge: "ch_1" }, failure });
+    expect([await shop.cancel(true), await shop.work()]).toEqual(["cancelled", ""]);
+    expect(await shop.retry()).toContain("Start a new run");
+    expect(`/runs/${String(await shop.order())}`).toBe(shop.run);
+  });
+
+  it("ends as failed while a clean-up is dead", async () => {
+    const shop = await Shop.start(order);
+    await shop.cancel(true);
+    await shop.work(failingAt("refund"));
+    expect(await shop.get()).toMatchObject({
+      state: "failed",
+      error: expect.stringContaining("step refund: no") as string,
+    });
+
+    await shop.retry({ from: "refund" });
+    expect([await shop.work(), await shop.state()]).toEqual(["refund", "cancelled"]);
+  });
+
+  it.each([
+    ["a cancel", async (shop: Shop) => shop.cancel(true)],
+    ["a retry from a clean-up", async (shop: Shop) => shop.retry({ from: "release" })],
+  ])("without the clean-up lets %s start it later, with the results so far", async (_, startLater) => {
+    const shop = await Shop.start({
+      charge: { queue },
+      reserve: { queue, each: "input.items", after: ["charge"] },
+      release: cleanUp({ after: ["charge", "reserve"] }),
+    });
+    for (const result of ["ch_1", "first"]) await shop.report(await shop.claim(), { done: result });
+    const second = await shop.claim();
+    expect(await shop.cancel(false)).toBe("cancelled");
+
+    expect([await startLater(shop), await shop.work()]).toEqual(["running", ""]);
+    await shop.report(second, { done: "second" });
+    expect([await shop.work(), await shop.state()]).toEqual(["release", "cancelled"]);
+    expect(shop.ran).toMatchObject([
+      {
+        results: { charge: "ch_1", reserve: null },
+        finished: { reserve: [{ result: "first" }, { result: "second" }] },
+      },
+    ]);
+  });
+
+  it("continues the clean-up of a failure that an earlier cancel has stopped", async () => {
+    const shop = await Shop.start(order);
+    for (const outcome of [dies, succeeds]) await shop.report(await shop.claim(), outcome);
+    await shop.cancel(false);
+    await shop.cancel(true);
+
+    expect(await shop.work()).toBe("refund");
+    expect(await shop.get()).toMatchObject({ state: "failed", error: "step charge: no" });
+  });
+
+  it("does not clean up after a newer run has taken the key", async () => {
+    const shop = await Shop.start(order);
+    await shop.cancel(false);
+    await shop.order();
+
+    for (const answer of [await shop.cancel(true), await shop.retry({ from: "refund" })])
+      expect(answer).toContain("a newer run has taken the key");
+    expect(await shop.work()).toBe("charge ship");
+  });
+
+  it("[Z21] cleans up only for an API token that may add the jobs", async () => {
+    const shop = await Shop.start(order);
+    const manager = shop.gateway.token(rule("jobs", "manage"));
+    const statuses = [];
+    for (const query of ["", "?clean-up=true", "?clean-up=false"])
+      statuses.push((await manager.send(`DELETE ${shop.run}${query}`)).status);
+    expect(statuses).toEqual([400, 403, 200]);
+  });
+});
+
+describe("[J108] a schedule that replaces runs", () => {
+  const replacing = { every: 86_400, overlap: "replace", run: { workflow: "order" } };
+
+  /** The schedule's first run has charged, and is replaced. */
+  async function replaced(shop: Shop): Promise<void> {
+    await shop.cancel(false);
+    shop.run = `/runs/${String((await shop.root.must("POST /schedules/s/start", {}))["id"])}`;
+    await shop.report(await shop.claim(), succeeds);
+    await shop.root.must("POST /schedules/s/start", {});
+  }
+
+  it.each([
+    [replacing, "Add cleanUp: true"],
+    [{ ...replacing, overlap: "skip", cleanUp: true }, "cleanUp: needs run and overlap"],
+    [{ ...replacing, run: undefined, job: { queue }, cleanUp: false }, "cleanUp: needs run and overlap"],
+  ])("is refused with %j", async (settings, detail) => {
+    const { root } = await Shop.start(order);
+    const { status, json } = await root.send("PUT /schedules/s", settings);
+    expect([status, json["detail"]]).toEqual([400, expect.stringContaining(detail)]);
+    expect((await root.send("GET /schedules/s")).status).toBe(404);
+  });
+
+  it.each([
+    [true, "recall refund"],
+    [false, "charge ship"],
+  ])("with cleanUp: %s runs %s next", async (cleansUp, ran) => {
+    const shop = await Shop.start(order);
+    await shop.root.must("PUT /schedules/s", { ...replacing, cleanUp: cleansUp });
+    await replaced(shop);
+
+    expect([await shop.work(), await shop.state()]).toEqual([ran, "cancelled"]);
+    expect(await shop.root.must("GET /schedules/s")).toMatchObject({ cleanUp: cleansUp });
+  });
+
+  it("runs a clean-up that its workflow has got later", async () => {
+    const shop = await Shop.start({ charge: { queue } });
+    await shop.root.must("PUT /schedules/s", replacing);
+    await shop.root.must("PUT /workflows/order", { steps: order });
+    await replaced(shop);
+    expect(await shop.work()).toBe("recall refund");
+  });
+
+  it("of 0.15.0 still does not clean up", async () => {
+    const shop = await Shop.start(order, logSemantics.rulesOf0150);
+    await shop.root.must("PUT /schedules/s", replacing);
+    shop.gateway.store.driver.semantics = SEMANTICS;
+    await replaced(shop);
+    expect([await shop.work(), await shop.state()]).toEqual(["charge ship", "cancelled"]);
+  });
+});
