@@ -23,9 +23,25 @@ export interface Break {
   readonly flags?: readonly string[];
 }
 
+const jobGuides = "test/processes/job-guides.test.ts";
+
 export const breaks: readonly Break[] = [
   { row: "`Synod-Stack-Limit`", responses: [{ request: everyRequest, now: { "headers.synod-stack-limit": gone } }] },
-  { row: "A step with `undo`", responses: [{ request: "undo: workflow", now: { "body.steps.cancel.undo": gone } }] },
+  {
+    row: "A step with `undo`",
+    responses: [{ request: "undo: workflow", now: { "body.steps.cancel.undo": gone } }],
+    edits: [
+      { file: jobGuides, from: `'undo: "charge"'`, to: '"onFailure: true"' },
+      { file: jobGuides, from: "    paid: [order],", to: "    paid: []," },
+    ],
+  },
+  {
+    row: "whose `each` names a step with `each`",
+    edits: [
+      { file: jobGuides, from: 'onFailure: true, each: "reserve"', to: 'onFailure: true, each: "input", attempts: 1' },
+      { file: jobGuides, from: '["releaseEach"]?.skipped).toBe(true)', to: '["releaseEach"]?.jobs?.done).toBe(1)' },
+    ],
+  },
   {
     row: "after a clean-up has begun",
     responses: [{ request: "undo: retry from the undone step", now: refusedRetry }],

@@ -96,7 +96,7 @@ export const jobRequests: Generators = {
   },
   getRun: (d) => [`GET /runs/${run(d)}${d.read({ wait: 1 }, { definition: true })}`],
   getStep: (d) => [`GET /runs/${run(d)}/steps/work${d.read(d.page())}`],
-  cancelRun: (d) => [`DELETE /runs/${run(d)}`],
+  cancelRun: (d) => [`DELETE /runs/${run(d)}${d.query({ "clean-up": d.pick(["true", "false"]) })}`],
   retryRun: (d) => [`POST /runs/${run(d)}/retry`, d.fields({ from: "work" })],
   sendEvent: (d) => [`POST /runs/${run(d)}/events/go`, { data: "green" }],
   listSchedules: (d) => [`GET /schedules${d.read(d.page())}`],
