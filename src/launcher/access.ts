@@ -3,11 +3,11 @@
  * rewritten service file. So a missing token opens only a server on loopback whose data has never had one.
  */
 import { existsSync } from "node:fs";
-import { BlockList, isIPv6 } from "node:net";
 import { join } from "node:path";
 import { UsageError } from "../program/errors.ts";
 import { writeFile } from "./files.ts";
 import type { LauncherSettings } from "./settings.ts";
+import { isLoopback } from "../support/names/loopback.ts";
 
 type Environment = LauncherSettings["environment"];
 
@@ -15,13 +15,6 @@ type Environment = LauncherSettings["environment"];
 const markFile = "needs-token";
 
 export const hasRootToken = (environment: Environment): boolean => (environment?.["SYNOD_TOKEN"] ?? "").trim() !== "";
-
-function isLoopback(host: string): boolean {
-  const loopback = new BlockList();
-  loopback.addSubnet("127.0.0.0", 8);
-  loopback.addAddress("::1", "ipv6");
-  return loopback.check(host, isIPv6(host) ? "ipv6" : "ipv4");
-}
 
 /** @param dataDir null for a temporary directory. @param host an IP address. @throws {UsageError} */
 export function refuseAccidentalOpening(dataDir: string | null, host: string, environment: Environment): void {

@@ -1,5 +1,4 @@
 /** Explains why a program cannot listen on an address. */
-import { isIPv4 } from "node:net";
 import { CommandError } from "./errors.ts";
 
 export interface Endpoint {
@@ -17,6 +16,3 @@ export function cannotListen({ address, port }: Endpoint, error: unknown): Comma
   const { code, message } = error as { readonly code?: string; readonly message: string };
   return new CommandError(`cannot listen on ${address}:${port}: ${reasons[code ?? ""] ?? message}`);
 }
-
-export const isLoopback = (address: string): boolean =>
-  isIPv4(address) ? address.startsWith("127.") : address === "::1";

@@ -1,4 +1,5 @@
 /** The rules of an API token. Rules never deny: a request passes if some rule allows each name that it uses. Pure. */
+import { namespacePattern } from "../support/names/namespace.ts";
 
 /** The verbs of each kind of resource. */
 export const verbs = {
@@ -61,7 +62,7 @@ export function actionsOf({ on, may }: Rule): readonly Action[] {
   return actions.includes("decisions:write") ? [...actions, "decisions:read"] : actions;
 }
 
-const namespaceOrPattern = /^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?|([a-z0-9][a-z0-9-]{0,62})?\*)$/;
+const namespaceOrPattern = new RegExp(`^(${namespacePattern}|([a-z0-9][a-z0-9-]{0,62})?[*])$`);
 
 /** @returns why a rule is invalid, or null. */
 export function faultOfRule({ ns, on, name, prefix, may }: Rule): string | null {

@@ -12,8 +12,8 @@ import { isPort, openHere, passOnCall } from "./transport.ts";
 import { configOf, isLocationHint } from "../config.ts";
 import type { Bindings } from "../bindings.ts";
 import { systemNamespace } from "../../src/support/names/system-namespace.ts";
-import { isNamespace } from "../http/routing/paths.ts";
 import { sameSecret } from "../http/permissions/secrets.ts";
+import { isNamespace } from "../../src/support/names/namespace.ts";
 
 export class RegionEntrypoint extends WorkerEntrypoint<Bindings> {
   /** Sends one message to an object. @throws {Error} as `targetOf` does, or when the object cannot be called. */

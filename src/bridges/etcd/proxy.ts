@@ -1,7 +1,8 @@
 /** Lets the bridge's agents take the proxy that `fetch` takes in the other commands. Upholds I25. */
 import http from "node:http";
 import https from "node:https";
-import { isLoopback, proxyVariable } from "../../client/errors/forward-proxy.ts";
+import { proxyVariable } from "../../client/errors/forward-proxy.ts";
+import { isLoopback } from "../../support/names/loopback.ts";
 
 interface ProxyOptions {
   readonly proxyEnv?: NodeJS.ProcessEnv;
@@ -14,7 +15,7 @@ const hasProxy = (agent: object): boolean =>
 export function proxyOptionsFor(url: string): ProxyOptions {
   const hasOptedIn = [http.globalAgent, https.globalAgent].some(hasProxy);
   const variable = proxyVariable(url);
-  if (!hasOptedIn || variable === undefined || isLoopback(url)) return {};
+  if (!hasOptedIn || variable === undefined || isLoopback(new URL(url).hostname)) return {};
 
   // `proxyVariable` has already applied NO_PROXY. An agent would read that list differently than `fetch` does.
   const proxy = process.env[variable];

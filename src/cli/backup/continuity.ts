@@ -5,7 +5,6 @@
 import { existsSync } from "node:fs";
 import type { Archive } from "../../backup/archive.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
-import { isNamespace } from "../flags.ts";
 import { quoted } from "../quoted.ts";
 import type { Backup } from "./choose.ts";
 import { isDeleted, marksInArchives } from "./deleted.ts";
@@ -13,6 +12,7 @@ import { hasData } from "./recovery/history.ts";
 import { collectSources } from "./recovery/sources.ts";
 import { describeHistory, findRivals } from "./rivals.ts";
 import type { BackupSession } from "./session.ts";
+import { isNamespace } from "../../support/names/namespace.ts";
 
 export class Continuity {
   readonly #directory: string;

@@ -13,6 +13,7 @@ import { agentNode, sameNode } from "../keys.ts";
 import type { CheckDefinition, CheckState, CheckView, NodeName, Probe } from "../model.ts";
 import { isRejected, rejected, type Rejected } from "../validation.ts";
 import { checkPhrases } from "../../support/text/phrases.ts";
+import { shellWord } from "../../support/text/shell.ts";
 
 type Input = Readonly<Record<string, unknown>>;
 
@@ -67,14 +68,11 @@ export function awaitingState(
   const probe = probeOf(definition);
   if (probe === null) return null;
   const machine =
-    sameNode(node, agentNode) && address !== "" ? `--address ${quoted(address)}` : `--node ${quoted(node)}`;
+    sameNode(node, agentNode) && address !== "" ? `--address ${shellWord(address)}` : `--node ${shellWord(node)}`;
   const command = `${checkPhrases.command} ${machine}${probe.kind === "command" ? " --commands" : ""}`;
   const advice = `Run \`${command}\` on the service's host, or let the service report to a ttl check`;
   return { status: "critical", output: `${notCalled}${reasonOf(probe, allowed)}. ${advice}` };
 }
-
-/** Quotes text as one word for a POSIX shell, because users copy the advice, and any client can choose the text. */
-const quoted = (text: string): string => (/^[\w.:-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
 
 function reasonOf(probe: Probe, allowed: Allowed): string {
   if (probe.kind === "command") return "Synod runs no commands";
