@@ -1,6 +1,6 @@
 /** The types of settings are those of the API, and what `get` returns can be passed to `put`. */
 import { describe, expect, expectTypeOf, it } from "vitest";
-import type { QueueSettings } from "../../../src/client/index.ts";
+import type { QueueSettings, SynodError } from "../../../src/client/index.ts";
 import type { QueueSettingsJson } from "../../../src/client/json-types.ts";
 import { createFixture } from "./fixture.ts";
 
@@ -41,4 +41,20 @@ describe("the settings", () => {
     const cycle = { cut: { queue: "cut", after: ["cut"] } };
     await expect(workflow.put(cycle)).rejects.toMatchObject({ code: "invalid-body", outcome: "not-applied" });
   });
+
+  it.each(["price", "quotes", "must be a number"])(
+    "of a step called %s get a code that ignores its name",
+    async (name) => {
+      const { client } = await createFixture();
+      const codeOf = async (step: unknown): Promise<unknown> =>
+        client
+          .workflow("offer")
+          .put({ [name.replaceAll(" ", "-")]: step as never })
+          .catch(({ code }: SynodError) => code);
+      const wrong = [{ queue: "no such name!" }, { queue: "a", after: [name] }, { sleep: -1 }];
+      const mistyped = [{ queue: 1 }, { queue: "a", after: "b" }, { queue: "a", colour: "blue" }, { sleep: "5" }];
+      expect(await Promise.all(wrong.map(codeOf))).toEqual(wrong.map(() => "invalid-body"));
+      expect(await Promise.all(mistyped.map(codeOf))).toEqual(mistyped.map(() => "invalid-argument"));
+    },
+  );
 });

@@ -53,6 +53,10 @@ export const problemSchema = named(
       v.optional(v.picklist(["not-applied", "applied", "unknown"])),
     ),
     missing: about("For the error `forbidden`, the permission that the API token lacks", v.optional(needSchema)),
+    mistyped: about(
+      "For the error `invalid-body`, present if a field is unknown or has the wrong type. It is absent for a missing field or a wrong value",
+      v.optional(v.literal(true)),
+    ),
     maxBytes: about(
       "For the error `body-too-large`, the largest body that the API token may send, in bytes. The field is present only if the body exceeded this limit of the token",
       v.optional(integer),
