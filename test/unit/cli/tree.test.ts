@@ -1,5 +1,8 @@
 /** Which processes get a signal when the system reuses their ids. The tests supply the listing, and no signal is sent. */
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import type { runningProcesses } from "../../../src/program/processes/table.ts";
 import { ProcessTree } from "../../../src/program/processes/tree.ts";
 
@@ -58,4 +61,24 @@ it("without a listing, signals the program only until it has ended", () => {
   expect(tree.signal("SIGTERM")).toEqual([100]);
   tree.markRootEnded();
   expect(tree.signal("SIGKILL")).toEqual([]);
+});
+
+it.each([
+  ["SIGTERM", "/pid 100 /t /f\n"],
+  ["SIGKILL", "/pid 100 /t /f\n"],
+  ["SIGINT", ""],
+] as const)("on Windows, imitated, %s asks taskkill for %j", (signal, expected) => {
+  const folder = mkdtempSync(join(tmpdir(), "synod-windows-"));
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+  const log = join(folder, "log");
+  writeFileSync(join(folder, "C\\System32\\taskkill.exe"), `#!/bin/sh\necho "$@" > '${log}'`, { mode: 0o755 });
+  vi.stubEnv("SystemRoot", join(folder, "C"));
+  vi.spyOn(process, "platform", "get").mockReturnValue("win32");
+  table.runningProcesses.mockReturnValue(undefined);
+
+  expect(tree.signal(signal)).toEqual([100]);
+  expect(existsSync(log) ? readFileSync(log, "utf8") : "").toBe(expected);
 });
