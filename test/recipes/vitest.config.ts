@@ -6,7 +6,7 @@ import "../support/runtime-warnings/fail-process.ts";
 export default defineConfig({
   resolve: { alias: { synod: join(import.meta.dirname, "../../src/client/index.ts") } },
   test: {
-    include: ["*.test.ts"],
+    include: ["*.test.ts", "values/*.test.ts"],
     globalSetup: ["server.ts"],
     env: { BETTER_AUTH_TELEMETRY: "0" },
     fileParallelism: false,

@@ -6,9 +6,10 @@
  * callers fail without running the work (SPEC G24). That form has no `freshUntil`, so no reader takes it for a result.
  */
 import { utf8Length } from "../../support/bytes.ts";
+import { parseJson } from "../../support/json/json-shape.ts";
 import { requestLimits } from "../../support/limits/requests.ts";
 import { SynodError } from "../error.ts";
-import { jsonOf } from "../arguments/json.ts";
+import { resultJsonOf } from "../arguments/json.ts";
 import type { Entry } from "../keys/value.ts";
 
 export interface Stored {
@@ -33,13 +34,9 @@ export function freshIn(entry: Entry | null, now: number): Stored | null {
 
 /** @throws {SynodError} `invalid-value` */
 export function storedOf(key: string, text: string): Stored {
-  try {
-    const { freshUntil, result, refusedUntil, refusal } = JSON.parse(text) as Readonly<Record<string, unknown>>;
-    if (typeof freshUntil === "number") return { freshUntil, result };
-    if (typeof refusedUntil === "number") return { freshUntil: refusedUntil, refusal: String(refusal) };
-  } catch {
-    // The error below has the remedy for a value that is not JSON, too.
-  }
+  const { freshUntil, result, refusedUntil, refusal } = Object(parseJson(text)) as Readonly<Record<string, unknown>>;
+  if (typeof freshUntil === "number") return { freshUntil, result };
+  if (typeof refusedUntil === "number") return { freshUntil: refusedUntil, refusal: String(refusal) };
   throw invalidValue(`the key ${key} has a value that once has not stored. Delete it, or use another key`);
 }
 
@@ -59,7 +56,8 @@ export function resultIn(key: string, { result, refusal }: Stored): unknown {
 export function textOf(key: string, freshUntil: number, result: unknown): string {
   let text: string;
   try {
-    text = jsonOf({ freshUntil, result });
+    const json = resultJsonOf(result);
+    text = `{"freshUntil":${freshUntil}${json === undefined ? "" : `,"result":${json}`}}`;
   } catch (error) {
     const refusal = (error instanceof Error ? error.message : String(error)).slice(0, refusalCharacters);
     return JSON.stringify({ refusedUntil: freshUntil, refusal });

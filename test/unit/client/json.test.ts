@@ -12,6 +12,21 @@ class Money {
   }
 }
 
+class Password {
+  readonly #text = "hunter2";
+  equals(text: string): boolean {
+    return this.#text === text;
+  }
+}
+
+/** What a compiler makes of a private field. */
+const texts = new WeakMap<object, string>();
+class CompiledPassword {
+  equals(text: string): boolean {
+    return texts.get(this) === text;
+  }
+}
+
 class Cache extends Map<string, number> {
   readonly most = 10;
 }
@@ -38,6 +53,10 @@ test.each<readonly [string, unknown]>([
   ["bytes", new ArrayBuffer(1)],
   ["an object whose content is private or inherited", new Money()],
   ["an object whose content is private or inherited", Object.create({ colour: "blue" })],
+  ["an object whose content is private or inherited", new Password()],
+  ["an object whose content is private or inherited", new CompiledPassword()],
+  ["an Error", Object.assign(new Error(undefined, { cause: 1 }), { message: "text" })],
+  ["an invalid Date", { toJSON: () => null, valueOf: () => NaN }],
   ["an invalid Date", new Date("soon")],
   ["NaN", NaN],
   ["Infinity", Infinity],
@@ -73,10 +92,14 @@ test("json checks what toJSON returns, and data of any depth", () => {
 test("json writes all other input like JSON.stringify", () => {
   class Filter {
     declare readonly state?: string;
+    isSet(): boolean {
+      return this.state !== undefined;
+    }
   }
   class User {
     readonly name = "Ada";
     readonly greet = (): string => this.name;
+    readonly helpers = { parsers: [Number], format: String };
   }
   const value = {
     primitives: ["", 0, -1.5, true, null, undefined, "\uD800"],
@@ -84,10 +107,22 @@ test("json writes all other input like JSON.stringify", () => {
     empty: [{}, [], Object.create(null), runInNewContext("({})"), new Filter()] as unknown,
     converted: [new Date(0), new URL("https://example.com"), Buffer.from("a"), { toJSON: () => null }],
     set: Object.assign(new Set([1]), { toJSON: () => [1] }),
-    user: new User(),
+    users: [new User()],
+    error: Object.assign(new Error(), { message: "too short", path: "name" }),
     tagged: { [Symbol.toStringTag]: "Row", id: 1 },
   };
   expect(json(value)).toBe(JSON.stringify(value));
+});
+
+test("a function beside an instance, and a Set below one, stay refused", () => {
+  class Account {
+    readonly access = { roles: new Set(["admin"]) };
+  }
+  class Point {
+    readonly x = 1;
+  }
+  expect(() => json({ point: new Point(), at: Date.now })).toThrow(refusalOf('a function in "at"'));
+  expect(() => json(new Account())).toThrow(refusalOf('a Set in "access.roles"'));
 });
 
 const sendEverywhere = async (synod: Synod, data: unknown) =>

@@ -37,6 +37,12 @@ it("a decision that was read has its value, and shows it once", async () => {
   expect(JSON.stringify(decided).match(/shipped/g)).toHaveLength(1);
 });
 
+it("an entry has no field value, unless it is given one", () => {
+  const copy = new Entry({ key: "a", value: "b", modRevision: 7, version: 2 });
+  expect((): unknown => Reflect.get(copy, "value")).toThrow("the result has no field value");
+  expect(Object.assign(copy, { value: 1 }).value).toBe(1);
+});
+
 it("the type of a change follows the options of its watch", async () => {
   type ChangeOf<Changes> = Changes extends AsyncIterable<infer One> ? One : never;
   await using synod = new Synod("http://127.0.0.1");
