@@ -82,7 +82,6 @@ export default {
 
 /** Serves Synod's API below a path, beside other routes. @returns null for all other paths. */
 export function under(prefix: string, request: Request, env: Given, ctx: Context): Promise<Response> | Response | null {
-  refuseSurplus("under", arguments, 4);
   const { origin, pathname } = new URL(request.url);
   const start = `/${prefix.replace(/^\/+|\/+$/g, "")}`;
   if (pathname !== start && !pathname.startsWith(`${start}/`)) return null;

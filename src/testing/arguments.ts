@@ -1,6 +1,5 @@
 /** Checks the arguments of the helpers that `synod/testing` and `synod/testing/worker` both have (G59). */
 import { checkArgument, is, knownOptions, type Rule } from "../client/arguments/options.ts";
-import { refuseSurplus } from "../client/arguments/surplus.ts";
 
 /** Synod checks the range. */
 const secondsRule: Rule = ["a number of seconds", (value) => typeof value === "number"];
@@ -9,14 +8,12 @@ export function advanceArguments(args: readonly unknown[]): {
   readonly seconds: number;
   readonly wait: number | undefined;
 } {
-  refuseSurplus("advance", args, 2);
   const [seconds, options] = args as readonly [number, { readonly wait?: number | undefined } | undefined];
   checkArgument("advance: the duration", seconds, secondsRule);
   return { seconds, wait: knownOptions("advance", options, { wait: secondsRule }).wait };
 }
 
 export function regionArgument(method: "hang" | "resume", args: readonly unknown[]): string {
-  refuseSurplus(method, args, 1);
   checkArgument(`${method}: the region`, args[0], is.string);
   return args[0] as string;
 }
@@ -36,7 +33,6 @@ function isContext(value: unknown): boolean {
 /** @returns the option `now` of `reset`. */
 export function resetArgument(args: readonly unknown[]): Time | undefined {
   if (isContext(args[0])) return undefined;
-  refuseSurplus("reset", args, 1);
   const options = args[0] as { readonly now?: Time | undefined } | undefined;
   return knownOptions("reset", options, { now: ["a Date, a string or a number", isTime] }).now;
 }

@@ -3,24 +3,26 @@ import { isAscii, utf8 } from "../../support/bytes.ts";
 import { hasEscapes } from "../../support/json/json-shape.ts";
 import { invalid } from "../error.ts";
 import { remedies, type Remedy } from "../arguments/mistakes.ts";
-import { checkArgument, is } from "../arguments/options.ts";
+import { checkArgument, is, secret } from "../arguments/options.ts";
 import { refusePattern } from "./patterns.ts";
 
 /** A key or a value. A string is stored as UTF-8. */
 export type Bytes = string | Uint8Array;
 
-const encoder = new TextEncoder();
 export const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
 
 export const decodeValue = (text: string, encoding: string | undefined): Uint8Array =>
   encoding === undefined ? utf8(text) : Uint8Array.fromBase64(text);
 
+/** A wrong value may be a secret number, such as a PIN. */
+const bytesRule = secret(is.bytes);
+
 /** @throws {SynodError} */
 export function bytesFrom(value: Bytes, what: string, remedy: Remedy = remedies.key): Uint8Array {
-  checkArgument(what, value, is.bytes, remedy);
+  checkArgument(what, value, bytesRule, remedy);
   if (typeof value !== "string") return value;
   if (!value.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair: pass bytes`);
-  return encoder.encode(value);
+  return utf8(value);
 }
 
 /** Text with many escapes is longer than base64. */

@@ -1,5 +1,5 @@
 /** A held lock or leadership. Its writes carry the fencing token (SPEC K1), as no signal can stop a write in flight. */
-import { hiddenArgument, setOrigin, traceMethods } from "../errors/call-site.ts";
+import { setOrigin, traceMethods, withData } from "../errors/call-site.ts";
 import { asyncDispose } from "../lifetime/dispose.ts";
 import type { Unchecked } from "../jobs/typed-queues.ts";
 import { JobsClient } from "../jobs/jobs-client.ts";
@@ -8,7 +8,6 @@ import { callRules, knownOptions, markAsHolder, type CallOptions } from "../argu
 import { jsonBody } from "../transport/request.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Hold } from "./hold.ts";
-import { countArguments } from "../arguments/surplus.ts";
 
 export type Kind = "lock" | "election";
 
@@ -23,7 +22,6 @@ export interface Held {
 class HeldLock<Jobs> extends JobsClient<Jobs> {
   static {
     markAsHolder(this.prototype);
-    countArguments("lock", this.prototype, { release: 0 });
   }
 
   /** The name of the lock or the election. */
@@ -89,7 +87,7 @@ export class Lock<Jobs = Unchecked> extends HeldLock<Jobs> {}
  */
 export class Seat<Jobs = Unchecked> extends HeldLock<Jobs> {
   static {
-    traceMethods(this.prototype, { proclaim: hiddenArgument });
+    traceMethods(this.prototype, { proclaim: withData(2) });
   }
 
   readonly #hold: Hold;

@@ -3,7 +3,6 @@
  * Uses only WebCrypto's Ed25519, so it runs wherever the client runs. Depends on no clock.
  */
 import { checkArgument, is } from "../arguments/options.ts";
-import { refuseSurplus } from "../arguments/surplus.ts";
 import { base64url, bytesOfBase64, utf8 } from "../../support/bytes.ts";
 import { chainedBytes, contradictionsIn, decodeReceipt, statementBytes } from "../../time/receipt.ts";
 import type { Contradiction, Receipt } from "../../time/receipt.ts";
@@ -52,7 +51,6 @@ const digestOf = async (bytes: Uint8Array): Promise<Uint8Array> =>
 export async function receiptHash(
   receipt: Receipt | (Omit<Receipt, "radiusMs"> & { readonly radius_ms: number }),
 ): Promise<string> {
-  refuseSurplus("receiptHash", arguments, 1);
   checkArgument("receiptHash: the receipt", receipt, is.object);
   const radiusMs = "radiusMs" in receipt ? receipt.radiusMs : receipt.radius_ms;
   return (await digestOf(chainedBytes({ ...receipt, radiusMs }))).toHex();
@@ -65,7 +63,6 @@ export async function receiptHash(
  * hash of that key, is wrong.
  */
 export async function receiptKeys(value: unknown): Promise<readonly ReceiptKey[] | null> {
-  refuseSurplus("receiptKeys", arguments, 1);
   if (typeof value !== "object" || value === null || !("keys" in value) || !Array.isArray(value.keys)) return null;
   const found: ReceiptKey[] = [];
   for (const key of value.keys as readonly unknown[]) {
@@ -85,7 +82,6 @@ export async function receiptKeys(value: unknown): Promise<readonly ReceiptKey[]
  * @returns The key, or null if the bytes are not a key.
  */
 export async function receiptKey(x: string): Promise<ReceiptKey | null> {
-  refuseSurplus("receiptKey", arguments, 1);
   checkArgument("receiptKey: the key", x, is.string);
   const raw = bytesOfBase64(x, base64url);
   if (raw?.length !== 32) return null;
@@ -108,7 +104,6 @@ export async function receiptKey(x: string): Promise<ReceiptKey | null> {
  * @param keys The public keys that you trust, from `receiptKeys` or `receiptKey`.
  */
 export async function verifyChain(chain: readonly unknown[], keys: readonly ReceiptKey[]): Promise<ChainVerdict> {
-  refuseSurplus("verifyChain", arguments, 2);
   checkArgument("verifyChain: the chain", chain, ["an array", Array.isArray]);
   checkArgument("verifyChain: the keys", keys, is.listOf(is.object));
   const receipts: Receipt[] = [];

@@ -1,7 +1,6 @@
 /** Exchanges timestamps with the clocks of all regions in one request: `GET /time/regions?t1=...`. */
 import type { ClocksJson } from "../json-types.ts";
-import { TimeExchanges, type ClockTime, type TimeRoute } from "./time-exchanges.ts";
-import type { Transport } from "../transport/transport.ts";
+import type { ClockTime, TimeRoute } from "./time-exchanges.ts";
 
 export interface RegionTime extends ClockTime {
   readonly region: string;
@@ -12,12 +11,6 @@ export const regionsRoute: TimeRoute<RegionTime> = {
   stampIn: (json) => (json as ClocksJson).now,
   timesIn: (json, sent, received) => timesIn(json as ClocksJson, sent, received),
 };
-
-export class RegionTimes extends TimeExchanges<RegionTime> {
-  constructor(transport: Transport) {
-    super(transport, regionsRoute);
-  }
-}
 
 /**
  * The gateway responds when the slowest region has answered, and may first have to look up the API token. That time is

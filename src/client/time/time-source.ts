@@ -7,11 +7,10 @@ import { randomIdentity, type Random } from "../../support/random.ts";
 import type { Answer, TimeFailure } from "../../time/answer.ts";
 import { leapUnsynchronised } from "../../time/leap.ts";
 import { redirectAdvice } from "../errors/intermediaries.ts";
-import { routeAt } from "../transport/address.ts";
+import { routeAt, shownUrl } from "../transport/address.ts";
 import { Lifetime, limited } from "../lifetime/limited.ts";
 import { TimeNonce } from "./time-nonce.ts";
 import { checkArgument, is, knownOptions } from "../arguments/options.ts";
-import { refuseSurplus } from "../arguments/surplus.ts";
 
 /** The result of one request to a time source: the source's response, or the reason why the request failed. */
 export type PollResult = { readonly type: "answer"; readonly answer: Answer } | TimeFailure;
@@ -82,7 +81,6 @@ export interface HttpTimeSourceOptions {
 
 /** Creates a time source for a `SynodClock`. The source reads one of Synod's clocks with `GET /time`. */
 export function httpTimeSource(given: HttpTimeSourceOptions): TimeSource {
-  refuseSurplus("httpTimeSource", arguments, 1);
   const rules = { url: is.string, region: is.string, fetch: is.function, random: is.object };
   const { url, region, fetch, random } = knownOptions("httpTimeSource", given, rules, "url", "fetch", "random");
   const nonce = new TimeNonce(() => randomIdentity(random));
@@ -105,7 +103,7 @@ export function httpTimeSource(given: HttpTimeSourceOptions): TimeSource {
   };
 
   return {
-    name: region ?? url,
+    name: region ?? shownUrl(url),
     ask: oneAtATime(poll, () => nonce.renew()),
   };
 }
@@ -115,7 +113,7 @@ export function httpTimeSource(given: HttpTimeSourceOptions): TimeSource {
  * delay it in one direction only, and so shift the estimate. Polls that wait behind a failed one share its failure.
  */
 function oneAtATime(poll: TimeSource["ask"], onFailure: () => void): TimeSource["ask"] {
-  const unlimited = { lifetime: new Lifetime(), ms: Infinity, late: () => undefined };
+  const unlimited = { lifetime: new Lifetime() };
   let newest: Promise<PollResult> | null = null;
   return async (base, signal) => {
     const previous = newest;
@@ -163,7 +161,6 @@ async function failureOf(response: Awaited<ReturnType<Fetch>>): Promise<TimeFail
  * has stated.
  */
 export async function regionsAt(url: string, fetch: Fetch, signal: AbortSignal): Promise<readonly string[]> {
-  refuseSurplus("regionsAt", arguments, 3);
   checkArgument("regionsAt: the address", url, is.string);
   checkArgument("regionsAt: fetch", fetch, is.function);
   if (signal !== undefined) checkArgument("regionsAt: the signal", signal, is.signal);
@@ -173,6 +170,6 @@ export async function regionsAt(url: string, fetch: Fetch, signal: AbortSignal):
   if (reply.success) return reply.output.regions.map(({ region }) => region);
   const cause = v.is(detailSchema, json) ? `: ${json.detail}` : "";
   throw new Error(
-    `${url} does not say which regions it has. It answered ${response.status}${cause}${redirectAdvice(url, response)}`,
+    `${shownUrl(url)} does not say which regions it has. It answered ${response.status}${cause}${redirectAdvice(url, response)}`,
   );
 }

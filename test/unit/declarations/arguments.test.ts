@@ -30,6 +30,53 @@ const exceptions: Readonly<Record<string, readonly string[]>> = {
   "runtimes and HTTP libraries add options of their own": ["Service.fetch: unknown"],
 };
 
+/** The methods whose surplus argument cannot change a write, by their name or title. Any other one must refuse it. */
+const withoutCount = new Set([
+  ...["get", "has", "list", "pages", "history", "watch", "mirror", "keys", "values", "entries", "forEach", "changes"],
+  ...["text", "Value.json", "Entry.json", "Leader.json", "ChosenValue.json", "Decision.json", "ListedDecision.json"],
+  ...[
+    "find",
+    "job",
+    "jobs",
+    "queues",
+    "schedules",
+    "workflows",
+    "run",
+    "runs",
+    "ended",
+    "parts",
+    "decision",
+    "decisions",
+  ],
+  ...["leader", "lockInfo", "electionInfo", "leaseInfo", "leases", "peekLimit", "limits", "status"],
+  ...["service", "services", "instance", "instances", "pick", "avoid", "fetch", "serve"],
+  ...[
+    "release",
+    "drain",
+    "close",
+    "stop",
+    "keepResult",
+    "pause",
+    "resume",
+    "ScheduleClient.delete",
+    "WorkflowClient.delete",
+  ],
+  ...[
+    "now",
+    "clock",
+    "before",
+    "after",
+    "waitUntilAfter",
+    "SynodClock",
+    "SynodClock.start",
+    "HybridClock",
+    "HybridClock.update",
+  ],
+  ...Object.keys(time),
+]);
+const ignoresSurplus = (callable: Callable): boolean =>
+  withoutCount.has(callable.name) || withoutCount.has(titleOf(callable));
+
 const samples: Readonly<Record<Kind, unknown>> = {
   string: "a",
   number: 1,
@@ -72,7 +119,8 @@ function casesOf(callable: Callable): readonly Case[] {
 
   for (const parameters of overloads) {
     const valid = parameters.map(validFor);
-    if (parameters.length === most) add("surplus", [...valid, { colour: "blue" }], /is one too many/);
+    if (parameters.length === most && !ignoresSurplus(callable))
+      add("surplus", [...valid, { colour: "blue" }], /is one too many/);
 
     for (const [at, parameter] of parameters.entries()) {
       const rivals = overloads.map((one) => one[at]);
