@@ -12,6 +12,7 @@ import { capitalized } from "./state/format.ts";
 import { useJson } from "./state/resource.ts";
 import { choose, settings } from "./state/settings.ts";
 import { signIn } from "./state/sign-in.ts";
+import { namespacePattern } from "../src/support/names/namespace.ts";
 
 export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly refusal: string }): VNode {
   const field = useRef<HTMLInputElement>(null);
@@ -82,7 +83,7 @@ export function NamespaceDialog({ view, close }: Closable & { readonly view: str
           aria-label="Namespace"
           placeholder="Name of a namespace"
           title="1 to 63 characters: a-z, 0-9 and inner hyphens"
-          pattern="[a-z0-9]([a-z0-9\-]{0,61}[a-z0-9])?"
+          pattern={namespacePattern}
           autocapitalize="off"
           required
         />

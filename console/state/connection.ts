@@ -8,7 +8,7 @@ import { tooLargeStatuses, type ResponseHead } from "../../src/client/errors/int
 import { Lifetime } from "../../src/client/lifetime/limited.ts";
 import { isProblem } from "../../src/client/transport/recognition.ts";
 import type { EventTransport } from "../../src/client/transport/server-events.ts";
-import { parsed } from "../../src/client/transport/transport.ts";
+import { parseJson } from "../../src/support/json/json-shape.ts";
 import { serverUrl } from "./address.ts";
 import { path as encoded } from "./names.ts";
 
@@ -41,7 +41,7 @@ export class Connection implements EventTransport {
   /** @throws {SynodError} if the response is a problem, or not JSON. */
   async jsonIn(response: Response): Promise<unknown> {
     const text = await response.text().catch((error: unknown) => Promise.reject(this.unreachable(error)));
-    const value = parsed(text);
+    const value = parseJson(text);
     if (response.ok && value !== undefined) return value;
     if (!isProblem(value)) throw this.foreign(response, text);
     throw problem({ ...value, status: response.status, retryAfter: Number(response.headers.get("retry-after")) || 0 });

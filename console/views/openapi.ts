@@ -1,4 +1,5 @@
 /** Reads the parts of an OpenAPI document that the console's API reference shows. Pure. */
+import { shellWord } from "../../src/support/text/shell.ts";
 
 /** With `$ref`, the other fields come from the component that it names. */
 interface Described {
@@ -77,8 +78,6 @@ export function fieldsOf(document: Document, schema: Schema = {}): readonly Fiel
   return all.filter(({ name }, at) => all.findIndex((one) => one.name === name) === at);
 }
 
-const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
-
 /** These routes concern no namespace. */
 const globalPath = /^\/(tokens|namespaces|time)(\/|$)/;
 
@@ -100,14 +99,14 @@ export function curlOf(document: Document, operation: Operation, { url, namespac
   const [type, { example } = {}] = Object.entries(requestBody?.content ?? {})[0] ?? [];
   const body =
     type === "application/json"
-      ? `--json ${quoted(JSON.stringify(example ?? {}))}`
-      : `--data-binary ${quoted(typeof example === "string" ? example : "@file")}`;
+      ? `--json ${shellWord(JSON.stringify(example ?? {}))}`
+      : `--data-binary ${shellWord(typeof example === "string" ? example : "@file")}`;
   return [
     "curl",
     method !== "GET" && `-X ${method}`,
     needsToken && '-H "Authorization: Bearer $SYNOD_TOKEN"',
     type !== undefined && body,
-    quoted(`${url}${below}${path}${query.length === 0 ? "" : `?${query.join("&")}`}`),
+    shellWord(`${url}${below}${path}${query.length === 0 ? "" : `?${query.join("&")}`}`),
   ]
     .filter(Boolean)
     .join(" ");

@@ -116,8 +116,8 @@ it("makes examples and fields of the real OpenAPI document", () => {
     operations
       .filter(({ operationId }) => operationId === id)
       .map((one) => curlOf(document, one, { url: "http://s", namespace, needsToken }));
-  expect(curl("getKey", true)).toEqual([`curl -H "Authorization: Bearer $SYNOD_TOKEN" 'http://s/kv/greeting'`]);
-  expect(curl("grantLease", false)).toEqual([`curl -X POST --json '{"ttl":300,"id":"7"}' 'http://s/leases'`]);
+  expect(curl("getKey", true)).toEqual([`curl -H "Authorization: Bearer $SYNOD_TOKEN" http://s/kv/greeting`]);
+  expect(curl("grantLease", false)).toEqual([`curl -X POST --json '{"ttl":300,"id":"7"}' http://s/leases`]);
   for (const one of operations) {
     const [inShop] = curl(one.operationId, false, "shop");
     expect(inShop?.includes("http://s/ns/shop/"), one.operationId).toBe(!isGlobal(one.path));
