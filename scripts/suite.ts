@@ -28,13 +28,22 @@ runMenu("suite", {
     summary: "the guide for frameworks, with SvelteKit's dev command and its built Worker",
     command: "vitest run --root test/platforms frameworks.test.ts --testNamePattern sveltekit-3",
   },
+  loading: {
+    summary:
+      "the package in Node, Bun, Deno, Workers and Chromium, in Vite's builds, and in frameworks that run in Node",
+    command: [
+      "npm ci --prefix test/platforms",
+      "vitest run --root test/platforms runtimes.test.ts in-node.test.ts",
+      "vitest run --root test/platforms other-tools.test.ts frameworks.test.ts --testNamePattern 'Vite builds|through a restart'",
+    ].join(" && "),
+  },
   teams: {
     summary:
       "the manual's deployments, its pnpm workspace and its removal of Synod, against a mock of Cloudflare's API",
     command: "vitest run --root test/platforms deploying.test.ts uninstalling.test.ts workspace.test.ts",
   },
   recipes: {
-    summary: "the manual's recipes for other packages",
+    summary: "the manual's recipes for other packages, and the values that such packages return",
     command: "npm ci --prefix test/recipes --ignore-scripts --prefer-offline && npm test --prefix test/recipes --",
   },
   site: {

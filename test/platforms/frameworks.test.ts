@@ -9,6 +9,7 @@ import { frameworks, type Framework } from "./frameworks/list.ts";
 import { expectLunchPage } from "./frameworks/lunch-page.ts";
 import { emptyProject, installedProject, run, toolEnvironment, write } from "./project.ts";
 import { serving, type Server } from "./serving.ts";
+import { bundleSuite, controlUrlIn } from "./suite-bundle.ts";
 
 const { project: clone } = await installedProject();
 const synodProject = join(clone, "../my-synod");
@@ -128,6 +129,13 @@ describe.each(frameworks)("$folder", (framework) => {
     await registerKitchen(synod, rootToken);
     const { url } = await serving(app, [...wranglerDev, ...onLoopback], offline);
     expect(await expectLunchPage(url)).not.toContain(token);
+  });
+
+  it("keeps a decision and a lock through a restart of Synod, in its dev command", async () => {
+    await startSynod("npm", "run", "dev", "--");
+    await bundleSuite(app);
+    write(app, { ...framework.restartRoute(`runRestart("${await controlUrlIn(synodProject)}")`), ".dev.vars": "" });
+    expect(await (await startDev(app, framework)).text("/restart")).toBe("passed");
   });
 
   // The error comes from Cloudflare's tools, and takes 15 s. So one framework is enough.

@@ -10,6 +10,7 @@ import { blocksOf } from "../processes/support/manual-page.ts";
 import { servedSynod } from "../support/served.ts";
 import { emptyProject, installedProject, run, tool, toolEnvironment, write, type Files } from "./project.ts";
 import { serving } from "./serving.ts";
+import { bundleSuite, controlUrlIn } from "./suite-bundle.ts";
 
 const { tarball } = await installedProject();
 const server = await servedSynod({ checkPrivate: true });
@@ -169,6 +170,25 @@ it("Vite runs the starter and a Workflow, restarts on its data without a warning
 
   await run(app, ["vite", "build"], env);
   expect(await (await vite("preview")).text("/tickets", "POST")).toBe('{"ticket":1}');
+});
+
+it.each([
+  ["the flag nodejs_compat", { compatibility_date: "2025-11-17", compatibility_flags: ["nodejs_compat"] }, /^passed$/],
+  ["a current compatibility date", { compatibility_date: "2026-11-17" }, /^passed$/],
+  ["no Node.js compatibility", { compatibility_date: "2025-11-17" }, /Set the compatibility flag nodejs_compat/],
+])("Vite builds a Worker that calls a separate Synod, with %s", async (title, settings, result) => {
+  const app = write(join(project, title.replaceAll(" ", "-")), {
+    ...fromGuide("vite.config.js"),
+    "package.json": '{ "type": "module" }',
+    "wrangler.jsonc": JSON.stringify({ name: "app", main: "index.js", ...settings }),
+    // The library is loaded only by the first request, as a framework loads a route.
+    "index.js": `export default {
+      fetch: async () => new Response(await (await import("./suite.js")).runRestart("${await controlUrlIn(project)}")),
+    };`,
+  });
+  await bundleSuite(project, app);
+  await run(app, ["vite", "build"], env);
+  expect(await (await serving(app, ["vite", "preview", "--host", "127.0.0.1"], env)).text("/")).toMatch(result);
 });
 
 it("pnpm installs the starter, whose tests and types pass", async () => {

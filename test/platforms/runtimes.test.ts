@@ -1,35 +1,22 @@
 /** The installed client passes `suite/` in each runtime. */
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { build } from "esbuild";
 import { expect, it, onTestFinished } from "vitest";
 import { startSingle } from "../../src/launcher/single.ts";
 import { servedSynod } from "../support/served.ts";
 import { browse } from "./browser.ts";
 import { installedProject, run, tool } from "./project.ts";
-import { startFaultControl } from "./fault-control.ts";
+import { bundleSuite, controlUrlIn } from "./suite-bundle.ts";
 
 const { project } = await installedProject();
-await build({
-  entryPoints: [join(import.meta.dirname, "suite/main.ts")],
-  outfile: join(project, "suite.js"),
-  bundle: true,
-  format: "esm",
-  target: "es2022",
-  // Each runtime resolves the installed package itself. The second copy is part of the bundle.
-  external: ["synod"],
-  alias: { "synod-copy": join(project, "node_modules/synod/dist/index.js") },
-  tsconfigRaw: {},
-});
+await bundleSuite(project);
 
 /** Browsers and Workers do not say why a connection failed. */
 const withoutCauses = ["a wrong port"];
 
 /** @returns an expression that runs the suite against a new fault control server. */
 async function suiteCall(omitted: readonly string[] = []): Promise<string> {
-  const control = await startFaultControl(mkdtempSync(join(project, "data-")));
-  onTestFinished(control.stop);
-  return `runSuite(...${JSON.stringify([control.url, omitted])})`;
+  return `runSuite(...${JSON.stringify([await controlUrlIn(project), omitted])})`;
 }
 
 function expectPassed(results: unknown): void {
@@ -47,6 +34,26 @@ it.each([
   writeFileSync(join(project, "main.js"), program);
   const offline = { DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1" };
   expectPassed(JSON.parse(await run(project, [...runtime, "main.js"], offline)));
+});
+
+it("[G66] Bun keeps a lock beside more watches than it has requests, and names the cause", async () => {
+  const synod = await servedSynod();
+  onTestFinished(synod.stop);
+  const program = `
+    import { Synod } from "synod";
+    const warnings = [];
+    console.warn = (text) => warnings.push(text);
+    const synod = new Synod(${JSON.stringify(synod.url)}, { timeout: 60 });
+    const lock = await synod.lock("a", { ttl: 15 });
+    const changes = Array.from({ length: 300 }, (_, at) => synod.watch({ key: "k" + at }).next().catch(() => {}));
+    await Bun.sleep(20_000);
+    await lock.put("k0", "");
+    const other = await synod.lock("b", { wait: 10 });
+    console.log(JSON.stringify([(await changes[0]).value.key, await lock.release(), await other.release(), warnings[0]]));
+    synod.close();`;
+  writeFileSync(join(project, "crowded.js"), program);
+  const output = await run(project, [tool("bun/bin/bun.exe"), "--no-install", "crowded.js"], { DO_NOT_TRACK: "1" });
+  expect(JSON.parse(output)).toEqual(["k0", true, true, expect.stringContaining("BUN_CONFIG_MAX_HTTP_REQUESTS")]);
 });
 
 it("Workers pass the suite, and one client in module scope serves concurrent requests", async () => {

@@ -14,6 +14,8 @@ export interface Framework {
   /** The flag of its dev command that sets the address. */
   readonly hostFlag: string;
   readonly build: string;
+  /** A route `/restart` that returns the value of an expression. It imports `runRestart` from the app's root. */
+  readonly restartRoute: (expression: string) => Files;
   /** A route `/embedded` that imports `synod/worker`, and the error of the dev command. Absent if that import works. */
   readonly embedding?: { readonly files: Files; readonly error: string };
 }
@@ -24,6 +26,14 @@ const usual = { hostFlag: "--host", build: "npm run build" };
 const route = 'import { local } from "synod/worker"; export const GET = () => new Response(typeof local);';
 const nuxtRoute = 'import { local } from "synod/worker"; export default defineEventHandler(() => typeof local);';
 const schemeError = "Only URLs with a scheme in: file, data, and node are supported";
+
+/** @param name the export that handles a GET. */
+const restartRouteAt =
+  (path: string, name = "const GET ="): Framework["restartRoute"] =>
+  (expression) => ({
+    [path]: `import { runRestart } from "${"../".repeat(path.split("/").length - 1)}suite.js";
+      export ${name} async () => new Response(await ${expression});`,
+  });
 
 const svelteKit = (major: number): Framework => ({
   ...usual,
@@ -37,6 +47,7 @@ const svelteKit = (major: number): Framework => ({
     "src/routes/+page.server.ts": blockWith("// src/routes/+page.server.ts"),
     "src/routes/+page.svelte": blockWith("<!-- src/routes/+page.svelte"),
   },
+  restartRoute: restartRouteAt("src/routes/restart/+server.js"),
   embedding: { files: { "src/routes/embedded/+server.ts": route }, error: schemeError },
 });
 
@@ -49,6 +60,7 @@ export const frameworks: readonly Framework[] = [
     folder: "astro",
     packages: ["astro", "@astrojs/cloudflare"],
     files: { "src/lib/lunch.ts": lunch },
+    restartRoute: restartRouteAt("src/pages/restart.js"),
   },
   {
     ...usual,
@@ -56,6 +68,11 @@ export const frameworks: readonly Framework[] = [
     folder: "react-router",
     packages: ["react-router", "@cloudflare/vite-plugin"],
     files: { "app/lunch.server.ts": lunch },
+    restartRoute: (expression) => ({
+      ...restartRouteAt("app/restart.js", "const loader =")(expression),
+      "app/routes.ts":
+        'export default [{ index: true, file: "routes/home.tsx" }, { path: "restart", file: "restart.js" }];',
+    }),
   },
   {
     ...usual,
@@ -63,6 +80,7 @@ export const frameworks: readonly Framework[] = [
     folder: "nuxt",
     packages: ["nuxt"],
     files: { "server/utils/lunch.ts": lunch },
+    restartRoute: restartRouteAt("server/routes/restart.js", "default"),
     embedding: { files: { "server/routes/embedded.ts": nuxtRoute }, error: schemeError },
   },
   {
@@ -70,6 +88,7 @@ export const frameworks: readonly Framework[] = [
     folder: "next",
     packages: ["next", "@opennextjs/cloudflare"],
     files: { "app/lunch.ts": lunch },
+    restartRoute: restartRouteAt("app/restart/route.js"),
     hostFlag: "--hostname",
     build: "npx opennextjs-cloudflare build",
     embedding: { files: { "app/embedded/route.ts": route }, error: "Cannot find module 'cloudflare:workers'" },

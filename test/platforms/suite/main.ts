@@ -5,13 +5,30 @@
 import { Synod } from "synod";
 import { calls } from "./calls.ts";
 import { leases } from "./leases.ts";
-import type { Fixture, FaultControl } from "./fixture.ts";
+import type { Cases, Fixture, FaultControl } from "./fixture.ts";
+import { restart } from "./restart.ts";
 import { watches } from "./watches.ts";
 
 const caseTimeoutMs = 90_000;
 
 /** @param omitted beginnings of titles. @returns for each title `passed`, or the failure. */
 export async function runSuite(controlUrl: string, omitted: readonly string[]): Promise<Record<string, string>> {
+  const cases = Object.entries({ ...calls, ...leases, ...watches, ...restart });
+  return runCases(
+    controlUrl,
+    cases.filter(([title]) => !omitted.some((start) => title.startsWith(start))),
+  );
+}
+
+/** For a framework's route. @returns `passed`, or the failure. */
+export async function runRestart(controlUrl: string): Promise<string> {
+  return Object.values(await runCases(controlUrl, Object.entries(restart))).join();
+}
+
+async function runCases(
+  controlUrl: string,
+  cases: readonly [string, Cases[string]][],
+): Promise<Record<string, string>> {
   const control = new Proxy({} as FaultControl, {
     get:
       (_, name: string) =>
@@ -23,8 +40,7 @@ export async function runSuite(controlUrl: string, omitted: readonly string[]): 
   (globalThis as Partial<EventTarget>).addEventListener?.("unhandledrejection", (event) => {
     results["no rejection is unhandled"] = String((event as { readonly reason?: unknown }).reason);
   });
-  for (const [title, check] of Object.entries({ ...calls, ...leases, ...watches })) {
-    if (omitted.some((start) => title.startsWith(start))) continue;
+  for (const [title, check] of cases) {
     const fixture = await fixtureOn(control);
     results[title] = await new Promise<string>((resolve) => {
       const timer = setTimeout(() => resolve("timed out"), caseTimeoutMs);
