@@ -9,12 +9,11 @@ import { readRecording } from "../../released/recording.ts";
 import { setsOf } from "../../released/stored-sets.ts";
 import { lastRelease, released } from "../../released/versions.ts";
 
-/** The column "What you wrote" of the current version's table of breaks. */
+/** The column "What you wrote" of the current version's tables of breaks. */
 function rowsOfChangelog(): readonly string[] {
   const changelog = readFileSync(new URL("../../../CHANGELOG.md", import.meta.url), "utf8");
   const section = changelog.split(/^## /m).find((text) => text.startsWith(`${version}\n`)) ?? "";
-  const table = /^\| What you wrote .*\n.*\n((?:\|.*\n)+)/m.exec(section)?.[1] ?? "";
-  return table.match(/(?<=^\| ).*?(?= \| )/gm) ?? [];
+  return section.match(/(?<=^\| )(?!What you wrote ).*?(?= \| )/gm) ?? [];
 }
 
 it("each break has one row in the changelog, and no row has two entries", () => {
