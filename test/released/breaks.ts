@@ -27,6 +27,11 @@ const jobGuides = "test/processes/job-guides.test.ts";
 
 export const breaks: readonly Break[] = [
   { row: "`Synod-Stack-Limit`", responses: [{ request: everyRequest, now: { "headers.synod-stack-limit": gone } }] },
+  { row: "`synod decide --idempotency-key`", flags: ["decide --idempotency-key"] },
+  {
+    row: "`idempotencyKey` in `decide`",
+    edits: [{ file: "examples/sale/worker.mjs", from: "{ idempotencyKey: buyerId }", to: "{ nonce: buyerId }" }],
+  },
   {
     row: "A step with `undo`",
     responses: [{ request: "undo: workflow", now: { "body.steps.cancel.undo": gone } }],
