@@ -1,6 +1,6 @@
-/** An acceptor's step for a group: messages about different decisions that arrive in one call. Upholds P6 and M8. */
+/** An acceptor's step for a group: messages about different decisions that arrive in one call. Upholds P6, D4 and M8. */
 import { limits } from "../support/limits.ts";
-import { stepAcceptor, withVote, type AcceptorChange, type AcceptorView } from "./acceptor.ts";
+import { DamagedRow, stepAcceptor, withVote, type AcceptorChange, type AcceptorView } from "./acceptor.ts";
 import { stillInheriting } from "./change/acceptor.ts";
 import type { StoredIdentity } from "./identity.ts";
 import { voteIn, type ProtocolReply, type ProtocolRequest } from "./messages.ts";
@@ -9,6 +9,8 @@ import { voteIn, type ProtocolReply, type ProtocolRequest } from "./messages.ts"
 export interface GroupOutcome {
   readonly persist: readonly AcceptorChange[];
   readonly replies: readonly (ProtocolReply | null)[];
+  /** True if a step has no reply because its row is damaged. */
+  readonly isDamaged: boolean;
 }
 
 /** Handles each step as if it came alone. No step needs the changes of another, because their decisions differ. */
@@ -21,14 +23,22 @@ export function stepGroupAcceptor(
   const persist: AcceptorChange[] = [];
   const replies: (ProtocolReply | null)[] = [];
   let bytes = 0;
+  let isDamaged = false;
   for (const step of steps) {
     if (bytes >= limits.decisions.groupReplyBytes) break;
-    const isInherited = stillInheriting(view, identity, step.subject) === null;
-    const outcome = isInherited ? stepAcceptor(view, step, clock) : null;
-    const reply = outcome && withVote(view, step.subject, outcome.reply);
-    persist.push(...(outcome?.persist ?? []));
-    replies.push(reply);
-    bytes += voteIn(reply)?.value.length ?? 0;
+    try {
+      const isInherited = stillInheriting(view, identity, step.subject) === null;
+      const outcome = isInherited ? stepAcceptor(view, step, clock) : null;
+      const reply = outcome && withVote(view, step.subject, outcome.reply);
+      persist.push(...(outcome?.persist ?? []));
+      replies.push(reply);
+      bytes += voteIn(reply)?.value.length ?? 0;
+    } catch (error) {
+      // D4: a group can have strangers' proposals, which one damaged row must not stop.
+      if (!(error instanceof DamagedRow)) throw error;
+      replies.push(null);
+      isDamaged = true;
+    }
   }
-  return { persist, replies };
+  return { persist, replies, isDamaged };
 }

@@ -19,7 +19,12 @@ export class Hash {
 
   /** The first 8 digits of `hex`. */
   shortHex(): string {
-    return hexOf(this.#low ^ (this.#high >>> 15));
+    return hexOf(this.short());
+  }
+
+  /** The 32 bits of `shortHex`. */
+  short(): number {
+    return this.#low ^ (this.#high >>> 15);
   }
 
   #word(word: number): void {

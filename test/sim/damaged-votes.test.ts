@@ -1,6 +1,7 @@
 /** A disk changes single rows of acceptors. No client and no new region may get a wrong value (D4). */
 import { describe, expect, it } from "vitest";
-import { Deployment, elsewhere, first, type Gateway } from "../unit/workers/features/regions/deployment.ts";
+import { objectName } from "../../workers/adapters/port.ts";
+import { Deployment, elsewhere, first, isOfType, type Gateway } from "../unit/workers/features/regions/deployment.ts";
 import { exercise } from "./exercise.ts";
 import { damagedVote, voteDamages } from "./faults/damaged-votes.ts";
 import { faultFree } from "./swarm.ts";
@@ -101,6 +102,69 @@ it("[D4] a list and a change of regions pass another damaged row in each accepto
   expect(await listed(deployment.gateway("wnam"))).toMatchObject(all);
   await deployment.gateway("wnam").change(elsewhere);
   await expectValues(deployment, "oc");
+});
+
+it("[D4] damaged rows in two acceptors stop no proposal of their group", async () => {
+  const deployment = await withVotes();
+  for (const [at, region] of ["enam", "weur"].entries()) damage(deployment, region, changeValue(`grouped-${12 + at}`));
+  const proposals = ["grouped-12", "grouped-13", "new"].map((id) => ({ id, value: "late" }));
+  const { json } = await deployment.gateway("wnam").must("POST /decisions", { proposals });
+  expect(json["results"]).toMatchObject(["grouped-12=1700", "grouped-13=1700", "late"].map((value) => ({ value })));
+});
+
+it("[D4] a damaged id gives no decision a second value, although only one other acceptor has its vote", async () => {
+  const deployment = new Deployment();
+  await deployment.gateway("wnam").must("PUT /decisions/first", "x");
+  deployment.down.add("weur");
+  await deployment.gateway("wnam").must("POST /decisions", { proposals: all });
+  await deployment.pass(1_000);
+  deployment.acceptorSql("enam").changeFile((file) => {
+    for (let at = 0; (at = file.indexOf("decision/grouped-19", at)) >= 0;) file.write("e", at);
+  });
+  deployment.restart("enam");
+  deployment.down.add("wnam").delete("weur");
+
+  for (const { id, value } of all) {
+    const { json } = await deployment.gateway("weur").send(`PUT /decisions/${id}`, "second");
+    expect(json["value"] ?? json["code"], "[D4] the value").toBeOneOf([value, "no-quorum"]);
+  }
+});
+
+it("[D4] a change names a row that is damaged in one region and lost in another, and can pass it", async () => {
+  const deployment = await withVotes();
+  damage(deployment, "enam", changeValue("grouped-15"));
+  deployment.wipe("weur");
+  const gateway = deployment.gateway("wnam");
+  const { json } = await gateway.must("POST /regions", { regions: first, epoch: 0 });
+  expect(json).toMatchObject({ state: "inheriting", warnings: [expect.stringMatching(/in enam .*--skip-damaged/)] });
+  await deployment.pass(60_000);
+  expect((await deployment.gateway("wnam").send("GET /decisions/grouped-15")).status).toBe(503);
+
+  const request = { regions: first, epoch: 1, id: "operator", skipDamaged: true };
+  for (let status = 0; status !== 200;) ({ status } = await gateway.must("POST /regions", request));
+  await expectValues(deployment, "wnam");
+});
+
+it("[D4] a change ends although a new acceptor has a damaged row", async () => {
+  const deployment = await withVotes();
+  // The last acceptor to join gets a row whose promise is no ballot.
+  deployment.fate = ({ to, message }) => {
+    const sql = deployment.databases.get(`acceptor ${objectName(to)}`);
+    if (to.region === "oc" && message.includes('"type":"inherit"'))
+      sql?.all("INSERT OR IGNORE INTO decisions (id, promised) VALUES ('decision/alone', '?')");
+    return 0;
+  };
+  const calls = await deployment.callsOf(async () => deployment.gateway("wnam").change(elsewhere));
+  expect(calls.filter((call) => isOfType(call, "inherit")).length).toBeLessThan(30);
+  await expectValues(deployment, "oc");
+});
+
+it("[O10] a damaged size of the decisions is counted again", async () => {
+  const deployment = await withVotes();
+  const bytesOf = async (): Promise<unknown> => (await deployment.gateway("wnam").must("GET /status")).json["storage"];
+  const before = await bytesOf();
+  for (const region of first) damage(deployment, region, "UPDATE acceptor SET decision_size = 'X' || decision_size");
+  expect(await bytesOf()).toEqual(before);
 });
 
 it.each(first)("[D4] a changed vote of the log in %s reaches no replica that has lost its rows", async (region) => {

@@ -44,6 +44,14 @@ export class NodeSql implements Sql {
     return this.all("SELECT name FROM sqlite_master ORDER BY name").map((row) => String(row["name"]));
   }
 
+  /** Changes bytes of the database, as a disk does. SQLite is not told. */
+  changeFile(change: (file: Buffer) => void): void {
+    const file = Buffer.from(this.#database.serialize());
+    change(file);
+    this.#prepared.clear();
+    this.#database.deserialize(file);
+  }
+
   close(): void {
     this.#database.close();
   }

@@ -13,6 +13,7 @@ export type Wanted = { readonly force: boolean } & (
 
 export interface ChangeOptions {
   readonly allowSharedDataCentre: boolean;
+  readonly skipDamaged?: boolean;
   /** How long to wait for the new regions to copy the data, in ms. */
   readonly waitMs: number;
   readonly onProgress: (progress: RegionChangeJson) => void;
@@ -43,20 +44,23 @@ export async function changeSet(
   transport: Pick<Transport, "send" | "timeoutMs">,
   epoch: number,
   regions: readonly string[],
-  { allowSharedDataCentre, waitMs, onProgress }: ChangeOptions,
+  { waitMs, onProgress, ...choices }: ChangeOptions,
 ): Promise<RegionChangeJson> {
   const id = crypto.randomUUID().replaceAll("-", "").slice(-13);
   const request = {
     method: "POST",
     path: "/regions",
     repeatable: "same-effect",
-    ...jsonBody({ regions, epoch, id, allowSharedDataCentre }),
+    ...jsonBody({ regions, epoch, id, ...choices }),
     waitMs: limits.regions.changeMs,
     timeoutMs: limits.regions.changeMs + transport.timeoutMs,
   } as const;
   for (const until = performance.now() + waitMs; ; await sleep(limits.regions.changeRetryMs)) {
     const progress = (await transport.send(request)).json as RegionChangeJson;
     if (progress.state === "done") return progress;
+    // Once the new set is chosen, a warning names an obstacle that no wait removes.
+    if (progress.state === "inheriting" && progress.warnings !== undefined)
+      throw new CommandError(progress.warnings.join("; "));
     if (performance.now() >= until) throw new CommandError(`${describeProgress(progress)}. Run the command again`);
     onProgress(progress);
   }

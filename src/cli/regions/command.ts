@@ -15,7 +15,7 @@ import { pages } from "../tokens/requests.ts";
 import { changeSet, describeProgress, readSet, regionsAfter, type ChangeOptions, type Wanted } from "./change.ts";
 import { skippedAsDeleted } from "../../support/text/deletion.ts";
 
-const changeFlags = "[--force] [--allow-shared-data-centre] [--wait SECONDS]";
+const changeFlags = "[--force] [--skip-damaged] [--allow-shared-data-centre] [--wait SECONDS]";
 const forms = [`replace REGION [--with REGION] ${changeFlags}`, `set A,B,C ${changeFlags}`] as const;
 
 /** How many namespaces are changed at once. Few, because their new replicas may share one Worker's memory. */
@@ -37,6 +37,7 @@ export const regions = command({
     with: { value: "REGION", about: "the region that takes its place (the same one)" },
     force: { about: "also replace acceptors that work" },
     "allow-shared-data-centre": { about: "accept two acceptors in one data centre" },
+    "skip-damaged": { about: "pass a decision that is damaged in one region, and lost in another" },
     wait: { value: "SECONDS", about: "for each namespace to be copied (600)" },
     json: { about: "print one line of JSON for each namespace" },
     ...connectionFlags,
@@ -52,6 +53,7 @@ ${connectionNotes}`,
     const wanted = wantedBy(words, values.with, switches.has("force"));
     const options = {
       allowSharedDataCentre: switches.has("allow-shared-data-centre"),
+      skipDamaged: switches.has("skip-damaged"),
       waitMs: 1000 * (readNumber("--wait", values.wait) ?? 600),
     };
     const { namespace: only } = values;

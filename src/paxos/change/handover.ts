@@ -9,8 +9,9 @@ import { assert } from "../../support/assert.ts";
 import { slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { isMajority, latestOf, majorityOf, setDigest, type AcceptorSet, type SetObjects } from "../membership.ts";
+import type { Subject } from "../messages.ts";
 import type { AbandonedPlan, Missing, Part } from "./messages.ts";
-import { BEFORE_DECISIONS, compareSubjects, isComplete, mergePages } from "./pages.ts";
+import { BEFORE_DECISIONS, compareSubjects, isComplete, mergePages, salvageBounds } from "./pages.ts";
 import { askAll, askFirstObjects, regionsOf, repliesOf, reportsOf, setsIn } from "./task.ts";
 import type { Ask, DriverResult, Move, Place, Round } from "./task.ts";
 
@@ -24,6 +25,8 @@ export interface Handover {
   /** Set for a driver that watches first if another one has begun to copy the decisions. */
   readonly isHelper?: true;
   readonly part: Part;
+  /** Where the page begins that is read without its damaged rows (D4). */
+  readonly salvaged?: Subject;
   /** By region: what each new acceptor still has to inherit, according to its last report. */
   readonly missing: ReadonlyMap<string, Missing>;
   /** The regions whose object `namespace/region` has stored a pointer that leads lookups to this or a later set. */
@@ -142,9 +145,16 @@ function sealed(task: Handover, round: Round, place: Place, helped: boolean): Mo
   if (next !== null && JSON.stringify(next) !== JSON.stringify(part)) return read(task, next, place);
   const [behind] = round.answers.flatMap(({ reply }) => (reply?.type === "inheriting" ? [reply.set] : []));
   if (next !== null && behind !== undefined && !helped) return { task, needs: behind };
+  const damaged = round.answers.flatMap(({ role, region, reply }) =>
+    role === "old" && reply?.type === "declined" ? [region] : [],
+  );
+  const maySalvage = place.skipsDamaged === true && part.kind === "decisions" && task.salvaged !== part.after;
+  if (damaged.length > 0 && maySalvage) return read({ ...task, salvaged: part.after }, part, place);
   const failed = regionsOf(old).filter((region) => !replies.has(region));
   const absent = new Set([...task.absent, ...failed.map((region) => keyOf({ role: "old", region }))]);
-  return majorityHas(task, isComplete) ? finish(task, place) : { task, result: resultOf({ ...task, absent }) };
+  if (majorityHas(task, isComplete)) return finish(task, place);
+  const result = resultOf({ ...task, absent });
+  return { task, result: result.type === "stalled" && damaged.length > 0 ? { ...result, damaged } : result };
 }
 
 function inherited(task: Handover, round: Round, place: Place): Move<Handover> {
@@ -198,7 +208,8 @@ function nextPart(task: Handover): Part | null {
 }
 
 function read(task: Handover, part: Part, place: Place): Move<Handover> {
-  const ask = present(task, askAll("old", task.old, { type: "seal", set: task.set, part }));
+  const bounds = part.kind === "decisions" && part.after === task.salvaged && { bounds: salvageBounds() };
+  const ask = present(task, askAll("old", task.old, { type: "seal", set: task.set, part, ...bounds }));
   if (ask.length > 0) return { task: { ...task, stage: "seal", part }, ask };
   return majorityHas(task, isComplete) ? finish(task, place) : { task, result: resultOf(task) };
 }

@@ -7,7 +7,13 @@ import { limits } from "../../../src/support/limits.ts";
 import { backOffMs } from "../../../src/support/timing/back-off.ts";
 import { randomIdentity } from "../../../src/support/random.ts";
 import { ballot } from "../../../src/paxos/ballot.ts";
-import { startChoice, startHandover, startPlan, type DriverStep } from "../../../src/paxos/change/driver.ts";
+import {
+  startChoice,
+  startHandover,
+  startPlan,
+  type DriverStep,
+  type Place,
+} from "../../../src/paxos/change/driver.ts";
 import { describeRefusal, regionsOf } from "../../../src/paxos/change/task.ts";
 import type { AcceptorSet } from "../../../src/paxos/membership.ts";
 import { isSpent, pause, type RequestContext } from "../../context.ts";
@@ -25,6 +31,7 @@ export interface ChangeRequest {
   /** An id that is the same in each repetition of the request. The plan's name begins with it. */
   readonly id: string;
   readonly allowSharedDataCentre: boolean;
+  readonly skipDamaged?: boolean;
 }
 
 export interface Progress {
@@ -50,6 +57,14 @@ const isMadeBy = ({ plan, epoch }: AcceptorSet, request: ChangeRequest): boolean
   plan?.slice(0, -attemptCharacters) === request.id &&
   epoch - request.epoch === Number(/u(\d+)$/.exec(plan.slice(-attemptCharacters))?.[1] ?? 1);
 
+const placeFor = (context: RequestContext, { skipDamaged = false }: ChangeRequest): Place => ({
+  ...placeOf(context),
+  skipsDamaged: skipDamaged,
+});
+
+const damageWarning = (regions: readonly string[]): string =>
+  `the old acceptor in ${regions.join(", ")} has a damaged row, and too few others answer for it. Bring back a region that is down. If its data is lost, run the command again with --skip-damaged. A damaged decision then keeps its value only if another region has it`;
+
 const refusal = (detail: string): Problem => new Problem("regions-refused", detail, { outcome: "not-applied" });
 const undecided = (detail: string): Problem => new Problem("no-quorum", detail, { outcome: "unknown" });
 
@@ -70,7 +85,7 @@ export async function changeRegions(context: RequestContext, request: ChangeRequ
     const plan = planName(context, request, (lost ?? from).epoch + 1 - from.epoch);
     const planned = await runDriver(
       context,
-      startPlan(placeOf(context), { ...wanted, plan, ...(lost && { lost }) }),
+      startPlan(placeFor(context, request), { ...wanted, plan, ...(lost && { lost }) }),
       until,
     );
     if (planned.type === "superseded") return finish(context, request, planned.set, until);
@@ -142,7 +157,8 @@ async function finish(
   until: number,
 ): Promise<Progress> {
   followSet(context, set);
-  const result = set.epoch === 0 ? null : await runDriver(context, startHandover(placeOf(context), set), until);
+  const result =
+    set.epoch === 0 ? null : await runDriver(context, startHandover(placeFor(context, request), set), until);
   // M27: a later set that is not this set's successor has replaced it. Complete that later set instead.
   if (result?.type === "superseded" && result.set.previous?.plan !== set.plan)
     return finish(context, request, result.set, until);
@@ -158,7 +174,10 @@ async function finish(
     const mayHaveWon = set.epoch > epoch + 1 || (set.epoch > epoch && stalled !== null);
     throw new Problem("regions-changed", detail, { outcome: mayHaveWon ? "unknown" : "not-applied" });
   }
-  if (stalled !== null) return { state: "inheriting", set, waitingFor: stalled.regions, revision };
+  if (stalled !== null) {
+    const warnings = stalled.damaged === undefined ? [] : [damageWarning(stalled.damaged)];
+    return { state: "inheriting", set, waitingFor: stalled.regions, revision, warnings };
+  }
   // Report `done` only when a majority of the new replicas has the data: the operator may shut the old regions down.
   const lacking = await replicasBelow(context, set, floor, statuses);
   if (lacking.length > 0) return { state: "inheriting", set, waitingFor: lacking, revision };

@@ -7,7 +7,7 @@ import { stillInheriting } from "../../../src/paxos/change/acceptor.ts";
 import { subjectsVotedBy, type AcceptorRequest, type Subject } from "../../../src/paxos/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { After } from "../../adapters/timers.ts";
-import { DamagedRow } from "../../adapters/stored-votes.ts";
+import { DamagedRow } from "../../../src/paxos/acceptor.ts";
 import type { AcceptorExecutor } from "./acceptor-executor.ts";
 
 export class HeldInquiries {

@@ -65,7 +65,12 @@ const progressSchema = named(
       regionsSchema,
     ),
     waitingFor: about("The regions that have not finished copying", regionsSchema),
-    warnings: v.exactOptional(about("Present if a region has repeatedly failed to copy the data", v.array(v.string()))),
+    warnings: v.exactOptional(
+      about(
+        "Present if a region has repeatedly failed to copy the data, or if a damaged row stops the change",
+        v.array(v.string()),
+      ),
+    ),
     revision: revisionSchema,
   }),
 );
@@ -93,6 +98,10 @@ const changeRoute = route({
       ),
       allowSharedDataCentre: about(
         "With `true`, Synod accepts the change even if Cloudflare places two of the new acceptors in one data centre. An outage of that data centre then stops both",
+        v.optional(v.boolean(), false),
+      ),
+      skipDamaged: about(
+        "With `true`, the change also passes a decision that is damaged in one region and lost in another. It keeps its value only if a further region has it",
         v.optional(v.boolean(), false),
       ),
     }),

@@ -1,6 +1,10 @@
 /** The rows that an acceptor writes for a burst of decisions, and when it writes them. */
 import { expect, it, onTestFinished } from "vitest";
+import { BEFORE_DECISIONS } from "../../../../../src/paxos/change/pages.ts";
 import { limits } from "../../../../../src/support/limits.ts";
+import { seededRandom } from "../../../../../src/support/random.ts";
+import { objectName } from "../../../../../workers/adapters/port.ts";
+import { AcceptorExecutor } from "../../../../../workers/objects/acceptor/acceptor-executor.ts";
 import { lower } from "../../../../support/lower-limits.ts";
 import { initialized, type Deployment, type Gateway } from "../regions/deployment.ts";
 
@@ -52,4 +56,32 @@ it("[D6] an acceptor that stops during a burst keeps its votes, and writes their
   );
   await deployment.pass(2_100);
   expect([count(deployment, "decisions"), count(deployment, "waiting")]).toEqual([40, 0]);
+});
+
+it("[D6] an idle acceptor whose write is rolled back still has the votes", async () => {
+  const { deployment, gateway } = await initialized();
+  onTestFinished(lower({ idleMs: 1_000 }));
+  await propose(gateway, 1);
+  await deployment.pass(300);
+  const sql = deployment.acceptorSql("wnam");
+  const timers: (() => void)[] = [];
+  const executor = new AcceptorExecutor({
+    sql,
+    object: objectName({ namespace: "n", region: "wnam" }),
+    random: seededRandom(1),
+    now: () => deployment.now,
+    after: (_ms, then) => timers.push(then),
+    transaction(work) {
+      sql.all("BEGIN");
+      const result = work();
+      const fails = timers.length > 0;
+      sql.all(fails ? "ROLLBACK" : "COMMIT");
+      if (fails) throw new Error("disk full");
+      return result;
+    },
+  });
+  executor.receive({ type: "founding", namespace: "n", region: "wnam", body: { type: "identify" } });
+  timers[0]?.();
+  expect(timers).toHaveLength(1);
+  expect(executor.storage.decisions(BEFORE_DECISIONS).rows).toHaveLength(20);
 });
