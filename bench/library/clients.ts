@@ -20,6 +20,8 @@ export type Target =
 export interface Client {
   /** Makes one call. A get fails unless it returns the value that `prepare` has written. */
   call(index: number): Promise<unknown>;
+  /** Stores what `putsPerRequest` calls would, in less time. */
+  preload?(index: number): Promise<unknown>;
   /** The writes that the server has applied: decisions, versions of keys, or waiting jobs. Absent for gets and locks. */
   applied?(calls: number): Promise<number>;
 }
@@ -106,12 +108,17 @@ function synodClient({ Synod, op }: typeof Library, url: string, load: LibraryLo
 async function etcd3Client(url: string, load: LibraryLoad, name: string): Promise<Client> {
   const { Etcd3 } = await import("etcd3");
   const [etcd, nameAt] = [new Etcd3({ hosts: url }), namesOf(load, name)];
+  // The plain call of gRPC is faster than the builders of `etcd3`.
+  const put = (at: number) => ({
+    request_put: { key: Buffer.from(nameAt(at)), value: Buffer.from(valueOf(keyAt(at))) },
+  });
   if (load === "linearizable") return reader(async (key) => etcd.get(key).string());
   if (load === "locks") return locker(name, async (lock) => (await etcd.lock(lock).acquire()).release());
   if (isDecision(load)) {
     const create = async (key: string, value: string): Promise<boolean> =>
       (await etcd.if(key, "Create", "==", 0).then(etcd.put(key).value(value)).else(etcd.get(key)).commit()).succeeded;
-    return { ...proposer(nameAt, create), applied: async () => etcd.getAll().prefix(`${name}/`).count() };
+    const preload = async (index: number): Promise<unknown> => etcd.kv.txn({ success: batchOf(index, put) });
+    return { ...proposer(nameAt, create), preload, applied: async () => etcd.getAll().prefix(`${name}/`).count() };
   }
   // New keys are only counted, because one response could not hold them all.
   const versions = async (): Promise<number> => {
@@ -120,10 +127,6 @@ async function etcd3Client(url: string, load: LibraryLoad, name: string): Promis
     return sum((await all.exec()).kvs.map(({ version }) => Number(version)));
   };
   if (load === "batch" || load === "new-batch") {
-    // The plain call of gRPC is faster than the builders of `etcd3`.
-    const put = (at: number) => ({
-      request_put: { key: Buffer.from(nameAt(at)), value: Buffer.from(valueOf(keyAt(at))) },
-    });
     return {
       call: async (index) => etcd.kv.txn({ success: batchOf(index, put) }),
       applied: async () => (await versions()) / putsPerRequest,

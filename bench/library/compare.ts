@@ -50,7 +50,7 @@ export async function compareLibraries(
     );
     // A lone caller makes too few calls to get any code compiled.
     for (const ask of clients) await ask(["rate", Math.ceil(64 / operations), isQuick ? 0.5 : 6]);
-    for (const ask of clients) await ask(["fill", 512, isQuick ? stored / 100 : stored]);
+    for (const ask of clients) await ask(["preload", 512, isQuick ? stored / 100 : stored]);
     for (const count of callers) {
       const sides = clients.map((ask) => async () => {
         const calls = await ask(["fill", count, 0]);

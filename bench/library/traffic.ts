@@ -1,4 +1,5 @@
 /** Makes the calls of one client, and checks that the server has applied each write once. */
+import { putsPerRequest } from "../http/loads.ts";
 import { timed, times } from "../run.ts";
 import type { Client } from "./clients.ts";
 
@@ -28,6 +29,15 @@ export class Traffic {
     };
     await Promise.all(times(callers, caller));
     return this.#calls;
+  }
+
+  /** Like `fill`, in the fastest way that the client has. */
+  async preload(callers: number, calls: number): Promise<number> {
+    while (this.#client.preload !== undefined && this.#calls < calls) {
+      await Promise.all(times(8, async () => this.#client.preload?.(this.#calls)));
+      this.#calls += 8 * putsPerRequest;
+    }
+    return this.fill(callers, calls);
   }
 
   /** @returns the number of calls. @throws {Error} if the server has applied another number of writes. */
