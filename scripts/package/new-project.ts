@@ -91,7 +91,8 @@ export async function whileServing<Result>(
       return /(?:Ready on|Local:) +(http:\S+?)\/?\s/.exec(printed)?.[1];
     });
     // workerd logs this line when it moves an alarm that is just firing. That depends on timing, and not on the project.
-    const ofProject = printed.replaceAll(/^.*SQLite alarm handler canceled.*$/gm, "");
+    // wrangler says of each cron trigger that it does not fire in development.
+    const ofProject = printed.replaceAll(/^.*(SQLite alarm handler canceled|Scheduled Workers are not).*$/gm, "");
     if (/warning/i.test(ofProject)) throw new Error("npm run dev warns");
     return await work(url);
   } catch (error) {
