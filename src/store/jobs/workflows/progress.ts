@@ -94,15 +94,17 @@ function skip(run: OpenRun, step: StepDefinition): void {
   if (error !== null) run.changeStep(step.name, { error });
 }
 
-/** J107: a cancelled run whose clean-up is incomplete ends as failed, because only that state calls an operator. */
+/** J31, J107: a run whose clean-up is incomplete says so. It ends as failed, because only that state calls an operator. */
 function endCleanUp(run: OpenRun): void {
-  if (!run.record.isCancelled) return endRun(run, "failed", run.record.error);
-  const incomplete = run.definitions.filter(isCleanUp).find(({ name }) => {
+  const { error: cause, isCancelled } = run.record;
+  const incomplete = (run.work.hasRulesOf0160 ? run.definitions : []).filter(isCleanUp).find(({ name }) => {
     const { state, skipped, error } = run.step(name);
     return state === "failed" || (skipped && error !== null);
   });
-  if (incomplete === undefined) return endRun(run, "cancelled", null);
-  endRun(run, "failed", `${cancelError}, but its clean-up is incomplete: ${stepError(run, incomplete.name)}`);
+  if (incomplete !== undefined)
+    endRun(run, "failed", `${cause}. Its clean-up is incomplete: ${stepError(run, incomplete.name)}`);
+  else if (isCancelled) endRun(run, "cancelled", null);
+  else endRun(run, "failed", cause);
 }
 
 function stopStep(run: OpenRun, step: StepDefinition): void {

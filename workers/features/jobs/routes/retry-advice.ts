@@ -9,7 +9,7 @@ export function retryAdvice(state: RunState, { record, steps }: FoundRun, from: 
   if (state === "done") {
     return from === null
       ? "name the step to repeat in `from`"
-      : `it has not failed, so its clean-up ${from} cannot run`;
+      : `it has not failed, so its clean-up ${from} cannot run. To undo its work, start a workflow that does so`;
   }
 
   // A clean-up is still pending if a cancel has stopped the run before its turn.

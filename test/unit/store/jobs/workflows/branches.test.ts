@@ -88,8 +88,9 @@ describe("a step with onFailure", () => {
     const run = flows.start();
     const tasks = worked(flows, ...failing);
     const failure = { step: failing[0], message: `step ${failing[0]}: broken` };
+    const incomplete = failing.includes("refund") ? ". Its clean-up is incomplete: step refund: broken" : "";
     expect([stepsOf(tasks), tasks.at(-1)?.failure]).toEqual([steps, failure]);
-    expect(flows.run(run)).toMatchObject({ state: "failed", error: failure.message });
+    expect(flows.run(run)).toMatchObject({ state: "failed", error: failure.message + incomplete });
   });
 
   test("[J31] gets the results that exist, and runs again at the next failure", () => {

@@ -195,8 +195,14 @@ describe("[J104] once a clean-up has begun", () => {
     await shop.work(failingAt("ship", "refund", "recall"));
 
     expect(await shop.retry({ from: "charge" })).toContain('from: "recall"');
+    expect((await shop.get())["error"]).toBe("step ship: no. Its clean-up is incomplete: step recall: no");
+
     await shop.retry({ from: "refund" });
     expect(await shop.work()).toBe("recall refund");
+    expect([shop.ran[0], await shop.get()]).toMatchObject([
+      { failure: { message: "step ship: no" } },
+      { error: "step ship: no" },
+    ]);
   });
 
   it("a retry is still refused if the clean-up was reset, and cancelled before it began again", async () => {
@@ -254,6 +260,12 @@ describe("[J107] a cancel", () => {
     expect([await shop.cancel(true), await shop.work()]).toEqual(["cancelled", ""]);
     expect(await shop.retry()).toContain("Start a new run");
     expect(`/runs/${String(await shop.order())}`).toBe(shop.run);
+  });
+
+  it("undoes all work of a run whose last step waits for a date", async () => {
+    const shop = await Shop.start({ ...order, open: { sleep: 86_400 } });
+    expect([await shop.work(), await shop.cancel(true)]).toEqual(["charge ship", "running"]);
+    expect([await shop.work(), await shop.state()]).toEqual(["recall refund", "cancelled"]);
   });
 
   it("ends as failed while a clean-up is dead", async () => {
