@@ -93,10 +93,10 @@ describe("[J105] a thrown error", () => {
     expect((await run(async () => Promise.reject(error))).reported).toMatchObject([{ failed: { retry } }]);
   });
 
-  it("is retried only after an hour if the library has refused an argument", async () => {
+  it("is not retried if the library has refused an argument", async () => {
     const { reported, failures } = await run(async (job) => job.store.put("paid", "1", { ttl: "60" } as never));
-    expect(reported).toMatchObject([{ failed: { retry: true, after: 3600 } }]);
-    expect(failures).toMatchObject([{ error: { code: "invalid-argument" } }]);
+    expect(reported).toMatchObject([{ failed: { retry: false } }]);
+    expect(failures).toMatchObject([{ next: "dead", error: { code: "invalid-argument" } }]);
   });
 
   it.each([
@@ -121,7 +121,7 @@ it("[J105] a handler that is a generator has not run, so its job is not done", a
   const { reported } = await run(function* () {
     yield "sent";
   });
-  expect(reported).toMatchObject([{ failed: { message: containing("a generator"), after: 3600 } }]);
+  expect(reported).toMatchObject([{ failed: { message: containing("a generator"), retry: false } }]);
 });
 
 it("[J2] effects that come after the job is done are refused, and not dropped", async () => {

@@ -1,7 +1,7 @@
 /**
  * The stored form of a kept key: the deduplication key of a job or run that was deleted before its retention had passed
  * (SPEC J98). It is stored in the row that pointed to the job or run, so an added job still looks up one row. That row's
- * value is either a name alone, or the four fields of `KeptKey` with spaces between them.
+ * value is either a name alone, or the fields of `KeptKey` with spaces between them.
  */
 import type { ByteString } from "../../../support/brand.ts";
 import { limits } from "../../../support/limits.ts";
@@ -17,15 +17,26 @@ export interface KeptKey {
   readonly digest: string;
   /** A job's limit of attempts, or the length of a run's deadline in ms. 0: it had none. */
   readonly limit: number;
+  /** The run was not done, but cancelled with its clean-up. Only from semantics 12 on. */
+  readonly isCancelled?: true;
 }
 
-export const keptKeyText = ({ name, until, digest, limit }: KeptKey): string => `${name} ${until} ${digest} ${limit}`;
+const cancelledMark = " cancelled";
+
+export const keptKeyText = ({ name, until, digest, limit, isCancelled }: KeptKey): string =>
+  `${name} ${until} ${digest} ${limit}${isCancelled ? cancelledMark : ""}`;
 
 /** @returns null if the text only names a job or run, which then exists. */
 export function readKeptKey(text: string): KeptKey | null {
   if (!text.includes(" ")) return null;
   const [name = "", until, digest = "", limit] = text.split(" ");
-  return { name, until: Number(until), digest, limit: Number(limit) };
+  return {
+    name,
+    until: Number(until),
+    digest,
+    limit: Number(limit),
+    ...(text.endsWith(cancelledMark) && { isCancelled: true }),
+  };
 }
 
 /** The job or run that has or had the key. */

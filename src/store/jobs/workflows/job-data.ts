@@ -138,13 +138,17 @@ function sharedFields(run: OpenRun, step: JobStep, finished: readonly Finished[]
       errors.push(field(earlier, embed(earlier, "errors", run.text(errorsKey(run.name, earlier)) ?? "[]")));
   }
   const lists: string[] = [];
+  const omittedLists: string[] = [];
   for (const { step: earlier, json } of finished) {
     if (json !== null && utf8Length(json) <= room) {
       room -= utf8Length(json);
       // The copy is stored under this step, because after a retry the earlier step may have more results in its round.
       lists.push(field(earlier, embed(step.name, `finished/${earlier}`, json)));
-    } else if (!omitted.includes(earlier)) omitted.push(earlier);
+    } else omittedLists.push(earlier);
   }
+  omitted.push(...omittedLists.filter((earlier) => !omitted.includes(earlier)));
+  // J111: `omitted` does not say whether a step is missing from `results`, or from `finished`.
+  const namesLists = run.work.hasRulesOf0160 && step.onFailure === true && omitted.length > 0;
   const { failedStep, error, isCancelled } = run.record;
   const failure = { step: failedStep, message: error, ...(isCancelled && { cancelled: true }) };
   return [
@@ -154,6 +158,7 @@ function sharedFields(run: OpenRun, step: JobStep, finished: readonly Finished[]
     field("results", `{${results.join()}}`),
     ...(errors.length === 0 ? [] : [field("errors", `{${errors.join()}}`)]),
     ...(omitted.length === 0 ? [] : [field("omitted", JSON.stringify(omitted))]),
+    ...(namesLists ? [field("omittedFromFinished", JSON.stringify(omittedLists))] : []),
     ...(step.onFailure === true ? [field("failure", JSON.stringify(failure))] : []),
     ...(lists.length === 0 ? [] : [field("finished", `{${lists.join()}}`)]),
   ].join();

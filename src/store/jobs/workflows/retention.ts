@@ -31,10 +31,12 @@ export function retireOldRuns(work: JobWork, workflow: string, state: RunState):
 export function isKeyFree(run: OpenRun): boolean {
   const { work, record } = run;
   if (!work.hasJobRows || record.state === "running") return false;
-  if (keptUntil(record) <= work.now) return true;
-  // A repeated request would ship the refunded order, because the bank ignores a second payment with its key.
-  return record.state === "cancelled" && !(work.hasRulesOf0160 && hasCleanUpBegun(run));
+  return keptUntil(record) <= work.now || (record.state === "cancelled" && !isCleanedUp(run));
 }
+
+/** Such a run keeps its key. A repeated request would ship the refunded order, as the bank ignores the second payment. */
+const isCleanedUp = (run: OpenRun): boolean =>
+  run.work.hasRulesOf0160 && run.record.state === "cancelled" && hasCleanUpBegun(run);
 
 function retire(work: JobWork, name: RunName | null): void {
   // Skips a run that this command has changed, because `keysAfter` would miss its new keys.
@@ -45,13 +47,15 @@ function retire(work: JobWork, name: RunName | null): void {
   deleteSome(run);
 }
 
-/** J98: the key of a done run stays taken if the run is deleted before its retention has passed. */
+/** J98: the key of a done or cleaned-up run stays taken if the run is deleted before its retention has passed. */
 function giveUpKey(run: OpenRun, key: ByteString): void {
   const { work, record } = run;
-  const until = record.state === "done" ? endOfKeptKey(work, keptUntil(record)) : null;
+  const isCancelled = isCleanedUp(run);
+  const until = record.state === "done" || isCancelled ? endOfKeptKey(work, keptUntil(record)) : null;
   if (until === null) return work.delete(key);
   const digest = digestOf(work, run.resultOf(inputName), record);
-  keepKey(work, key, { name: run.name.run, until, digest, limit: record.deadline?.ms ?? 0 });
+  const limit = record.deadline?.ms ?? 0;
+  keepKey(work, key, { name: run.name.run, until, digest, limit, ...(isCancelled && { isCancelled }) });
 }
 
 /** Deletes keys of the run until the command has done as much work as it may. A timer deletes the rest. */

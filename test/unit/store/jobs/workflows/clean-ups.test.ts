@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { scheduleCodec } from "../../../../../src/store/jobs/schedules/record.ts";
 import { runOfId } from "../../../../../src/store/jobs/workflows/keys.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
-import { loadFrom } from "../../../../support/store/driver.ts";
+import { loadFrom, smallLimits } from "../../../../support/store/driver.ts";
 import { done, failed } from "../../../../support/store/job-driver.ts";
 import { Flows, queue, workflow } from "../../../../support/store/workflow-driver.ts";
 
@@ -70,4 +70,38 @@ test("[J108] only the newest run follows a slow clean-up, also after a snapshot"
   flows.end(refund);
   expect(worked(flows)).toBe("charge");
   expect(runs.map((run) => flows.run(run)?.state)).toEqual(["cancelled", "cancelled", "cancelled", "done"]);
+});
+
+test("[J33] [J98] the key of a refunded order outlasts the limit on cancelled runs", () => {
+  const flows = new Flows({ limits: { ...smallLimits, endedJobs: 1 } });
+  flows.define({ charge: { queue }, refund: { queue, onFailure: true } });
+  const [refunded, stopped] = [flows.start(null, "refunded"), flows.start(null, "stopped")];
+  flows.send({ type: "cancel", ...stopped });
+  flows.send({ type: "cleanUp", ...refunded });
+  flows.work();
+  for (let others = 0; others < 3; others += 1) {
+    flows.now += 1;
+    flows.send({ type: "cancel", ...flows.start() });
+    flows.wake();
+  }
+  expect([flows.run(refunded), flows.run(stopped)]).toEqual([null, null]);
+
+  const start = { type: "start", workflow, input: "null", group: "", priority: 5 } as const;
+  expect(["refunded", "stopped"].map((key) => flows.send({ ...start, key }))).toMatchObject([
+    { run: refunded.run, state: "cancelled", verdict: "unchanged" },
+    { state: "running", verdict: "changed" },
+  ]);
+});
+
+test("[J111] a clean-up learns which of the omitted steps were interrupted", () => {
+  const flows = new Flows().define({
+    whole: { queue, each: "input" },
+    half: { queue, each: "input", after: ["whole"] },
+    release: { queue, onFailure: true, after: ["whole"] },
+  });
+  flows.start(8);
+  const release = flows.work(({ step, index }) =>
+    step === "half" && index === 7 ? failed({ retry: false }) : done("x".repeat(60_000)),
+  );
+  expect(release).toMatchObject({ omitted: ["whole", "half"], omittedFromFinished: ["half"] });
 });

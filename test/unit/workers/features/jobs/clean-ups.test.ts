@@ -85,6 +85,7 @@ describe("[J99] a definition", () => {
     [cleanUp({ if: "charge", after: ["charge"] }), "wrong.if"],
     [{ sleep: 5, onFailure: true, if: "charge" }, "wrong.if"],
     [cleanUp({ each: "reserve" }), "wrong.each: reserve has no list of results if it fails halfway"],
+    [cleanUp({ if: "reserve.ok" }), "which has each: remove it, and let the handler look for the work"],
     [cleanUp({ each: "reserve.seats" }), "give this step the each of reserve"],
   ])("is refused with the step %j", async (wrong, detail) => {
     const { status, json } = await new Gateway().root.send("PUT /workflows/order", { steps: { ...steps, wrong } });
@@ -134,9 +135,29 @@ describe("[J99] a clean-up", () => {
     },
   );
 
-  it("is skipped if its condition reads a step that has never begun", async () => {
-    const shop = await Shop.start({ ...checked, undo: cleanUp({ if: "ship.parcel" }) });
-    expect(await shop.work(failingAt("check"))).toBe("check");
+  it.each([{ if: "ship.parcel" }, { if: "paid" }, { if: "paid.ok" }])(
+    "with %j runs although that step has never begun, because another one may have taken effect",
+    async (fields) => {
+      const shop = await Shop.start({ ...checked, paid: { event: "paid" }, undo: cleanUp(fields) });
+      expect(await shop.work(failingAt("check"))).toBe("check undo");
+    },
+  );
+
+  it("runs if a retry has reset its step, whose earlier job still ran", async () => {
+    const shop = await Shop.start({ check: { queue }, undo: cleanUp({ if: "check.paid" }) });
+    const first = await shop.claim();
+    await shop.cancel(false);
+    await shop.retry({ from: "check" });
+    await shop.cancel(true);
+    await shop.report(first, succeeds);
+    expect(await shop.work()).toBe("undo");
+  });
+
+  it("is skipped by its condition or list if the run has never had a job", async () => {
+    const later = { plan: { queue, after: ["paid"] }, a: cleanUp({ if: "paid" }), b: cleanUp({ each: "plan.items" }) };
+    const shop = await Shop.start({ paid: { event: "paid" }, ...later, Alert: cleanUp() });
+    await shop.cancel(true);
+    expect([await shop.work(), await shop.state()]).toEqual(["Alert", "cancelled"]);
   });
 
   it("runs after steps that were skipped, and after a clean-up that has failed", async () => {
@@ -150,21 +171,17 @@ describe("[J99] a clean-up", () => {
     expect(await shop.work(failingAt("charge", "refund"))).toBe("charge refund tell");
   });
 
-  it("without its list says so if that step may have taken effect", async () => {
-    const shop = await Shop.start({
-      ...checked,
-      undo: cleanUp({ each: "check.ids" }),
-      other: cleanUp({ each: "ship.ids" }),
-    });
+  it("without its list says so, and a plain retry does not continue the cancelled run", async () => {
+    const shop = await Shop.start({ ...checked, undo: cleanUp({ each: "ship.ids" }) });
     await shop.cancel(true);
 
     const { state, error, steps } = await shop.get();
     expect([state, error]).toEqual([
       "failed",
-      expect.stringContaining("step undo: skipped, because check.ids is unknown"),
+      expect.stringContaining("step undo: skipped, because ship.ids is unknown"),
     ]);
     expect(steps).toMatchObject({ undo: { skipped: true, error: expect.any(String) as string } });
-    expect(steps).toHaveProperty("other", { state: "done", skipped: true, result: null });
+    expect(await shop.retry()).toContain("Start a new run");
   });
 
   it("[L3] is skipped as in 0.15.0 while the log has semantics 11", async () => {
@@ -266,6 +283,17 @@ describe("[J107] a cancel", () => {
     const shop = await Shop.start({ ...order, open: { sleep: 86_400 } });
     expect([await shop.work(), await shop.cancel(true)]).toEqual(["charge ship", "running"]);
     expect([await shop.work(), await shop.state()]).toEqual(["recall refund", "cancelled"]);
+  });
+
+  it("is forgotten by a forced retry, so that a later failure ends as failed", async () => {
+    const shop = await Shop.start(order);
+    await shop.cancel(true);
+    await shop.work();
+    await shop.retry({ force: true });
+    await shop.work(failingAt("ship"));
+
+    expect(shop.ran.at(-1)).toHaveProperty("failure", { step: "ship", message: "step ship: no" });
+    expect(await shop.state()).toBe("failed");
   });
 
   it("ends as failed while a clean-up is dead", async () => {

@@ -1,14 +1,14 @@
-/** What a handler gets for the results that were too large for its job's data. */
+/** What the handler of a workflow's step gets for omitted results, and what its mistakes cost. */
 import { inspect } from "node:util";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import type { StepData } from "../../../src/client/index.ts";
+import type { RunningJob, StepData } from "../../../src/client/index.ts";
 import { Queue } from "./scripted-queue.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 const ofStep = { run: "w:7-0", step: "release", input: null, results: { charge: 1 }, omitted: ["reserve"] };
-const ofCleanUp = { ...ofStep, failure: { step: "ship", message: "no" } };
+const ofCleanUp = { ...ofStep, omittedFromFinished: ["reserve"], failure: { step: "ship", message: "no" } };
 
 async function reportOf(data: object, read: (data: StepData) => unknown): Promise<unknown> {
   const queue = new Queue();
@@ -36,6 +36,26 @@ it.each<[string, (data: StepData) => unknown, unknown]>([
   ["log the data", (data) => inspect(data).includes("omitted"), true],
 ])("[J111] a handler can still %s", async (_, read, done) => {
   expect(await reportOf(ofCleanUp, read)).toEqual({ id: "q:1-0", token: 7, done });
+});
+
+it.each([[[]], [undefined]])("[J111] a clean-up can iterate `finished` if %j is missing from it", async (missing) => {
+  const data = { ...ofCleanUp, omittedFromFinished: missing };
+  expect(await reportOf(data, ({ finished }) => Object.entries(finished ?? {}))).toMatchObject({ done: [] });
+});
+
+it.each([
+  ["is refused an argument", async (job: RunningJob) => job.store.put("paid", "1", { ttl: "60" } as never)],
+  ["does not return its snooze", (job: RunningJob) => void job.snooze(5)],
+  ["returns a function", () => () => 1],
+])("[J105] a step whose handler %s waits for an hour, and an ordinary job is dead", async (_, handler) => {
+  const reports = [];
+  for (const data of [ofStep, "mail"]) {
+    const queue = Object.assign(new Queue(), { more: { data } });
+    queue.work(handler, { onFailure: () => undefined });
+    await vi.advanceTimersByTimeAsync(1);
+    reports.push(...queue.reported);
+  }
+  expect(reports).toMatchObject([{ failed: { retry: true, after: 3600 } }, { failed: { retry: false } }]);
 });
 
 it("[J111] the JSON of a clean-up's data keeps the lists that fit", async () => {
