@@ -4,6 +4,7 @@ import type { LeaseGrantedJson } from "../json-types.ts";
 import { exchange } from "../transport/resource.ts";
 import type { Transport } from "../transport/transport.ts";
 import { Hold, refreshed, type Grant } from "./hold.ts";
+import { countArguments } from "../arguments/surplus.ts";
 
 /** A lease that the library renews in the background. */
 export interface Lease {
@@ -51,5 +52,6 @@ export async function holdLease(transport: Transport, ttl: number, signal: Abort
       await hold.release();
     },
   };
+  countArguments("lease", lease, { release: 0 });
   return lease;
 }

@@ -9,19 +9,6 @@ export default {
     synod ??= new Synod(env.SYNOD_URL, { timeout: 600, waitUntil: () => undefined });
     const [, action, key = ""] = new URL(request.url).pathname.split("/");
     if (action === "call") return Response.json(await synod.once(key, { ttl: 600 }, () => crypto.randomUUID()));
-    if (action === "abort") {
-      // Only the runtime sees this use of the signal.
-      const work = async (own: AbortSignal): Promise<string> => {
-        caller.abort();
-        return fetch(env.SYNOD_URL, { signal: own }).then(
-          () => "all",
-          () => "a part",
-        );
-      };
-      const caller = new AbortController();
-      await synod.once(key, { ttl: 600, signal: caller.signal }, work).catch(() => undefined);
-      return Response.json(await synod.once(key, { ttl: 600 }, () => "next"));
-    }
     // Responds while its work runs, so the runtime cancels the call and the renewals of its lock.
     const started = Promise.withResolvers<void>();
     const work = async (): Promise<never> => new Promise(() => started.resolve());
