@@ -2,6 +2,7 @@
 import { Readable } from "node:stream";
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
+import { resultJsonOf } from "../../../src/client/arguments/json.ts";
 import { json, type Synod } from "../../../src/client/index.ts";
 import { refuse, scripted } from "./scripted-server.ts";
 
@@ -26,6 +27,8 @@ class CompiledPassword {
     return texts.get(this) === text;
   }
 }
+
+const inheritedStatus = Object.assign(Object.create(Error.prototype) as object, { status: 404 });
 
 class Cache extends Map<string, number> {
   readonly most = 10;
@@ -55,6 +58,8 @@ test.each<readonly [string, unknown]>([
   ["an object whose content is private or inherited", Object.create({ colour: "blue" })],
   ["an object whose content is private or inherited", new Password()],
   ["an object whose content is private or inherited", new CompiledPassword()],
+  ["an object whose content is private or inherited", Object.create({ get: () => 5 })],
+  ["an Error", Object.assign(Object.setPrototypeOf(new Error(), inheritedStatus) as Error, { message: "gone" })],
   ["an Error", Object.assign(new Error(undefined, { cause: 1 }), { message: "text" })],
   ["an invalid Date", { toJSON: () => null, valueOf: () => NaN }],
   ["an invalid Date", new Date("soon")],
@@ -92,14 +97,11 @@ test("json checks what toJSON returns, and data of any depth", () => {
 test("json writes all other input like JSON.stringify", () => {
   class Filter {
     declare readonly state?: string;
-    isSet(): boolean {
-      return this.state !== undefined;
-    }
   }
   class User {
     readonly name = "Ada";
     readonly greet = (): string => this.name;
-    readonly helpers = { parsers: [Number], format: String };
+    readonly _helpers = { parsers: [Number], format: String };
   }
   const value = {
     primitives: ["", 0, -1.5, true, null, undefined, "\uD800"],
@@ -118,10 +120,18 @@ test("a function beside an instance, and a Set below one, stay refused", () => {
   class Account {
     readonly access = { roles: new Set(["admin"]) };
   }
+  class Order {
+    readonly meta = { at: Date.now };
+  }
   class Point {
     readonly x = 1;
   }
   expect(() => json({ point: new Point(), at: Date.now })).toThrow(refusalOf('a function in "at"'));
+  expect(() => json(new Order())).toThrow(refusalOf('a function in "meta.at"'));
+  expect(() => json({ _meta: { at: Date.now } })).toThrow(refusalOf('a function in "_meta.at"'));
+  expect(resultJsonOf(new Order())).toBe('{"meta":{}}');
+  expect(() => resultJsonOf({ at: Date.now })).toThrow(refusalOf('a function in "result.at"'));
+  expect(() => resultJsonOf(new Account())).toThrow(refusalOf('a Set in "result.access.roles"'));
   expect(() => json(new Account())).toThrow(refusalOf('a Set in "access.roles"'));
 });
 
