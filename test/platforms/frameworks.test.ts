@@ -133,7 +133,7 @@ describe.each(frameworks)("$folder", (framework) => {
 
   it("keeps a decision and a lock through a restart of Synod, in its dev command", async () => {
     await startSynod("npm", "run", "dev", "--");
-    await bundleSuite(app);
+    await bundleSuite(app, join(app, "server"));
     write(app, { ...framework.restartRoute(`runRestart("${await controlUrlIn(synodProject)}")`), ".dev.vars": "" });
     expect(await (await startDev(app, framework)).text("/restart")).toBe("passed");
   });

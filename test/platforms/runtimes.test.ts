@@ -46,7 +46,14 @@ it("[G66] Bun keeps a lock beside more watches than it has requests, and names t
     const synod = new Synod(${JSON.stringify(synod.url)}, { timeout: 60 });
     const lock = await synod.lock("a", { ttl: 15 });
     const changes = Array.from({ length: 300 }, (_, at) => synod.watch({ key: "k" + at }).next().catch(() => {}));
+    // The program's own requests take the rest.
+    const silent = Bun.serve({ hostname: "127.0.0.1", port: 0, idleTimeout: 0, fetch: () => new Promise(() => {}) });
+    const own = new AbortController();
+    await Bun.sleep(2_000);
+    for (let count = 0; count < 8; count += 1) fetch(silent.url, own).catch(() => {});
     await Bun.sleep(20_000);
+    own.abort();
+    silent.stop(true);
     await lock.put("k0", "");
     const other = await synod.lock("b", { wait: 10 });
     console.log(JSON.stringify([(await changes[0]).value.key, await lock.release(), await other.release(), warnings[0]]));

@@ -14,7 +14,7 @@ export interface Framework {
   /** The flag of its dev command that sets the address. */
   readonly hostFlag: string;
   readonly build: string;
-  /** A route `/restart` that returns the value of an expression. It imports `runRestart` from the app's root. */
+  /** A route `/restart` that returns the value of an expression. It imports `runRestart` from the app's folder `server`. */
   readonly restartRoute: (expression: string) => Files;
   /** A route `/embedded` that imports `synod/worker`, and the error of the dev command. Absent if that import works. */
   readonly embedding?: { readonly files: Files; readonly error: string };
@@ -31,7 +31,7 @@ const schemeError = "Only URLs with a scheme in: file, data, and node are suppor
 const restartRouteAt =
   (path: string, name = "const GET ="): Framework["restartRoute"] =>
   (expression) => ({
-    [path]: `import { runRestart } from "${"../".repeat(path.split("/").length - 1)}suite.js";
+    [path]: `import { runRestart } from "${"../".repeat(path.split("/").length - 1)}server/suite.js";
       export ${name} async () => new Response(await ${expression});`,
   });
 
