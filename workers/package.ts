@@ -105,7 +105,7 @@ export function local(
   env: Given,
   ctx: Context,
 ): { readonly fetch: (url: string, init?: RequestInit) => Promise<Response> } {
-  refuseSurplus("local", arguments, 2);
+  refuseSurplus("local", [...arguments], 2);
   const fetch = async (url: string, init?: RequestInit): Promise<Response> =>
     respond(new Request(url, init), env, ctx, withoutToken);
   return withWaitUntil((work) => ctx.waitUntil(work), withDeployment(env, { fetch }));

@@ -2,9 +2,10 @@
  * Refuses a batch whose result would depend on the order of its operations (SPEC G61). Synod promises no order, and a
  * `get` usually does not see a `put` of the same batch. A program that is used to the pipelines of Redis expects both.
  */
-import { byteString, isAscii, utf8 } from "../../support/bytes.ts";
+import { byteString } from "../../support/bytes.ts";
 import { invalid } from "../error.ts";
 import { operationText } from "./call-texts.ts";
+import { decodeValue } from "./encoding.ts";
 import type { Operation } from "./operation.ts";
 
 interface Fields {
@@ -16,10 +17,7 @@ interface Fields {
 const fieldsOf = ({ body }: Operation<unknown>): Fields => Object.values(body)[0] as Fields;
 
 /** The same for a key as text and as bytes. */
-function nameOf({ key, keyEncoding }: Fields): string {
-  if (keyEncoding !== undefined) return atob(key);
-  return isAscii(key) ? key : byteString(utf8(key));
-}
+const nameOf = ({ key, keyEncoding }: Fields): string => byteString(decodeValue(key, keyEncoding));
 
 /** Equal for operations on one key whose order does not matter. */
 function effectOf(operation: Operation<unknown>): string {

@@ -43,14 +43,17 @@ export interface PageOptions extends GetOptions {
 export const pageLimit = 1_000;
 export const getRules = { ...readRules, revision: is.integer(1) } as const;
 
-/** One key, all keys with a prefix (`""`: all keys), or the keys from `from` up to but not including `to`. */
-export type Range =
+/**
+ * Selects one key, all keys with a prefix, or the keys from `from` up to but not including `to`. The prefix `""`
+ * selects every key.
+ */
+export type Watched =
   | { readonly key: Bytes }
   | { readonly prefix: Bytes }
   | { readonly from: Bytes; readonly to?: Bytes | undefined };
 
 /** The fields of a range, each encoded. */
-export const encodedRange = (range: Range, encode: (bytes: Bytes, what: string) => string): QueryValues =>
+export const encodedRange = (range: Watched, encode: (bytes: Bytes, what: string) => string): QueryValues =>
   Object.fromEntries(Object.entries(range).map(([name, bytes]) => [name, encode(bytes as Bytes, `the ${name}`)]));
 
 export async function* listPages(
@@ -76,7 +79,7 @@ export const entriesIn = (result: TxnResultJson | undefined): readonly EntryJson
 /** All keys of the range, and the revision at which they were read. */
 export async function readRange(
   transport: Transport,
-  range: Range,
+  range: Watched,
   options: GetOptions & TimedReadOptions,
 ): Promise<Listing> {
   if (!("prefix" in range)) {

@@ -5,6 +5,7 @@ import type { Unchecked } from "../jobs/typed-queues.ts";
 import { JobsClient } from "../jobs/jobs-client.ts";
 import { valueFields, type Bytes } from "../keys/encoding.ts";
 import { callRules, knownOptions, markAsHolder, type CallOptions } from "../arguments/options.ts";
+import { countArguments } from "../arguments/surplus.ts";
 import { jsonBody } from "../transport/request.ts";
 import type { Transport } from "../transport/transport.ts";
 import type { Hold } from "./hold.ts";
@@ -22,6 +23,7 @@ export interface Held {
 class HeldLock<Jobs> extends JobsClient<Jobs> {
   static {
     markAsHolder(this.prototype);
+    countArguments("lock", this.prototype, { release: 0 });
   }
 
   /** The name of the lock or the election. */

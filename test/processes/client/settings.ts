@@ -24,7 +24,13 @@ describe("the settings", () => {
     await schedule.start();
     const changed = { ...(await schedule.get()), jitter: 9 };
     expect(await schedule.put(changed)).toMatchObject({ cron: stored.cron, jitter: 9, job: { queue: "mail" } });
-    for (const mistyped of [{ jiter: 1 }, { jitter: "1" }, { zone: 1 }, { job: "mail" }] as readonly object[])
+    for (const mistyped of [
+      { jiter: 1 },
+      { jitter: "1" },
+      { zone: 1 },
+      { job: "mail" },
+      { job: { qeue: "mail" } },
+    ] as readonly object[])
       await expect(schedule.put({ ...changed, ...mistyped })).rejects.toMatchObject({ code: "invalid-argument" });
     await expect(schedule.put({ ...changed, cron: "61 * * * *" })).rejects.toMatchObject({ code: "invalid-body" });
     await expect(schedule.put({ every: 5, job: { queue: "mail" }, paused: true } as typeof changed)).rejects.toThrow(

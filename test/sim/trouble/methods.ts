@@ -11,7 +11,7 @@ import { currentLibrary } from "./table.ts";
 export const withoutRow: Readonly<Record<string, readonly string[]>> = {
   "sends no request": [
     ...["synod.queue", "synod.schedule", "synod.workflow", "synod.run", "synod.service", "service.avoid"],
-    ...["main.Synod", "main.SynodError", "main.json", "job.toJSON"],
+    ...["main.Synod", "main.SynodError", "main.json", "job.toJSON", "run.toJSON"],
     ...["time.HybridClock", "time.compareStamps", "time.usualPlatform", "time.regionsAt"],
     ...["time.receiptHash", "time.receiptKey", "time.receiptKeys", "time.verifyChain"],
     ...["clock.close", "clock.stop", "clock.asyncDispose", "watch.return", "watch.asyncDispose", "watch.asyncIterator"],

@@ -43,6 +43,14 @@ it("an entry has no field value, unless it is given one", () => {
   expect(Object.assign(copy, { value: 1 }).value).toBe(1);
 });
 
+it("a leader has no field value", async () => {
+  const fetch = async (): Promise<Response> =>
+    Response.json({ name: "a", token: 2, value: "host-1", waiting: [], revision: 2 });
+  const { leader } = await new Synod("http://127.0.0.1", { fetch }).electionInfo("a");
+  expect(leader?.text()).toBe("host-1");
+  expect((): unknown => Reflect.get(leader ?? {}, "value")).toThrow("the result has no field value");
+});
+
 it("the type of a change follows the options of its watch", async () => {
   type ChangeOf<Changes> = Changes extends AsyncIterable<infer One> ? One : never;
   await using synod = new Synod("http://127.0.0.1");

@@ -50,17 +50,7 @@ const withoutCount = new Set([
   ],
   ...["leader", "lockInfo", "electionInfo", "leaseInfo", "leases", "peekLimit", "limits", "status"],
   ...["service", "services", "instance", "instances", "pick", "avoid", "fetch", "serve"],
-  ...[
-    "release",
-    "drain",
-    "close",
-    "stop",
-    "keepResult",
-    "pause",
-    "resume",
-    "ScheduleClient.delete",
-    "WorkflowClient.delete",
-  ],
+  ...["drain", "close", "stop", "pause", "resume", "ScheduleClient.delete", "WorkflowClient.delete"],
   ...[
     "now",
     "clock",
