@@ -48,7 +48,7 @@ it("asks before it decides an id with an outer space, and shows that space", asy
 it("writes the examples of the reference for the open namespace", async () => {
   const { url, namespace, show, sees } = await createFixture();
   await show("api/putKey");
-  await sees(`'${url}/ns/${namespace}/kv/`);
+  await sees(` ${url}/ns/${namespace}/kv/`);
 });
 
 it("lists the next start of each schedule that is not paused", async () => {

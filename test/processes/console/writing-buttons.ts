@@ -66,6 +66,16 @@ const run = (step: object, fails = false): Prepare =>
     return id;
   });
 
+/** @param cleansUp how the run has been cancelled, if it has. */
+const saga = (cleansUp?: boolean): Prepare =>
+  page("runs", async ({ ask }) => {
+    const steps = { ship: { queue: "ship" }, refund: { queue: "refund", onFailure: true } };
+    await ask("PUT", "/workflows/order", { steps });
+    const { id } = await ask<Named>("POST", "/workflows/order/runs", {});
+    if (cleansUp !== undefined) await ask("DELETE", `/runs/${id}?clean-up=${cleansUp}`);
+    return id;
+  });
+
 const delayedJob = page(
   "jobs",
   async ({ ask }) => (await ask<Named>("POST", "/queues/mail/jobs", { delay: 3_600 })).id,
@@ -121,6 +131,10 @@ export const writingButtons: readonly WritingButton[] = [
   { file: "jobs/schedules.tsx", label: "Resume schedule", kind: "direct", prepare: schedule(true) },
   { file: "jobs/start-now.tsx", label: "Start now", kind: "dialog", prepare: schedule(false) },
   { file: "jobs/cancel-run.tsx", label: "Cancel run", kind: "dialog", prepare: run({ queue: "ship" }) },
+  { file: "jobs/cancel-run.tsx", label: "Cancel and clean up", kind: "dialog", prepare: saga() },
+  { file: "jobs/cancel-run.tsx", label: "Cancel without clean-up", kind: "dialog", prepare: saga() },
+  { file: "jobs/cancel-run.tsx", label: "Clean up", kind: "dialog", prepare: saga(false) },
+  { file: "jobs/cancel-run.tsx", label: "Stop the clean-up", kind: "dialog", prepare: saga(true) },
   { file: "jobs/retry-run.tsx", label: "Retry run", kind: "dialog", prepare: run({ queue: "ship" }, true) },
   {
     file: "jobs/send-event.tsx",
