@@ -165,12 +165,17 @@ describe("the clean-up of a run", () => {
     expect(await work(broken)).toMatchObject([{ data: { finished: { charge: [{ index: 0, result: "ch_1" }] } } }]);
   });
 
-  it("[J31] [J33] is not started for a cancelled run, which is not retried after it has lost its key", async () => {
-    const { ns, run } = await started(order, { key: "a" });
-    await send("DELETE", run);
+  it("[J31] [J107] can be started later for a run that was cancelled without it", async () => {
+    const { run } = await started(order, { key: "a" });
+    expect((await send("DELETE", `${run}?clean-up=false`)).status).toBe(200);
     expect((await postJson(`${run}/retry`, { from: "refund" })).status).toBe(200);
-    expect(await shown(run)).toMatchObject({ state: "running", steps: { refund: { state: "pending" } } });
-    await send("DELETE", run);
+    const steps = { charge: { state: "cancelled" }, refund: { state: "running" } };
+    expect(await shown(run)).toMatchObject({ state: "running", steps });
+  });
+
+  it("[J33] is not started for a cancelled run, which is not retried after it has lost its key", async () => {
+    const { ns, run } = await started(order, { key: "a" });
+    expect((await send("DELETE", `${run}?clean-up=false`)).status).toBe(200);
     await postJson(`${ns}/workflows/video/runs`, { key: "a" });
     await expectProblem(await postJson(`${run}/retry`, {}), 422, "run-key-reused", "not-applied");
   });
