@@ -32,7 +32,9 @@ export function checkKeptKeys(history: JobHistory, api: ApiDriver): void {
     }
   }
 
-  for (const { id, state, key, errors } of created.filter((job) => job.state !== "waiting")) {
+  for (const { id, state, key, errors, part } of created.filter((job) => job.state !== "waiting")) {
+    // The job of a step is no follow-up job. One command can start its step, and then end its run.
+    if (part !== null && state === "cancelled") continue;
     world.count("job-follow-up-dead");
     if (state !== "dead" || key !== null || errors[0]?.message.startsWith("job-key-reused") !== true)
       violated("J100", `the follow-up job ${id} begins as ${state}, with the key ${key}`);
