@@ -6,6 +6,8 @@ export interface BackupPlace {
 }
 
 export interface Archive {
+  /** The path that the operator has given. Absent for a bucket. */
+  readonly directory?: string;
   namespaces(): Promise<readonly string[]>;
   /** The names of a namespace's backups, oldest first, unfinished ones included. */
   names(namespace: string): Promise<readonly string[]>;

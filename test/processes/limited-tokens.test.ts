@@ -52,16 +52,10 @@ describe("synod restore", () => {
     await ask("PUT /ns/kept/kv/a", "new");
     const others = ["keys read,write", "decisions write", "store read,write", "operator backup,regions,quota"];
     const almost = await tokenWith(...others.map((rule) => `kept ${rule}`), "elsewhere operator restore");
-    for (const flags of ["--replace", "--replace --lost-majority"]) {
-      expect(await synod(`restore one ${flags}`, almost)).toMatchObject(refusal("operator:restore"));
-    }
+    expect(await synod("restore one --replace", almost)).toMatchObject(refusal("operator:restore"));
     expect(await keysOf("kept")).toEqual({ a: "new" });
 
     const restorer = await tokenWith("kept operator restore");
-    expect(await synod("restore one --replace --lost-majority", restorer)).toMatchObject({
-      code: 1,
-      stderr: expect.stringMatching(/it has newer data .* needs the permissions operator:backup/) as unknown,
-    });
     expect(await synod("restore one --replace", restorer)).toMatchObject({
       code: 1,
       stderr: expect.stringMatching(/without operator:backup.*--other-history[^]*--no-copy/) as unknown,

@@ -25,9 +25,9 @@ const about = (steps: readonly Step[], text: string, details: readonly string[] 
 
 /** @throws {CommandError} */
 export async function requireConsent(order: Order, url: string, steps: readonly Step[]): Promise<void> {
-  const nothing = `nothing was restored ${order.lostMajority ? "into the namespaces that work " : ""}at ${url}`;
+  const nothing = `nothing was restored at ${url}`;
   const related = (...relations: readonly Relation[]) => steps.filter(({ relation }) => relations.includes(relation));
-  if (!order.lostMajority && related("lost").length > 0) {
+  if (related("lost").length > 0) {
     const cause = about(
       related("lost"),
       "the majority is lost. A surviving region may have newer data than the backup",
@@ -39,8 +39,8 @@ export async function requireConsent(order: Order, url: string, steps: readonly 
   const afterLoss = steps.filter(({ selected }) => selected.type === "after-loss");
   const mixed = steps.filter(({ selected }) => selected.type === "mixed");
   const foreign = order.otherHistory ? [] : related("other");
-  const unchecked = order.replace && !order.otherHistory && !order.lostMajority ? related("forbidden") : [];
-  const copies = order.jobs === undefined ? await copiesWithJobs(order, steps) : [];
+  const unchecked = order.replace && !order.otherHistory ? related("forbidden") : [];
+  const copies = order.jobs === undefined ? await copiesWithJobs(steps) : [];
   if (afterLoss.length + mixed.length + foreign.length + unchecked.length + copies.length === 0) return;
 
   // If the latest backup is not of the present data, two histories are lost, and either may be the real one.
@@ -104,12 +104,12 @@ export function adviceAfterLoss(order: Order): string {
   return `If all regions have lost their storage, this brings back ${what}${jobs}:${commandAfterLoss(order)}`;
 }
 
-/** Y27: a recovery and a restore in place continue the original, so they never ask. */
-async function copiesWithJobs({ lostMajority }: Order, steps: readonly Step[]): Promise<readonly Step[]> {
+/** Y27: a restore in place continues the original, so it never asks. */
+async function copiesWithJobs(steps: readonly Step[]): Promise<readonly Step[]> {
   const copies: Step[] = [];
   for (const step of steps) {
     const { archive, place, manifest } = step.selected.backup;
-    const isCopy = isRenamed(step) || (step.relation !== "own" && !lostMajority);
+    const isCopy = isRenamed(step) || step.relation !== "own";
     if (isCopy && (await startsJobs(archive, place, manifest).catch(asDamaged(place)))) copies.push(step);
   }
   return copies;

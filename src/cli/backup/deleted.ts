@@ -6,8 +6,8 @@ import type { Archive } from "../../backup/archive.ts";
 import { hasTokens } from "../../backup/manifest.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
 import type { Backup } from "./choose.ts";
-import { collectSources, recordsIn, type Sources } from "./recovery/sources.ts";
-import { markedIn } from "./saving.ts";
+import { collectSources, type Sources } from "./recovery/sources.ts";
+import { markedIn, recordsIn } from "./saving.ts";
 import { nullIfNotRoot } from "./session.ts";
 
 /** Whether a new deployment needs this backup of the system namespace. Gateways rebuild the list of names themselves. */

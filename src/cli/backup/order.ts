@@ -25,39 +25,44 @@ export interface Order {
   readonly noCopy: boolean;
   readonly otherHistory: boolean;
   readonly jobs: "run" | "pause" | undefined;
-  readonly lostMajority: boolean;
   readonly noTokens: boolean;
 }
+
+export const jobsFlag = {
+  value: "run|pause",
+  about: "pause stops schedules, and queues that are pushed or have jobs, until you resume them",
+  offers: ["run", "pause"],
+} as const;
 
 function wishOf(text: string | undefined): Wish {
   if (text === undefined) return { type: "newest" };
   return text === "latest" || text === "before-loss" ? { type: text } : { type: "named", name: text };
 }
 
+/** The NAMESPACE of `--backup NAMESPACE/NAME`. */
+export const namespaceIn = (label: string): string | undefined => /^([\w-]+)\/[^/]+$/.exec(label)?.[1];
+
 /** @param namespace from the flag or the environment. @throws {UsageError} */
 export function readOrder(
   { values, switches, words }: Invocation<"url" | "namespace" | "from" | "backup" | "jobs">,
   namespace: string | undefined,
 ): Order {
-  const [isAll, lostMajority, backup] = [switches.has("all"), switches.has("lost-majority"), wishOf(values.backup)];
+  const [isAll, backup] = [switches.has("all"), wishOf(values.backup)];
   if (isAll && (backup.type === "named" || (values.namespace ?? values.from) !== undefined))
     throw new UsageError(
       "--all restores each namespace from its own backups: leave out --namespace, --from and the name of a backup",
     );
-  if (lostMajority && (backup.type === "latest" || backup.type === "before-loss"))
-    throw new UsageError("--lost-majority chooses the newest data itself: leave out --backup, or give it a name");
   return {
     directory: words[0],
     url: values.url,
     isAll,
-    from: values.from ?? /^([\w-]+)\/[^/]+$/.exec(values.backup ?? "")?.[1],
+    from: values.from ?? namespaceIn(values.backup ?? ""),
     into: isAll ? undefined : namespace,
     backup,
     replace: switches.has("replace"),
     noCopy: switches.has("no-copy"),
     otherHistory: switches.has("other-history"),
-    jobs: readChoice("--jobs", values.jobs, ["run", "pause"]),
-    lostMajority,
+    jobs: readChoice("--jobs", values.jobs, jobsFlag.offers),
     noTokens: switches.has("no-tokens"),
   };
 }
@@ -68,7 +73,11 @@ export const namesNamespace = ({ from, into }: Order): boolean => (from ?? into)
 export const nameIn = (wish: Wish): string | undefined => (wish.type === "named" ? wish.name : undefined);
 
 /** A command for the same backups and the same deployment, on a line of its own. */
-export function commandFor({ directory, url }: Order, verb: "restore" | "recover", flags: readonly string[]): string {
+export function commandFor(
+  { directory, url }: Pick<Order, "directory" | "url">,
+  verb: "restore" | "recover",
+  flags: readonly string[],
+): string {
   const source = directory === undefined ? "--stored" : quoted(directory);
   return `\n  ${["synod", verb, source, ...flags, ...(url === undefined ? [] : ["--url", quoted(url)])].join(" ")}`;
 }

@@ -107,13 +107,12 @@ async function live(stage: Stage, history: (stage: Stage) => Promise<void>): Pro
   return { world, calls: api.calls, sources, times: { lost, settled, recovered }, ...(await finalState(stage)) };
 }
 
-/** `synod recover`, or `backup` and `restore --lost-majority`, which must be as safe. */
+/** `synod recover`, sometimes after the operator has saved one survivor. */
 async function chooseCommand({ deployment, operator }: Stage, hasBackup: boolean): Promise<CommandLine> {
   const { world, survivors } = deployment;
-  if (!hasBackup || world.chance(0.6)) return ["recover", operator.directory, "--yes"];
-  if (world.chance(0.5))
+  if (hasBackup && world.chance(0.2))
     await operator.run(["backup", operator.directory, "--all", "--replica", world.pick(survivors)]);
-  return ["restore", operator.directory, "--all", "--lost-majority"];
+  return ["recover", operator.directory, "--yes"];
 }
 
 function drawKiller(world: World): Killer {

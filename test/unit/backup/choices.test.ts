@@ -182,16 +182,14 @@ describe("synod restore", { timeout: 300_000 }, () => {
     const isPaused = async (path: string) => (await http(`GET ${path}`)).includes('"paused":true');
 
     await must("restore b --from default --namespace plain");
-    for (const flag of ["", " --lost-majority"])
-      expect(await refused(`restore b --from shop --namespace copy${flag}`)).toMatch(
-        /--jobs pause.*--jobs run.*waited.*run again/,
-      );
+    expect(await refused("restore b --from shop --namespace copy")).toMatch(
+      /--jobs pause.*--jobs run.*waited.*run again/,
+    );
     await must("restore b --from shop --namespace copy --jobs pause");
-    await must("restore b --from shop --namespace rescued --jobs pause --lost-majority");
     await must("restore b --from shop --namespace moved --jobs run");
     await must("restore b --namespace shop --replace");
-    for (const name of ["copy", "rescued", "moved", "shop"])
-      expect(await isPaused(`${name}/schedules/leap`), name).toBe(name === "copy" || name === "rescued");
+    for (const name of ["copy", "moved", "shop"])
+      expect(await isPaused(`${name}/schedules/leap`), name).toBe(name === "copy");
     expect(await isPaused("copy/queues/pulled")).toBe(false);
 
     wipeAll();

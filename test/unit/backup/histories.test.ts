@@ -5,7 +5,7 @@ import { encodeManifest } from "../../../src/backup/manifest.ts";
 import { finishedManifest } from "../../../src/backup/read.ts";
 import { directoryArchive } from "../../../src/cli/backup/directory.ts";
 import { first } from "../workers/features/regions/deployment.ts";
-import { setUp } from "./operator.ts";
+import { advisedIn, setUp } from "./operator.ts";
 
 function withHistories() {
   const operator = setUp();
@@ -32,7 +32,9 @@ function withHistories() {
     const [before, { code, text }] = [await run(line), await run(line)];
     expect([before.code, code, text]).toEqual([1, 1, expect.stringContaining(name)]);
     expect(text).not.toContain("is working");
-    return `restore b ${/run synod restore DIR ([^,]*),/.exec(text)?.[1]}`;
+    const flag = /again with (--backup \S+)/.exec(text)?.[1];
+    if (flag !== undefined) return `${line} ${flag}`;
+    return text.includes("\n  synod ") ? advisedIn(text) : "";
   };
   /** As if the acceptors were stored without the time of their creation. */
   const forgetCreation = (): void => {
@@ -94,7 +96,7 @@ describe.each([false, true])(
       const advice = await refuses(name);
       expect(await http("GET n/kv/k")).toBe("new");
       await must(advice);
-      expect([await http("GET n/kv/k"), readdirSync("synod-rescue/n").length]).toEqual(["old\u0000\u0001", 1]);
+      expect([await http("GET n/kv/k"), readdirSync("synod-replaced/n").length]).toEqual(["old\u0000\u0001", 1]);
       await must("recover b");
     });
 
@@ -191,7 +193,6 @@ describe("a recovery", { tags: "long", timeout: 300_000 }, () => {
       await put("new", writes);
       await http("PUT n/decisions/d", "eve");
       wipe(lost);
-      await refuses(name, "restore b --namespace n --lost-majority");
       await must(await refuses(name));
       expect(await http("GET n/kv/k")).toBe(writes === 1 ? "old" : "new");
       // Y6
@@ -206,7 +207,7 @@ describe("a recovery", { tags: "long", timeout: 300_000 }, () => {
     const { name } = await backUp();
     wipe();
     await put("new", 3);
-    await refuses("nothing was restored", "restore b --all --lost-majority");
+    await refuses("nothing was restored", "restore b --all");
     await backUp();
     renameSync("b", "bucket");
     await refuses(name, "recover --stored --yes");

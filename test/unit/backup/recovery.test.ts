@@ -5,14 +5,12 @@ import { describe, expect, it } from "vitest";
 import { addNamespace } from "../../../workers/features/tokens/namespaces.ts";
 import { votePage } from "../../../workers/features/decisions/acceptor-set/transfer.ts";
 import { first, five } from "../workers/features/regions/deployment.ts";
-import { isChange, setUp, type Kill } from "./operator.ts";
+import { advisedIn, isChange, setUp, type Kill } from "./operator.ts";
 
 describe("a recovery", { timeout: 300_000 }, () => {
   it.each([
     ["recover b --yes", first],
     ["recover b --yes", five],
-    ["restore b --all --lost-majority", first],
-    ["restore b --all --lost-majority --replace", first],
   ])("[Y13] takes the newest source of each namespace: %s in %s", async (line, regions) => {
     const { http, must, loseMajority, expectNewest } = setUp(regions);
     await loseMajority();
@@ -125,13 +123,10 @@ describe("a recovery", { timeout: 300_000 }, () => {
     const changes: string[] = [];
     const record: Kill = (request) => isChange(request) && changes.push(request.url) < 0;
     deployment.down.add("weur");
-    for (const line of ["recover b --yes", "restore b --all --lost-majority"]) {
-      const { code, text } = await run(line, record);
-      expect([code, text]).toEqual([
-        1,
-        expect.stringMatching(/bring back weur[^]*not recovered: _system, ahead, behind/),
-      ]);
-    }
+    expect(await run("recover b --yes", record)).toMatchObject({
+      code: 1,
+      text: expect.stringMatching(/bring back weur[^]*not recovered: _system, ahead, behind/) as unknown,
+    });
     deployment.down.clear();
     writeFileSync("file", "");
     expect((await run("recover file/b --yes --namespace ahead", record)).code).toBe(1);
@@ -165,20 +160,65 @@ describe("a recovery", { timeout: 300_000 }, () => {
   });
 });
 
-describe("synod restore", { timeout: 300_000 }, () => {
-  it("[Y13] --lost-majority restores a named backup only after it has saved the newer data", async () => {
+describe("synod recover --backup", { timeout: 300_000 }, () => {
+  it("[Y13] restores the named backup only after it has saved the newer data, and the newest of the others", async () => {
     const { http, must, loseMajority } = setUp();
     await loseMajority();
-    const line = `restore b --namespace ahead --lost-majority --replace --backup ${readdirSync("b/ahead")[0]}`;
-    await must(line);
-    expect(await http("GET ahead/kv/k")).toBe("old");
+    const line = `recover b --yes --backup ahead/${readdirSync("b/ahead")[0]}`;
+    expect(await must(line)).toContain("not used: the surviving replica in weur");
+    expect([await http("GET ahead/kv/k"), await http("GET behind/kv/k")]).toEqual(["old", "new"]);
+    expect(await http("GET default/tokens")).toContain('"tokens":[]');
+    // Y14
     await http("PUT ahead/kv/k", "later");
     await must(line);
-    expect(await http("GET ahead/kv/k")).toBe("old");
+    await must("recover b");
+    expect(await http("GET ahead/kv/k")).toBe("later");
     await must("restore b --from ahead --namespace one");
-    await must("restore synod-rescue --from ahead --namespace two");
-    expect([await http("GET one/kv/k"), await http("GET two/kv/k")]).toEqual(["new", "later"]);
-    expect(await http("GET default/namespaces")).toMatch(/"one".*"two"/);
+    expect(await http("GET one/kv/k")).toBe("new");
+  });
+
+  it("[Y13] changes no namespace that has its majority, and advises the restore that does", async () => {
+    const { http, fill, run, must } = setUp();
+    await fill("n", "old");
+    await must("backup b");
+    await fill("n", "new");
+    const { code, text, isKilled } = await run(
+      `recover b --yes --namespace n --backup ${readdirSync("b/n")[0]}`,
+      isChange,
+    );
+    expect([code, isKilled]).toEqual([1, false]);
+    await must(advisedIn(text));
+    expect(await http("GET n/kv/k")).toBe("old");
+  });
+
+  it.each([
+    ["--backup NAME", "needs NAMESPACE/NAME"],
+    ["--backup ahead/missing", "no finished backup ahead/missing"],
+    ["--backup ahead/NAME --namespace behind", "one backup of its own"],
+    ["--backup ahead/NAME --backup ahead/another", "one backup of its own"],
+  ])("refuses %s before any change", async (flags, cause) => {
+    const { run, loseMajority } = setUp();
+    await loseMajority();
+    const line = `recover b --yes ${flags.replaceAll("NAME", readdirSync("b/ahead")[0] ?? "")}`;
+    expect(await run(line, isChange)).toMatchObject({
+      isKilled: false,
+      text: expect.stringContaining(cause) as unknown,
+    });
+  });
+
+  it("[Y27] pauses the schedules with --jobs pause", async () => {
+    const { deployment, lost, http, send, must } = setUp();
+    await send("PUT", "schedules/leap", { cron: "0 0 29 2 *", zone: "UTC", job: { queue: "q", data: 1 } });
+    for (const region of lost) deployment.wipe(region);
+    expect(await must("recover b --yes --jobs pause")).toContain("synod schedule resume leap");
+    expect(await http("GET default/schedules/leap")).toContain('"paused":true');
+  });
+});
+
+describe("synod restore", { timeout: 300_000 }, () => {
+  it("refuses --lost-majority, and names the command for it", async () => {
+    const { code, text } = await setUp().run("restore b --all --lost-majority", isChange);
+    expect([code, text]).toEqual([2, expect.stringContaining("synod recover DIR --yes")]);
   });
 
   it("does not put the copy of a survivor that is behind over newer data", async () => {

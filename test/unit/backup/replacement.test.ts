@@ -58,11 +58,7 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     // A namespace that has only decisions counts as empty, so this needs no `--replace`.
     expect(await run("restore b", isChange)).toMatchObject({ code: 1, isKilled: false });
     await http("PUT n/kv/k", "production");
-    for (const line of [
-      "restore b --replace",
-      "restore b --replace --no-copy",
-      "restore b --replace --lost-majority",
-    ]) {
+    for (const line of ["restore b --replace", "restore b --replace --no-copy"]) {
       const { code, text, isKilled } = await run(line, isChange);
       expect([code, isKilled, text]).toEqual([1, false, expect.stringMatching(/- n: .*--other-history accepts it/)]);
     }
@@ -133,16 +129,16 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     ]);
   });
 
-  it.each(["", " --lost-majority"])("[Y24] saves nothing with --no-copy%s, although it could", async (flag) => {
+  it("[Y24] saves nothing with --no-copy, although it could", async () => {
     const { must, value } = await withBackup();
-    await must(`restore b --replace --no-copy${flag}`);
-    expect([await value(), existsSync("synod-replaced"), existsSync("synod-rescue")]).toEqual(["old", false, false]);
+    await must("restore b --replace --no-copy");
+    expect([await value(), existsSync("synod-replaced")]).toEqual(["old", false]);
   });
 
-  it("[Y13] with --lost-majority, drops nothing if it cannot save", async () => {
+  it("[Y24] drops nothing if it cannot save", async () => {
     const { run, value } = await withBackup();
     const failsLater: Kill = ({ url }) => url.includes("/backup?cursor") && refusal(410, "backup-gone");
-    expect((await run("restore b --replace --lost-majority --no-tokens", failsLater)).code).toBe(1);
+    expect((await run("restore b --replace --no-tokens", failsLater)).code).toBe(1);
     expect(await value()).toBe("new");
   });
 

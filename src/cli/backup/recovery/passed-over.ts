@@ -1,7 +1,9 @@
 /** Finds the backup whose data a working namespace lacks, and words the operator's choice (SPEC Y16). */
 import { DamagedBackup } from "../../../backup/archive.ts";
 import { isSameHistory, supersedes } from "../../../backup/history.ts";
+import { quoted } from "../../quoted.ts";
 import { asDamaged, type Backup } from "../choose.ts";
+import { commandFor } from "../order.ts";
 import { decisionParts, readPosition } from "../sending.ts";
 import { labelOf, type BackupSession } from "../session.ts";
 import { hasData, type PresentState } from "./history.ts";
@@ -13,10 +15,12 @@ export interface PassedOver {
   readonly mayRestore: boolean;
 }
 
-export const howToChoose = ({ place: { namespace, name } }: Backup): string =>
-  `To use that backup, run synod restore DIR --namespace ${namespace} --backup ${name} --replace --lost-majority ` +
-  "--other-history, which saves the present data first. For a backup in the bucket, write --stored for DIR. " +
-  "To go on without that backup, move it away";
+/** The advice for a namespace that has its majority, and so takes a backup only by a restore. */
+export function howToRestore({ url }: BackupSession, { archive: { directory }, place }: Backup): string {
+  const flags = ["--namespace", place.namespace, "--backup", quoted(place.name), "--replace", "--other-history"];
+  const command = commandFor({ directory, url }, "restore", [...flags, "--jobs", "pause"]);
+  return `To go on without that backup, move it away. This saves the present data, and then restores the backup:${command}`;
+}
 
 /** @param backups the one with the highest revision comes first. */
 export async function findPassedOver(
@@ -29,7 +33,7 @@ export async function findPassedOver(
   if (candidates.length === 0) return null;
   const { last, restoredAt } = await readPosition(session, namespace);
   const passedOver = (backup: Backup, cause: string): PassedOver => ({
-    message: `${cause} ${labelOf(backup.place)}. ${howToChoose(backup)}`,
+    message: `${cause} ${labelOf(backup.place)}. ${howToRestore(session, backup)}`,
     mayRestore: restoredAt === 0,
   });
   const startedEmpty = "it has started empty, or is in another deployment, and lacks the data in";

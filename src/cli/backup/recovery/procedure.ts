@@ -1,7 +1,7 @@
 /**
- * The recovery after a lost majority, for `synod recover` and `synod restore --lost-majority`. For each namespace it
- * saves the survivors (the replicas that still have data) and compares them with the backups. It changes nothing before
- * the plan is approved. It keeps no state except the saved survivors, so a second run continues an interrupted one.
+ * The recovery after a lost majority, for `synod recover`. For each namespace it saves the survivors (the replicas that
+ * still have data) and compares them with the backups. It changes nothing before the plan is approved. It keeps no
+ * state except the saved survivors, so a second run continues an interrupted one.
  * Upholds Y13, Y16 and Y20.
  */
 import { isSameHistory } from "../../../backup/history.ts";
@@ -9,28 +9,26 @@ import { SynodError } from "../../../client/index.ts";
 import { systemNamespace } from "../../../support/names/system-namespace.ts";
 import { skippedAsDeleted } from "../../../support/text/deletion.ts";
 import { CommandError } from "../../../program/errors.ts";
+import { limits } from "../../../support/limits.ts";
+import { showProgress } from "../../progress.ts";
+import { quoted } from "../../quoted.ts";
 import type { Backup } from "../choose.ts";
 import { isDeleted, marksIn, marksInArchives, sinceMark, type Marks } from "../deleted.ts";
-import { listedIn, listSpace, markedIn, namesIn, recordsOfSystem } from "../saving.ts";
-import { sendBackup } from "../sending.ts";
+import { listedIn, listSpace, markedIn, namesIn, recordsIn, recordsOfSystem } from "../saving.ts";
+import { isLastRestored, readPosition, sendBackup } from "../sending.ts";
 import { labelOf, nullIfNotRoot, type BackupSession } from "../session.ts";
 import { examine, type NamespaceCondition } from "./examine.ts";
 import { rivalsOf } from "./history.ts";
-import { findPassedOver, howToChoose } from "./passed-over.ts";
+import { findPassedOver, howToRestore } from "./passed-over.ts";
 import { needsAcceptors, type RecoveryPlan } from "./plan.ts";
-import { restart } from "./restart.ts";
-import { chooseSource, collectSources, inOneHistory, recordsIn, reportDamage, saveSurvivors } from "./sources.ts";
+import { chooseSource, collectSources, inOneHistory, reportDamage, saveSurvivors } from "./sources.ts";
 import type { Archives, Sources } from "./sources.ts";
 
 export interface Recovery extends Archives {
-  /** The namespaces to recover. Null for all namespaces that can be found. */
-  readonly only: readonly string[] | null;
-  /** Whether the system namespace (API tokens and the list of namespaces) is recovered too, or only read. */
-  readonly withSystem: boolean;
+  /** The namespace to recover. Null for all namespaces that can be found. */
+  readonly only: string | null;
   /** By namespace, a backup that is restored even if another source is newer. */
   readonly named: ReadonlyMap<string, Backup>;
-  /** The calling command. `restore` never changes a working namespace, even an empty one. */
-  readonly by: "recover" | "restore";
   /** Whether the schedules and the pushed queues arrive paused. */
   readonly pausesJobs: boolean;
   /** Shows the plans. @returns false if nothing may be changed. */
@@ -91,20 +89,17 @@ async function survey(session: BackupSession, recovery: Recovery): Promise<Findi
   };
   const usual = session.namespace === undefined ? [] : [session.namespace];
   // The system namespace comes first, because it holds the list of all other namespaces.
-  if (only?.includes(systemNamespace) ?? true) {
+  if (only === null || only === systemNamespace) {
     const system = await examine(session, systemNamespace).catch(nullIfNotRoot);
     if (system === null) {
-      const cause = "only the root token can recover API tokens and read the list of namespaces";
-      const isAsked = recovery.withSystem && (only?.every((name) => name === systemNamespace) ?? true);
-      if (isAsked) session.fail(cause);
-      else session.note(cause);
+      session.fail("only the root token can recover API tokens and read the list of namespaces");
     } else {
       // `default` is always examined, because after an upgrade the list of namespaces may lack it.
       usual.push("default");
       await add(systemNamespace, system);
     }
   }
-  const names = only ?? [...usual, ...found.existing];
+  const names = only === null ? [...usual, ...found.existing] : [only];
   const withBackups = only === null ? await Promise.all(archives.map(async (archive) => archive.namespaces())) : [];
   for (const name of new Set([...names, ...withBackups.flat()].toSorted()))
     if (name !== systemNamespace) await add(name);
@@ -136,10 +131,14 @@ async function planFor(
     throw new CommandError("its replicas have changed while they were saved. Run the command again");
   const sources = sinceMark(await collectSources(session, recovery.archives, namespace, saved), marks.get(namespace));
   const hadTokens = isSystem && (await readLists(session, condition, sources, found));
-  if (isSystem && !recovery.withSystem) return;
+  const named = recovery.named.get(namespace) ?? null;
   if (present !== undefined) {
     if (!isSystem) found.existing.add(namespace);
-    if (recovery.by === "restore") return void found.working.push(namespace);
+    // Y14: a second run finds the named backup restored.
+    if (named !== null && !isLastRestored(named, await readPosition(session, namespace)))
+      throw new CommandError(
+        `it has its majority, so ${labelOf(named.place)} needs a restore. ${howToRestore(session, named)}`,
+      );
     const passedOver = await findPassedOver(session, namespace, present, sources.backups);
     if (passedOver === null) {
       reportDamage(session, sources.damaged, sources.backups[0]);
@@ -148,7 +147,6 @@ async function planFor(
     // Y10, Y14. Any other namespace gets a plan, which the server refuses unless the namespace is empty (Y9).
     if (isSystem ? hadTokens : !passedOver.mayRestore) throw new CommandError(passedOver.message);
   }
-  const named = recovery.named.get(namespace) ?? null;
   const isWanted = !isSystem && (recovery.only !== null || found.existing.has(namespace));
   const hasTrace =
     isWanted || named !== null || sources.backups.length + sources.damaged.length + condition.lost.length > 0;
@@ -163,7 +161,11 @@ async function planFor(
   }
   if (type === "unused" && survivors.length > 0)
     throw new CommandError("all acceptors are lost. Run synod recover on a new deployment, with the same directory");
-  const usable = named === null ? inOneHistory(sources) : beside(named, sources);
+  const howToChoose = (backup: Backup): string =>
+    present === undefined
+      ? `To use it, run this command again with --backup ${quoted(labelOf(backup.place))}`
+      : howToRestore(session, backup);
+  const usable = named === null ? inOneHistory(sources, howToChoose) : beside(named, sources);
   const choice = await chooseSource(session, usable, named);
   if (choice === null) {
     throw new CommandError(
@@ -176,9 +178,8 @@ async function planFor(
 }
 
 /** Y20: the marks that apply. They are read here only if the survey of the system namespace has not read them. */
-async function marksFor({ only, by, archives }: Recovery, found: Findings, namespace: string): Promise<Marks> {
-  const isRestoredByName = by === "restore" && only !== null;
-  if (isRestoredByName || namespace === systemNamespace) return new Map();
+async function marksFor({ named, archives }: Recovery, found: Findings, namespace: string): Promise<Marks> {
+  if (named.has(namespace) || namespace === systemNamespace) return new Map();
   found.marks ??= await marksInArchives(archives);
   return found.marks;
 }
@@ -241,7 +242,9 @@ async function restore(session: BackupSession, plan: RecoveryPlan, { existing }:
   const { namespace: target, source, decisions, pausesJobs } = plan;
   const addedRows = target === systemNamespace ? await unlistedIn(source, existing) : [];
   const refuse = (cause: string): never => {
-    throw new CommandError(`${labelOf(source.place)} was not restored, because ${cause}. ${howToChoose(source)}`);
+    throw new CommandError(
+      `${labelOf(source.place)} was not restored, because ${cause}. ${howToRestore(session, source)}`,
+    );
   };
   const by = plan.isNamed ? "restore" : "recover";
   // Y16: in a namespace that started empty, a client may have chosen another value for a saved decision.
@@ -269,7 +272,11 @@ async function replaceAcceptors(session: BackupSession, { namespace, condition }
   const isSaved = now.survivors.length === 0 || (now.revision <= condition.revision && now.slot <= condition.slot);
   if (now.type === "silent" || !isSaved)
     throw new CommandError("its regions have changed since the plan was made. Run the command again");
-  if ((await restart(session, namespace)).closed) return true;
+  showProgress(`replacing the acceptors of ${namespace}`);
+  const waitMs = limits.gateway.gatewayMs + limits.log.restartMs;
+  const timeoutMs = session.transport(namespace).timeoutMs + waitMs;
+  const request = { method: "POST", path: "/restore/acceptors", waitMs, timeoutMs } as const;
+  if ((await session.send<{ readonly closed: boolean }>(namespace, request)).closed) return true;
   if ((await examine(session, namespace)).type === "working") return false;
   // All regions are empty, and only a gateway remembers the lost acceptors. The restore initializes the namespace.
   if (now.survivors.length === 0) return true;

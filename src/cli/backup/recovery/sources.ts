@@ -3,16 +3,14 @@ import { stat } from "node:fs/promises";
 import { DamagedBackup, revisionOfBackup } from "../../../backup/archive.ts";
 import type { Archive, BackupPlace, WritableArchive } from "../../../backup/archive.ts";
 import { readManifest } from "../../../backup/manifest.ts";
-import { pagesOf } from "../../../backup/read.ts";
 import { CommandError } from "../../../program/errors.ts";
 import type { Backup } from "../choose.ts";
 import { directoryArchive, openDirectory, rescueDirectory, takesBackups } from "../directory.ts";
 import { verifyWithProgress } from "../inspect.ts";
-import { saveBackup, type SystemRecord } from "../saving.ts";
+import { saveBackup } from "../saving.ts";
 import { decisionParts } from "../sending.ts";
 import { labelOf, type BackupSession } from "../session.ts";
 import { hasData, rivalsOf } from "./history.ts";
-import { howToChoose } from "./passed-over.ts";
 
 export interface Archives {
   /** Where the surviving replicas are saved. */
@@ -21,18 +19,16 @@ export interface Archives {
   readonly archives: readonly Archive[];
 }
 
-/** @param opened the archives that the command has opened already. */
 export async function openSources(
   session: BackupSession,
   directory: string | undefined,
-  opened: { readonly bucket?: Archive; readonly directory?: Archive },
+  withBucket: boolean,
 ): Promise<Archives> {
   const rescue = directory !== undefined && (await takesBackups(directory)) ? directory : rescueDirectory;
   if (rescue !== directory) session.note(`surviving replicas are saved in the directory ${rescue}`);
-  const archives = opened.bucket === undefined ? [] : [opened.bucket];
+  const archives = withBucket ? [session.bucket()] : [];
   for (const path of new Set([directory ?? rescue, rescue])) {
-    if (path === directory && opened.directory !== undefined) archives.push(opened.directory);
-    else if ((await stat(path).catch(() => null)) !== null) archives.push(await openDirectory(path));
+    if ((await stat(path).catch(() => null)) !== null) archives.push(await openDirectory(path));
     else if (path === directory) session.note(`${path} does not exist yet, so it has no backups`);
   }
   return { rescue: directoryArchive(rescue), archives };
@@ -110,9 +106,10 @@ export async function collectSources(
 
 /**
  * Y16: keeps the sources of one history, and those that it supersedes.
+ * @param howToChoose words the way to use one backup.
  * @throws {CommandError} if the operator must choose between histories.
  */
-export function inOneHistory({ backups, damaged }: Sources): Sources {
+export function inOneHistory({ backups, damaged }: Sources, howToChoose: (backup: Backup) => string): Sources {
   // Y2: only the source with the highest revision can supersede all others.
   const best = backups.find(hasData);
   if (best === undefined) return { backups, damaged };
@@ -178,16 +175,4 @@ export function reportDamage(
     if (!isOlder) throw new CommandError(`${text}. It may have the newest data. To go on without it, move it away`);
     session.note(`${text}. It is left out, with its decisions`);
   }
-}
-
-/** The readable records of a backup of the system namespace. Damage is ignored here, and reported by `chooseSource`. */
-export async function recordsIn({ archive, place, manifest }: Backup): Promise<readonly SystemRecord[]> {
-  const records: SystemRecord[] = [];
-  try {
-    for await (const { lines } of pagesOf(archive, place, manifest))
-      records.push(...lines.map((line) => JSON.parse(line) as SystemRecord));
-  } catch (error) {
-    if (!(error instanceof DamagedBackup)) throw error;
-  }
-  return records;
 }
