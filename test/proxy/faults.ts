@@ -105,7 +105,7 @@ async function keepCommands(setting: Setting): Promise<void> {
 
   const over = randomUUID();
   const command = `sh -c 'echo started; until [ -e ${over} ]; do sleep 0.2; done'`;
-  const job = await direct.run("synod enqueue mail");
+  const job = await direct.run("synod enqueue mail null");
   const worker = shell.start(`synod work mail -- ${command}`);
   const holders = ["lock deploy", "elect primary --value ada", "lease"].map((verb) =>
     shell.start(`synod ${verb} -- ${command}`),

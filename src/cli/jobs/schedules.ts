@@ -74,7 +74,7 @@ function settingsOf(cron: string | undefined, { values, switches }: Invocation<k
   }
   if ((queue === undefined) === (workflow === undefined))
     throw new UsageError("either --queue or --workflow is needed");
-  const data = valueIn(values.data ?? "");
+  const data = valueIn(values.data);
   const target = queue === undefined ? { run: { workflow, input: data } } : { job: { queue, data } };
   return {
     cron,

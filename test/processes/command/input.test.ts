@@ -18,6 +18,30 @@ it("JSON Lines are refused as the data of one job", async () => {
   expect([code, stdout, stderr]).toEqual([2, "", expect.stringContaining("the data is not JSON")]);
 });
 
+it("the empty output of a failed command is no data, and no value", async () => {
+  await run(["workflow", "put", "w"], { input: '{"steps":{"a":{"sleep":1}}}' });
+  await run(["kv", "put", "config", "good"]);
+  for (const args of [
+    ["enqueue", "empty"],
+    ["enqueue", "empty", " \n"],
+    ["run", "start", "w", ""],
+    ["kv", "put", "config"],
+  ])
+    expect(await run(args, { input: "" }), args.join(" ")).toMatchObject({
+      code: 2,
+      stdout: "",
+      stderr: expect.stringContaining("is empty") as unknown,
+    });
+  expect((await run(["kv", "get", "config"])).stdout.trim()).toBe("good");
+
+  for (const args of [
+    ["enqueue", "empty", "null"],
+    ["run", "start", "w"],
+    ["kv", "put", "config", ""],
+  ])
+    expect((await run(args, { input: "" })).code, args.join(" ")).toBe(0);
+});
+
 it("a workflow is read from UTF-8 with a mark and CRLF, and UTF-16 is refused with its cause", async () => {
   const text = '\uFEFF{"steps":{"a":{"sleep":1}}}\r\n';
   expect(await run(["workflow", "put", "marked"], { input: text })).toMatchObject({ code: 0, stderr: "" });
