@@ -123,6 +123,27 @@ it("[Y11] the backups of a deleted namespace expire, but not those of a namespac
   expect(await saved()).toEqual(["_system", "t00", "unlisted"]);
 });
 
+it("[Y11] a lock on the bucket fails no run, and keeps only the backups that it covers", async () => {
+  const tenants = await Tenants.create(2);
+  const { bucket, deployment } = tenants;
+  await tenants.run();
+  await tenants.must("DELETE /namespaces/t01?confirm=t01");
+  addOldBackups(tenants, 2);
+  const remove = bucket.remove.bind(bucket);
+  bucket.remove = async (place) =>
+    place.name === backupName(0, 1) ? remove(place) : Promise.reject(new Error("locked"));
+  tenants.clockAheadMs = day;
+  expect((await tenants.run()).failed).toEqual([]);
+  expect(await blamed(tenants)).toEqual([]);
+  for (const name of tenants.names)
+    expect((await deployment.until(bucket.names(name))).toSorted()[0]).toBe(backupName(1, 1));
+  expect(console.log).toHaveBeenCalledWith(expect.stringMatching(/not deleted.*t00.*locked/));
+
+  await tenants.must("PUT /ns/t00/kv/k", "changed");
+  bucket.write = async () => Promise.reject(new Error("locked"));
+  expect((await tenants.run()).failed).toMatchObject([{ namespace: "t00" }]);
+});
+
 it("[Y11] the last backup of an idle namespace stays for the whole time after its deletion", async () => {
   const tenants = await Tenants.create(1);
   const runOn = async (days: number): Promise<readonly string[]> => {

@@ -1,5 +1,5 @@
 /** Deletes the scheduled backups that are older than the time for which they are kept. Upholds Y11. */
-import { DamagedBackup, timeOfBackup, type WritableArchive } from "../../../src/backup/archive.ts";
+import { DamagedBackup, timeOfBackup, type BackupPlace, type WritableArchive } from "../../../src/backup/archive.ts";
 import { supersedes, wasRestoredAfter } from "../../../src/backup/history.ts";
 import { readManifest, type Manifest } from "../../../src/backup/manifest.ts";
 import type { WrittenBackup } from "../../../src/backup/write.ts";
@@ -20,13 +20,29 @@ export async function deleteSuperseded(
   old: readonly string[],
 ): Promise<void> {
   const staying: Manifest[] = [good.manifest];
+  const superseded: BackupPlace[] = [];
   for (const name of old.toReversed()) {
     if (isSpent(context)) break;
     const place = { namespace: good.place.namespace, name };
     const isReplaced = wasRestoredAfter(good.manifest, timeOfBackup(name) ?? Infinity);
     const manifest = isReplaced ? null : await readManifest(archive, place).catch(nullIfDamaged);
-    if (manifest === null || staying.some((one) => supersedes(one, manifest))) await archive.remove(place);
+    if (manifest === null || staying.some((one) => supersedes(one, manifest))) superseded.unshift(place);
     else staying.push(manifest);
+  }
+  for (const place of superseded) if (isSpent(context) || !(await tryToRemove(archive, place))) return;
+}
+
+/**
+ * A lock on the bucket refuses a deletion. All data is saved nevertheless, so the run does not fail. Locks end with age,
+ * so a caller begins with the oldest backup, and stops at a refusal.
+ */
+async function tryToRemove(archive: WritableArchive, place: BackupPlace): Promise<boolean> {
+  try {
+    await archive.remove(place);
+    return true;
+  } catch (error) {
+    console.log(JSON.stringify({ message: "an expired backup was not deleted", ...place, cause: String(error) }));
+    return false;
   }
 }
 
@@ -55,7 +71,7 @@ export async function expireDeleted(
       const currentAt = name === names.at(-1) ? (deleted.get(namespace)?.backedUpAt ?? 0) : 0;
       if (Math.max(timeOfBackup(name) ?? Infinity, currentAt) >= context.clock() - keptMs) continue;
       if (!mayGoOn()) return;
-      await archive.remove({ namespace, name });
+      if (!(await tryToRemove(archive, { namespace, name }))) break;
     }
   }
 }
