@@ -1,5 +1,6 @@
 /** Runs one of several commands by its name. `npm run bench` and `npm run suite` use it. */
 import { fileURLToPath } from "node:url";
+import { keepFilesInCheckout } from "../test/support/own-files.ts";
 
 export interface Entry {
   readonly summary: string;
@@ -17,6 +18,7 @@ export function runMenu(script: string, entries: Readonly<Record<string, Entry>>
   if (entry !== undefined) {
     process.chdir(fileURLToPath(new URL("..", import.meta.url)));
     if (process.execve === undefined) throw new Error(`npm run ${script} needs a POSIX shell. On Windows, use WSL.`);
+    keepFilesInCheckout();
     process.execve("/bin/sh", ["sh", "-c", `${entry.command} "$@"`, process.execPath, ...args]);
   }
   const width = Math.max(...Object.keys(entries).map(({ length }) => length));

@@ -9,6 +9,7 @@ import { constants, setPriority } from "node:os";
 import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
 import { keepTemporaryFilesInMemory } from "../test/support/memory-directory.ts";
+import { keepFilesInCheckout } from "../test/support/own-files.ts";
 
 const vitest = fileURLToPath(new URL("../node_modules/vitest/vitest.mjs", import.meta.url));
 
@@ -86,6 +87,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 
 keepTemporaryFilesInMemory();
+keepFilesInCheckout();
 
 const args = process.argv.slice(2).filter((one) => one !== "--long");
 const runSuite = process.argv.includes("--long") ? runLong : runQuick;

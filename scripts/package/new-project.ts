@@ -35,7 +35,6 @@ export function userEnvironment(scratch: string): NodeJS.ProcessEnv {
     // A killed wrangler leaves its temporary files behind.
     TMPDIR: scratch,
     XDG_CONFIG_HOME: join(scratch, "config"),
-    XDG_STATE_HOME: join(scratch, "state"),
     CLOUDFLARE_CF_FETCH_ENABLED: "false",
     // The banner includes the check for updates.
     WRANGLER_HIDE_BANNER: "true",
