@@ -1,13 +1,14 @@
 /**
  * Watches that wait at this replica. Each is one request for events, answered as soon as there is one, or without
  * events when its time is over. The replica queues no events. The client's next request continues where the answer
- * ended. So a slow client costs nothing here, and any replica can continue. Upholds N1-N4, N7 and O11.
+ * ended. So a slow client costs nothing here, and any replica can continue. Upholds N1-N4, N7, N10 and O11.
  */
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { isTouched, startOf, type EventPosition } from "../../store/engine/history/events.ts";
 import { moveEnding, movesTouching } from "../../store/settings/moves.ts";
 import type { Store } from "../../store/store.ts";
+import type { AcceptorGroup } from "../consensus/acceptor-group.ts";
 import { bytesRead } from "../entries.ts";
 import type { Failure, QueryResult, WatchRequest } from "../messages.ts";
 import type { Step } from "../step.ts";
@@ -34,6 +35,7 @@ const movedWaitMs = 1_000;
 
 export class Watches {
   readonly #store: Store;
+  readonly #acceptors: Pick<AcceptorGroup, "history">;
   #waiting: Waiting[] = [];
   /** When the first wait ends, or a watch is due. */
   #until = Infinity;
@@ -42,8 +44,9 @@ export class Watches {
   /** The compacted revision at that time. */
   #compacted = 0;
 
-  constructor(store: Store) {
+  constructor(store: Store, acceptors: Pick<AcceptorGroup, "history">) {
     this.#store = store;
+    this.#acceptors = acceptors;
   }
 
   get size(): number {
@@ -153,12 +156,14 @@ export class Watches {
 
   #reply(step: Step, { handle, request }: Waiting, result: QueryResult, ageMs: number | null): void {
     const moves = movesTouching(this.#store.moves, request.query);
+    const { history } = this.#acceptors;
     step.reply(handle, {
       type: "result",
       result,
       revision: this.#store.revision,
       ageMs,
       ...(moves.length > 0 && { moves }),
+      ...(history !== undefined && { history }),
     });
   }
 }

@@ -64,7 +64,7 @@ function look(answers: Readonly<Record<string, Identity | null>>): Initializatio
 test("[F3] initialization identifies, mints and enrols before it opens the set", () => {
   const acceptors = acceptorsIn();
   expect(run("initialize", acceptors)).toEqual({
-    result: { type: "initialized", members, set: firstSet(members) },
+    result: { type: "initialized", members, set: firstSet(members), isNew: true },
     rounds: ["identify", "mint", "enrol", "open"],
   });
   for (const { storage } of acceptors) expect(storage.storedIdentity).toMatchObject({ members, open: true });
@@ -114,7 +114,12 @@ test("[F2] two concurrent initializations agree on one set", () => {
   const acceptors = acceptorsIn();
   run("initialize", acceptors, { rounds: 2 });
   run("initialize", acceptors, { rounds: 3 });
-  expect(run("initialize", acceptors).result).toEqual({ type: "initialized", members, set: firstSet(members) });
+  expect(run("initialize", acceptors).result).toEqual({
+    type: "initialized",
+    members,
+    set: firstSet(members),
+    isNew: true,
+  });
 });
 
 test("[F2] an acceptor that was emptied during initialization stops it", () => {

@@ -22,6 +22,7 @@ import { confirmCache } from "./reading/confirming.ts";
 import { rememberDecision, rememberedDecision } from "./reading/decision-cache.ts";
 import { inquireShared } from "./reading/shared-reads.ts";
 import { awaitDecision } from "./reading/waiting.ts";
+import { awaitsListing, untilListed } from "../../replica-client/new-namespaces.ts";
 
 /** For each proposal: the value that was chosen for its decision, or its failure. */
 type Results = Map<DecisionProposal, Decided | Error>;
@@ -72,6 +73,7 @@ export async function decideAll(
     auditProposal(context, proposal.id, result);
     results.set(proposal, result instanceof Error ? result : remember(context, proposal.id, result));
   }
+  if (awaitsListing(context)) await untilListed(context, until);
   return results;
 }
 

@@ -58,7 +58,7 @@ export class WatchPacer {
   /** Opens a watch, and sends it the store's revision and its first events. @returns the client's end of the socket. */
   open(running: Running, address: ObjectAddress, query: EventQuery): WebSocket {
     this.#executor.write(running);
-    const accept = () => this.#sockets.accept(address, query, running.store, Date.now());
+    const accept = () => this.#sockets.accept(address, query, running.store, Date.now(), running.core.history);
     // The platform throws if too many sockets are half open. A restart of the object closes them all.
     const [webSocket, hasMore] = this.#executor.runOrRestart("accept", accept);
     if (hasMore) this.#sendEventsLater(running);

@@ -104,7 +104,13 @@ export class WatchSockets {
   }
 
   /** Opens a watch. @returns the client's end of the WebSocket, and whether `sendEvents` must run again. */
-  accept(address: ObjectAddress, query: EventQuery, store: Store, now: number): readonly [WebSocket, boolean] {
+  accept(
+    address: ObjectAddress,
+    query: EventQuery,
+    store: Store,
+    now: number,
+    history?: string,
+  ): readonly [WebSocket, boolean] {
     const [client, server] = Object.values(new WebSocketPair()) as [WebSocket, WebSocket];
     if (query.from.revision <= store.compactedRevision && store.events(query, pageBounds).type === "compacted") {
       refuseCompacted(server, query, store);
@@ -119,7 +125,7 @@ export class WatchSockets {
 
     const watcher = this.#add(server, openWindow(address, query, now));
     this.#save(watcher);
-    this.#send(watcher, { type: "ready", revision: store.revision, next: encodePosition(query.from) });
+    this.#send(watcher, { type: "ready", revision: store.revision, next: encodePosition(query.from), history });
     return [client, this.sendEventsTo(server, store, now)];
   }
 

@@ -14,6 +14,8 @@ export interface EventPage {
   readonly revision: Revision;
   /** The moves that have taken keys of the request, which may be wider than one watch (SPEC O11). */
   readonly moves?: readonly PrefixMove[] | undefined;
+  /** The history to which the revisions belong (SPEC N10). */
+  readonly history?: string | undefined;
 }
 
 /** Asks a replica for events. Without `maxBytes`, the size limit of the calling watch applies. */

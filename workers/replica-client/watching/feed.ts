@@ -30,6 +30,7 @@ export class Feed {
   closings = 0;
   #revision = revision(0);
   #moves: EventPage["moves"];
+  #history: EventPage["history"];
   /** When the reply to the open request counts as lost. Null while no request is open or about to be sent. */
   #dueAt: number | null = null;
   /** Until this time the feed may continue at `from` even without an open request, because `from` is still recent. */
@@ -63,10 +64,10 @@ export class Feed {
   }
 
   /** Starts the feed after this page, but only at the newest revision, because a client's position may be far off. */
-  offer({ next, revision: present }: EventPage, now: number): void {
+  offer({ next, revision: present, history }: EventPage, now: number): void {
     if (this.#runs(now) || now < this.#closedUntil || next.revision !== present + 1) return;
     [this.from, this.#revision, this.#debt] = [next, present, 0];
-    this.#moves = undefined;
+    [this.#moves, this.#history] = [undefined, history];
     this.#freshUntil = now + limits.watches.feedFreshMs;
   }
 
@@ -86,7 +87,7 @@ export class Feed {
     if (!this.#members.delete(member)) return;
     this.#debt = Math.max(0, this.#debt - 1);
     const next = isBefore(this.from, member.from) ? member.from : this.from;
-    member.page = { events, next, revision: this.#revision, moves: this.#moves };
+    member.page = { events, next, revision: this.#revision, moves: this.#moves, history: this.#history };
     member.wake();
   }
 
@@ -98,6 +99,7 @@ export class Feed {
     this.from = startOf(page.next.revision);
     this.answeredAt = now;
     this.#moves = page.moves;
+    this.#history = page.history;
     this.#freshUntil = now + limits.watches.feedFreshMs;
     this.#revision = revision(Math.max(this.#revision, page.revision));
     this.#debt += 1 + sizeOf(page) / limits.watches.feedBytesPerCall;

@@ -125,7 +125,8 @@ async function ask(
   const { result } = reply;
   if (result.type === "compacted") throw compacted(result.compactedRevision);
   assert(result.type === "events", "a watch is answered with events");
-  return { events: result.events, next: result.next, revision: revision(reply.revision), moves: reply.moves };
+  const { moves, history } = reply;
+  return { events: result.events, next: result.next, revision: revision(reply.revision), moves, history };
 }
 
 const compacted = (compactedRevision: Revision): Problem =>

@@ -234,7 +234,7 @@ describe("a watch at a replica", () => {
   });
 
   it("is rejected if the replica has the maximum of waiting watches", () => {
-    const watches = new Watches(harness.store);
+    const watches = new Watches(harness.store, { history: undefined });
     const step = new Step(instant(1));
     for (let handle = 1; handle <= limits.watches.waitingWatches; handle += 1)
       watches.ask(step, handle, watch("a", place(2)), 0);
@@ -243,7 +243,7 @@ describe("a watch at a replica", () => {
     expect(step.replies).toMatchObject([{ handle: 0, body: { type: "failed", failure: "too-many-watches" } }]);
     // A watch that can be answered at once does not count towards the limit.
     source.one(put("a", "1"));
-    const other = new Watches(source.store);
+    const other = new Watches(source.store, { history: undefined });
     other.ask(step, 7, watch("a", place(1)), 0);
     expect([other.size, step.replies.length]).toEqual([0, 2]);
   });
@@ -318,7 +318,7 @@ describe("a watch at a replica that cannot answer", () => {
       long.one(put("a", String(n)));
     }
     const { store } = loadFrom(long);
-    const watches = new Watches(store);
+    const watches = new Watches(store, { history: undefined });
     const step = new Step(instant(1));
     watches.ask(step, 1, watch("a", place(3)), 0);
     watches.ask(step, 2, watch("a", place(store.revision)), 0);

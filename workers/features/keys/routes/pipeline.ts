@@ -92,6 +92,7 @@ export class Pipeline implements Conversation {
   /** The memory of the unanswered requests, without their large values. */
   readonly #backlog = { bufferedAmount: 0 };
   readonly #backlogCounter: BacklogCounter;
+  readonly #stopTimer: (() => void) | undefined;
   #calls = 0;
   #bytes = 0;
   /** True while the client has too many unread answers. No calls are sent until it reads them. */
@@ -109,11 +110,15 @@ export class Pipeline implements Conversation {
       resultBytes,
     });
     this.#lanes = { write: lane(0), read: lane(null), local: lane(null) };
+    // Z40: an idle client must give up the socket too. Otherwise a write could meet its forced end.
+    const spentAt = context.client?.spentAt;
+    if (spentAt !== undefined) this.#stopTimer = context.after(spentAt - context.now(), () => this.#send([], true));
   }
 
   /** The client has disconnected. Calls in progress continue, and their answers are dropped. */
   end(): void {
     this.#closed = true;
+    this.#stopTimer?.();
     this.#held.release();
     this.#backlogCounter.end();
   }
@@ -307,7 +312,10 @@ export class Pipeline implements Conversation {
     if (this.#sink.unread > limits.gateway.pipelineUnreadMostBytes) {
       return this.#close(notRead, `${limits.gateway.pipelineUnreadMostBytes} bytes of answers were not read`);
     }
-    const last = this.#calls >= limits.gateway.pipelineCallsInAll || isSpent(this.#context);
+    this.#send(results, this.#calls >= limits.gateway.pipelineCallsInAll || isSpent(this.#context));
+  }
+
+  #send(results: readonly object[], last: boolean): void {
     this.#sink.send(JSON.stringify(last ? { results, last } : { results }));
   }
 

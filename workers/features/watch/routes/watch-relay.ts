@@ -1,6 +1,6 @@
 /**
- * Relays the WebSocket of a watch between a client and a replica. A replica knows no API tokens, so for a limited token
- * the gateway stays in between, and closes the socket when the token loses its permission (SPEC Z3).
+ * Relays the WebSocket of a watch between a client and a replica. A replica knows no tokens. So the gateway stays in
+ * between, and closes the socket when an API token loses its permission, or root must show its token again (Z3, Z40).
  */
 import { limits } from "../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../context.ts";
@@ -11,10 +11,10 @@ import type { Conversation, SocketSink } from "../../../http/streams/socket-sink
 const [reconnect, tooSlow] = [1012, 4408];
 
 /** @param context must already have passed the permission check for the watch. */
-export const relayWatch = (context: RequestContext, headers: Headers, replica: WebSocket): Response =>
-  answerSocket(context, headers, context.memory.relayedWatches, limits.gateway.relayedWatches, (client) =>
-    relay(client, replica),
-  );
+export function relayWatch(context: RequestContext, headers: Headers, replica: WebSocket): Response {
+  const most = context.access === null ? limits.watches.watchSockets : limits.gateway.relayedWatches;
+  return answerSocket(context, headers, context.memory.relayedWatches, most, (client) => relay(client, replica));
+}
 
 /**
  * Forwards messages both ways. The replica cannot see what the client leaves unread, so the relay limits that.
