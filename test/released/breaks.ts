@@ -28,6 +28,7 @@ const jobGuides = "test/processes/job-guides.test.ts";
 export const breaks: readonly Break[] = [
   { row: "`Synod-Stack-Limit`", responses: [{ request: everyRequest, now: { "headers.synod-stack-limit": gone } }] },
   { row: "`synod decide --idempotency-key`", flags: ["decide --idempotency-key x"] },
+  { row: "`synod restore --lost-majority`", flags: ["restore --lost-majority"] },
   {
     row: "`idempotencyKey` in `decide`",
     edits: [{ file: "examples/sale/worker.mjs", from: "{ idempotencyKey: buyerId }", to: "{ nonce: buyerId }" }],
