@@ -148,7 +148,7 @@ describe("synod dns", () => {
   });
 
   it(
-    "[S26] [S27] repeats its last answer while Synod stands still, but not once its token is revoked",
+    "[S26] [S27] by default repeats its last answer while Synod stands still, but not once its token is revoked",
     { tags: "long" },
     async () => {
       const rules = [{ ns: "default", on: "services", may: ["read"] }];
@@ -159,7 +159,7 @@ describe("synod dns", () => {
         body: JSON.stringify({ name: "dns", rules }),
       });
       const { id, secret } = (await created.json()) as { readonly id: string; readonly secret: string };
-      const keeping = await bridgeTo(["--from", synod.url, "--serve-stale", "3600"], { SYNOD_TOKEN: secret });
+      const keeping = await bridgeTo(["--from", synod.url], { SYNOD_TOKEN: secret });
       const addresses = async (): Promise<number | undefined> =>
         (await ask(keeping.port, "t1.web.service.synod")).answers?.length;
       await until("an answer", async () => (await addresses()) === 15);

@@ -13,7 +13,7 @@ import { manual, replaced, startBridge, startDnsmasq, startHaproxy, startNginx, 
 assertNoNetwork();
 
 const [unbound, dnsmasq] = ["127.0.0.2", "127.0.0.3"];
-const ports = { nginx: 8001, haproxy: 8002, defaultHolds: 8003, withoutFlag: 8004 };
+const ports = { nginx: 8001, haproxy: 8002, defaultHolds: 8003, withoutStale: 8004 };
 /** Longer than haproxy's default holds of 30 s, plus the ttl of the records. Also longer than the ttl of the instances. */
 const standstillMs = 45_000;
 
@@ -135,8 +135,8 @@ async function checkAbsenceThroughUnbound(): Promise<void> {
 for (let count = 0; count < 3; count += 1) await startInstance();
 const bridge = await startBridge();
 startNginx(ports.nginx, bridge.usedBy(manual.nginx));
-const plainBridge = await startBridge(replaced(manual.bridge, / --serve-stale \d+/, ""));
-startNginx(ports.withoutFlag, plainBridge.usedBy(manual.nginx));
+const plainBridge = await startBridge(replaced(manual.bridge, / --listen /, " --serve-stale 0 --listen "));
+startNginx(ports.withoutStale, plainBridge.usedBy(manual.nginx));
 
 await startUnbound(unbound, await withOwnBridge(manual.unbound)).says(/start of service/);
 await startDnsmasq(dnsmasq, await withOwnBridge(manual.dnsmasq)).says(/started/);
@@ -158,7 +158,7 @@ const all = [
   startCaller("getaddrinfo with unbound", "http://web.service.synod:8080/", unbound),
   startCaller("getaddrinfo with dnsmasq", "http://web.service.synod:8080/", dnsmasq),
 ];
-const control = startCaller("nginx without --serve-stale", `http://127.0.0.1:${ports.withoutFlag}/`);
+const control = startCaller("nginx with --serve-stale 0", `http://127.0.0.1:${ports.withoutStale}/`);
 
 await checkAbsenceThroughUnbound();
 await scenario("Nothing fails", all, checkRecordsThroughUnbound);
@@ -167,9 +167,8 @@ await scenario("The nearest region hangs", all, async () => hang(synod.regions.s
 await scenario("Synod stands still", all, standstill);
 
 console.log(`  ${control.name}: ${control.failures.length} calls failed, as they must`);
-assert.ok(control.failures.length > 0, "the standstill has not harmed the callers of a bridge without the flag");
+assert.ok(control.failures.length > 0, "the standstill has not harmed the callers of a bridge without stale answers");
 assert.match(bridge.said(), /an outage has begun[^]*the outage has ended/);
-assert.equal(plainBridge.said().match(/--serve-stale/g)?.length, 1, plainBridge.said());
 
 await scenario("All regions hang", all, async () => hang(synod.regions, 15_000));
 // `getaddrinfo` returns a dead instance until it has expired, so only the proxies can hide a death.

@@ -145,8 +145,8 @@ describe.each([0, hourMs])("the log of a deployment, with a stale time of %i ms"
   });
 });
 
-describe("without --serve-stale", () => {
-  it("[S26] an outage gives SERVFAIL, and the log names the flag once", async () => {
+describe("with --serve-stale 0", () => {
+  it("[S26] an outage gives SERVFAIL", async () => {
     const { upstream, lines, resolve } = await bridgeWithExpiredAnswers(0);
     for (const outage of [deployments.unreachable, deployments.silent]) {
       upstream.ask = outage;
@@ -154,18 +154,11 @@ describe("without --serve-stale", () => {
       upstream.ask = deployments.working;
       expect(await resolve(db)).toMatchObject(current);
     }
-    expect(lines).toEqual([expect.stringContaining("--serve-stale")]);
-  });
-
-  it("a refusal does not name the flag", async () => {
-    const { upstream, lines, resolve } = await bridgeWithExpiredAnswers(0);
-    upstream.ask = deployments.denying;
-    await resolve(web);
     expect(lines).toEqual([]);
   });
 });
 
-describe("with --serve-stale", () => {
+describe("with stale answers", () => {
   it.each(["unreachable", "failing", "silent"] as const)("[S26] repeats answers while Synod is %s", async (kind) => {
     const { upstream, lines, resolve } = await bridgeWithExpiredAnswers();
     upstream.ask = deployments[kind];
