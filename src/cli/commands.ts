@@ -14,7 +14,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Loader>>>> = {
   },
   Services: {
     services: async () => (await import("./services/services.ts")).services,
-    instance: async () => (await import("./services/services.ts")).instance,
+    instance: async () => (await import("./services/instance.ts")).instance,
     check: async () => (await import("./bridges/check.ts")).check,
   },
   Time: {

@@ -77,5 +77,5 @@ export const remove = (key: ByteString) => ({ type: "delete", key, condition: al
 /** Changes nothing. Its condition fails if the key exists. */
 export const stillAbsent = (key: ByteString): Part => ({ ...remove(key), condition: asRead(null) });
 
-export const asRead = (entry: Entry | null): Condition =>
+export const asRead = (entry: Pick<Entry, "modRevision"> | null): Condition =>
   entry === null ? { type: "absent" } : { type: "unchanged-since", modRevision: entry.modRevision };

@@ -1,10 +1,14 @@
 /** Runs the programs and the `console` blocks of the manual, compares their output, and compiles all of its TypeScript. */
 import { execFile, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer as createHttpServer } from "node:http";
+import { connect, createServer, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
+import { pipeline } from "node:stream";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { bundleCommand } from "../../scripts/package/bundles.ts";
 import { declarationsOf } from "../../scripts/package/declarations.ts";
 import { launch, type Launched } from "../released/launch.ts";
@@ -79,6 +83,36 @@ describe.concurrent("the examples print what the page shows", () => {
       context.expect(`${printed.trim()}\n`, command).toMatch(patternOf(output));
       if (/^(npx )?node /.test(command)) context.expect(exitCode, command).toBe("0");
     }
+  });
+});
+
+describe("the roll-out of the guide to services", () => {
+  const cwd = join(directory, "guides-services");
+  const start = (port: number) => {
+    const env = { ...process.env, SYNOD_URL: `http://127.0.0.1:${port}/ns/rollout`, NO_PROXY: "*" };
+    return promisify(execFile)(process.execPath, ["rollout.ts"], { cwd, env, timeout: 60_000 });
+  };
+  async function listen(server: Server, port = 0): Promise<number> {
+    await once(server.listen(port, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    return (server.address() as AddressInfo).port;
+  }
+
+  it("warns while Synod is unreachable, and goes on when it returns", async () => {
+    const proxy = createServer((socket) => {
+      pipeline(socket, connect(Number(new URL(synod?.url ?? "").port), "127.0.0.1"), socket, () => undefined);
+    });
+    const port = await listen(proxy);
+    proxy.close();
+    const running = start(port);
+    expect(String(await once(running.child.stderr ?? proxy, "data"))).toContain("check the address");
+    await listen(proxy, port);
+    expect((await running).stdout).toContain("v2 in b");
+  });
+
+  it("ends if the address is that of another server", async () => {
+    const port = await listen(createHttpServer((_, response) => response.end("hello")));
+    await expect(start(port)).rejects.toThrow("not as Synod does");
   });
 });
 

@@ -26,7 +26,7 @@ const gatewayStatusesInARow = 5;
 const rememberedAddresses = 20_000;
 
 /** A proxy sends these statuses for a dead instance. A live one may send them too, so the caller gets the response. */
-const isGatewayStatus = (status: number): boolean =>
+export const isGatewayStatus = (status: number): boolean =>
   (status >= 502 && status <= 504) || (status >= 520 && status <= 530);
 
 /** Identifies a process. An id does not, because a new process may take over the id of a dead one. */
@@ -40,11 +40,15 @@ export class Failures {
     return streak !== null && performance.now() < Math.max(streak.avoidedUntil, streak.triedUntil);
   }
 
-  /** Keeps other calls away from an instance that was avoided, while one call tries it again. */
-  noteAttempt(instance: Located, timeoutMs: number): void {
+  /**
+   * Keeps other calls away from an instance that was avoided, while one call tries it again.
+   * @returns true for such a trial.
+   */
+  noteAttempt(instance: Located, timeoutMs: number): boolean {
     const streak = this.#streaks.get(placeOf(instance));
-    if (streak === null || streak.timesAvoided === 0) return;
+    if (streak === null || streak.timesAvoided === 0) return false;
     streak.triedUntil = performance.now() + Math.min(timeoutMs, mostAvoidedMs);
+    return true;
   }
 
   noteResponse(instance: Located, status: number): void {

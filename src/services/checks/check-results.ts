@@ -41,8 +41,13 @@ export const isTimeout = (definition: CheckDefinition, { output }: CheckState): 
   isActive(definition) && output === timeoutResult(definition).output;
 
 /** The result of a run that threw. Null if a limit of the platform was the cause, which says nothing about the target (S7). */
-export const thrownResult = (definition: ActiveCheck, why: string): CheckState | null =>
-  /^(Too many (subrequests|API requests)|Subrequest depth limit)/i.test(why) ? null : errorResult(definition, why);
+export function thrownResult(definition: ActiveCheck, why: string): CheckState | null {
+  if (/^(Too many (subrequests|API requests)|Subrequest depth limit)/i.test(why)) return null;
+  // The runtime's words for a closed port, such as "Network connection lost", suggest a fault of the network.
+  const certificate = definition.kind === "http" && /^https:/i.test(definition.url) ? " with a valid certificate" : "";
+  const advice = `Check that the service listens at this address and port${certificate}, and that Synod can reach it`;
+  return errorResult(definition, `the connection has failed (${why.replace(/\.$/, "")}). ${advice}`);
+}
 
 /** @param why the error text of the runtime. */
 export const errorResult = (definition: ActiveCheck, why: string): CheckState => resultOf(definition, "critical", why);

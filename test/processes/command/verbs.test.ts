@@ -277,6 +277,36 @@ it("runs the command that the overview offers for a service with Consul's names"
   expect(await json("instance disable billing.api nomad/task#1", options)).toEqual([0]);
 });
 
+it("sets single fields of an instance, and accepts the output of get for put", async () => {
+  const checks = [
+    { kind: "plain", id: "ready", status: "passing" },
+    { kind: "command", id: "disk", args: ["true"], interval: 10 },
+    { kind: "ttl", id: "beat", ttl: 600 },
+    { kind: "alias", id: "other", instance: "absent" },
+  ];
+  const fields = { address: "127.0.0.1", port: 80, meta: { scheme: "https", old: "1" }, checks };
+  await json("instance put edited e", { input: JSON.stringify(fields) });
+  await json("instance disable edited e why");
+  const read = async () => ({
+    ...(await client().service("edited").instance("e")),
+    modRevision: 0,
+    index: 0,
+    revision: 0,
+  });
+  const before = await read();
+
+  const given = '{"meta":{"old":null},"weights":{"warning":2}}';
+  await run(["instance", "set", "edited", "e", given, "--weight", "0", "--tags", "a,b", "--meta", "zone=x"]);
+  const changed = { weights: { passing: 0, warning: 2 }, tags: ["a", "b"], meta: { scheme: "https", zone: "x" } };
+  expect(await read()).toEqual({ ...before, ...changed });
+
+  const { stdout } = await run(["instance", "get", "edited", "e"]);
+  expect(await json("instance put edited e", { input: stdout })).toMatchObject([0, { renewed: true }]);
+  expect(await json("instance set edited absent --weight 1")).toEqual([1]);
+  expect((await run(["instance", "set", "edited", "e"])).stderr).toContain("set needs a field");
+  await json("instance delete edited e");
+});
+
 it("registers, finds, changes and removes an instance", async () => {
   const checks = [{ kind: "plain", id: "c" }];
   const input = JSON.stringify({

@@ -114,6 +114,10 @@ async function filteredQueue(fixture: Fixture): Promise<string> {
 export const writingButtons: readonly WritingButton[] = [
   { file: "services.tsx", label: "End maintenance", kind: "direct", prepare: instances(true) },
   { file: "services.tsx", label: "Start maintenance", kind: "dialog", prepare: instances(false) },
+  {
+    ...{ file: "edit-instance.tsx", label: "Change", kind: "dialog", prepare: instances(false) },
+    fill: async (fixture) => fixture.page.getByLabel("Weight (0").fill("5"),
+  },
   { file: "jobs/queues.tsx", label: "Pause queue", kind: "direct", prepare: queue(false) },
   { file: "jobs/queues.tsx", label: "Resume queue", kind: "direct", prepare: queue(true) },
   { file: "jobs/queues.tsx", label: "Delete all", kind: "dialog", prepare: queue(false) },

@@ -106,6 +106,11 @@ const native: Generators = {
     if (d.chance(0.7)) return [`PUT ${path}`, registration(d)];
     return [`PUT ${path}?ifOwn=true`, registration(d), { "synod-registration": `own@192.0.2.${d.pick([1, 7])}:80` }];
   },
+  updateInstance: (d) => {
+    const changes = d.pick([{ meta: { colour: d.guess() } }, { address: "192.0.2.7" }, { port: 81 }, registration(d)]);
+    const headers = d.chance(0.7) ? {} : { "synod-registration": `own@192.0.2.${d.pick([1, 7])}:80` };
+    return [`PATCH ${pathOf(reference(d))}`, changes, headers];
+  },
   deregisterInstance: (d) => [`DELETE ${pathOf(reference(d))}`],
   startMaintenance: (d) => [`PUT ${pathOf(reference(d))}/maintenance`, { reason: "green" }],
   endMaintenance: (d) => [`DELETE ${pathOf(reference(d))}/maintenance`],

@@ -80,7 +80,7 @@ describe("methods", () => {
     ["DELETE", "/services/web/i1/checks/c", "PUT"],
     ["GET", "/services/web/i1/maintenance", "PUT, DELETE"],
     ["PUT", "/services/web", "GET, HEAD"],
-    ["POST", "/services/web/i1", "GET, HEAD, PUT, DELETE"],
+    ["POST", "/services/web/i1", "GET, HEAD, PUT, PATCH, DELETE"],
     ["POST", "/status", "GET, HEAD"],
     ["DELETE", "/time/regions", "GET, HEAD"],
     ["POST", "/", "GET, HEAD"],

@@ -162,9 +162,9 @@ describe.concurrent("an HTTP check", () => {
     expect((await leftOf(ns, "weur")).alarm).not.toBeNull();
     const shown = (await jsonIn(await get(`${ns}/status?checkers=true`))) as { checkers: object[] };
     expect(shown.checkers).toMatchObject([
-      { region: "wnam", reachable: true, alarmAt: null, checks: null, unserved: null },
-      { region: "enam", reachable: true, alarmAt: null, checks: null, unserved: null },
-      { region: "weur", reachable: true, alarmAt: expect.any(Number) as number, checks: 1, unserved: 0 },
+      { region: "wnam", reachable: true, alarmAt: null, checks: null },
+      { region: "enam", reachable: true, alarmAt: null, checks: null },
+      { region: "weur", reachable: true, alarmAt: expect.any(Number) as number, checks: 1 },
     ]);
     expect(await leftOf(ns, "wnam")).toEqual({ alarm: null, tables: [] });
     expect(await jsonIn(await get(`${ns}/status`))).not.toHaveProperty("checkers");

@@ -206,7 +206,7 @@ export const standingUses = {
     caller({ consistency: "local", maxAge: 10 }),
   ),
   followers: fleet(
-    "The same, if they [follow the service](../guides/services.md#how-long-the-list-is-cached)",
+    "The same, if they [follow the service](../reference/services.md#synodservice)",
     caller({ maxAge: 90 }, true),
   ),
   "own-tokens": {

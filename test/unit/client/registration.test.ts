@@ -1,6 +1,6 @@
 /** A client that updates its registration, or registers the same instance again. */
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import type { Registration, Synod } from "../../../src/client/index.ts";
+import type { RegisterOptions, Registration, Synod, SynodOptions } from "../../../src/client/index.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { deployment, pause, type Network } from "./deployment.ts";
 import { useVirtualTime, within } from "./scripted-server.ts";
@@ -17,11 +17,11 @@ async function laterLoad(synod: Synod, instance = "web-1"): Promise<string | nul
   return (await synod.service("web").instance(instance))?.meta["load"] ?? null;
 }
 
-/** Delays the registration with this number, counted from 1, by a second. */
+/** Delays the registration or update with this number, counted from 1, by a second. */
 function delaying(number: number, what: "request" | "response"): Network {
   let puts = 0;
   return async ({ method }, send) => {
-    if (method !== "PUT" || (puts += 1) !== number) return send();
+    if (!["PUT", "PATCH"].includes(method) || (puts += 1) !== number) return send();
     return what === "request" ? pause(1_000).then(send) : (await Promise.all([send(), pause(1_000)]))[0];
   };
 }
@@ -87,9 +87,9 @@ describe("[S35] registration.update", () => {
 
   /** Counts the requests by their method. */
   function counting(inner: Network = async (_, send) => send()) {
-    const sent = { PUT: 0, POST: 0 };
+    const sent = { PUT: 0, PATCH: 0, POST: 0 };
     const network: Network = async (request, send) => {
-      if (request.method === "PUT" || request.method === "POST") sent[request.method] += 1;
+      if (request.method in sent) sent[request.method as keyof typeof sent] += 1;
       return inner(request, send);
     };
     return { sent, network };
@@ -120,6 +120,73 @@ describe("[S35] registration.update", () => {
     expect(before?.checks.map(({ status }) => status).toSorted()).toEqual(["critical", "critical", "passing"]);
   });
 
+  /** A program, and an operator who patches its instance. */
+  async function withOperator(fields: Partial<RegisterOptions>, network?: Network, options?: SynodOptions) {
+    const client = deployment();
+    const registration = await client(network, options).register("web", { ...place, ...fields });
+    const patch = async (body: object): Promise<void> => {
+      const init = { method: "PATCH", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+      expect((await client.send(new Request("http://127.0.0.1/services/web/web-1", init))).status).toBe(200);
+    };
+    return { registration, patch, read: async () => stored(client()), synod: client() };
+  }
+
+  it("undoes no change of an operator, and removes the names that the program has dropped", async () => {
+    const { registration, patch, read } = await withOperator({ tags: ["a"], meta: { zone: "a", old: "1" } });
+    await patch({ weights: { passing: 0 }, tags: ["canary"], meta: { note: "slow" }, port: 81, ttl: 600 });
+    await registration.update({ meta: { zone: "a", load: "1" } });
+    await patch({ meta: { old: "mine" } });
+    await registration.update({ meta: { zone: "a", load: "2" } });
+    await vi.advanceTimersByTimeAsync(120_000);
+    expect(await read()).toMatchObject({ weights: { passing: 0 }, tags: ["canary"], port: 81, ttl: 30 });
+    expect((await read())?.meta).toEqual({ zone: "a", load: "2", note: "slow", old: "mine" });
+  });
+
+  it("leaves meta alone if it is not given", async () => {
+    const { registration, patch, read } = await withOperator({ meta: { scheme: "https", zone: "a" } });
+    await patch({ meta: { zone: "b" } });
+    await registration.update({ tags: ["a"] });
+    expect((await read())?.meta).toEqual({ scheme: "https", zone: "b" });
+  });
+
+  it("removes a name whose update was stored without a confirmation, unless it is scheme", async () => {
+    let isLosing = true;
+    const network: Network = async ({ method }, send) => {
+      const response = await send();
+      if (isLosing && method === "PATCH") throw new TypeError("fetch failed");
+      return response;
+    };
+    const { registration, read } = await withOperator({}, network, { timeout: 1 });
+    await within(1_100, registration.update({ meta: { lost: "1", scheme: "https" } }));
+    isLosing = false;
+    await expect(registration.update({ meta: {} })).rejects.toThrow("lacks scheme");
+    await registration.update({ meta: { scheme: "https" } });
+    expect((await read())?.meta).toEqual({ scheme: "https" });
+  });
+
+  it.each([
+    [{ meta: { scheme: "https" } }, { meta: { load: "1" } }, false],
+    [{ meta: { scheme: "https" } }, { meta: { load: "1" } }, true],
+    [{ port: 443 }, { port: 8443 }, false],
+    [{ port: 443 }, { port: 8443 }, true],
+  ])("after %j, refuses %j, which would end TLS (the instance is gone: %s)", async (fields, changes, isGone) => {
+    const { registration, read, synod } = await withOperator(fields);
+    if (isGone) await synod.service("web").deregister("web-1");
+    const refusal = { code: "invalid-argument", message: expect.stringContaining("TLS") as string };
+    await expect(registration.update(changes)).rejects.toMatchObject(refusal);
+    await registration.update({ ...changes, meta: { scheme: "http" } });
+    expect((await read())?.meta).toEqual({ scheme: "http" });
+  });
+
+  it("does not let a merged update drop the scheme of an earlier one, or a refused one demand it", async () => {
+    const { registration, read } = await withOperator({});
+    await expect(registration.update({ meta: { scheme: "https" }, tags: ["a", "a"] })).rejects.toThrow("twice");
+    await registration.update({ meta: { load: "0" } });
+    const updates = [{ scheme: "https" }, { load: "1" }].map(async (meta) => registration.update({ meta }));
+    expect(await Promise.allSettled(updates)).toMatchObject([{ value: true }, { status: "rejected" }]);
+    expect((await read())?.meta).toEqual({ scheme: "https" });
+  });
+
   it("merges the updates that wait, in their order, and keeps one loop of renewals", async () => {
     const { sent, network } = counting(delaying(2, "request"));
     const synod = deployment()(network);
@@ -130,7 +197,11 @@ describe("[S35] registration.update", () => {
       registration.update({ meta: { load: `${at + 2}` }, ttl: 15 }),
     );
     await within(1_000, Promise.all([first, ...later, registration.update({ tags: ["a"] })]));
-    expect([await laterLoad(synod), (await stored(synod))?.tags, sent]).toEqual(["51", ["a"], { PUT: 3, POST: 12 }]);
+    expect([await laterLoad(synod), (await stored(synod))?.tags, sent]).toEqual([
+      "51",
+      ["a"],
+      { PUT: 1, PATCH: 2, POST: 12 },
+    ]);
     expect([await registration.release(), vi.getTimerCount()]).toEqual([true, 0]);
   });
 
@@ -160,7 +231,7 @@ describe("[S35] registration.update", () => {
     }
   });
 
-  it.each([2, 3])("is not undone by the registration after an expiry, if write %i is late", async (late) => {
+  it.each([2, 3, 4])("is not undone by the registration after an expiry, if write %i is late", async (late) => {
     const client = deployment();
     const registration = await register(client(delaying(late, "request")), "1");
     await client().service("web").deregister("web-1");
@@ -196,7 +267,7 @@ describe("[S35] registration.update", () => {
     let isLosing = false;
     const { sent, network } = counting(async ({ method }, send) => {
       const response = await send();
-      if (isLosing && method === "PUT") throw new TypeError("fetch failed");
+      if (isLosing && method === "PATCH") throw new TypeError("fetch failed");
       return response;
     });
     const synod = deployment()(network, { timeout: 1 });

@@ -29,7 +29,8 @@ export async function withPinnedAliases(
 }
 
 async function pinned(context: RequestContext, registration: Registration): Promise<Registration> {
-  const { ref, record, initial, stated = [] } = registration;
+  const { ref, record, initial, stated = [], patchOf } = registration;
+  if (patchOf?.keepsChecks === true) return registration;
   const found = await Promise.all(
     record.checks.map(async (one) => [one.check, await pinFor(context, one, ref.service)] as const),
   );

@@ -23,7 +23,7 @@ import type { RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { ServiceChange } from "./changes.ts";
 import { allowedIn, armCheckers, checkerUnavailable, isServedBy, type Announced } from "./checkers.ts";
-import { isSame, readStored, recordKeys, registrationsIn, type Stored } from "./stored-keys.ts";
+import { isSame, readStored, recordKeys, registrationsIn, StoredKeys, type Stored } from "./stored-keys.ts";
 import { isTakenOver, takenOver } from "./owners.ts";
 import { withPinnedAliases } from "./alias-pins.ts";
 
@@ -37,6 +37,7 @@ interface Findings {
 /**
  * @param attempt counts from 0.
  * @param trustsNearest whether the records of instances may come from the nearest replica (SPEC S30).
+ * @param storedKeys has the keys that this attempt has already read.
  * @returns the change of each request, or why it is refused.
  * @throws {Problem} if the keys cannot be read, or a request is invalid.
  */
@@ -45,8 +46,9 @@ export async function prepare(
   given: readonly NodeRegistration[],
   attempt: number,
   trustsNearest: boolean = attempt === 0,
+  storedKeys: StoredKeys = new StoredKeys(context),
 ): Promise<readonly (ServiceChange | Problem)[]> {
-  const storedKeys = await readStored(context, given, trustsNearest);
+  await readStored(storedKeys, given, trustsNearest);
   const stored = storedKeys.get;
   const foreign = registrationsIn(given).find((one) => isTakenOver(one, storedRecord(stored, one.ref)));
   // S30: a replica that is behind may still have the instance's earlier owner.

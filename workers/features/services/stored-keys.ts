@@ -32,8 +32,10 @@ export class StoredKeys {
 
   readonly get: Stored = (key) => this.#entries.get(key) ?? null;
 
+  /** Skips the keys that were already read. */
   async readNearest(wanted: readonly ByteString[]): Promise<void> {
-    await this.#read(wanted, { type: "local", maxAgeMs: limits.services.lookupStaleMs });
+    const missing = wanted.filter((key) => !this.#entries.has(key));
+    await this.#read(missing, { type: "local", maxAgeMs: limits.services.lookupStaleMs });
   }
 
   /** Reads linearizably, and skips the keys that were already read that way. */
@@ -61,12 +63,12 @@ export class StoredKeys {
   }
 }
 
+/** Adds the keys of these requests to `stored`. */
 export async function readStored(
-  context: RequestContext,
+  stored: StoredKeys,
   requests: readonly NodeRegistration[],
   trustsNearest: boolean,
-): Promise<StoredKeys> {
-  const stored = new StoredKeys(context);
+): Promise<void> {
   const registrations = registrationsIn(requests);
   if (trustsNearest) await stored.readNearest(recordKeys(registrations));
 
@@ -75,7 +77,6 @@ export async function readStored(
   await stored.readCurrent([...recordKeys(untrusted), ...requests.flatMap(nodeCheckKeys)]);
 
   await stored.readCurrent(registrations.flatMap((one) => retimedStateKeys(one, stored.get)));
-  return stored;
 }
 
 export const registrationsIn = (requests: readonly NodeRegistration[]): readonly Registration[] =>

@@ -3,6 +3,7 @@ import type { Twin } from "../../twin.ts";
 
 const area = "services";
 const register = "src/services/register.ts";
+const patching = "test/property/patching.test.ts";
 const property = "test/property/registering.test.ts";
 
 export const registering: readonly Twin[] = [
@@ -60,5 +61,27 @@ export const registering: readonly Twin[] = [
     replace: '"quota-exceeded" ? [] : []',
     check: "test/sim/full-store.test.ts",
     expected: /\[S30\]/,
+  },
+  {
+    name: "patches-without-a-condition",
+    area,
+    rule: "S36",
+    wrong: "A patch undoes a concurrent change of another field.",
+    file: "src/services/instance-parts.ts",
+    find: " || ifOwn !== undefined || patchOf !== undefined;",
+    replace: " || ifOwn !== undefined;",
+    check: patching,
+    expected: /\[S36\]/,
+  },
+  {
+    name: "renews-with-an-operators-patch",
+    area,
+    rule: "S36",
+    wrong: "A script that sets weights keeps a dead instance registered.",
+    file: "src/services/instance-parts.ts",
+    find: "{ lease: instanceLease } : { keepsLease: true }",
+    replace: "{ lease: instanceLease } : { lease: instanceLease }",
+    check: patching,
+    expected: /\[S36\]/,
   },
 ];

@@ -148,14 +148,13 @@ describe("running", () => {
     expect(shell.step({ type: "ran", run: old, state: critical }).report).toEqual([]);
   });
 
-  it("limits the number of checks, and reports how many are left out", () => {
-    const many = Array.from({ length: limits.services.checksPerRegion + 2 }, (_, i) =>
-      placed(front, silent, { instance: `i${i}` }),
-    );
+  it("[S11] plans all checks, however many, and reports those that wait as late", () => {
+    const many = Array.from({ length: 5_010 }, (_, i) => placed(front, silent, { instance: `i${i}` }));
     const plan = new CheckPlan(new Map(), 0, shell.now, 50);
     plan.step({ type: "wake" }, shell.now);
     plan.step({ type: "listed", checks: many, revision: 1 }, shell.now);
-    expect(plan.status(shell.now)).toMatchObject({ checks: limits.services.checksPerRegion, unserved: 2 });
+    expect(plan.status(shell.now)).toMatchObject({ checks: 5_010, lateMs: 0 });
+    expect(plan.status(shell.now + 6_000)).toMatchObject({ lateMs: 6_000 });
   });
 
   it("still wakes up after the clock was set back", () => {

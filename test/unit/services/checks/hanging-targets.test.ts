@@ -79,7 +79,10 @@ it("lets one chain of redirections end when the requests of an alarm are used up
 });
 
 it("[S7] a request that the platform refuses does not count, and is repeated after the next alarm", () => {
-  expect(thrownResult(front, "Network connection lost.")).toMatchObject({ status: "critical" });
+  expect(thrownResult(front, "Network connection lost.")).toMatchObject({
+    status: "critical",
+    output: expect.stringContaining("(Network connection lost). Check that the service listens at") as string,
+  });
   const shell = due(many(1, passing));
   const state = thrownResult(front, "Too many subrequests.");
   for (const run of shell.runs.splice(0)) shell.step({ type: "ran", run, state });

@@ -7,6 +7,7 @@ import type {
   InstanceView,
   Thresholds,
 } from "../../../../src/services/model.ts";
+import { isActive } from "../../../../src/services/checks/check-results.ts";
 import { asRegistered, outputOf } from "../../../../src/services/checks/probes.ts";
 
 const seconds = (ms: number): number => ms / 1000;
@@ -93,10 +94,22 @@ export const locatedJson = (view: InstanceView) => ({
   address: view.address === "" ? view.nodeAddress : view.address,
 });
 
+/** A check without a result has no output. Consul's API shows it so, but Synod's own says what the check waits for. */
+function ownCheckToJson(view: CheckView, { createRevision, modRevision }: InstanceView) {
+  const json = viewToJson(view);
+  const isFromRegistration = view.modRevision === modRevision || view.modRevision === createRevision;
+  if (json.output !== "" || json.status !== "critical" || !isFromRegistration) return json;
+  return { ...json, output: isActive(view.definition) ? notRun : notReported };
+}
+
+const notRun = "no result yet. If none comes within the check's interval, run `synod status --checkers`";
+const notReported =
+  "no report yet. The service must send its status, as with `service.report` or `synod instance report`";
+
 export const healthToJson = (view: InstanceView) => ({
   status: view.status,
   suspect: view.suspect,
-  checks: view.states.map(viewToJson),
+  checks: view.states.map((state) => ownCheckToJson(state, view)),
   ...(view.nodeStates.length === 0 ? {} : { nodeChecks: view.nodeStates.map(viewToJson) }),
 });
 

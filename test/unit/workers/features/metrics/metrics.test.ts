@@ -67,8 +67,8 @@ const status: StatusJson = {
   ],
   gateway: { clockLeadMs: 3_000 },
   checkers: [
-    { region: "wnam", reachable: true, unserved: 4, lateMs: 1_500 },
-    { region: "enam", reachable: true, unserved: null },
+    { region: "wnam", reachable: true, lateMs: 1_500 },
+    { region: "enam", reachable: true },
   ],
   warnings: [],
   warningDetails: [],
@@ -137,8 +137,6 @@ replica_stored_bytes{region="wnam"} 8192
 clock_skew_seconds{region="wnam"} 0
 clock_skew_seconds{region="enam"} -0.8
 clock_skew_seconds{region="weur"} 0.6
-checks_unserved{region="wnam"} 4
-checks_unserved{region="enam"} 0
 checks_late_seconds{region="wnam"} 1.5
 checks_late_seconds{region="enam"} 0
 object_restarts_total{region="wnam",object="acceptor"} 0

@@ -1,0 +1,30 @@
+/** Merges a partial change into the record of an instance, as a JSON Merge Patch (RFC 7396) does. Pure. Upholds S36. */
+import { portEndsTls, usesTls } from "../support/names/tls.ts";
+import type { InstanceRecord } from "./model.ts";
+import { instanceRecord, type Unvalidated } from "./records.ts";
+import { isRejected, rejected, type Rejected } from "./validation.ts";
+
+type Replaced = "address" | "port" | "protocol" | "tags" | "region" | "ttlMs" | "checks";
+
+/** The fields that change. They are validated as part of the merged record. */
+export interface InstancePatch extends Partial<Pick<Unvalidated<InstanceRecord>, Replaced>> {
+  /** Null removes a name. */
+  readonly meta?: Readonly<Record<string, unknown>>;
+  readonly weights?: Partial<InstanceRecord["weights"]>;
+}
+
+export function patched(before: InstanceRecord, patch: InstancePatch): InstanceRecord | Rejected {
+  const pairs = Object.entries({ ...before.meta, ...patch.meta }).filter(([, value]) => value !== null);
+  const weights = { ...before.weights, ...patch.weights };
+  const after = instanceRecord({ ...before, ...patch, meta: Object.fromEntries(pairs), weights });
+  if (isRejected(after)) return after;
+
+  const namesEnd = "ttlMs" in patch || "checks" in patch;
+  if (namesEnd && after.ttlMs === null && after.checks.length === 0) {
+    return rejected("ttl is required if there are no checks: the time to live in seconds");
+  }
+  if (usesTls(before) && !usesTls(after) && patch.meta?.["scheme"] === undefined) {
+    return rejected(portEndsTls);
+  }
+  return after;
+}
