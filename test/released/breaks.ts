@@ -2,7 +2,7 @@
  * The intended breaks that the checks of the last release meet. Each belongs to a row of the changelog's table of breaks,
  * which `test/unit/released/breaks.test.ts` checks. A row that no check meets needs no entry. A new release empties this list.
  */
-import { everyRequest, gone, refusedRetry, type Correction } from "./correct.ts";
+import { everyRequest, gone, refusedRetry, withoutUnserved, type Correction } from "./correct.ts";
 
 /** A step that a user of the last release must take. `test:compatibility` takes it in that release's file, which must then work. */
 export interface Edit {
@@ -27,6 +27,13 @@ const jobGuides = "test/processes/job-guides.test.ts";
 
 export const breaks: readonly Break[] = [
   { row: "`Synod-Stack-Limit`", responses: [{ request: everyRequest, now: { "headers.synod-stack-limit": gone } }] },
+  { row: "`synod_checks_unserved`", responses: [{ request: "status: status with checkers", now: withoutUnserved }] },
+  {
+    row: "an empty `output`",
+    responses: [
+      { request: "service events: events of a service", now: { "body.0.data.instances.0.checks.0.output": "~string" } },
+    ],
+  },
   { row: "`synod decide --idempotency-key`", flags: ["decide --idempotency-key x"] },
   { row: "`synod restore --lost-majority`", flags: ["restore --lost-majority"] },
   {

@@ -41,6 +41,11 @@ export const refusedRetry: Correction["now"] = {
   },
 };
 
+/** In a correction: the status of three Checkers no longer counts the checks that do not run. */
+export const withoutUnserved: Correction["now"] = Object.fromEntries(
+  [0, 1, 2].map((at) => [`body.checkers.${at}.unserved`, gone]),
+);
+
 export const correctionsOf = (release: Release, all: readonly Correction[]): readonly Correction[] =>
   all.filter(({ version = release }) => version === release);
 

@@ -2,7 +2,7 @@
  * Responses about the stored data of a release that differ from what that release answered. They last as long as its
  * data. `released-data.test.ts` prints a ready entry for each difference. `breaks.ts` has the responses of the API.
  */
-import { everyRequest, gone, invalidBody, refusedRetry, type Correction } from "./correct.ts";
+import { everyRequest, gone, invalidBody, refusedRetry, withoutUnserved, type Correction } from "./correct.ts";
 
 export const corrections: readonly (Correction & { readonly reason: string })[] = [
   {
@@ -25,6 +25,11 @@ export const corrections: readonly (Correction & { readonly reason: string })[] 
     request,
     now: { "headers.synod-consistency": "~string" },
     reason: "the header says whether the request had to wait, and the push may be over before it arrives",
+  })),
+  ...["kinds: status", "all-killed: kinds, status"].map((request) => ({
+    request,
+    now: withoutUnserved,
+    reason: "a Checker runs all of its checks",
   })),
   ...["all-killed", "all-backup"].map((set) => ({
     request: `${set}: sharedToken, remove the mark`,
