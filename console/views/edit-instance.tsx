@@ -59,7 +59,7 @@ const linesField = (label: string, name: string, lines: readonly string[]): VNod
     <textarea
       name={name}
       class="code"
-      rows={3}
+      rows={Math.min(lines.length + 1, 8)}
       autocapitalize="off"
       spellcheck={false}
       defaultValue={lines.join("\n")}

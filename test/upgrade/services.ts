@@ -1,4 +1,4 @@
-/** Instances register with a check, report and leave. Lookups must show what was acknowledged. */
+/** Instances register with a check, report, change and leave. Lookups must show what was acknowledged. */
 import { listIn, textIn } from "../released/json.ts";
 import { expectStatus, Violation, type Caller } from "./caller.ts";
 import type { Workload } from "./load.ts";
@@ -14,6 +14,7 @@ const reusedNames = 5;
 export function services(caller: Caller, onlyRegisters: () => boolean): Workload {
   const statuses = new Map<string, string>();
   let round = 0;
+  let patches = 0;
 
   const compare = async (): Promise<void> => {
     const { json } = expectStatus(
@@ -21,7 +22,9 @@ export function services(caller: Caller, onlyRegisters: () => boolean): Workload
       "a lookup",
       200,
     );
-    const found = listIn(json, "instances").map((one) => `${textIn(one, "instance")} ${textIn(one, "status")}`);
+    const found = listIn(json, "instances").map(
+      (one) => `${textIn(one, "instance")} ${textIn(one, "status")} ${textIn(one, "protocol")}`,
+    );
     const wanted = [...statuses].map(([instance, status]) => `${instance} ${status}`);
     if (found.toSorted().join() !== wanted.toSorted().join()) {
       throw new Violation(`a lookup shows ${found.join(", ")}, not ${wanted.join(", ")}`);
@@ -38,7 +41,7 @@ export function services(caller: Caller, onlyRegisters: () => boolean): Workload
     round += 1;
     const instance = `added-${round}`;
     await register(instance);
-    statuses.set(instance, "critical");
+    statuses.set(instance, "critical tcp");
   };
 
   // The names are reused, so instances register again with another port, and after their removal.
@@ -49,7 +52,10 @@ export function services(caller: Caller, onlyRegisters: () => boolean): Workload
     await register(instance);
     const status = round % 2 === 0 ? "passing" : "warning";
     expectStatus(await caller.write(`PUT ${path}/checks/beat`, { status }), "a heartbeat", 200);
-    statuses.set(instance, status);
+    // A gateway of 0.15.0 has no PATCH. Its replicas must apply the patches of a newer gateway.
+    const patched = expectStatus(await caller.write(`PATCH ${path}`, { protocol: "udp" }), "a patch", 200, 405);
+    patches += patched.status === 200 ? 1 : 0;
+    statuses.set(instance, `${status} ${patched.status === 200 ? "udp" : "tcp"}`);
     if (round % 3 === 0) {
       // A repeated removal may find nothing.
       expectStatus(await caller.write(`DELETE ${path}`), "a removal", 200, 404);
@@ -62,7 +68,7 @@ export function services(caller: Caller, onlyRegisters: () => boolean): Workload
     clients: [async () => (onlyRegisters() ? add() : change())],
     async audit() {
       await compare();
-      return `${round} registrations`;
+      return `${round} registrations, ${patches} patches`;
     },
   };
 }

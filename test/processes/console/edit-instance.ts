@@ -14,7 +14,7 @@ it("changes only the fields of an instance that the user has edited", async () =
 
   await button("Change").click();
   await submit();
-  await sees("No field has changed");
+  await page.getByRole("alert").getByText("No field has changed").waitFor();
   await ask("PATCH", path, { meta: { load: "2" }, weights: { warning: 4 }, tags: ["green", "two\nlines"] });
   await page.getByLabel("Weight (0").fill("7");
   const pairs = page.getByLabel("Metadata");
