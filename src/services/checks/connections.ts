@@ -75,7 +75,7 @@ export class Connections<Entry extends Contender> {
     const isQuick = ({ isSlow, ref }: Entry): boolean => !isSlow && isActive(ref.view.definition);
     const [run, observe]: [Run<Entry>[], Entry[]] = [[], []];
     const hasSlowRun = [...this.#runs].some(({ wasSlow }) => wasSlow);
-    const ordered = due.toSorted((a, b) => rankOf(a, now) - rankOf(b, now));
+    const ordered = inOrder(due, now);
     // Slow checks come last. One of them always runs, however busy the Checker is.
     const first = hasSlowRun ? [] : ordered.filter(({ isSlow }) => isSlow).slice(0, 1);
     let quick = due.filter(isQuick).length;
@@ -126,6 +126,10 @@ export class Connections<Entry extends Contender> {
     return cancel;
   }
 }
+
+/** The due checks in the order in which they run. */
+export const inOrder = <Entry extends Contender>(due: readonly Entry[], now: number): readonly Entry[] =>
+  due.toSorted((a, b) => rankOf(a, now) - rankOf(b, now));
 
 /**
  * Lower ranks run first: new checks (newest first), then quick checks, then slow checks. A slow check that has failed

@@ -91,3 +91,50 @@ it("[S7] a request that the platform refuses does not count, and is repeated aft
   shell.ring();
   expect(shell.answer(critical)).toHaveLength(1);
 });
+
+/** Runs all due checks. @returns their instances in the order of their runs. */
+function runAll(shell: Shell): readonly (string | null)[] {
+  const ran: (string | null)[] = [];
+  for (; shell.runs.length > 0; shell.answer(critical)) ran.push(...shell.runs.map(({ entry }) => entry.ref.instance));
+  return ran;
+}
+
+it("[S11] runs each of more than 5,000 checks once, and ten times as many cost under twelve times the work", () => {
+  const readsFor = (count: number): number => {
+    let reads = 0;
+    const counted = many(count, passing).map(({ view, ...ref }) => ({
+      ...ref,
+      get view() {
+        reads += 1;
+        return view;
+      },
+    }));
+    const shell = due(counted, 10_000);
+    expect([new Set(runAll(shell)).size, shell.reports.length]).toEqual([count, count]);
+    return reads;
+  };
+  expect(readsFor(5_010)).toBeLessThan(12 * readsFor(501));
+});
+
+it("[S11] while many checks wait, a new one runs next, a removed one never, and a slow one goes on", () => {
+  const slow = ["slow-1", "slow-2"].map((instance) => placed(front, timeoutResult(front), { instance }));
+  const shell = due([...many(200, passing), ...slow]);
+  shell.answer(passing);
+  expect(shell.runs.map(({ entry }) => entry.ref.instance)).toContain("slow-2");
+
+  shell.list(placed(front, silent, { instance: "well" }));
+  shell.answer(passing);
+  expect(runAll(shell)).toEqual(["well"]);
+});
+
+it("[S11] while many checks wait, a cancelled run is repeated within a second", () => {
+  const shell = due([placed(front, silent, { instance: "well" }), ...many(200, passing)]);
+  const [run] = shell.runs.splice(0, 1);
+  if (run === undefined || !isWell(run)) throw new Error("the new check runs first");
+  run.isCancelled = true;
+  shell.answer(passing);
+  shell.step({ type: "ran", run, state: null });
+  shell.now += 1_000;
+  shell.answer(passing);
+  expect(shell.runs.some(isWell)).toBe(true);
+});

@@ -183,6 +183,18 @@ describe("[S36] a patch", () => {
     expect(gateway.store.asked).toMatchObject(requests.map((request) => ({ requests: [request] })));
   });
 
+  it("of the owner is the command of a whole registration, so it writes no more rows", async () => {
+    const meta = { ...whole.meta, load: "7" };
+    const checks = whole.checks.map(({ status: _, ...check }) => check);
+    const commandOf = async (method: string, query: string, body: object): Promise<unknown> => {
+      const { gateway } = await registered({ ...whole, checks });
+      await gateway.send(method, path + query, body, as("a"));
+      return gateway.store.asked.map(firstOf).findLast((request) => request.type === "write")?.operation;
+    };
+    const expected = await commandOf("PUT", "?ifOwn=true", { ...whole, checks, meta });
+    expect([await commandOf("PATCH", "", { meta, ttl: 60 })]).toEqual([expected ?? "a command"]);
+  });
+
   it("keeps all that Consul's API shows of its instance, also an expired check", async () => {
     const gateway = new ConsulGateway();
     gateway.store.endsLeases = true;
