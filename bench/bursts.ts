@@ -39,8 +39,11 @@ const localLoads = {
   },
 } as const satisfies Record<string, LocalLoad>;
 const loadNames = [...keysOf(loads), ...keysOf(localLoads)];
-const calls = ["put", "enqueue"] as const;
-const flags = { loads: `of ${loadNames.join(", ")}; numbers are calls x KiB (all)`, calls: "of put, enqueue (both)" };
+const calls = ["put", "enqueue", "decide"] as const;
+const flags = {
+  loads: `of ${loadNames.join(", ")}; numbers are calls x KiB (all)`,
+  calls: `of ${calls.join(", ")} (all)`,
+};
 
 /** The other client's pause between its puts. */
 const otherPauseMs = 100;
@@ -126,8 +129,9 @@ function rowOf(burst: Burst, rounds: readonly Measured[], etcdMs: readonly numbe
     fixed(rounds.map(({ ms, failures }) => ((count - failures.length) * kib * 1e3) / 1024 / ms)),
     failed("not-applied"),
     failed("unknown"),
-    most(({ copies }) => copies).toFixed(2),
+    call === "decide" ? "" : most(({ copies }) => copies).toFixed(2),
     `${(most((one) => one.otherLongestMs) / 1e3).toFixed(1)}${otherFailures > 0 ? `, ${otherFailures} failed` : ""}`,
+    rounds.some(({ isOwnLockLost }) => isOwnLockLost) ? "lost" : "kept",
   ];
 }
 
@@ -135,7 +139,7 @@ async function measure({ isQuick, rounds, choices }: Run<keyof typeof flags>): P
   const programs = [installedEtcd()];
   const head = ["Burst", "Synod, s", "etcd, s", "Times as long", "Useful MiB/s"];
   const failures = ["Failed: `not-applied`", "Failed: `unknown`"];
-  const rows: (readonly string[])[] = [[...head, ...failures, "Copies", "Another client's longest put, s"]];
+  const rows: (readonly string[])[] = [[...head, ...failures, "Copies", "Another client's longest put, s", "Own lock"]];
   const wanted = choices("calls", calls) ?? calls;
   const names = choices("loads", loadNames) ?? [
     ...keysOf(loads).slice(0, isQuick ? 2 : undefined),
@@ -143,10 +147,8 @@ async function measure({ isQuick, rounds, choices }: Run<keyof typeof flags>): P
   ];
   for (const name of keysOf(loads).filter((one) => names.includes(one))) {
     const load = loads[name];
-    const isForJobs = "timeout" in load && load.kib * 1024 <= limits.jobs.jobDataBytes;
-    const measured = new Map(
-      wanted.filter((call) => call === "put" || isForJobs).map((call) => [call, [] as Measured[]]),
-    );
+    const applies = { put: true, enqueue: load.kib * 1024 <= limits.jobs.jobDataBytes, decide: !("timeout" in load) };
+    const measured = new Map(wanted.filter((call) => applies[call]).map((call) => [call, [] as Measured[]]));
     const etcdMs: number[] = [];
     for (let round = 0; round < rounds && measured.size > 0; round += 1) {
       etcdMs.push(await withResources(async (own) => measureEtcd(own, { ...load, call: "put" })));
@@ -166,7 +168,7 @@ async function measure({ isQuick, rounds, choices }: Run<keyof typeof flags>): P
 
 await runBenchmark({
   name: "bursts",
-  method: `One program begins all calls at once, with a timeout of ${timeout} s. Each burst gets three new processes. etcd gets puts from etcd3.
+  method: `One program begins all calls at once, with a timeout of ${timeout} s or the default, and holds a lock. Each burst gets three new processes. etcd gets puts from etcd3.
 Copies: the bytes that replicas receive from gateways, for each byte of the values. Another client puts 5 bytes every ${otherPauseMs} ms.
 The second table uses one process, and another client holds a lock with a ttl of 5 s. Calls over the slow line have 45 s.
 Times and rates are medians of the rounds. The other columns show the worst round.`,

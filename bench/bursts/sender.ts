@@ -6,7 +6,7 @@ import { Synod, SynodError } from "../../src/client/index.ts";
 import { timed, times } from "../run.ts";
 
 export interface Burst {
-  readonly call: "put" | "enqueue" | "transact";
+  readonly call: "put" | "enqueue" | "decide" | "transact";
   readonly count: number;
   /** Ignored for transactions, each of which reads a key and writes one byte. */
   readonly kib: number;
@@ -20,16 +20,20 @@ export interface Sent {
   readonly failures: readonly string[];
   /** One message for each code of an error. */
   readonly messages: readonly string[];
+  /** Whether the sender has lost a lock that it took before the burst. */
+  readonly isOwnLockLost: boolean;
 }
 
 const [system, url, { call, count, kib, timeout }] = JSON.parse(process.argv[2] ?? "") as [string, string, Burst];
 
+const synod = system === "etcd" ? null : new Synod(url, { timeout });
+
 function open(): (key: string, value: string) => Promise<unknown> {
-  if (system === "etcd") {
+  if (synod === null) {
     const etcd = new Etcd3({ hosts: url });
     return async (key, value) => etcd.put(key).value(value).exec();
   }
-  const synod = new Synod(url, { timeout });
+  if (call === "decide") return async (key, value) => synod.decide(key, value);
   if (call === "transact") {
     return async (key) =>
       synod.transact(async (transaction) => {
@@ -42,13 +46,15 @@ function open(): (key: string, value: string) => Promise<unknown> {
 
 const send = open();
 // The library connects, and both sides compile their code.
-for (let round = 0; round < 20; round += 1) await Promise.all(times(25, async (at) => send(`warm/${at}`, "value")));
+for (let round = 0; round < 20; round += 1)
+  await Promise.all(times(25, async (at) => send(`warm/${call === "decide" ? round : ""}/${at}`, "value")));
 // Random text cannot be compressed. The quotes of JSON count towards the size of a job.
 const values = times(count, () =>
   randomBytes(kib * 768)
     .toString("base64url")
     .slice(2),
 );
+const lock = await synod?.lock("sender");
 process.send?.("ready");
 await once(process, "message");
 
@@ -59,4 +65,5 @@ function note(error: unknown): void {
   messages.set(code, String(error));
 }
 const ms = await timed(async () => Promise.all(values.map(async (value, at) => send(`key/${at}`, value).catch(note))));
-process.send?.({ ms, failures, messages: [...messages.values()] } satisfies Sent);
+const isOwnLockLost = lock?.signal.aborted ?? false;
+process.send?.({ ms, failures, messages: [...messages.values()], isOwnLockLost } satisfies Sent);
