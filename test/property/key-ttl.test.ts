@@ -19,7 +19,7 @@ import {
 } from "../support/store/driver.ts";
 import { queryOf, rangeFrom } from "../support/store/transactions.ts";
 
-const kinds = ["put", "create", "add", "delete", "list", "renew", "sweep", "restart", "snapshot"] as const;
+const kinds = ["put", "create", "add", "delete", "list", "renew", "sweep", "sweep-all", "restart", "snapshot"] as const;
 const step = fc.record({
   kind: fc.constantFrom(...kinds),
   name: fc.constantFrom("a", "b", "c"),
@@ -29,7 +29,7 @@ const step = fc.record({
   afterMs: fc.constantFrom(0, 1, 9, 10),
 });
 
-test("[E15] [E16] [E18] [E20] commands see a key until its time, and no lease outlives its key", async () => {
+test("[E15] [E16] [E18] [E20] [E21] commands see a key until its time, and no lease outlives its key", async () => {
   let [expired, late] = [0, 0];
   const property = fc.property(fc.array(step, { maxLength: 40, size: "max" }), (steps) => {
     const driver = new Driver({ limits: smallLimits });
@@ -83,6 +83,12 @@ test("[E15] [E16] [E18] [E20] commands see a key until its time, and no lease ou
       } else if (kind === "sweep") {
         const due = driver.store.dueLeases(instant(now + smallLimits.maxSkewMs), 100);
         for (const { id, renewal, ofKey } of due) if (ofKey) driver.one(expire(id, renewal));
+        expect(driver.page("").entries).toHaveLength(model.size);
+      } else if (kind === "sweep-all") {
+        driver.one({ type: "expire-keys", leases: [] });
+        expect(driver.store.firstKeyExpiry).toBeGreaterThan(now);
+        // The restart comes before any read, which would write the delayed rows.
+        if (afterMs === 0) driver.reopen();
         expect(driver.page("").entries).toHaveLength(model.size);
       } else if (kind === "restart") driver.reopen();
       else if (kind === "snapshot") {

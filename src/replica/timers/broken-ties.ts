@@ -8,14 +8,13 @@ import { endingsOf } from "../../services/ties.ts";
 import type { Command } from "../../store/shared/command.ts";
 import type { Store } from "../../store/store.ts";
 import { assert } from "../../support/assert.ts";
-import { logTime, requestId, type ByteString } from "../../support/brand.ts";
+import type { ByteString } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import { randomIdentity, type Random } from "../../support/random.ts";
 import type { Step } from "../step.ts";
+import { dueCommand } from "./due-commands.ts";
 
 export class BrokenTies {
   readonly #store: Store;
-  readonly #random: Random;
   /** The number of changes of the service registry when the last pass over the ties began. */
   #seen = -1;
   /** The key after which the current pass continues. Null between passes. */
@@ -24,9 +23,8 @@ export class BrokenTies {
   /** When to repeat the pass, because the commands of the last pass may have been lost. */
   #retryAt = Infinity;
 
-  constructor(store: Store, random: Random) {
+  constructor(store: Store) {
     this.#store = store;
-    this.#random = random;
   }
 
   /** Reads at most one page. @returns the commands to propose. */
@@ -58,10 +56,6 @@ export class BrokenTies {
     if (page.entries.length > 0) this.#notBefore = now + limits.services.tiePauseMs;
     const operations = endingsOf(store, page.entries);
     if (operations.length > 0) this.#retryAt = now + limits.log.writeMs;
-    return operations.map((operation) => ({
-      id: requestId(`tie/${randomIdentity(this.#random)}`),
-      deadline: logTime(Math.max(logNow, store.logTime) + limits.store.commandLifeMs),
-      operation,
-    }));
+    return operations.map((operation) => dueCommand(store, logNow, operation));
   }
 }

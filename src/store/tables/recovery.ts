@@ -1,13 +1,16 @@
 /**
  * Rebuilds the key rows that were still waiting in memory at a restart (`write-behind.ts`). The stored batches have the
- * commands and their outcomes, which contain all data of the row of a put without a lease (SPEC L9).
+ * commands and their outcomes, which contain all data of the row of a put without a lease. Their lists of changes have the
+ * deletions of expired keys (SPEC L9).
  */
 import { assert } from "../../support/assert.ts";
+import type { Revision } from "../../support/brand.ts";
 import { decodeBatch } from "../commands/batch-codec.ts";
-import type { Command, Operation } from "../shared/command.ts";
+import type { Batch, Command, Operation } from "../shared/command.ts";
 import type { AppliedBatch, History } from "../engine/history/history.ts";
 import { settingSpace } from "../shared/key-space.ts";
 import type { Keys } from "../engine/keys/keys.ts";
+import { deletionAt } from "../engine/keys/row.ts";
 import { decodeBrief } from "./outcomes.ts";
 import { WaitingRow } from "../engine/keys/write-behind.ts";
 
@@ -37,16 +40,25 @@ export function restoreRows(keys: Keys, history: History): void {
   let characters = 0;
   for (const batch of history.appliedAfter(written.slot)) {
     characters += batch.value?.length ?? 0;
-    for (const row of rowsIn(batch)) keys.restore(row);
+    for (const row of rowsIn(batch, history)) keys.restore(row);
   }
   keys.restored(newest, characters);
 }
 
-function* rowsIn({ before, revision, value, outcomes }: AppliedBatch): Generator<WaitingRow, void> {
-  if (value === null || outcomes === null || before === revision) return;
-  const brief = decodeBrief(outcomes);
+/** In the order of their revisions. */
+function rowsIn({ slot, before, revision, value, outcomes }: AppliedBatch, history: History): readonly WaitingRow[] {
+  if (value === null || before === revision) return [];
   const batch = decodeBatch(value);
   assert("commands" in batch, "L9 a batch that was applied can be read again");
+  const rows = [...putsIn(batch, decodeBrief(outcomes ?? "[]"), before)];
+  if (!batch.commands.some(({ operation }) => operation.type === "expire-keys")) return rows;
+  // The batch's other deletions are in the table already. Restoring them too does no harm.
+  for (const { key, mod, deleted } of history.changesOf(slot))
+    if (deleted) rows.push(new WaitingRow(key, deletionAt(mod), null));
+  return rows.sort((a, b) => a.modRevision - b.modRevision);
+}
+
+function* putsIn(batch: Batch, brief: ReturnType<typeof decodeBrief>, before: Revision): Generator<WaitingRow, void> {
   const commands = new Map<string, Command>(batch.commands.toReversed().map((command) => [command.id, command]));
   let last = before;
   for (const { id, outcome } of brief) {

@@ -13,9 +13,11 @@ import type { UnreadEntry } from "./row.ts";
 export function currentPage(keys: Keys, span: KeySpan, newest: Revision, bounds: PageBounds): Rows<Entry> {
   const rows: Entry[] = [];
   let bytes = 0;
-  // Deletions are never delayed, so no delayed row removes a stored entry. So `limit + 1` stored entries are enough.
+  const delayed = keys.delayedEntries(span);
+  if (delayed === null) return keys.page(span, newest, bounds);
+  // No delayed row removes a stored entry, so `limit + 1` stored entries are enough.
   const stored = keys.storedEntries(span, newest, bounds.limit + 1);
-  for (const { key, size, read } of merged(keys, stored, keys.delayedEntries(span))) {
+  for (const { key, size, read } of merged(keys, stored, delayed)) {
     bytes += key.length + size;
     if (rows.length > 0 && (rows.length === bounds.limit || bytes > bounds.maxBytes)) return { rows, more: true };
     rows.push(read());

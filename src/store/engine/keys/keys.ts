@@ -1,6 +1,6 @@
 /**
  * The keys and their history: one row per change, identified by key and revision (multi-version concurrency control).
- * Rows are never updated, so a page can be read at one revision while writes continue. The row of a small put may be
+ * Rows are never updated, so a page can be read at one revision while writes continue. Some small rows may be
  * "delayed": it stays in memory and is written later (`write-behind.ts`). A restart rebuilds it from the log.
  */
 import { assert } from "../../../support/assert.ts";
@@ -146,7 +146,7 @@ export class Keys {
   #remember(key: ByteString, row: KeyRow, value: Newest["value"]): KeyRow {
     if (this.#newest.size >= rememberedKeys) {
       // Rows that are still queued are found only in this cache, so they are written first.
-      this.#writeQueued();
+      this.writeQueued();
       this.#newest.clear();
     }
     const isSmall = value === null || (value !== undefined && value.length <= rememberedBytes);
@@ -158,7 +158,7 @@ export class Keys {
   row(key: ByteString, mod: Revision): KeyRow | null {
     const waiting = this.#behind.find(key, mod);
     if (waiting !== null) return rowOf(waiting);
-    this.#writeQueued();
+    this.writeQueued();
     const [row] = this.#sql.all(
       "SELECT mod, create_revision, version, lease FROM entries WHERE key = ? AND mod = ?",
       bytesOf(key),
@@ -170,7 +170,7 @@ export class Keys {
   value(key: ByteString, mod: Revision): Uint8Array {
     const waiting = this.#behind.find(key, mod);
     if (waiting !== null) return waiting.value ?? noBytes;
-    this.#writeQueued();
+    this.writeQueued();
     const [row] = this.#sql.all(
       "SELECT version, value, apart FROM entries WHERE key = ? AND mod = ?",
       bytesOf(key),
@@ -180,12 +180,23 @@ export class Keys {
     return this.#valueIn(row) ?? noBytes;
   }
 
+  /** The length of `value`, which is not read. */
+  valueSize(key: ByteString, mod: Revision): number {
+    const waiting = this.#behind.find(key, mod);
+    if (waiting !== null) return waiting.value?.length ?? 0;
+    this.writeQueued();
+    const statement = "SELECT coalesce(size, length(value)) AS size FROM entries WHERE key = ? AND mod = ?";
+    const [row] = this.#sql.all(statement, bytesOf(key), mod);
+    assert(row !== undefined, "a key row disappeared within one turn");
+    return sizeIn(row);
+  }
+
   /** The current value of a key, or null if the key does not exist. A value above `maxBytes` is not read. */
   shortValue(key: ByteString, maxBytes: number): Uint8Array | "long" | null {
     const row = this.newest(key);
     if (row === null || row.version === 0) return null;
     if (this.#newest.get(key)?.value === undefined) {
-      this.#writeQueued();
+      this.writeQueued();
       const [long] = this.#sql.all(
         "SELECT 1 AS one FROM entries WHERE key = ? AND mod = ? AND coalesce(size, length(value), 0) > ?",
         ...[bytesOf(key), row.modRevision, maxBytes],
@@ -217,7 +228,7 @@ export class Keys {
     if (waiting !== null && isNewest) {
       return { row: rowOf(waiting), value: waiting.value };
     }
-    this.#writeQueued();
+    this.writeQueued();
     const [row] = this.#sql.all(
       "SELECT mod, create_revision, version, lease, value, apart FROM entries WHERE key = ? AND mod <= ? ORDER BY mod DESC LIMIT 1",
       bytesOf(key),
@@ -236,13 +247,13 @@ export class Keys {
   append(key: ByteString, row: KeyRow, value: BytesOrText | null, waits = false): void {
     if (key.startsWith(settingSpace)) this.settingsWritten += 1;
     this.#readAhead.delete(key);
-    if (waits && value !== null) this.#behind.add(new WaitingRow(key, row, value));
+    if (waits) this.#behind.add(new WaitingRow(key, row, value));
     else this.#queue(key, row, value === null ? null : asBytes(value));
     const known = this.#newest.get(key);
     if (known === undefined || known.row.modRevision <= row.modRevision) this.#remember(key, row, value);
     else {
       // A snapshot has repeated an older row. The key leaves the cache, so that the next read uses the table.
-      this.#writeQueued();
+      this.writeQueued();
       this.#newest.delete(key);
     }
   }
@@ -253,11 +264,11 @@ export class Keys {
       return;
     }
     this.#queued.push(bytesOf(key), row.modRevision, row.createRevision, row.version, row.lease, value);
-    if (this.#queued.length >= rowsAtOnce * columnsOfRow) this.#writeQueued();
+    if (this.#queued.length >= rowsAtOnce * columnsOfRow) this.writeQueued();
   }
 
   #writeLarge(key: ByteString, { modRevision, createRevision, version, lease }: KeyRow, value: Uint8Array): void {
-    this.#writeQueued();
+    this.writeQueued();
     // The row can already exist only if a snapshot repeats it.
     const newest = this.#newest.get(key)?.row.modRevision ?? Infinity;
     if (newest >= modRevision) this.#large.removeOf(key, modRevision);
@@ -275,7 +286,7 @@ export class Keys {
   /** Ends a batch: writes the rows that are not delayed, and decides how many delayed rows are due. */
   endBatch(before: StorePosition, now: StorePosition, characters: number, most: number): void {
     this.#readAhead.clear();
-    this.#writeQueued();
+    this.writeQueued();
     this.#behind.endBatch(before, now, characters, most);
   }
 
@@ -297,17 +308,18 @@ export class Keys {
 
   /** Writes the queued rows, and the delayed rows of a span (null: of all keys). Called before the table is read. */
   flush(span: KeySpan | null = null): void {
-    this.#writeQueued();
+    this.writeQueued();
     this.#behind.writeAll(span);
   }
 
   /** Writes all delayed rows. A restart then restores nothing up to `now`, so older rows and batches may be removed. */
   settle(now: StorePosition): void {
-    this.#writeQueued();
+    this.writeQueued();
     this.#behind.settle(now);
   }
 
-  #writeQueued(): void {
+  /** Writes the rows of the current batch that are not delayed. */
+  writeQueued(): void {
     if (this.#queued.length === 0) return;
     const values = this.#queued;
     this.#queued = [];
@@ -333,7 +345,7 @@ export class Keys {
 
   /** Deletes one row of a key. The row must be in the table, not delayed. */
   remove(key: ByteString, mod: Revision): void {
-    this.#writeQueued();
+    this.writeQueued();
     if (this.#newest.get(key)?.row.modRevision === mod) this.#newest.delete(key);
     this.#readAhead.delete(key);
     this.#large.removeOf(key, mod);
@@ -348,9 +360,10 @@ export class Keys {
     });
   }
 
-  /** The newest delayed row of each key of a span, in reverse order. */
-  delayedEntries(span: KeySpan): Entry[] {
-    return this.#behind.newestWithin(span);
+  /** The newest delayed row of each key of a span, in reverse order. Null if one of them is a deletion. */
+  delayedEntries(span: KeySpan): Entry[] | null {
+    const entries = this.#behind.newestWithin(span).map((row) => entryOf(row.key, rowOf(row), row.held));
+    return entries.every((entry) => entry !== null) ? entries : null;
   }
 
   /** True if the table has a row of the key from this revision on. Ignores delayed rows. */

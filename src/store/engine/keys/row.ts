@@ -1,5 +1,5 @@
 /** The rows of the table of keys: one for each change of a key. */
-import type { ByteString, LeaseId, Revision } from "../../../support/brand.ts";
+import { revision, type ByteString, type LeaseId, type Revision } from "../../../support/brand.ts";
 import type { Entry } from "../../shared/entry.ts";
 
 /** A row without its value, which may be large. `version` 0: this row deleted the key. */
@@ -26,3 +26,10 @@ export interface SizedRow extends KeyRow {
 export interface UnreadEntry extends Pick<SizedRow, "key" | "modRevision" | "size"> {
   readonly read: () => Entry;
 }
+
+export const deletionAt = (at: Revision): KeyRow => ({
+  modRevision: at,
+  createRevision: revision(0),
+  version: 0,
+  lease: null,
+});

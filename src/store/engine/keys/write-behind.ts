@@ -1,7 +1,8 @@
 /**
- * Delays the key rows of small puts without a lease. Their data is already in the stored batch of the log, so a key row
- * can wait until it is written together with others on the same SQLite page. After a restart, missing rows are restored
- * from the batches (SPEC L9). Rows are written in key order, a few after each batch, so no write waits for all of them.
+ * Delays the key rows of small puts without a lease, and of keys that expire together. Their data is already in the
+ * stored batch of the log, so a key row can wait until it is written together with others on the same SQLite page. After
+ * a restart, missing rows are restored from the batches (SPEC L9). Rows are written in key order, a few after each
+ * batch, so no write waits for all of them.
  *
  * The price is memory, and a slower first read after a crash (`npm run bench -- memory` and `growth`). Random keys in a
  * large store gain little.
@@ -18,14 +19,19 @@ export class WaitingRow implements StoredRow {
   readonly modRevision: Revision;
   readonly createRevision: Revision;
   readonly version: number;
-  readonly held: BytesOrText;
+  /** Null for a deletion. */
+  readonly held: BytesOrText | null;
 
-  constructor(key: ByteString, { modRevision, createRevision, version }: Omit<KeyRow, "lease">, value: BytesOrText) {
+  constructor(
+    key: ByteString,
+    { modRevision, createRevision, version }: Omit<KeyRow, "lease">,
+    value: BytesOrText | null,
+  ) {
     this.key = key;
     this.modRevision = modRevision;
     this.createRevision = createRevision;
     this.version = version;
-    this.held = typeof value === "string" ? value : (textOf(value) ?? value);
+    this.held = value === null || typeof value === "string" ? value : (textOf(value) ?? value);
   }
 
   /** Rows of keys with a lease are never delayed. */
@@ -33,8 +39,8 @@ export class WaitingRow implements StoredRow {
     return null;
   }
 
-  get value(): Uint8Array {
-    return asBytes(this.held);
+  get value(): Uint8Array | null {
+    return this.held === null ? null : asBytes(this.held);
   }
 }
 
@@ -64,7 +70,7 @@ const restingLeast = 1 / 256;
 const rowBytes = 128;
 
 const sizeOf = ({ key, held }: WaitingRow): number =>
-  rowBytes + key.length + (typeof held === "string" ? textMemory(held) : held.length);
+  rowBytes + key.length + (typeof held === "string" ? textMemory(held) : (held?.length ?? 0));
 
 export class WriteBehind {
   readonly #sql: Sql;

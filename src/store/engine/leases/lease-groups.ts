@@ -1,11 +1,11 @@
 /**
  * Counts the leases of each lease group, such as a region's workers, and how many are "missing": overdue for renewal
- * (SPEC H1, J18). The table is counted once for a batch that needs it, and the counts are updated while the batch is
- * applied. Time does not advance within a batch, so no lease becomes missing in between.
+ * (SPEC H1, J18). The table is counted when a batch needs it, and the counts are updated with each change of a lease. They
+ * serve further batches until the next lease becomes missing, so the end of a large group needs few counts.
  */
 import type { LogTime } from "../../../support/brand.ts";
 import type { Lease, LeaseGroup } from "./lease.ts";
-import { isMissing } from "./rules.ts";
+import { isMissing, missingFrom } from "./rules.ts";
 
 /** Separates the group from the lease's owner in a name `group#owner`. A stored name may have no owner. */
 export const ownerMark = "#";
@@ -13,10 +13,13 @@ export const ownerMark = "#";
 const emptyGroup: LeaseGroup = { leases: 0, missing: 0 };
 
 export class LeaseGroups {
+  /** The counts are wrong from this log time on, at which another lease may become missing. */
+  validUntil: number;
   readonly #now: LogTime;
   readonly #groups: Map<string, LeaseGroup>;
 
-  constructor(now: LogTime, counted: Iterable<readonly [string, LeaseGroup]>) {
+  constructor(now: LogTime, counted: Iterable<readonly [string, LeaseGroup]>, validUntil: number) {
+    this.validUntil = validUntil;
     this.#now = now;
     this.#groups = new Map(counted);
   }
@@ -37,6 +40,7 @@ export class LeaseGroups {
   changed(before: Lease | null, after: Lease | null): void {
     this.#add(before, -1);
     this.#add(after, 1);
+    if (after !== null && !isMissing(after, this.#now)) this.validUntil = Math.min(this.validUntil, missingFrom(after));
   }
 
   #add(lease: Lease | null, by: 1 | -1): void {

@@ -43,8 +43,10 @@ export const mayEnd = (lease: Lease, renewal: number, now: LogTime): boolean =>
  * H1: true if the lease is overdue for renewal: a healthy owner renews within half the time to live. A grace does not
  * show that the owner is alive. The query in `leases.ts` has the same condition.
  */
-export const isMissing = ({ heldUntil, graced, renewedAt, ttlMs }: Lease, now: LogTime): boolean =>
-  heldUntil !== null || graced === true || 2 * (now - renewedAt) >= ttlMs;
+export const isMissing = (lease: Lease, now: LogTime): boolean =>
+  lease.heldUntil !== null || lease.graced === true || missingFrom(lease) <= now;
+
+export const missingFrom = ({ renewedAt, ttlMs }: Lease): number => renewedAt + Math.ceil(ttlMs / 2);
 
 /**
  * E4: the log times at which Synod must be available for the owner to renew. The first is enough for an owner that

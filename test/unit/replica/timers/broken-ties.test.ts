@@ -7,7 +7,6 @@ import { BrokenTies } from "../../../../src/replica/timers/broken-ties.ts";
 import type { Command } from "../../../../src/store/shared/command.ts";
 import { instant, leaseId } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { seededRandom } from "../../../../src/support/random.ts";
 import { checks, refOf, recordOf, Registry } from "../../../support/store/service-examples.ts";
 import { put } from "../../../support/store/driver.ts";
 
@@ -31,7 +30,7 @@ function tied(count: number) {
     );
   }
   const { driver } = registry;
-  const ties = new BrokenTies(driver.store, seededRandom(1));
+  const ties = new BrokenTies(driver.store);
   /** Runs events until no timer is left. @param isLost decides about the commands of each event. */
   const settle = (isLost: () => boolean = () => false): number => {
     for (let wakeAt: number | null = driver.now; wakeAt !== null;) {

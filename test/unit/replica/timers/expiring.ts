@@ -3,13 +3,11 @@ import { Expiry } from "../../../../src/replica/timers/expiry.ts";
 import type { ExpiryGuard, Operation } from "../../../../src/store/shared/command.ts";
 import { Store } from "../../../../src/store/store.ts";
 import { instant } from "../../../../src/support/brand.ts";
-import { seededRandom } from "../../../../src/support/random.ts";
 import { Driver, startTime } from "../../../support/store/driver.ts";
 
 export class Expiring {
   readonly driver: Driver;
   readonly #guard: ExpiryGuard | null;
-  readonly #random = seededRandom(1);
   expiry: Expiry;
   leading = true;
   barriers = 0;
@@ -19,7 +17,7 @@ export class Expiring {
   constructor(guard: ExpiryGuard | null = null, driver = new Driver()) {
     this.driver = driver;
     this.#guard = guard;
-    this.expiry = new Expiry(driver.store, guard, this.#random);
+    this.expiry = new Expiry(driver.store, guard);
   }
 
   get times() {
@@ -33,7 +31,7 @@ export class Expiring {
   /** The replica loses its memory. */
   restart(): void {
     this.driver.store = new Store(this.driver.sql);
-    this.expiry = new Expiry(this.driver.store, this.#guard, this.#random);
+    this.expiry = new Expiry(this.driver.store, this.#guard);
   }
 
   drive(): ReturnType<Expiry["dueCommands"]> {

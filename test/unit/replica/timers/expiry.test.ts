@@ -29,7 +29,7 @@ describe("the end of a lease", () => {
 
 describe("leases that are due together", () => {
   const { expiriesPerBatch: most, expiredKeysPerBatch: mostKeys } = limits.store;
-  const { silenceMinMs: soon, silenceMaxMs: later } = limits.log;
+  const [soon, later] = [0, limits.log.silenceMaxMs];
 
   it.each([
     ["few: all of them, and no hurry", 3, 1, 3, later],
@@ -43,6 +43,7 @@ describe("leases that are due together", () => {
     for (let n = 0; n < leases; n += 1) driver.one(grant(`L${n}`, 8_000));
     driver.store.leaseKeys = (__, limit) => Array.from({ length: Math.min(keys, limit) }, () => "k" as never);
     const proposed = [4_000, 7_000, 8_500].flatMap((ms) => replica.eventAt(ms));
+    replica.drive();
     expect([proposed.length, replica.expiry.takeFrom - driver.now]).toEqual([expected, againInMs]);
   });
 });

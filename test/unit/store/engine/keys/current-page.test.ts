@@ -47,7 +47,7 @@ it("[L13] a page is the same whichever of its rows are delayed, and writes none"
     if (upTo(1) === 0) store = new OpenStore(driver.sql);
     const span = { from: key(`k${upTo(3)}`), exclusive: upTo(1) === 0, until: upTo(1) === 0 ? null : key("k8") };
     const bounds = { limit: 1 + upTo(8), maxBytes: upTo(200) };
-    merged += Number(store.keys.delayedEntries(span).length > 0);
+    merged += Number(store.keys.delayedEntries(span)?.length !== 0);
     const before = driver.sql.changes;
     const { rows, more } = currentPage(store.keys, span, store.revision, bounds);
     expect(driver.sql.changes).toBe(before);

@@ -3,7 +3,6 @@ import { expect, it } from "vitest";
 import { BrokenTies } from "../../../../../src/replica/timers/broken-ties.ts";
 import { instant } from "../../../../../src/support/brand.ts";
 import { limits } from "../../../../../src/support/limits.ts";
-import { seededRandom } from "../../../../../src/support/random.ts";
 import { ConsulGateway } from "../../../../support/gateway/consul.ts";
 
 const host = "/agent/host/v1";
@@ -11,7 +10,7 @@ const host = "/agent/host/v1";
 /** The first search of a replica that has just started. @returns the names of the remaining sessions. */
 async function search(consul: ConsulGateway): Promise<readonly unknown[]> {
   const now = instant(consul.store.now);
-  const ties = new BrokenTies(consul.store.driver.store, seededRandom(1));
+  const ties = new BrokenTies(consul.store.driver.store);
   for (const { operation } of ties.dueCommands({ now, logNow: now, wakeBy: () => undefined }))
     consul.store.do(operation);
   return (await consul.get("/v1/session/list")).map(({ Name }) => Name);
