@@ -94,3 +94,31 @@ it("[Z33] an expired token is reported until it is renewed or revoked, for at mo
   await deployment.world.run(180_000);
   expect(await reasonsFor(deployment)).toBe("");
 });
+
+it("[E15] the check of an idle mirror reads a few rows, however many leases its API token has", async () => {
+  const deployment = await MeteredDeployment.create();
+  for (const part of ["a", "b", "c"]) {
+    const operations = Array.from({ length: 500 }, (_, at) => ({ put: { key: part + at, value: "", ttl: 3_600 } }));
+    await deployment.must("POST /batch", { operations }, deployment.apiToken);
+  }
+  const check = async (): Promise<object> => deployment.must("GET /leases?limit=1", undefined, deployment.apiToken);
+  await check();
+  await deployment.world.run(9_000);
+  const read: { readonly statement: string; readonly rows: number }[] = [];
+  for (const { sql } of [deployment.cluster, deployment.namespace()].flatMap((one) => [...one.replicas.values()])) {
+    const all = sql.all.bind(sql);
+    sql.all = (statement, ...bindings) => {
+      const found = all(statement, ...bindings);
+      read.push({ statement, rows: found.length });
+      return found;
+    };
+  }
+  expect(await check()).toMatchObject({ leases: [{ ofKey: true }], cursor: expect.any(String) as unknown });
+  expect(
+    read.some(({ statement }) => statement.includes("FROM entries")),
+    "the token was checked",
+  ).toBe(true);
+  // A search of a range reads several rows for each one that it returns.
+  expect(read.filter(({ statement }) => statement.includes("RECURSIVE"))).toEqual([]);
+  expect(read.reduce((sum, { rows }) => sum + rows, 0)).toBeLessThan(12);
+});

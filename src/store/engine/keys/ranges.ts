@@ -7,7 +7,7 @@ import { limits } from "../../../support/limits.ts";
 import type { Entry } from "../../shared/entry.ts";
 import type { KeySpan } from "./key-spans.ts";
 import type { Keys, PageBounds, ScannedKeys, ValueOrder } from "./keys.ts";
-import type { SizedRow } from "./row.ts";
+import type { KeyRow, SizedRow } from "./row.ts";
 import type { KeyRange, RangeQuery, RangeResult } from "../../shared/transaction.ts";
 
 /** The position at which a page continues. In key order it is a key, which stays correct if earlier keys change. */
@@ -72,6 +72,8 @@ export class Ranges {
   ): RangeResult {
     const count = counted ?? (isStart(position) ? this.count(query.range, at) : 0);
     if (query.countOnly || this.#isEmpty(query.range)) return { entries: [], more: false, count };
+    const only = isStart(position) ? this.#onlyRow(query, at) : undefined;
+    if (only !== undefined) return { entries: only === null ? [] : [this.#entryOf(query, only)], more: false, count };
     const limit = query.limit === 0 ? bounds.limit : Math.min(query.limit, bounds.limit);
     const span = asSpan(query.range, position.after);
     const { rows, more } = this.#keys.page(span, at, { ...bounds, limit }, { ...query, skip: position.skip });
@@ -89,7 +91,11 @@ export class Ranges {
 
   scan(range: KeyRange, at: Revision, atMost: number, deletedAtMost = Infinity): ScannedKeys {
     if (this.#isEmpty(range)) return { keys: 0, deleted: 0 };
-    const scanned = this.#keys.scan(asSpan(range, null), at, atMost, deletedAtMost);
+    const newest = atMost > 0 ? this.#newestRow(range, at) : undefined;
+    const scanned =
+      newest === undefined
+        ? this.#keys.scan(asSpan(range, null), at, atMost, deletedAtMost)
+        : { keys: Number(newest !== null && newest.version > 0), deleted: Number(newest?.version === 0) };
     this.#examined += scanned.keys + scanned.deleted;
     return scanned;
   }
@@ -119,6 +125,11 @@ export class Ranges {
   /** The number of keys, and the size of keys and values, of a read of at most `atMost` keys. */
   measure(query: RangeQuery, at: Revision, atMost: number): { readonly keys: number; readonly bytes: number } {
     if (this.#isEmpty(query.range)) return { keys: 0, bytes: 0 };
+    const only = atMost > 0 ? this.#onlyRow(query, at) : undefined;
+    if (only === null) return { keys: 0, bytes: 0 };
+    const { key } = query.range;
+    if (only !== undefined)
+      return { keys: 1, bytes: key.length + (query.keysOnly ? 0 : this.#keys.valueSize(key, only.modRevision)) };
     return this.#keys.measure(asSpan(query.range, null), at, atMost, { ...query, skip: 0 });
   }
 
@@ -152,6 +163,25 @@ export class Ranges {
       if (!more || last === undefined) return;
       position = { after: last.key, skip: 0 };
     }
+  }
+
+  /**
+   * Most ranges are one key at the present revision, which needs no search: its newest row is usually cached.
+   * @returns null if the key was never written, and undefined for any other range.
+   */
+  #newestRow({ key, end }: KeyRange, at: Revision): KeyRow | null | undefined {
+    const row = end === null ? this.#keys.newest(key) : undefined;
+    return row && row.modRevision > at ? undefined : row;
+  }
+
+  /** Like `#newestRow`, for a query without bounds on revisions. Null if the key does not exist. */
+  #onlyRow({ range, minMod, maxMod, minCreate, maxCreate }: RangeQuery, at: Revision): KeyRow | null | undefined {
+    const row = minMod + maxMod + minCreate + maxCreate === 0 ? this.#newestRow(range, at) : undefined;
+    return row?.version === 0 ? null : row;
+  }
+
+  #entryOf({ range: { key }, keysOnly }: RangeQuery, row: KeyRow): Entry {
+    return { key, ...row, value: keysOnly ? new Uint8Array(0) : this.#keys.value(key, row.modRevision) };
   }
 
   #isEmpty({ key, end }: KeyRange): boolean {
