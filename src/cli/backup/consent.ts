@@ -86,7 +86,10 @@ export async function requireConsent(order: Order, url: string, steps: readonly 
   const hasRest = mixed.length === 0 || (order.isAll && mixed.length < steps.length);
   const mayBeLoss = hasRest && lostTwice.length === 0 && order.backup.type !== "latest" && !steps.some(isRenamed);
   const first = mixed.length === 0 ? "" : `First restore ${mixed.map(({ target }) => target).join(", ")}. `;
-  const advice = [...adviceForCopy(order, foreign[0]), ...(mayBeLoss ? [first + adviceAfterLoss(order)] : [])];
+  const advice = [
+    ...(order.isAll ? [] : adviceForCopy(order, foreign[0])),
+    ...(mayBeLoss ? [first + adviceAfterLoss(order)] : []),
+  ];
   throw new CommandError([nothing, ...paragraphs, ...advice].join("\n"));
 }
 
