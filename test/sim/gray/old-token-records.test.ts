@@ -43,11 +43,25 @@ it("[Z12] a token that was revoked before the outage reads nothing", async () =>
   expect([text.includes("new secret"), text.includes("only renew")], text).toEqual([false, true]);
 });
 
+it("[Z12] an earlier outage does not excuse an old record", async () => {
+  const { deployment, operator, send, stall } = await withToken();
+  stall();
+  await deployment.pass(5_000);
+  expect((await send("GET /kv/password")).text).toBe("old");
+  await deployment.pass(5_000);
+  deployment.fate = () => 0;
+  await operator.fetch(new Request("http://synod.test/tokens/app", { method: "DELETE" }));
+  await deployment.pass(120_000);
+  stall();
+  expect((await send("GET /kv/password")).status).toBe(503);
+});
+
 it("[Z12] a valid idle token reads the time and renews, and reads keys as soon as a replica answers", async () => {
   const { deployment, send, stall } = await withToken();
   const instance = { address: "127.0.0.1", port: 80, ttl: 600 };
   const { json: lease } = await send("POST /leases", { ttl: 600 });
   await send("PUT /services/web/a", instance);
+  const { json: lock } = await send("POST /locks/l", { ttl: 600 });
   await deployment.pass(60_000);
   stall();
   const renewal = { "synod-renewal": "now" };
@@ -55,7 +69,8 @@ it("[Z12] a valid idle token reads the time and renews, and reads keys as soon a
     (await send("GET /time")).status,
     (await send(`PUT /leases/${String(lease["id"])}`, undefined, renewal)).status,
     (await send("PUT /services/web/a", instance, renewal)).status,
-  ]).toEqual([200, 200, 200]);
+    (await send(`PUT /locks/l/${String(lock["token"])}`, undefined, renewal)).status,
+  ]).toEqual([200, 200, 200, 200]);
 
   deployment.fate = ({ to, port }) => (to.namespace === "_system" && port !== "client" ? "lost" : 0);
   await deployment.pass(10_000);

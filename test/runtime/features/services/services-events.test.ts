@@ -46,27 +46,12 @@ describe("GET /services/{service}/events", () => {
     await stream.close();
   });
 
-  it("resumes with nothing, or with the full state if the client missed a change", async () => {
+  it("[N10] sends the state after a reconnection, also to a client of another store", async () => {
     const ns = freshNamespace();
-    await putJson(`${ns}/services/web/w1`, instance);
-    const first = await open(`${ns}/services/web/events`);
-    expect([(await next(first)).event, (await next(first)).event]).toEqual(["state", "ready"]);
-    const seen = first.lastId;
-    await first.close();
-    await putJson(`${ns}/services/other/o1`, instance);
-    const second = await open(`${ns}/services/web/events`, seen);
-    expect((await next(second)).event).toBe("ready");
-    const later = second.lastId;
-    await second.close();
-    await putJson(`${ns}/services/web/w2`, instance);
-    const third = await open(`${ns}/services/web/events`, later);
-    expect(await next(third)).toMatchObject({
-      event: "state",
-      data: { instances: [{ instance: "w1" }, { instance: "w2" }] },
-    });
-    await third.close();
-    const { headers } = { headers: { "last-event-id": "x" } };
-    await expectProblem(await get(`${ns}/services/web/events`, headers), 400, "invalid-header");
+    for (const name of ["web/w1", "other/o1", "other/o2"]) await putJson(`${ns}/services/${name}`, instance);
+    const stream = await open(`${ns}/services/web/events`, "3");
+    expect(await next(stream)).toMatchObject({ event: "state", data: { instances: [{ instance: "w1" }] } });
+    await stream.close();
   });
 });
 

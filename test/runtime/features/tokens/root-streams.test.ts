@@ -7,6 +7,7 @@ import gateway from "../../../../workers/gateway.ts";
 import { lower } from "../../../support/lower-limits.ts";
 import { freshNamespace, get, put } from "../../api.ts";
 import { ClientEnd, upgrade } from "../../sockets.ts";
+import { createToken } from "../../tokens.ts";
 
 const [leaked, replaced] = ["the-leaked-root-token", "the-replaced-root-token"];
 const lifeMs = 400;
@@ -81,6 +82,18 @@ it("[Z40] a watch of the library loses no change while the token stays", async (
   for (let value = 0; connections < 4; value += 1) {
     await put(`${ns}/kv/a`, String(value));
     expect((await watch.next()).value).toMatchObject({ type: "put", revision: value + 2 });
+  }
+});
+
+it("the sockets of API tokens close none of the root token", async () => {
+  onTestFinished(lower({ relayedWatches: 1, rootStreamMs: 60_000 }));
+  const ns = freshNamespace();
+  const { headers } = await createToken([{ ns: ns.slice("/ns/".length), on: "keys", may: ["read"] }]);
+  const ends = [await socketAt(`${ns}/watch?key=a`), new ClientEnd(await upgrade(`${ns}/watch?key=a`, headers))];
+  await put(`${ns}/kv/a`, "changed");
+  for (const end of ends) {
+    await end.first((data) => String(data).includes("changed"));
+    end.socket.close();
   }
 });
 

@@ -12,6 +12,7 @@ import { allOf } from "../../../../src/store/engine/keys/ranges.ts";
 import type { RangeQuery, TxnOperation } from "../../../../src/store/shared/transaction.ts";
 import { disconnected, pause, type RequestContext } from "../../../context.ts";
 import { drawLeaseId } from "../../../features/locks/lease-ids.ts";
+import { isOutdated, recheck } from "../../../http/permissions/supervision.ts";
 import { regionIn } from "../responses.ts";
 import { writeFresh, type EtcdCall } from "../calls.ts";
 import { EtcdError, etcdErrorOf } from "../errors.ts";
@@ -94,6 +95,8 @@ export async function hold(
     const session = await sessionFor(call, requested);
     const hangUp = disconnected(call.signal);
     for (;;) {
+      // Z40: an entry that is stored may wait on, but an old request creates no new one.
+      if (isOutdated(context)) await recheck(context);
       const entry = await addEntry(context, waitList, session, value).catch(async (error: unknown) => {
         if (session.isImplicit) void endSession(context, session);
         throw error;

@@ -3,14 +3,12 @@
  * changes, as Server-Sent Events. `Follower` finds them. The id of an event is the revision of the read.
  */
 import * as v from "valibot";
-import { revision, type Revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import * as keys from "../../../../src/services/keys.ts";
 import { fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { closingEvents, eventStream, type EventSource } from "../../../http/streams/event-stream.ts";
 import { invalidQuery, parsedParameter, textParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
-import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { readCodes } from "../../../replica-client/route-parts.ts";
 import type { RequestContext } from "../../../context.ts";
@@ -99,21 +97,12 @@ async function streamOfServices(call: Call<typeof allRoute>): Responds<typeof al
 }
 
 async function stream({ request, context }: Call, scope: Scope): Promise<Response> {
-  const seen = seenIn(request.headers);
-  return eventStream(context, request.signal, (watching) => serviceEvents(watching, scope, seen));
-}
-
-/** @returns the revision of the last read that the client has received completely, or null. */
-function seenIn(headers: Headers): Revision | null {
-  const last = headers.get("last-event-id");
-  if (last === null || last === "") return null;
-  if (/^[1-9][0-9]{0,15}$/.test(last) && Number.isSafeInteger(Number(last))) return revision(Number(last));
-  throw new Problem("invalid-header", "Last-Event-ID must be the id of an event of this stream, unchanged");
+  return eventStream(context, request.signal, (watching) => serviceEvents(watching, scope));
 }
 
 /** Keeps no step in a variable, where it would stay in memory while the stream waits. */
-async function* serviceEvents(context: RequestContext, scope: Scope, seen: Revision | null): EventSource {
+async function* serviceEvents(context: RequestContext, scope: Scope): EventSource {
   const follower = new Follower(context, scope);
-  yield follower.begin(seen);
+  yield follower.begin();
   for (;;) yield follower.next();
 }

@@ -85,17 +85,14 @@ export class Follower {
     this.#nodeRanges = scope.type === "prefix" ? [keys.allNodes, keys.allNodeChecks, keys.allNodeStates] : [];
   }
 
-  /** The whole current state, with one event for each service. @param seen the client's last event id. */
-  async begin(seen: Revision | null): Promise<readonly ServerEvent[]> {
+  /** The whole current state, with one event for each service. Also after a reconnection, because the store may have been emptied. */
+  async begin(): Promise<readonly ServerEvent[]> {
     // This read only gets the starting revision. Every later change is sent as an event.
     const { revision: at } = await readRevision(this.#context, { type: "linearizable" });
     const states = await this.#readServices(await this.#listServices(at), at);
-    const missed = seen === null || seen > at ? states : states.filter(({ index }) => index > seen);
-    // A removed service has no `state` event. So after any change since `seen`, the states of all services are sent.
-    const toSend = missed.length > 0 || (await this.#hasChangedSince(seen)) ? states : [];
     const ready = { event: "ready", id: String(at), data: { services: states.length, revision: at } };
     this.#from = startOf(at + 1);
-    return [...toSend.map(stateEvent), ready];
+    return [...states.map(stateEvent), ready];
   }
 
   /** Waits for changes, and returns them as events. */
@@ -125,13 +122,6 @@ export class Follower {
       refuseAboveLimit(instances);
     }
     return names;
-  }
-
-  async #hasChangedSince(seen: Revision | null): Promise<boolean> {
-    if (seen === null) return false;
-    const query = { type: "last-changes", ranges: [this.#range] } as const;
-    const { result } = await read(this.#context, { type: "linearizable" }, query, "last-changes");
-    return result.revisions.some((one) => one > seen);
   }
 
   /** The keys to watch: those of the services, and the other keys that their last lookups depend on (SPEC S5). */

@@ -12,8 +12,12 @@ const [reconnect, tooSlow] = [1012, 4408];
 
 /** @param context must already have passed the permission check for the watch. */
 export function relayWatch(context: RequestContext, headers: Headers, replica: WebSocket): Response {
-  const most = context.access === null ? limits.watches.watchSockets : limits.gateway.relayedWatches;
-  return answerSocket(context, headers, context.memory.relayedWatches, most, (client) => relay(client, replica));
+  const { rootWatches, relayedWatches } = context.memory;
+  const [connections, most] =
+    context.access === null
+      ? [rootWatches, limits.watches.watchSockets]
+      : [relayedWatches, limits.gateway.relayedWatches];
+  return answerSocket(context, headers, connections, most, (client) => relay(client, replica));
 }
 
 /**

@@ -54,7 +54,7 @@ it("[S34] many services take as many calls as a few, at the start and after a ch
     };
     const follower = new Follower(gateway.context, all);
     registerAt(1);
-    expect(await follower.begin(null)).toHaveLength(services + 1);
+    expect(await follower.begin()).toHaveLength(services + 1);
     const atStart = gateway.asked.length;
     registerAt(2);
     expect(await follower.next()).toHaveLength(services + 1);
@@ -72,7 +72,7 @@ it("[S34] reads that do not fit into a reply are sent again, and services may ha
     parts = request.type === "batch" ? 0 : parts + 1;
     return gateway.asked.at(-1)?.type === "batch" && parts > 3 ? "refused" : "answered";
   };
-  const states = (await new Follower(gateway.context, all).begin(null)).slice(0, -1);
+  const states = (await new Follower(gateway.context, all).begin()).slice(0, -1);
   expect(states).toMatchObject(
     Array.from({ length: 10 }, (_, at) => ({ data: { service: `s${at}`, instances: [{}, {}, {}] } })),
   );
@@ -89,7 +89,7 @@ it.each([
     const lookUp = () => answer(store, { type: "instances", lookup: wholeService(web) }, instant(0));
     for (let at = 0; at < instances; at += 1) add(gateway, refOf("web", `i${at}`, nodeAt(at)));
     const follower = new Follower(gateway.context, one);
-    await follower.begin(null);
+    await follower.begin();
 
     const [before, examined] = [lookUp(), store.examined];
     add(gateway, refOf("web", "i3", nodeAt(3)), 2);
@@ -131,7 +131,7 @@ it.each([
   const follower = new Follower(gateway.context, scope);
   const known = new Map<string, object>();
   type Named = { readonly instance: string; readonly service?: string; readonly revision?: number };
-  const [state] = await follower.begin(null);
+  const [state] = await follower.begin();
   for (const json of (state?.data as { instances: Named[] } | undefined)?.instances ?? [])
     known.set(json.instance, json);
 
