@@ -30,9 +30,6 @@ const halfLoaded = "this replica is loading a snapshot from a peer. Another one 
 /** The number of changes to examine for one answer. Changes that are not returned cost time, too. */
 const changesPerAnswer = 10_000;
 
-/** The longest wait of a watch of moved keys. It is not 0, because a gateway without O11 asks again at once. */
-const movedWaitMs = 1_000;
-
 export class Watches {
   readonly #store: Store;
   readonly #acceptors: Pick<AcceptorGroup, "history">;
@@ -60,11 +57,11 @@ export class Watches {
   ask(step: Step, handle: number, request: WatchRequest, ageMs: number | null): boolean {
     const { moves } = this.#store;
     const hasMoved = moves.length > 0 && moveEnding(moves, request.query, null) !== undefined;
-    const until = instant(step.now + (hasMoved ? Math.min(request.waitMs, movedWaitMs) : request.waitMs));
+    const until = instant(step.now + request.waitMs);
     const waiting = { handle, request, until, compacted: this.#store.compactedRevision, from: request.query.from };
     if (this.#store.loading) fail(step, handle, "catching-up", halfLoaded);
     else if (this.#sendEvents(step, waiting, ageMs)) return false;
-    else if (request.waitMs === 0) this.#answerNothing(step, waiting, ageMs);
+    else if (request.waitMs === 0 || hasMoved) this.#answerNothing(step, waiting, ageMs);
     else if (this.#waiting.length >= limits.watches.waitingWatches) {
       fail(
         step,
