@@ -5,11 +5,16 @@
  * passes to the next client.
  */
 import { limits } from "../../../src/support/limits.ts";
+import { isLoopback } from "../../../src/support/names/loopback.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { streamHeaders } from "../streams/stream-headers.ts";
 import type { JsonResponse } from "./responses.ts";
 
 const encoder = new TextEncoder();
+
+/** The pause that reveals a disconnect. It takes one round trip, which is no time for a client on this machine. */
+export const handoverPauseMs = (url: string): number =>
+  isLoopback(new URL(url).hostname) ? 1 : limits.store.handoverMs;
 
 interface Handover {
   /** Aborts if the client disconnects. */
@@ -68,7 +73,7 @@ export function handedOver<Body extends object, Status extends number>(
   headers: Readonly<Record<string, string>>,
   refused: () => Promise<unknown>,
   status: Status,
-  pauseMs: number = limits.store.handoverMs,
+  pauseMs: number,
 ): JsonResponse<Body, Status> {
   const text = `${JSON.stringify(body)}\n`;
   const stream = handoverStream(context, { signal, awaitText: async () => text, blank: "\n", pauseMs, refused });

@@ -198,6 +198,7 @@ describe("an answer to a client that has waited", () => {
         return Promise.resolve();
       },
       201,
+      1,
     );
 
   it("is JSON behind an empty line", async () => {

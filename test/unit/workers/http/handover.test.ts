@@ -1,6 +1,7 @@
 /** A client that has waited for a lock gets it, unless the client has left. In all APIs, the lock is then free again. */
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
+import { handoverPauseMs } from "../../../../workers/http/responses/handover.ts";
 import { base64, Gateway, type Client } from "../../../support/gateway/permissions.ts";
 
 interface Api {
@@ -135,4 +136,10 @@ it("aborts the response after its error if the lease of a client that waits for 
   expect(textOf(await reader.read())).toBe(" ");
   expect(JSON.parse(textOf(await reader.read()))).toMatchObject({ error: "mutex: session is expired" });
   await expect(reader.read()).rejects.toThrow("the wait has failed");
+});
+
+it("only a client on another machine waits for the pause that reveals a disconnect", () => {
+  const hosts = ["127.0.0.1:8787", "localhost", "[::1]", "synod.example", "192.0.2.1"];
+  const remote = limits.store.handoverMs;
+  expect(hosts.map((host) => handoverPauseMs(`http://${host}/locks/l`))).toEqual([1, 1, 1, remote, remote]);
 });

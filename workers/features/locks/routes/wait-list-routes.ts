@@ -11,7 +11,7 @@ import { secondsSchema } from "../../../http/bodies/fields.ts";
 import { about, base64Mark, fields, integer, named } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { bytesField } from "../../../../src/wire/bytes-field.ts";
-import { handedOver } from "../../../http/responses/handover.ts";
+import { handedOver, handoverPauseMs } from "../../../http/responses/handover.ts";
 import { isKeyText, keyText } from "../../../http/identity.ts";
 import { lockNameIn, fencingTokenIn } from "../../../http/routing/names.ts";
 import { pathBytes } from "../../../http/routing/paths.ts";
@@ -124,7 +124,7 @@ export async function take<Json extends object>({ request, context }: Call, taki
   const json = { ...nameToJson(waitList), token, ttl, ...taking.json };
   return leave === null
     ? jsonResponse(json, 201, answerHeaders)
-    : handedOver(context, signal, json, answerHeaders, leave, 201);
+    : handedOver(context, signal, json, answerHeaders, leave, 201, handoverPauseMs(request.url));
 }
 
 /** Removes an entry, whether it holds the lock or still waits. */
