@@ -120,7 +120,12 @@ describe.each([
     const midnight = night.now + 20_000;
     await night.putKeys("s/", keys, midnight);
     const deleted = night.watchDeletions("weur");
-    const held = await night.start("enam", async (synod) => synod.lock("live", { ttl: 5 }))();
+    // A signal that is read outside its program would compare the lock's end with the real clock.
+    const losses: unknown[] = [];
+    await night.start("enam", async (synod) => {
+      const { signal } = await synod.lock("live", { ttl: 5 });
+      signal.addEventListener("abort", () => losses.push(signal.reason));
+    })();
     // The holder of this lock dies, and the lock is due while the keys are being deleted.
     await night.passTo(midnight - 5_200);
     await night.post("/locks/dead", [{ ttl: 5 }]);
@@ -151,7 +156,8 @@ describe.each([
     await night.passTo(night.now + 10_000);
     for (const region of three)
       expect(await night.start(region, listed("s/"))(), "[L9] the keys that stay").toEqual(["s/1", "s/2"]);
-    expect(held.signal.aborted, "[E4] the live holder has lost its lock").toBe(false);
+    expect(losses, "[E4] the live holder has lost its lock").toEqual([]);
+    expect(night.store.leases("lock/live", 1)).toMatchObject([{ id: expect.stringContaining("lock/live") as unknown }]);
     expect([deleted.length, new Set(deleted).size], "[E21] the deletions of a watch").toEqual([keys - 1, keys - 1]);
     const ends = night.ends().filter(({ type }) => type === "expire-keys");
     expect(ends.length, "[E22] the commands").toBeLessThanOrEqual(keys / 1_000 + 2);

@@ -30,7 +30,7 @@ export function dueCommand(store: Store, now: number, operation: Operation, subj
 /** L10: a replica of 0.15.0 knows no `expire-keys`. The applied log has newer semantics only after all were upgraded. */
 const canEndMany = (store: Store): boolean => store.provenSemantics >= logSemantics.rulesOf0160;
 
-/** The commands that end these expired key leases, of which there are at most `expiriesPerBatch`. */
+/** The commands that end these expired key leases, of which there are at most `fewExpiredKeys`. */
 export function endsOfKeys(store: Store, now: number, leases: readonly Lease[]): readonly Command[] {
   if (leases.length > limits.store.singleExpiries && canEndMany(store))
     return [dueCommand(store, now, { type: "expire-keys", leases: leases.map(({ id }) => id) })];
@@ -40,7 +40,8 @@ export function endsOfKeys(store: Store, now: number, leases: readonly Lease[]):
 /** The commands that end the next batch of the key leases that have expired at a log time. */
 export function endsOfOldestKeys(store: Store, at: number): readonly Command[] {
   const { singleExpiries, expiriesPerBatch } = limits.store;
-  const oldest = store.expiredKeyLeases(at, canEndMany(store) ? singleExpiries + 1 : expiriesPerBatch);
-  if (oldest.length <= singleExpiries || !canEndMany(store)) return endsOfKeys(store, at, oldest);
+  if (!canEndMany(store)) return endsOfKeys(store, at, store.expiredKeyLeases(at, expiriesPerBatch));
+  const oldest = store.expiredKeyLeases(at, singleExpiries + 1);
+  if (oldest.length <= singleExpiries) return endsOfKeys(store, at, oldest);
   return [dueCommand(store, at, { type: "expire-keys", leases: [] }, oldest[0]?.id)];
 }

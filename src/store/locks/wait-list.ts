@@ -18,6 +18,3 @@ export function fencingTokenOf(waitList: ByteString, key: ByteString): Revision 
   const token = Number.parseInt(digits, 16);
   return Number.isSafeInteger(token) ? revision(token) : null;
 }
-
-/** True for the lease of an entry of Synod's own locks and elections. */
-export const isEntryLease = (id: string): boolean => id.startsWith("lock/") || id.startsWith("election/");

@@ -1,6 +1,6 @@
 /**
  * The keys and their history: one row per change, identified by key and revision (multi-version concurrency control).
- * Rows are never updated, so a page can be read at one revision while writes continue. Some small rows may be
+ * Rows are never updated, so a page can be read at one revision while writes continue. A small row may be
  * "delayed": it stays in memory and is written later (`write-behind.ts`). A restart rebuilds it from the log.
  */
 import { assert } from "../../../support/assert.ts";

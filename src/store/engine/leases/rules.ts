@@ -72,3 +72,7 @@ export const isMassExpiry = ({ leases, missing }: LeaseGroup, { percent, atLeast
 /** H1: the log time at which a lease that becomes suspect now ends, unless it is renewed. */
 export const holdEnd = ({ ttlMs }: Lease, { holdTtls }: ExpiryGuard, now: LogTime): number =>
   Math.min(now + holdTtls * ttlMs, latestTime);
+
+/** E22: the ids of the leases of locks, elections and Consul's sessions begin like this. Other clients wait for their end. */
+export const awaitedPrefixes = ["election/", "lock/", "session/"] as const;
+export const isAwaited = (id: string): boolean => awaitedPrefixes.some((prefix) => id.startsWith(prefix));

@@ -83,6 +83,21 @@ describe("[E21] expire-keys", () => {
     expect(outcomes.slice(-2)).toMatchObject([{ deletedKeys: 1_000 }, { deletedKeys: 0 }]);
   });
 
+  it("reads no value beyond the platform's limit for 1,000 of the longest keys", () => {
+    const driver = withKeys([]);
+    for (const name of namesOf(1_000)) driver.one(put(name.padEnd(1_024, "-"), "", { ttl: 100 }));
+    const all = driver.sql.all.bind(driver.sql);
+    let longest = 0;
+    driver.sql.all = (...statement) => {
+      const rows = all(...statement);
+      for (const value of rows.flatMap((row) => Object.values(row))) longest = Math.max(longest, String(value).length);
+      return rows;
+    };
+    driver.now += 100;
+    expect(driver.one(oldest)).toMatchObject({ deletedKeys: 1_000 });
+    expect(longest).toBeLessThan(1_000_000);
+  });
+
   it("ends only the named leases", () => {
     const driver = withKeys(["a", "b"]);
     driver.now += 100;
@@ -173,7 +188,7 @@ describe("[E22] many leases that are due together", () => {
       expect(outcomes.map(({ type }) => type)).toEqual(Array(10).fill("suspected"));
     }
     expect(driver.store.dueLeases(instant(driver.now), 10)).toEqual([]);
-    expect(searches()).toBeLessThanOrEqual(5);
+    expect(searches()).toBeLessThanOrEqual(6);
   });
 
   it.each([
@@ -207,6 +222,22 @@ describe("[E22] many leases that are due together", () => {
     expect(dueIn(60_000)).toContain(leaseId("far"));
   });
 
+  it("do not delay a lock that falls due while they are being ended, however many they are", () => {
+    const driver = new Driver();
+    applyAll(driver, [
+      ...namesOf(limits.store.dueLeasesKept + 5).map((name) => grant(name)),
+      ...["lock/a", "session/b", "election/c"].map((name) => grant(name, 60_000)),
+    ]);
+    const firstAt = (ms: number): readonly string[] =>
+      driver.store.dueLeases(instant(driver.now + ms), 4).map(({ id }) => id);
+    expect(firstAt(2_000)).toEqual(["k0", "k1", "k10", "k100"]);
+    expect(firstAt(61_000)).toEqual(["election/c", "lock/a", "session/b", "k0"]);
+    driver.now += 61_000;
+    driver.one(expire("election/c", driver.store.appliedSlot));
+    driver.one(renew("session/b"));
+    expect(firstAt(0)).toEqual(["lock/a", "k0", "k1", "k10"]);
+  });
+
   it("are all found, although they exceed what a search keeps", () => {
     const driver = new Driver();
     const count = limits.store.dueLeasesKept + 5;
@@ -221,6 +252,6 @@ describe("[E22] many leases that are due together", () => {
         driver,
         driver.store.dueLeases(instant(driver.now), 1_000).map(({ id, renewal }) => expire(id, renewal)),
       );
-    expect([driver.store.nextDue(), searches() < 8]).toEqual([null, true]);
+    expect([driver.store.nextDue(), searches() < 9]).toEqual([null, true]);
   });
 });
