@@ -1,5 +1,5 @@
 /** Merges a partial change into the record of an instance, as a JSON Merge Patch (RFC 7396) does. Pure. Upholds S36. */
-import { portEndsTls, usesTls } from "../support/names/tls.ts";
+import { unnamedEndOfTls, usesTls } from "../support/names/tls.ts";
 import type { InstanceRecord } from "./model.ts";
 import { instanceRecord, type Unvalidated } from "./records.ts";
 import { isRejected, rejected, type Rejected } from "./validation.ts";
@@ -8,13 +8,15 @@ type Replaced = "address" | "port" | "protocol" | "tags" | "region" | "ttlMs" | 
 
 /** The fields that change. They are validated as part of the merged record. */
 export interface InstancePatch extends Partial<Pick<Unvalidated<InstanceRecord>, Replaced>> {
-  /** Null removes a name. */
-  readonly meta?: Readonly<Record<string, unknown>>;
+  /** Null removes a name, or all names. */
+  readonly meta?: Readonly<Record<string, unknown>> | null;
   readonly weights?: Partial<InstanceRecord["weights"]>;
 }
 
 export function patched(before: InstanceRecord, patch: InstancePatch): InstanceRecord | Rejected {
-  const pairs = Object.entries({ ...before.meta, ...patch.meta }).filter(([, value]) => value !== null);
+  const pairs = Object.entries({ ...(patch.meta !== null && before.meta), ...patch.meta }).filter(
+    ([, value]) => value !== null,
+  );
   const weights = { ...before.weights, ...patch.weights };
   const after = instanceRecord({ ...before, ...patch, meta: Object.fromEntries(pairs), weights });
   if (isRejected(after)) return after;
@@ -24,7 +26,7 @@ export function patched(before: InstanceRecord, patch: InstancePatch): InstanceR
     return rejected("ttl is required if there are no checks: the time to live in seconds");
   }
   if (usesTls(before) && !usesTls(after) && patch.meta?.["scheme"] === undefined) {
-    return rejected(portEndsTls);
+    return rejected(unnamedEndOfTls);
   }
   return after;
 }

@@ -2,7 +2,6 @@
 import type { InstanceFoundJson } from "../../client/json-types.ts";
 import { instancePath } from "../../client/services/registration.ts";
 import { exchange } from "../../client/transport/resource.ts";
-import { segment } from "../../client/transport/transport.ts";
 import { CommandError, UsageError } from "../../program/errors.ts";
 import { parseJson } from "../../support/json/json-shape.ts";
 import { command, type Invocation } from "../command.ts";
@@ -45,7 +44,7 @@ export const instance = command({
 
 set keeps the fields that it does not name. FIELDS is JSON, as for PATCH /services/SERVICE/ID:
 
-  {"weights":{"warning":0},"meta":{"canary":null}}
+  {"weights":{"warning":0},"meta":{"canary":null},"tags":[]}
 
 disable and enable start and end a maintenance. report sets a ttl or plain check to passing, warning or critical.
 The exit code is 1 if the instance is not registered.
@@ -56,7 +55,7 @@ ${connectionNotes}`,
       const { values, words } = invocation;
       const [verb, name = "", id = "", ...rest] = words;
       if (verb === "put") {
-        const path = `/services/${segment(name, "the service")}/${segment(id, "the instance")}`;
+        const path = instancePath(name, id);
         const transport = transportOf(values, "always");
         const body = registrationIn(await readText(rest[0] ?? "-"));
         const content = { headers: { "content-type": "application/json" }, body };
@@ -90,11 +89,16 @@ function patchOf(json: string | undefined, values: Invocation<keyof typeof flags
   const passing = readInteger("--weight", values.weight);
   const tags = readList("--tags", values.tags);
   const meta = readMeta(values.meta);
+  const objectIn = (field: string): object => {
+    const { [field]: value = {} } = given;
+    if (isObject(value)) return value;
+    throw new UsageError(`beside a flag for it, ${field} in FIELDS must be an object`);
+  };
   const patch = {
     ...given,
-    ...(passing !== undefined && { weights: { ...(given["weights"] as object | undefined), passing } }),
+    ...(passing !== undefined && { weights: { ...objectIn("weights"), passing } }),
     ...(tags !== undefined && { tags }),
-    ...(meta !== undefined && { meta: { ...(given["meta"] as object | undefined), ...meta } }),
+    ...(meta !== undefined && { meta: { ...objectIn("meta"), ...meta } }),
   };
   if (Object.keys(patch).length === 0) throw new UsageError("set needs a field, as --weight 5");
   return patch;

@@ -35,9 +35,11 @@ export const placeOf = ({ address, port }: Located): string => `${address}:${por
 export class Failures {
   readonly #streaks = new Lru<Streak>(rememberedAddresses);
 
-  isAvoided(instance: Located): boolean {
+  /** @param extraMs lengthens the time for which a failed instance is avoided. */
+  isAvoided(instance: Located, extraMs = 0): boolean {
     const streak = this.#streaks.size === 0 ? null : this.#streaks.get(placeOf(instance));
-    return streak !== null && performance.now() < Math.max(streak.avoidedUntil, streak.triedUntil);
+    if (streak === null || streak.timesAvoided === 0) return false;
+    return performance.now() < Math.max(streak.avoidedUntil + extraMs, streak.triedUntil);
   }
 
   /**

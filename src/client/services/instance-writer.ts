@@ -2,7 +2,7 @@
  * Sends the writes of one registration, and remembers the fields that its program has set (SPEC S35). A registration
  * writes all of them. An update writes only its own, so that it undoes no change of an operator. Calls must not overlap.
  */
-import { portEndsTls, usesTls } from "../../support/names/tls.ts";
+import { unnamedEndOfTls, usesTls } from "../../support/names/tls.ts";
 import { testHeader, testObserver } from "../../support/test-hooks.ts";
 import { jsonOf } from "../arguments/json.ts";
 import type { Options } from "../arguments/optional.ts";
@@ -13,7 +13,13 @@ import { newIdentity } from "../transport/identity.ts";
 import { exchange } from "../transport/resource.ts";
 import type { ReceivedResponse, Transport } from "../transport/transport.ts";
 
-export type Changes = Options<RegistrationJson>;
+type Fields = Options<RegistrationJson>;
+type Meta = Readonly<Record<string, string>>;
+
+export interface Changes extends Omit<Fields, "weights"> {
+  readonly weights?: Options<NonNullable<RegistrationJson["weights"]>> | undefined;
+  readonly setMeta?: Meta | undefined;
+}
 
 /** A write that Synod has confirmed. */
 export interface Confirmed {
@@ -30,30 +36,59 @@ export interface Confirmed {
 const defaultTtl = 30;
 
 /** The fields are sent again later. By then, the program may have changed its lists and objects. */
-export const copyOf = (fields: Changes): Changes => JSON.parse(jsonOf(fields)) as Changes;
-
-export const merged = (updates: readonly Changes[]): Changes => Object.assign({}, ...updates) as Changes;
+export const copyOf = <Copied extends Changes>(fields: Copied): Copied => JSON.parse(jsonOf(fields)) as Copied;
 
 /** How often a test has reset the Synod that sent these headers. It never changes outside of tests. */
 export const resetsIn = (headers: Headers | undefined): string =>
   headers?.get(testHeader) ?? String(testObserver()?.resets() ?? 0);
 
-const namesIn = (meta: Changes["meta"]): readonly string[] => Object.keys(meta ?? {});
+/** The effect of the updates that share a write. */
+interface Draft {
+  readonly fields: Fields;
+  readonly doubtfulMeta: Meta;
+  readonly patch: Omit<Changes, "meta"> & { readonly meta?: Readonly<Record<string, string | null>> };
+}
+
+/** @throws {SynodError} if callers would stop using TLS, although the update names no scheme. */
+function withUpdate(draft: Draft, { meta, setMeta, weights, ...replaced }: Changes): Draft {
+  const earlierMeta = { ...draft.fields.meta, ...draft.doubtfulMeta };
+  const unset = meta && Object.fromEntries(Object.keys(earlierMeta).map((name) => [name, null]));
+  const named = { ...meta, ...setMeta };
+  const fields = {
+    ...draft.fields,
+    ...replaced,
+    meta: { ...(meta ?? draft.fields.meta), ...setMeta },
+    weights: { passing: 1, warning: 1, ...draft.fields.weights, ...weights } as Fields["weights"],
+  };
+  const isStillDoubtful = ([name]: [string, string]): boolean => meta === undefined && !Object.hasOwn(named, name);
+  const doubtfulMeta = Object.fromEntries(Object.entries(draft.doubtfulMeta).filter(isStillDoubtful));
+
+  const mayUseTls = usesTls(draft.fields) || usesTls({ meta: draft.doubtfulMeta });
+  const endsTls = mayUseTls && !usesTls(fields) && !usesTls({ meta: doubtfulMeta });
+  if (endsTls && named["scheme"] === undefined) throw invalid(`registration.update: ${unnamedEndOfTls}`);
+
+  const patch = {
+    ...draft.patch,
+    ...replaced,
+    meta: { ...draft.patch.meta, ...unset, ...named },
+    weights: { ...draft.patch.weights, ...weights },
+  };
+  return { fields, doubtfulMeta, patch };
+}
 
 export class InstanceWriter {
   readonly #transport: Transport;
   readonly #path: string;
   readonly #owner = newIdentity();
   /** The fields of `register`, with the changes of each confirmed update. */
-  #fields: Changes;
-  /** The names in `meta` that this registration may have stored, also by an update whose outcome is unknown. */
-  #metaNames: ReadonlySet<string>;
+  #fields: Fields;
+  /** What updates with an unknown outcome may have stored in `meta`. */
+  #doubtfulMeta: Meta = {};
 
-  constructor(transport: Transport, path: string, fields: Changes) {
+  constructor(transport: Transport, path: string, fields: Fields) {
     this.#transport = transport;
     this.#path = path;
     this.#fields = { ttl: defaultTtl, ...copyOf(fields) };
-    this.#metaNames = new Set(namesIn(fields.meta));
   }
 
   async register(signal: AbortSignal | undefined): Promise<Confirmed> {
@@ -64,15 +99,9 @@ export class InstanceWriter {
 
   /** Writes these updates together. An instance that has expired is registered again. */
   async update(updates: readonly Changes[], signal: AbortSignal): Promise<Confirmed> {
-    this.#refuseLossOfScheme(updates);
-    const changes = merged(updates);
-    const fields = { ...this.#fields, ...changes };
-    const endsTls = usesTls(this.#fields) && !usesTls(fields) && changes.meta?.["scheme"] === undefined;
-    if (endsTls) throw invalid(`registration.update: ${portEndsTls}`);
-
-    const unset = Object.fromEntries([...this.#metaNames].map((name) => [name, null]));
-    // The renewals follow this ttl, so the stored one must be the same.
-    const patch = { ...changes, ttl: fields.ttl, meta: changes.meta && { ...unset, ...changes.meta } };
+    // The renewals follow the program's ttl, so the stored one must be the same.
+    const start: Draft = { fields: this.#fields, doubtfulMeta: this.#doubtfulMeta, patch: { ttl: this.#fields.ttl } };
+    const { fields, doubtfulMeta, patch } = updates.reduce(withUpdate, start);
 
     const more = { signal, fence: { headers: this.#ifOwn } };
     try {
@@ -80,11 +109,11 @@ export class InstanceWriter {
         nullIf("instance-not-found"),
       );
       const response = patched ?? (await exchange(this.#transport, "PUT", `${this.#path}?ifOwn=true`, fields, more));
-      if (changes.meta !== undefined) this.#metaNames = new Set(namesIn(changes.meta));
+      this.#doubtfulMeta = doubtfulMeta;
       return this.#confirm(response, fields);
     } catch (error) {
       const mayBeStored = !SynodError.is(error) || error.outcome !== "not-applied";
-      if (mayBeStored) this.#metaNames = new Set([...this.#metaNames, ...namesIn(changes.meta)]);
+      if (mayBeStored) this.#doubtfulMeta = { ...this.#doubtfulMeta, ...fields.meta };
       throw error;
     }
   }
@@ -94,24 +123,11 @@ export class InstanceWriter {
     return { "synod-registration": `${this.#owner}@${address}:${port}` };
   }
 
-  /** A name that is left out is removed. For `scheme`, callers would then send their credentials in plain text. */
-  #refuseLossOfScheme(updates: readonly Changes[]): void {
-    let hasScheme = this.#metaNames.has("scheme");
-    for (const { meta } of updates) {
-      if (meta === undefined) continue;
-      if (hasScheme && meta["scheme"] === undefined) throw invalid(lostScheme);
-      hasScheme = meta["scheme"] !== undefined;
-    }
-  }
-
-  #confirm({ json, sent, status, headers }: ReceivedResponse, fields: Changes): Confirmed {
+  #confirm({ json, sent, status, headers }: ReceivedResponse, fields: Fields): Confirmed {
     // Keep the region for later registrations, because another gateway could choose a different one.
-    const { revision, region = fields.region } = json as Pick<RegisteredJson, "revision"> & Changes;
+    const { revision, region = fields.region } = json as Pick<RegisteredJson, "revision"> & Fields;
     this.#fields = { ...fields, region };
     const ttlMs = (fields.ttl ?? defaultTtl) * 1000;
     return { sent, revision, ifOwn: this.#ifOwn, resets: resetsIn(headers), ttlMs, isNew: status === 201 };
   }
 }
-
-const lostScheme =
-  'registration.update: meta lacks scheme, which tells callers whether to use TLS. Repeat it, or pass scheme: "http"';

@@ -46,7 +46,7 @@ export function thrownResult(definition: ActiveCheck, why: string): CheckState |
   // The runtime's words for a closed port, such as "Network connection lost", suggest a fault of the network.
   const certificate = definition.kind === "http" && /^https:/i.test(definition.url) ? " with a valid certificate" : "";
   const advice = `Check that the service listens at this address and port${certificate}, and that Synod can reach it`;
-  return errorResult(definition, `the connection has failed (${why.replace(/\.$/, "")}). ${advice}`);
+  return errorResult(definition, `no response (${why.replace(/\.$/, "")}). ${advice}`);
 }
 
 /** @param why the error text of the runtime. */

@@ -304,6 +304,8 @@ it("sets single fields of an instance, and accepts the output of get for put", a
   expect(await json("instance put edited e", { input: stdout })).toMatchObject([0, { renewed: true }]);
   expect(await json("instance set edited absent --weight 1")).toEqual([1]);
   expect((await run(["instance", "set", "edited", "e"])).stderr).toContain("set needs a field");
+  const mixed = await run(["instance", "set", "edited", "e", '{"meta":"ab"}', "--meta", "x=1"]);
+  expect(mixed.stderr).toContain("must be an object");
   await json("instance delete edited e");
 });
 

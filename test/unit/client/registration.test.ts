@@ -142,6 +142,49 @@ describe("[S35] registration.update", () => {
     expect((await read())?.meta).toEqual({ zone: "a", load: "2", note: "slow", old: "mine" });
   });
 
+  it("writes only the names of setMeta, and registers again with them", async () => {
+    const { registration, patch, read, synod } = await withOperator({ meta: { scheme: "https", version: "2" } });
+    await patch({ meta: { version: "held" } });
+    await Promise.all([{ load: "1" }, { users: "7" }].map(async (setMeta) => registration.update({ setMeta })));
+    expect((await read())?.meta).toEqual({ scheme: "https", version: "held", load: "1", users: "7" });
+
+    await synod.service("web").deregister("web-1");
+    await vi.advanceTimersByTimeAsync(11_000);
+    expect((await read())?.meta).toEqual({ scheme: "https", version: "2", load: "1", users: "7" });
+    const updates = [{ setMeta: { old: "1" } }, { meta: { scheme: "https" } }, { setMeta: { load: "2" } }];
+    await Promise.all(updates.map(async (one) => registration.update(one)));
+    expect((await read())?.meta).toEqual({ scheme: "https", load: "2" });
+  });
+
+  it("writes one weight, and registers again with both", async () => {
+    const { registration, patch, read, synod } = await withOperator({});
+    await patch({ weights: { warning: 0 } });
+    await registration.update({ weights: { passing: 5 } });
+    expect((await read())?.weights).toEqual({ passing: 5, warning: 0 });
+    await synod.service("web").deregister("web-1");
+    await vi.advanceTimersByTimeAsync(11_000);
+    expect((await read())?.weights).toEqual({ passing: 5, warning: 1 });
+  });
+
+  it.each([{ meta: { scheme: "http" } }, { meta: { scheme: "https" }, port: 443 }])(
+    "removes the scheme of %j, which does not end TLS",
+    async (fields) => {
+      const { registration, read } = await withOperator(fields);
+      await registration.update({ meta: { load: "1" } });
+      expect((await read())?.meta).toEqual({ load: "1" });
+    },
+  );
+
+  it("reports one return if a renewal finds the instance gone too", async () => {
+    const onState = vi.fn<(state: string) => void>();
+    const { registration, synod } = await withOperator({ onState }, delaying(2, "request"));
+    await synod.service("web").deregister("web-1");
+    await vi.advanceTimersByTimeAsync(9_500);
+    await within(3_000, registration.update({ tags: ["a"] }));
+    await vi.advanceTimersByTimeAsync(3_000);
+    expect(onState.mock.calls).toEqual([["registered"]]);
+  });
+
   it("leaves meta alone if it is not given", async () => {
     const { registration, patch, read } = await withOperator({ meta: { scheme: "https", zone: "a" } });
     await patch({ meta: { zone: "b" } });
@@ -159,7 +202,8 @@ describe("[S35] registration.update", () => {
     const { registration, read } = await withOperator({}, network, { timeout: 1 });
     await within(1_100, registration.update({ meta: { lost: "1", scheme: "https" } }));
     isLosing = false;
-    await expect(registration.update({ meta: {} })).rejects.toThrow("lacks scheme");
+    await registration.update({ tags: ["a"] });
+    await expect(registration.update({ meta: {} })).rejects.toThrow("stop using TLS");
     await registration.update({ meta: { scheme: "https" } });
     expect((await read())?.meta).toEqual({ scheme: "https" });
   });
@@ -171,6 +215,7 @@ describe("[S35] registration.update", () => {
     [{ port: 443 }, { port: 8443 }, true],
   ])("after %j, refuses %j, which would end TLS (the instance is gone: %s)", async (fields, changes, isGone) => {
     const { registration, read, synod } = await withOperator(fields);
+    await registration.update({ tags: ["a"] });
     if (isGone) await synod.service("web").deregister("web-1");
     const refusal = { code: "invalid-argument", message: expect.stringContaining("TLS") as string };
     await expect(registration.update(changes)).rejects.toMatchObject(refusal);

@@ -1,6 +1,6 @@
 /** The option `prefer`, on virtual time. Synod and the instances are scripted. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { Synod, type ServiceOptions } from "../../../src/client/index.ts";
+import { Synod, type ServiceFetchOptions, type ServiceOptions } from "../../../src/client/index.ts";
 import { useVirtualTime } from "./scripted-server.ts";
 
 useVirtualTime();
@@ -37,19 +37,31 @@ function fleet(kinds: readonly string[], copies = 2) {
   const service = (prefer: ServiceOptions["prefer"]) =>
     ("WebSocketPair" in globalThis ? newClient() : kept).service("web", { prefer, fetch, timeout: 1, maxAge: 9_000 });
 
-  /** Begins a call every 100 ms. @returns the kind that has answered each, or its failure. */
-  async function calls(count: number, prefer: ServiceOptions["prefer"], init: RequestInit = {}): Promise<string[]> {
+  /** @returns the kind that has answered, or the failure. */
+  const call = async (prefer: ServiceOptions["prefer"], init: ServiceFetchOptions): Promise<string> =>
+    service(prefer)
+      .fetch("/", init)
+      .then(
+        async (response) => response.text(),
+        () => "failed",
+      );
+
+  /** Begins a call every 100 ms. */
+  async function calls(
+    count: number,
+    prefer: ServiceOptions["prefer"],
+    init: ServiceFetchOptions = {},
+  ): Promise<string[]> {
     const results: Promise<string>[] = [];
     for (let at = 0; at < count; at += 1) {
-      const response = service(prefer).fetch("/", init);
-      results.push(response.then(async (one) => one.text()).catch(() => "failed"));
+      results.push(call(prefer, init));
       await vi.advanceTimersByTimeAsync(100);
     }
-    await vi.advanceTimersByTimeAsync(state.fault === "hangs" ? 4_000 : 0);
+    await vi.advanceTimersByTimeAsync(state.fault === "hangs" ? 5_000 : 0);
     return Promise.all(results);
   }
   const fail = (failing: RegExp, fault: Fault): void => void Object.assign(state, { failing, fault });
-  return { service, calls, fail, state, lookUp: binding.fetch };
+  return { service, call, calls, fail, state, lookUp: binding.fetch };
 }
 
 const kindsOf = (results: readonly string[]): readonly string[] => [...new Set(results)].toSorted();
@@ -131,6 +143,28 @@ describe.each(["Node", "a Worker"])("[S37] in %s", (platform) => {
     });
   });
 
+  it.each([{ version: "2" }, { version: "2", zone: "a" }])(
+    "one instance that hangs costs no call with %j its version",
+    async (prefer) => {
+      const { calls, fail } = fleet(["near 1a", "near 2a", "near-2a", "far 2a"], 1);
+      fail(/-/, "hangs");
+      expect(kindsOf(await calls(600, prefer))).toEqual(["near 2a"]);
+    },
+  );
+
+  it.each(faults)("no POST makes a trial of a zone that %s, while GETs can", async (fault) => {
+    const { call, calls, fail } = fleet(inRegion("near"));
+    fail(/a$/, fault);
+    await calls(30, { zone: "a" });
+    const results: Promise<string>[] = [];
+    for (let round = 0; round < 800; round += 1) {
+      results.push(call({ zone: "a" }, { method: round % 2 === 0 ? "POST" : "GET" }));
+      await vi.advanceTimersByTimeAsync(100);
+    }
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect((await Promise.all(results)).filter((one) => !/[bc]$/.test(one))).toEqual([]);
+  });
+
   it("a call leaves a zone with more dead instances than it has attempts", async () => {
     const { calls, fail } = fleet(["near 1a", "near 1b", "far 1a"], 100);
     fail(/a$/, "refuses");
@@ -139,6 +173,7 @@ describe.each(["Node", "a Worker"])("[S37] in %s", (platform) => {
 
   it.each([
     ["a POST", ["near 1a", "near 1b"], { zone: "a" }, { method: "POST" }],
+    ["a streamed PUT", ["near 1a", "near 1b"], { zone: "a" }, { method: "PUT", body: (async function* () {})() }],
     ["a call without the option", ["near 1a", "far 1b"], undefined, {}],
     ["a call without another instance", ["near 1a"], { zone: "a" }, {}],
     ["a call whose other instances are avoided", ["near 1a", "near 2a"], { zone: "a" }, {}],
@@ -146,7 +181,7 @@ describe.each(["Node", "a Worker"])("[S37] in %s", (platform) => {
     const { service, calls, fail, state } = fleet(kinds, 1);
     fail(/a$/, "answers 503");
     await calls(10, prefer, init);
-    await vi.advanceTimersByTimeAsync(4_500);
+    await vi.advanceTimersByTimeAsync(9_500);
     if (kinds.includes("near 2a")) service(prefer).avoid({ address: "127.0.0.1", port: 1_001 });
     state.attempts = 0;
     expect([await calls(1, prefer, init), state.attempts]).toEqual([["503"], 1]);

@@ -38,11 +38,18 @@ export async function patchInstance(context: RequestContext, request: PatchReque
   }
 
   const results = await changeByReads(context, [request], author, async (_, attempt) => {
+    // A linearizable read takes so long that a busy writer would overtake each attempt. But the nearest replica may lag.
+    const trustsNearest = attempt % 2 === 0;
     const stored = new StoredKeys(context);
-    const registration = await readAndMerge(context, request, stored, attempt === 0);
+    const registration = await readAndMerge(context, request, stored, trustsNearest);
     const ofNode = { node: request.ref.node, registrations: [registration] };
-    return prepare(context, [ofNode], attempt, attempt === 0, stored);
+    return prepare(context, [ofNode], attempt, trustsNearest, stored);
   });
+  const [result] = results;
+  if (result?.type === "problem" && result.problem.code === "precondition-failed") {
+    const detail = `other writes keep changing the instance ${request.ref.instance}: send the patch again, as a new request`;
+    throw new Problem("precondition-failed", detail, result.problem.options);
+  }
   return onlyResult(results);
 }
 
@@ -73,6 +80,10 @@ function merge(context: RequestContext, request: PatchRequest, stored: StoredKey
 
   const record = patched(found.record, patch);
   if (isRejected(record)) throw invalid("the body", record.reason);
+  const shortensTtl = (record.ttlMs ?? Infinity) < (found.record.ttlMs ?? Infinity);
+  if (shortensTtl && owner === undefined && record.owner !== undefined) {
+    throw invalid("the body", "the instance would expire between the renewals of its program: shorten the ttl there");
+  }
   // The address selects the host whose `synod check` runs the stored checks.
   if (record.address !== found.record.address) {
     requirePermissions(context, needsOfRegistering(ref.service, record.checks));

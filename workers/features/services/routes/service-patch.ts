@@ -22,9 +22,11 @@ import { instanceAddressFields } from "./service-schemas.ts";
 import { instanceSegment, serviceSegment } from "./service-segments.ts";
 
 const metaField = v.pipe(
-  checkedLater({ type: "object", additionalProperties: { type: ["string", "null"] } }),
+  checkedLater({ type: ["object", "null"], additionalProperties: { type: ["string", "null"] } }),
   v.check(
-    (pairs) => isPlainRecord(pairs) && Object.values(pairs).every((one) => one === null || typeof one === "string"),
+    (pairs) =>
+      pairs === null ||
+      (isPlainRecord(pairs) && Object.values(pairs).every((one) => one === null || typeof one === "string")),
     'must map names to texts, or to null to remove a name, as in {"version":"2","canary":null}',
   ),
   v.check(
@@ -32,14 +34,15 @@ const metaField = v.pipe(
     halfPairFault,
   ),
 );
-const weightsField = v.strictObject({ passing: v.exactOptional(v.number()), warning: v.exactOptional(v.number()) });
+const weightField = v.exactOptional(v.nullable(v.number()));
+const weightsField = v.nullable(v.strictObject({ passing: weightField, warning: weightField }));
 
 const patchSchema = named(
   "InstancePatch",
   v.strictObject({
     address: v.exactOptional(textField),
     port: v.exactOptional(v.number()),
-    protocol: v.exactOptional(v.picklist(["tcp", "udp"])),
+    protocol: v.exactOptional(v.nullable(v.picklist(["tcp", "udp"]))),
     tags: about("Replaces all tags", v.exactOptional(v.nullable(v.array(v.string())))),
     meta: about("Sets these names, and keeps the others. Null removes a name", v.exactOptional(metaField)),
     weights: about("Sets one of the weights, or both", v.exactOptional(weightsField)),
@@ -67,7 +70,14 @@ const patchRoute = route(
     body: mergePatchBody(patchSchema),
     // The response has no stored field, because the right to write a service does not include the right to read it.
     responses: { 200: { about: "The instance has these fields", json: patchedSchema, headers: writeResponseHeaders } },
-    problems: [...readCodes, ...writeCodes, "instance-not-found", "instance-elsewhere", "checker-unavailable"],
+    problems: [
+      ...readCodes,
+      ...writeCodes,
+      "instance-not-found",
+      "instance-elsewhere",
+      "precondition-failed",
+      "checker-unavailable",
+    ],
     example: {
       after: ["registerInstance"],
       url: "/services/web/web-1",
@@ -98,15 +108,21 @@ async function patch(call: Call<typeof patchRoute>): Responds<typeof patchRoute>
 }
 
 function changeOf(context: RequestContext, ref: InstanceRef, body: v.InferOutput<typeof patchSchema>) {
-  const { ttl, region, tags, meta, checks, ...same } = body;
+  const { ttl, region, protocol, tags, meta, weights, checks, ...same } = body;
   refuseLoose({ address: body.address, tags: tags ?? [] }, "the body");
   const definitions = definitionsOf(context, ref, checks ?? [], "the body");
+  // Null removes a field, which then has its default.
+  const givenWeights = Object.entries<number | null>(
+    weights === null ? { passing: null, warning: null } : (weights ?? {}),
+  );
   const changes: PatchRequest["patch"] = {
     ...same,
     ...(ttl !== undefined && { ttlMs: ttl === null ? null : ms(ttl) }),
     ...(region !== undefined && { region: region.toLowerCase() }),
     ...(tags !== undefined && { tags: tags ?? [] }),
-    ...(isPlainRecord(meta) && { meta }),
+    ...(protocol !== undefined && { protocol: protocol ?? "tcp" }),
+    ...((meta === null || isPlainRecord(meta)) && { meta }),
+    weights: Object.fromEntries(givenWeights.map(([status, weight]) => [status, weight ?? 1])),
     ...(checks !== undefined && { checks: definitions }),
   };
   return { patch: changes, initial: initialStatesOf(definitions, checks ?? [], "the body"), definitions };

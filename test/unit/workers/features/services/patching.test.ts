@@ -54,7 +54,10 @@ describe("[S36] a patch", () => {
     [{ port: 2 }, { port: 2 }],
     [{ protocol: "udp" }, { protocol: "udp" }],
     [{ region: "APAC" }, { region: "apac" }],
-    [{ ttl: 1.5 }, { ttl: 1.5 }],
+    [{ ttl: 90.5 }, { ttl: 90.5 }],
+    [{ address: "127.0.0.2" }, { address: "127.0.0.2" }],
+    [{ weights: null, protocol: null }, { weights: { passing: 1, warning: 1 } }],
+    [{ weights: { passing: null } }, { weights: { passing: 1, warning: 2 } }],
     [{ ttl: null }, { ttl: undefined }],
     [{ checks: null }, { checks: [] }],
     [
@@ -70,7 +73,9 @@ describe("[S36] a patch", () => {
   });
 
   it.each([
-    [{ meta: null }, "to null to remove a name"],
+    [{ meta: null }, "stop using TLS"],
+    [{ meta: [] }, "to null to remove a name"],
+    [{ ttl: 5 }, "between the renewals"],
     [{ meta: { load: 7 } }, "must map names to texts"],
     [{ meta: { load: "x".repeat(513) } }, "at most 512"],
     [{ weight: 5 }, "weight"],
@@ -91,6 +96,19 @@ describe("[S36] a patch", () => {
     const { patch } = await registered({ address: "127.0.0.1", port: 443, ttl: 60 });
     expect((await patch({ port: 8443 })).text).toContain("stop using TLS");
     expect((await patch({ port: 80, meta: { scheme: "http" } })).status).toBe(200);
+  });
+
+  it("can remove all of meta, and shorten the ttl of an instance without an owner", async () => {
+    const { gateway, patch, stored } = await registered();
+    await gateway.send("PUT", path, { ...whole, port: 2, meta: { zone: "a" } }, json);
+    await patch({ meta: null, ttl: 5 });
+    expect([(await stored()).meta, (await stored()).ttl]).toEqual([{}, 5]);
+  });
+
+  it("of the region moves the instance's lease to that region's group", async () => {
+    const { gateway, patch } = await registered({ ...whole, checks: [] });
+    await patch({ region: "apac" });
+    expect(JSON.stringify(gateway.store.asked.at(-1))).toContain('"group":"apac"');
   });
 
   it("creates no instance, and changes none of another service", async () => {
@@ -124,7 +142,7 @@ describe("[S36] a patch", () => {
     expect(await exists()).toBe(false);
   });
 
-  it.each([1, 5])("loses no change that overtakes %i of its attempts", async (overtaken) => {
+  it.each([1, 5, Infinity])("loses no change that overtakes %d of its attempts", async (overtaken) => {
     const { gateway, patch, stored } = await registered();
     const { store } = gateway;
     let writes = 0;
@@ -136,9 +154,11 @@ describe("[S36] a patch", () => {
       store.do({ type: "put", key: instanceKey(ref), value, condition: { type: "always" }, keepsLease: true });
       return "answered";
     };
-    await patch({ meta: { load: "7" } });
+    const { text } = await patch({ meta: { load: "7" } });
     const { tags, meta } = await stored();
-    expect([tags.length, meta["load"]]).toEqual([1 + overtaken, "7"]);
+    const hasFailed = overtaken === Infinity;
+    expect([tags.length, meta["load"]]).toEqual([1 + Math.min(writes, overtaken), hasFailed ? undefined : "7"]);
+    expect(text.includes("other writes keep changing")).toBe(hasFailed);
   });
 
   it("loses nothing among ten concurrent writers", async () => {
@@ -229,11 +249,13 @@ describe("[S36] a patch", () => {
     expect((await gateway.root.send(`GET ${path}`)).text).toContain("--address 127.0.0.2");
   });
 
-  it("keeps an alias check on a service that the writer may not read", async () => {
+  it("keeps an alias check on a service that the writer may not read, but adds none", async () => {
     const gateway = new Gateway();
     await gateway.root.must("PUT /services/db/d", { address: "127.0.0.1", port: 2, ttl: 60 });
     await gateway.root.must(`PUT ${path}`, { ...whole, checks: [{ kind: "alias", instance: "d" }] });
-    await gateway.token(rule("services", "write", "web")).must(`PATCH ${path}`, { tags: ["b"] });
+    const writer = gateway.token(rule("services", "read write", "web"));
+    expect((await writer.send(`PATCH ${path}`, { checks: [{ kind: "alias", instance: "d" }] })).status).toBe(403);
+    await writer.must(`PATCH ${path}`, { tags: ["b"] });
     expect((await gateway.root.send(`GET ${path}`)).text).toContain("its target is passing");
   });
 });
