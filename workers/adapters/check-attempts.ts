@@ -7,7 +7,7 @@ import type { CheckState } from "../../src/services/model.ts";
 import { limits } from "../../src/support/limits.ts";
 import { watchStalls, type Timers } from "../../src/support/checks/stalls.ts";
 
-export interface RunControl {
+export interface RunControl extends Pick<Timers, "after"> {
   readonly allowed: Allowed;
   readonly signal: AbortSignal;
   /** Whether the run may send another request. Must be called before each request after the first. */

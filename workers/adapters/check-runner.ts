@@ -24,7 +24,10 @@ export async function runCheck(check: ActiveCheck, control: RunControl): Promise
   // The allowed targets may have changed since the check was registered.
   const refused = refusalOf(check, control.allowed);
   if (refused !== null) return refused;
-  const signal = AbortSignal.any([AbortSignal.timeout(check.timeoutMs), control.signal]);
+  // The timer of `AbortSignal.timeout` would outlast the run, and the runtime allows an object only 10,000 timers.
+  const timeout = new AbortController();
+  const cancelTimeout = control.after(check.timeoutMs, () => timeout.abort());
+  const signal = AbortSignal.any([timeout.signal, control.signal]);
   try {
     return check.kind === "http" ? await follow(check, control, signal) : await open(check, signal);
   } catch (error) {
@@ -32,6 +35,8 @@ export async function runCheck(check: ActiveCheck, control: RunControl): Promise
     return signal.aborted
       ? timeoutResult(check)
       : thrownResult(check, error instanceof Error ? error.message : String(error));
+  } finally {
+    cancelTimeout();
   }
 }
 

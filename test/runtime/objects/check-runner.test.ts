@@ -1,7 +1,7 @@
 /** Runs single checks in the real runtime while its process stands still. */
-import { expect, inject, it } from "vitest";
+import { expect, inject, it, vi } from "vitest";
 import { checks } from "../../support/store/service-examples.ts";
-import { ObjectTimers } from "../../../workers/adapters/timers.ts";
+import { ObjectTimers, requestTimer } from "../../../workers/adapters/timers.ts";
 import { repeatAfterStalls } from "../../../workers/adapters/check-attempts.ts";
 import { runCheck } from "../../../workers/adapters/check-runner.ts";
 
@@ -13,6 +13,7 @@ const control = {
     return new AbortController().signal;
   },
   mayRequest: (): boolean => true,
+  after: requestTimer,
 };
 const checkOf = (target: string, timeoutMs = 60_000) => ({
   ...checks[1],
@@ -40,6 +41,15 @@ it("[S7] a run has no result if no request is left for a redirection", async () 
   } as const;
   expect(await runCheck(check, control)).toMatchObject({ status: "passing" });
   expect(await runCheck(check, { ...control, mayRequest: () => false })).toBeNull();
+});
+
+it("[S11] a run leaves no timer behind, because an object may have only 10,000", async () => {
+  const cancel = vi.fn<() => void>();
+  const after = vi.fn(() => cancel);
+  const check = checkOf(await targetThat({ status: 200 }));
+  expect(await runCheck(check, { ...control, after })).toMatchObject({ status: "passing" });
+  expect(after).toHaveBeenCalledExactlyOnceWith(check.timeoutMs, expect.any(Function));
+  expect(cancel).toHaveBeenCalledOnce();
 });
 
 /** As if the process was suspended: nothing else runs in it. */

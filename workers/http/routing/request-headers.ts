@@ -61,7 +61,7 @@ const meanings = {
   },
   "Synod-Registration": {
     about:
-      "A random id that a process chooses for its registration of a service instance. A registration stores the id. A renewal or a removal is refused unless the instance has that id, so a process cannot act on the registration of its successor. Processes that share an address and a port send `ID@ADDRESS:PORT`, and can then all renew the instance",
+      "A random id that a process chooses for its registration of a service instance. A registration stores the id. A renewal, a patch or a removal is refused unless the instance has that id, so a process cannot act on the registration of its successor. Processes that share an address and a port send `ID@ADDRESS:PORT`, and can then all renew the instance",
     code: "invalid-header",
   },
   "Synod-Session": {
