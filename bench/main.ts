@@ -8,6 +8,8 @@ runMenu("bench", {
   library: entry("bench/library.ts", "other calls per second through the library, beside etcd3 and BullMQ"),
   http: entry("bench/http.ts", "requests per second over HTTP and through the gRPC bridge, beside etcd"),
   lookups: entry("bench/lookups.ts", "lookups, undecided ids and the time over HTTP, beside etcd and Consul"),
+  prefer: entry("bench/prefer.ts", "the time of a lookup, a pick and a fetch, with and without the option prefer"),
+  checks: entry("bench/checks.ts", "how late 5,000 real health checks run"),
   jobs: entry("bench/jobs.ts", "jobs per second, beside BullMQ"),
   latency: entry("bench/latency.ts", "proposals in three regions and from Sydney, and all calls in five, beside etcd"),
   outage: entry("bench/outage.ts", "how long callers wait when a region or a replica hangs, beside etcd"),

@@ -6,14 +6,18 @@ import { leaderAt } from "../../test/support/processes/gateway.ts";
 import type { Resources } from "../../test/support/measuring/resources.ts";
 import type { System } from "../../test/support/measuring/system.ts";
 
-/** @param root the checkout to run. The default is this one. */
+/**
+ * @param root the checkout to run. The default is this one.
+ * @param flags further flags of `npm run cluster`.
+ */
 export async function startSynodCluster(
   resources: Resources,
   root = join(import.meta.dirname, "../.."),
+  flags: readonly string[] = [],
 ): Promise<System> {
   const args = [join(root, "scripts/cluster.ts"), "--base-port", "0", "--data", resources.subdirectory(randomUUID())];
   const env = { ...process.env, SYNOD_TOKEN: undefined };
-  const child = resources.spawn(process.execPath, args, ["ignore", "pipe", "pipe"], "SIGINT", env);
+  const child = resources.spawn(process.execPath, [...args, ...flags], ["ignore", "pipe", "pipe"], "SIGINT", env);
   resources.log.follow(child.stderr);
   if (child.stdout === null || child.pid === undefined) throw new Error("the cluster has no output");
   const regions: { readonly region: string; readonly url: string; readonly pid: number }[] = [];
