@@ -33,7 +33,7 @@ class Targets {
       response.end("ok");
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
-    resources.add(() => void server.close().closeAllConnections());
+    resources.add(() => server.close().closeAllConnections());
     return (server.address() as AddressInfo).port;
   }
 

@@ -66,7 +66,7 @@ async function microsOf(call: Call, ms: number): Promise<number> {
 async function measure(run: Run): Promise<Report> {
   const server = createServer((_, response) => response.end("ok"));
   await once(server.listen(0, "127.0.0.1"), "listening");
-  run.resources.add(() => void server.close().closeAllConnections());
+  run.resources.add(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;
 
   const own = await clientOf(run, resolve(import.meta.dirname, ".."), port);

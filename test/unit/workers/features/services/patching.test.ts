@@ -205,7 +205,7 @@ describe("[S36] a patch", () => {
 
   it("of the owner is the command of a whole registration, so it writes no more rows", async () => {
     const meta = { ...whole.meta, load: "7" };
-    const checks = whole.checks.map(({ status: _, ...check }) => check);
+    const checks = whole.checks.map((check) => ({ ...check, status: undefined }));
     const commandOf = async (method: string, query: string, body: object): Promise<unknown> => {
       const { gateway } = await registered({ ...whole, checks });
       await gateway.send(method, path + query, body, as("a"));
