@@ -1,15 +1,9 @@
 /** `/schedules`: sets, pauses, starts, deletes and previews schedules. The replicas start their planned jobs. */
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
-import { timesOf } from "../../../../src/planning/cron.ts";
 import { previewOf } from "../../../../src/planning/preview.ts";
 import type { ScheduleCommand } from "../../../../src/store/jobs/schedules/commands.ts";
-import {
-  plannedText,
-  scheduleCodec,
-  scheduleKey,
-  schedulesPrefix,
-} from "../../../../src/store/jobs/schedules/record.ts";
+import { scheduleCodec, scheduleKey, schedulesPrefix } from "../../../../src/store/jobs/schedules/record.ts";
 import { jobOfId } from "../../../../src/store/jobs/storage/keys.ts";
 import { jsonBody, jsonOrDefaults } from "../../../http/bodies/bodies.ts";
 import { about, cursorField, fields, named, revisionField } from "../../../http/bodies/schemas.ts";
@@ -42,6 +36,7 @@ import {
   settingsToJson,
   undecidedText,
 } from "./schedule-json.ts";
+import { deletedWorkflows, outlookFields, outlookOf } from "./schedule-outlook.ts";
 import { noWorkflow } from "./workflows.ts";
 import { lookingUp, onName } from "../../../../src/tokens/needs.ts";
 import { demandSteps, demandTarget, needsOfTarget, onQueuesOfSteps, queueScopeOf } from "../permissions.ts";
@@ -57,15 +52,18 @@ const nextParameter = wholeParameter(
   limits.jobs.plannedAtOnce,
 );
 
-const nextAt = about(
-  "The next planned time in UTC, such as `2027-01-01T01:30:00Z`. Absent if the schedule is paused, or has no further time",
-  v.optional(v.string()),
-);
 const pageSchema = named(
   "SchedulePage",
-  fields({ schedules: v.array(fields({ ...scheduleFields, nextAt })), cursor: cursorField, revision: revisionField }),
+  fields({
+    schedules: v.array(fields({ ...scheduleFields, ...outlookFields })),
+    cursor: cursorField,
+    revision: revisionField,
+  }),
 );
-const detailsSchema = named("Schedule", fields({ ...scheduleFields, ...previewFields, revision: revisionField }));
+const detailsSchema = named(
+  "Schedule",
+  fields({ ...scheduleFields, ...outlookFields, ...previewFields, revision: revisionField }),
+);
 const storedSchema = named(
   "ScheduleStored",
   fields({
@@ -113,6 +111,7 @@ const listRoute = route(
             started: 0,
             skipped: 0,
             nextAt: "2027-01-01T01:30:00Z",
+            nextStartAt: "2027-01-01T01:30:00Z",
           },
         ],
         cursor: null,
@@ -120,39 +119,44 @@ const listRoute = route(
       },
     },
   },
-  () => [lookingUp("schedule")],
+  () => [lookingUp("schedule", "workflow")],
 );
 
-const showRoute = route({
-  id: "getSchedule",
-  method: "GET",
-  path,
-  segments,
-  about: "read one schedule, with the last job or run that it started, and its next planned times",
-  permission: needs("path", "jobs:read"),
-  parameters: [nextParameter, ...consistencyParameters],
-  responses: { 200: { about: "The schedule", json: detailsSchema, headers: readResponseHeaders } },
-  problems: [...readCodes, "schedule-not-found"],
-  example: {
-    after: ["setSchedule"],
-    url: "/schedules/yearly?next=1",
-    status: 200,
-    response: {
-      schedule: "yearly",
-      cron: "30 2 1 1 *",
-      zone: "Europe/Berlin",
-      missed: "latest",
-      overlap: "allow",
-      jitter: 0,
-      paused: false,
-      job: { queue: "reports", data: null, priority: 5 },
-      started: 0,
-      skipped: 0,
-      next: [{ at: "2027-01-01T01:30:00Z", local: "2027-01-01 02:30" }],
-      revision: 3,
+const showRoute = route(
+  {
+    id: "getSchedule",
+    method: "GET",
+    path,
+    segments,
+    about: "read one schedule, with the last job or run that it started, and its next planned times",
+    permission: needs("path", "jobs:read"),
+    parameters: [nextParameter, ...consistencyParameters],
+    responses: { 200: { about: "The schedule", json: detailsSchema, headers: readResponseHeaders } },
+    problems: [...readCodes, "schedule-not-found"],
+    example: {
+      after: ["setSchedule"],
+      url: "/schedules/yearly?next=1",
+      status: 200,
+      response: {
+        schedule: "yearly",
+        cron: "30 2 1 1 *",
+        zone: "Europe/Berlin",
+        missed: "latest",
+        overlap: "allow",
+        jitter: 0,
+        paused: false,
+        job: { queue: "reports", data: null, priority: 5 },
+        started: 0,
+        skipped: 0,
+        nextAt: "2027-01-01T01:30:00Z",
+        nextStartAt: "2027-01-01T01:30:00Z",
+        next: [{ at: "2027-01-01T01:30:00Z", local: "2027-01-01 02:30" }],
+        revision: 3,
+      },
     },
   },
-});
+  () => [lookingUp("workflow")],
+);
 
 const setRoute = route(
   {
@@ -336,14 +340,18 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
     revision,
     headers,
   } = await readVisible(context, consistencyIn(query), schedulesPrefix, pageIn(query));
-  const schedules = entries.map(({ key, value }) => {
-    const record = scheduleCodec.read(value);
-    const at = record.paused ? null : (record.next ?? timesOf(record.cron, record.zone)(record.settledTo));
-    return {
-      ...scheduleToJson(key.slice(schedulesPrefix.length), record),
-      ...(at !== null && { nextAt: plannedText(at) }),
-    };
-  });
+  const stored = entries.map(
+    ({ key, value }) => [key.slice(schedulesPrefix.length), scheduleCodec.read(value)] as const,
+  );
+  const deleted = await deletedWorkflows(
+    context,
+    revision,
+    stored.map(([, record]) => record),
+  );
+  const schedules = stored.map(([name, record]) => ({
+    ...scheduleToJson(name, record),
+    ...outlookOf(name, record, deleted),
+  }));
   return jsonResponse({ schedules, cursor: cursorOf(revision, next), revision }, 200, headers);
 }
 
@@ -356,7 +364,8 @@ async function show({ params, query, context }: Call<typeof showRoute>): Respond
   if (result.entry === null) throw noSchedule(schedule, headers);
   const record = scheduleCodec.read(result.entry.value);
   const preview = previewOf(record.cron, record.zone, record.settledTo, record.next, record.paused ? 0 : count);
-  return jsonResponse({ ...scheduleToJson(schedule, record), ...preview, revision }, 200, headers);
+  const outlook = outlookOf(schedule, record, await deletedWorkflows(context, revision, [record]));
+  return jsonResponse({ ...scheduleToJson(schedule, record), ...outlook, ...preview, revision }, 200, headers);
 }
 
 /** @param suffix the part of the path after the schedule's name. */
