@@ -1,16 +1,17 @@
 /** The frame of the page: the navigation, and the view that the address names. */
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { NamespaceDialog, SettingsDialog, SignIn } from "./dialogs.tsx";
+import { NamespaceDialog, SecretDialog, SettingsDialog, SignIn } from "./dialogs.tsx";
 import { ActionDialog } from "./parts/action.tsx";
 import { Announcer } from "./parts/announcer.tsx";
 import { Icon } from "./parts/icon.tsx";
 import { Boundary, Empty } from "./parts/panel.tsx";
-import { focusTitle, View } from "./parts/view.tsx";
+import { View } from "./parts/view.tsx";
 import { groups, sections } from "./sections.ts";
 import { followShortcuts } from "./shortcuts.ts";
 import { useTokenName } from "./state/access.ts";
 import { address, linkTo, viewIdOf } from "./state/address.ts";
+import { focusTitle } from "./state/focus.ts";
 import { nameOf } from "./state/names.ts";
 import { session, settings } from "./state/settings.ts";
 import { useShared } from "./state/shared.ts";
@@ -102,7 +103,7 @@ export function App(): VNode {
             )}
           </div>
         </header>
-        {/* Another token must not see what this one has read. Only the drafts stay. */}
+        {/* Another token must not see what this one has read. */}
         <main key={`${viewId} ${token}`}>
           <Boundary>{Detail === undefined ? <List /> : <Detail name={name ?? nameOf("")} />}</Boundary>
         </main>
@@ -110,6 +111,7 @@ export function App(): VNode {
       {refusal === null && dialog === "namespace" && <NamespaceDialog view={current?.view ?? ""} close={close} />}
       {refusal === null && dialog === "settings" && <SettingsDialog close={close} />}
       <ActionDialog />
+      <SecretDialog />
       <Announcer />
     </>
   );

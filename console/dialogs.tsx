@@ -1,16 +1,21 @@
-/** The forms that belong to no view: sign-in, the choice of a namespace, and the settings. */
+/** The forms that belong to no view: sign-in, a new secret, the choice of a namespace, and the settings. */
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { withTokenHint } from "../src/client/error.ts";
-import { Dialog, Form } from "./parts/controls.tsx";
+import { Copy, Dialog, Form } from "./parts/controls.tsx";
 import { Icon } from "./parts/icon.tsx";
+import { Code } from "./parts/inline.tsx";
+import { Notices } from "./parts/outcomes.tsx";
+import { Block } from "./parts/value.tsx";
 import { shortcuts } from "./shortcuts.ts";
 import { useRules } from "./state/access.ts";
 import { address, go, linkTo, serverUrl, sharesOrigin } from "./state/address.ts";
 import { idOfToken } from "./state/api.ts";
 import { capitalized } from "./state/format.ts";
 import { useJson } from "./state/resource.ts";
+import { dropSecret, secrets } from "./state/secrets.ts";
 import { choose, settings } from "./state/settings.ts";
+import { useShared } from "./state/shared.ts";
 import { signIn } from "./state/sign-in.ts";
 import { namespacePattern } from "../src/support/names/namespace.ts";
 
@@ -20,7 +25,13 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
   const [failure, setFailure] = useState<string | null>(null);
   // The page behind this form has what the last token has read, so it stays hidden until the server accepts the new one.
   const submit = (valueOf: (name: string) => string): void => {
-    const [token, remember] = [valueOf("token").trim(), valueOf("remember") !== ""];
+    // People paste the token with the header around it.
+    const token = valueOf("token")
+      .replace(/^\s*(authorization:\s*)?bearer\s/i, "")
+      .trim();
+    const remember = valueOf("remember") !== "";
+    if (!/^[!-~]+$/.test(token))
+      return setFailure("an API token has only ASCII letters, digits and signs, and no space");
     setFailure("");
     idOfToken(token).then(
       (id) => signIn(token, id, remember),
@@ -30,6 +41,7 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
   const reason = failure ?? refusal;
   return (
     <main class="sign-in">
+      <Notices />
       <Form class="panel form" submit={submit}>
         {brand}
         <h1>Sign in</h1>
@@ -42,7 +54,7 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
         )}
         <label>
           API token
-          <input ref={field} name="token" type="password" required pattern="\s*[!-~]+\s*" autocomplete="off" />
+          <input ref={field} name="token" type="password" required autocomplete="off" />
         </label>
         {sharesOrigin ? (
           <p class="muted">A reload signs you out, because the other pages of this site could read a stored token.</p>
@@ -55,6 +67,27 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
         <button class="primary">Sign in</button>
       </Form>
     </main>
+  );
+}
+
+/** Stays in every view, and over the sign-in form, which a token's own rotation can cause. */
+export function SecretDialog(): VNode | null {
+  const [first] = useShared(secrets).unsaved;
+  if (first === undefined) return null;
+  return (
+    <Dialog key={first.secret} title="The secret">
+      <p>
+        This is the new secret of the token <Code of={first.name} />. Copy it now. Synod stores only its hash, and
+        cannot show it again.
+      </p>
+      <Block text={first.secret} />
+      <div class="buttons">
+        <Copy label="Copy" text={() => first.secret} />
+        <button class="primary" onClick={dropSecret}>
+          I have saved it
+        </button>
+      </div>
+    </Dialog>
   );
 }
 

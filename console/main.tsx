@@ -5,6 +5,7 @@ import { App } from "./app.tsx";
 import { followAccess } from "./state/access.ts";
 import { followActivity } from "./state/activity.ts";
 import { followClicks } from "./state/double-click.ts";
+import { followFocus } from "./state/focus.ts";
 import { followSignIn } from "./state/sign-in.ts";
 
 // Every text of the page is a node whose `props` is a string. Escaping it here means that no view can forget to.
@@ -14,6 +15,7 @@ options.vnode = (node: { props: unknown }): void => {
 
 followSignIn();
 followClicks();
+followFocus();
 followActivity();
 followAccess();
 render(<App />, document.body);

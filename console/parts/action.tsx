@@ -4,24 +4,18 @@
  */
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
-import type { SynodError } from "../../src/client/error.ts";
 import { useRefusal } from "../state/access.ts";
 import { address } from "../state/address.ts";
-import { failureOf, mayRepeat, write, type Body, type Request } from "../state/api.ts";
+import type { Body } from "../state/api.ts";
 import { session } from "../state/settings.ts";
 import { Shared, useShared } from "../state/shared.ts";
+import { foundChange, mayRepeat } from "../state/writes.ts";
 import { Button } from "./access.tsx";
-import { announce } from "./announcer.tsx";
 import { Dialog, Form } from "./controls.tsx";
 import { Icon } from "./icon.tsx";
-import { Code } from "./inline.tsx";
-import { Problem } from "./problem.tsx";
+import { attempt, FailureNotice, keepIfUnknown, keepNotice, Subject, type Failure, type Intent } from "./outcomes.tsx";
 
-interface Step {
-  readonly label: string;
-  /** The name of the key, job or other row that the button acts on. The dialog and each message show it. */
-  readonly subject: string;
-  readonly request: Request;
+interface Step extends Intent {
   /** Shown for confirmation before the request is sent. It names what will be lost or changed. */
   readonly question?: ComponentChildren;
   /** Asks for the body of the request. */
@@ -30,9 +24,7 @@ interface Step {
     /** @returns the body, or what is wrong with the input. */
     readonly bodyOf: (field: (name: string) => string) => Body | string;
   };
-  /** Announced after the success. A function gets the response, if the request can succeed without its usual effect. */
-  readonly done: string | ((response: unknown) => string);
-  readonly after?: (response: unknown) => void;
+  readonly after?: () => void;
   readonly kind?: "primary" | "danger";
 }
 
@@ -40,7 +32,7 @@ interface Prompt {
   readonly step: Step;
   /** Identifies the button, also after the view has rendered it again. */
   readonly id: string;
-  readonly error: SynodError | null;
+  readonly failure: Failure | null;
 }
 
 interface Progress {
@@ -60,25 +52,33 @@ function show(prompt: Prompt): void {
   progress.update({ prompts: at < 0 ? [...prompts, prompt] : prompts.with(at, prompt) });
 }
 
-// These close all dialogs, because a request could otherwise go to another namespace, or with another token.
-for (const state of [address, session]) state.listen(() => progress.update({ prompts: [] }));
+/** Closes all dialogs, because a request could otherwise go to another namespace, or with another token. */
+function closeAll(): void {
+  const { prompts, sending } = progress.value;
+  progress.update({ prompts: [] });
+  for (const [at, { id, failure }] of prompts.entries()) {
+    if (sending.includes(id) || failure === null) continue;
+    // The user has seen only the first.
+    if (at === 0) keepIfUnknown(failure);
+    else keepNotice(failure);
+  }
+}
 
-async function perform({ step, id, error: shown }: Prompt, body: Body = {}): Promise<void> {
+for (const state of [address, session]) state.listen(closeAll);
+
+async function perform({ step, id, failure }: Prompt, body: Body = {}): Promise<void> {
   if (progress.value.sending.includes(id)) return;
   progress.update({ sending: [...progress.value.sending, id] });
-  const from = address.value;
-  try {
-    const response = await write({ ...step.request, ...body }, shown);
+  const from = [address.value, session.value];
+  const result = await attempt({ ...step, request: { ...step.request, ...body } }, failure);
+  progress.update({ sending: progress.value.sending.filter((other) => other !== id) });
+
+  const isInView = from[0] === address.value && from[1] === session.value;
+  if (!("failure" in result)) {
     close(id);
-    announce(`${step.subject}: ${typeof step.done === "string" ? step.done : step.done(response)}`);
-    if (address.value === from) step.after?.(response);
-  } catch (thrown) {
-    const error = failureOf(thrown);
-    if (address.value !== from) announce(`${step.subject}: ${step.label} failed: ${error.message}`);
-    else if (session.value.refusal === null) show({ step, id, error });
-  } finally {
-    progress.update({ sending: progress.value.sending.filter((other) => other !== id) });
-  }
+    if (isInView) step.after?.();
+  } else if (isInView) show({ step, id, failure: result.failure });
+  else keepNotice(result.failure);
 }
 
 function begin(prompt: Prompt): void {
@@ -94,7 +94,7 @@ export function Action(step: Step): VNode {
       class={step.kind}
       refusal={useRefusal(step.label, step.request)}
       isBusy={useShared(progress).sending.includes(id)}
-      onClick={() => begin({ step, id, error: null })}
+      onClick={() => begin({ step, id, failure: null })}
     >
       {step.label}
     </Button>
@@ -108,10 +108,11 @@ export function ActionDialog(): VNode | null {
 }
 
 function OpenDialog({ prompt, isSending }: { readonly prompt: Prompt; readonly isSending: boolean }): VNode {
-  const { step, id, error } = prompt;
+  const { step, id, failure } = prompt;
+  const error = failure?.error;
   const [mistake, setMistake] = useState<string | null>(null);
   // The user can correct a form that the server has refused.
-  const maySend = error === null || mayRepeat(error) || step.form !== undefined;
+  const maySend = failure === null || mayRepeat(error) || foundChange(error) || step.form !== undefined;
   const submit = (field: (name: string) => string): void => {
     const body = step.form?.bodyOf(field);
     if (typeof body === "string") return setMistake(body);
@@ -121,7 +122,7 @@ function OpenDialog({ prompt, isSending }: { readonly prompt: Prompt; readonly i
   return (
     <Dialog title={step.label} close={() => close(id)}>
       <Form class="fields" submit={submit}>
-        {error === null && step.question !== undefined && <p>{step.question}</p>}
+        {(failure === null || foundChange(error)) && step.question !== undefined && <p>{step.question}</p>}
         {step.form?.fields}
         {mistake !== null && (
           <p class="notice bad" role="alert">
@@ -129,18 +130,17 @@ function OpenDialog({ prompt, isSending }: { readonly prompt: Prompt; readonly i
             {mistake}. Nothing was sent.
           </p>
         )}
-        {error !== null && <Problem error={error} isWrite />}
+        {failure !== null && <FailureNotice of={failure} />}
         <p class="muted">
-          For <Code of={step.subject} />
-          {!step.request.path.startsWith("/tokens/") && [" in the namespace ", <Code of={address.value.namespace} />]}
+          For <Subject intent={step} namespace={address.value.namespace} />
         </p>
         <div class="buttons">
           <button type="button" onClick={() => close(id)}>
-            {error === null && !isSending ? "Back" : "Close"}
+            {failure === null && !isSending ? "Back" : "Close"}
           </button>
           {maySend && (
             <button class={`primary ${step.kind ?? ""}`} aria-disabled={isSending}>
-              {mayRepeat(error) ? "Retry" : step.label}
+              {mayRepeat(error) ? "Retry" : foundChange(error) ? `${step.label} anyway` : step.label}
             </button>
           )}
         </div>

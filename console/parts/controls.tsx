@@ -9,7 +9,8 @@ import { Code } from "./inline.tsx";
 
 interface DialogProps {
   readonly title: string;
-  readonly close: () => void;
+  /** Without it, Escape does not close the dialog. */
+  readonly close?: () => void;
   readonly children: ComponentChildren;
 }
 
@@ -22,8 +23,10 @@ export function Dialog({ title, close, children }: DialogProps): VNode {
     // Closing returns the focus to where it was.
     return () => element?.close();
   }, []);
+  // A page cannot stop a second Escape, so the dialog opens again.
+  const closed = close ?? (() => dialog.current?.showModal());
   return (
-    <dialog ref={dialog} aria-labelledby={id} onClose={({ currentTarget }) => currentTarget.isConnected && close()}>
+    <dialog ref={dialog} aria-labelledby={id} onClose={({ currentTarget }) => currentTarget.isConnected && closed()}>
       <h2 id={id}>{title}</h2>
       {children}
     </dialog>

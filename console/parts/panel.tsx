@@ -5,7 +5,7 @@ import { refresh } from "../state/activity.ts";
 import { address } from "../state/address.ts";
 import { failureOf } from "../state/api.ts";
 import { commandIn } from "../state/format.ts";
-import type { Resource } from "../state/resource.ts";
+import { useIsStale, type Resource } from "../state/resource.ts";
 import { Problem } from "./problem.tsx";
 
 interface Children {
@@ -39,7 +39,7 @@ export function Panel({ title, tools, isOpened = false, children }: PanelProps):
     if (isOpened) panel.current?.scrollIntoView({ block: "nearest" });
   }, []);
   return (
-    <section class="panel" ref={panel}>
+    <section class="panel" ref={panel} tabIndex={-1}>
       <div class="panel-head">
         <h2>{title}</h2>
         <div class="tools">{tools}</div>
@@ -54,12 +54,20 @@ interface LoadedProps<Data> {
   readonly children: (data: Data) => ComponentChildren;
 }
 
-export const Loaded = <Data,>({ from: { data, error, at }, children }: LoadedProps<Data>): VNode => (
-  <>
-    {error !== undefined && <Problem error={error} at={data === undefined ? undefined : at} retry={refresh} />}
-    {data === undefined ? error === undefined && <p class="empty loading">Loading…</p> : children(data)}
-  </>
-);
+/** Turns everything green in its parent element grey, while the data is stale. */
+export const StaleMark = ({ of }: { readonly of: Resource<unknown> }): VNode | null =>
+  useIsStale(of) ? <span class="stale" hidden /> : null;
+
+export function Loaded<Data>({ from, children }: LoadedProps<Data>): VNode {
+  const { data, error, at } = from;
+  return (
+    <>
+      <StaleMark of={from} />
+      {error !== undefined && <Problem error={error} at={data === undefined ? undefined : at} retry={refresh} />}
+      {data === undefined ? error === undefined && <p class="empty loading">Loading…</p> : children(data)}
+    </>
+  );
+}
 
 interface EmptyProps extends Children {
   /** A shell command that creates the first item of the empty list. */

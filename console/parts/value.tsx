@@ -28,7 +28,7 @@ export function previewOf(bytes: Uint8Array): string {
   if (text === null) return shortened(`hex ${hexText(bytes.subarray(0, previewLength)).replaceAll("\n", " ")}`);
   // Most files end with a line break, which must not look like a space.
   const start = shortened(text).replace(/(?<=.)\r?\n$/, "");
-  return text === "" ? "(empty)" : visible(start.replaceAll(/[ \t\r\n]+/g, " "));
+  return text === "" ? "(empty)" : visible(start.replaceAll(/[ \t]*\r?\n\s*/g, " "));
 }
 
 export const JsonPreview = ({ of }: { readonly of: unknown }): VNode => (

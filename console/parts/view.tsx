@@ -7,12 +7,14 @@ import { relativeText, timeText, visible } from "../state/format.ts";
 import { send } from "../state/api.ts";
 import { localState, noteMajority } from "../state/local-state.ts";
 import type { Name } from "../state/names.ts";
-import { useResource, type Resource } from "../state/resource.ts";
-import { settings } from "../state/settings.ts";
+import { useIsStale, useJson, useResource, type Resource } from "../state/resource.ts";
+import { session, settings } from "../state/settings.ts";
 import { useShared } from "../state/shared.ts";
 import { Refusals } from "./access.tsx";
 import { Icon } from "./icon.tsx";
 import { Code, Time, type Tone } from "./inline.tsx";
+import { Notices } from "./outcomes.tsx";
+import { StaleMark } from "./panel.tsx";
 
 /** Older data is shown with its age. */
 const freshMs = 5_000;
@@ -44,9 +46,6 @@ interface Props {
   readonly children: ComponentChildren;
 }
 
-/** Tells keyboards and screen readers where the view begins. */
-export const focusTitle = (): void => document.querySelector<HTMLElement>("main h1")?.focus({ preventScroll: true });
-
 export function View({ title, above = [], about, tools, source, updates = "polled", children }: Props): VNode {
   const text = typeof title === "string" ? title : title.text;
   useEffect(() => void (document.title = `${visible(text)} · Synod`), [text]);
@@ -72,12 +71,20 @@ export function View({ title, above = [], about, tools, source, updates = "polle
           </div>
           <div class="tools">{tools}</div>
         </div>
-        {source !== null && <LocalState />}
+        {session.value.refusal === null && <Notices />}
+        {source !== null && [<StaleMark of={source} />, <LocalState />]}
+        {source?.error?.status === 403 && <TokenCheck />}
         <Refusals />
         {children}
       </div>
     </>
   );
+}
+
+/** A view stops polling after a 403, and would not find out that its token has been revoked. */
+function TokenCheck(): null {
+  useJson("/tokens/self", 10_000);
+  return null;
 }
 
 /** These views also depend on the system namespace, of which `/health` says nothing. They find an outage's end themselves. */
@@ -109,12 +116,14 @@ function LocalState(): VNode | null {
 }
 
 function Freshness({
-  source: { at, error },
+  source,
   updates,
 }: {
   readonly source: Resource<unknown>;
   readonly updates: keyof typeof workingLabels;
 }): VNode {
+  const { at, error } = source;
+  const isStale = useIsStale(source);
   const { isPaused, isHeld, isHidden, pace } = useShared(activity);
   const { isLocal } = useShared(localState);
   const [, setNow] = useState(0);
@@ -130,6 +139,7 @@ function Freshness({
     if (error !== undefined && error.status !== 404) return [error.status === 403 ? "off" : "bad", "Not updating"];
     if (at === undefined) return ["off", "Loading"];
     if (isLocal) return ["warn", "Local state"];
+    if (isStale && updates === "polled") return ["warn", "No recent answer"];
     return workingLabels[updates];
   })();
   const [day, ...time] = at === undefined ? [] : timeText(at, settings.value.zone).split(" ");

@@ -36,7 +36,7 @@ function judge(event: MouseEvent): void {
   const label = control.textContent;
 
   if (first !== null && isSecond(event, first.event)) {
-    const isHarmless = control.matches("a") || (control === first.control && label === first.label);
+    const isHarmless = control === first.control && label === first.label;
     if (first.hasWritten || !isHarmless) {
       event.preventDefault();
       return event.stopPropagation();

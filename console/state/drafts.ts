@@ -3,16 +3,31 @@
  * secret. So the browser asks before a reload would lose it.
  */
 import { useState } from "preact/hooks";
+import { parseJson } from "../../src/support/json/json-shape.ts";
 import { address, viewIdOf } from "./address.ts";
 import { session } from "./settings.ts";
 
 const drafts = new Map<string, unknown>();
-/** The API token of the user who has typed last. */
-let author: string | null = null;
 
-// A sign-out reloads the page, and no question may hold that up.
+/** Equal for the secrets of one API token, and for the JWTs that an issuer gives to one subject. */
+function ownerOf(token: string | null): string | null {
+  const [, id] = /^synod_(\w{12})_/.exec(token ?? "") ?? [];
+  const [, claims] = /^eyJ[\w-]*\.([\w-]+)\./.exec(token ?? "") ?? [];
+  const json = claims && parseJson(atob(claims.replaceAll("-", "+").replaceAll("_", "/")));
+  const { iss, sub } = (json ?? {}) as { iss?: unknown; sub?: unknown };
+  return id ?? (typeof sub === "string" ? JSON.stringify([iss, sub]) : token);
+}
+
+// Drafts belong to their token. A sign-out drops them too, so no question holds up its reload.
+let owner: string | null = null;
+session.listen(() => {
+  const next = ownerOf(session.value.token);
+  if (next !== owner) drafts.clear();
+  owner = next;
+});
+
 addEventListener("beforeunload", (event) => {
-  if (drafts.size > 0 && session.value.token === author) event.preventDefault();
+  if (drafts.size > 0) event.preventDefault();
 });
 
 /**
@@ -23,7 +38,6 @@ export function useDraft<Draft>(): readonly [Draft | undefined, (draft: Draft | 
   const [id] = useState(viewIdOf(address.value));
   const [, render] = useState<Draft | undefined>(drafts.get(id) as Draft | undefined);
   const set = (draft: Draft | undefined): void => {
-    author = session.value.token;
     if (draft === undefined) drafts.delete(id);
     else drafts.set(id, draft);
     render(draft);

@@ -3,7 +3,7 @@ import { useLayoutEffect } from "preact/hooks";
 import { activity } from "./activity.ts";
 import { send } from "./api.ts";
 import { queryOf, type Query } from "./names.ts";
-import { usePlace } from "./place.ts";
+import { useFilterText, usePlace } from "./place.ts";
 import { useResource, type Interval, type Resource } from "./resource.ts";
 
 export interface Page<Row> {
@@ -18,10 +18,12 @@ export interface List<Row> extends Resource<Page<Row>> {
   readonly turnTo: (cursors: readonly string[]) => void;
   /** True if this page does not update. */
   readonly isFixed?: boolean;
+  /** The rows of all pages. Present if all are loaded, and the filter has been applied to them. */
+  readonly totals?: { readonly all: number; readonly matching: number };
 }
 
 interface Turned {
-  /** The path and query to which the cursors belong. */
+  /** The path and query, or the filter, to which the cursors belong. */
   readonly list: string;
   readonly cursors: readonly string[];
   /** When the first page was last loaded, in ms since 1970. */
@@ -79,10 +81,23 @@ export function useList<Json extends { readonly cursor: string | null }, Row>(
   return { ...page, at, isFixed, cursors, turnTo: (to) => setTurned({ list, cursors: to, firstAt }) };
 }
 
-/** Splits rows that are already loaded into pages, in the browser. */
-export function usePages<Row>({ data: all, ...source }: Resource<readonly Row[]>, pageRows: number): List<Row> {
-  const [cursors, turnTo] = usePlace<readonly string[]>("loaded pages", []);
+/** Filters rows that are already loaded, and splits them into pages, in the browser. */
+export function usePages<Row>(
+  { data: all, ...source }: Resource<readonly Row[]>,
+  pageRows: number,
+  textOf: (row: Row) => string,
+): List<Row> {
+  const [filter] = useFilterText();
+  const [turned, setTurned] = usePlace<Turned>("loaded pages", { list: filter, cursors: [] });
+  const cursors = turned.list === filter ? turned.cursors : [];
+  const matching = all && filtered(all, filter, textOf);
   const end = (cursors.length + 1) * pageRows;
-  const data = all && { rows: all.slice(end - pageRows, end), cursor: end < all.length ? "" : null };
-  return { ...source, data, cursors, turnTo };
+  const data = matching && { rows: matching.slice(end - pageRows, end), cursor: end < matching.length ? "" : null };
+  const totals = { all: all?.length ?? 0, matching: matching?.length ?? 0 };
+  return { ...source, data, totals, cursors, turnTo: (to) => setTurned({ list: filter, cursors: to }) };
+}
+
+export function filtered<Row>(rows: readonly Row[], filter: string, textOf: (row: Row) => string): readonly Row[] {
+  const wanted = filter.trim().toLowerCase();
+  return wanted === "" ? rows : rows.filter((row) => textOf(row).toLowerCase().includes(wanted));
 }

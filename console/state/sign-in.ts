@@ -11,6 +11,7 @@
 import { newIdentity } from "../../src/client/transport/identity.ts";
 import { refresh } from "./activity.ts";
 import { serverUrl, sharesOrigin } from "./address.ts";
+import { afterSecretsAreSaved } from "./secrets.ts";
 import { load, save, session } from "./settings.ts";
 
 type Message =
@@ -53,7 +54,7 @@ function adopt(token: string): void {
 function leave(): void {
   keep(null);
   session.update({ token: null, refusal: "" });
-  location.reload();
+  afterSecretsAreSaved(() => location.reload());
 }
 
 /** The token for a request. Null if another tab has ended it. */
@@ -68,7 +69,7 @@ export function currentToken(): string | null {
 
 function followOtherTab(isSignOut: boolean): void {
   const { token, refusal } = session.value;
-  // A tab whose token has expired may have unsaved text, which survives a sign-in.
+  // A tab whose secret has expired may have unsaved text, which survives a sign-in with the token's new secret.
   if (token !== null && (isSignOut || refusal === null)) leave();
   else post({ type: "ask" });
 }

@@ -46,6 +46,22 @@ function bodyOf(instance: InstanceJson, field: (name: string) => string): Body |
   return Object.keys(patch).length === 0 ? "No field has changed" : jsonBody(patch);
 }
 
+/** Compares only what the patch writes, because a program may publish another field each second. */
+function changeOf(seen: InstanceJson, now: InstanceJson, { weights, tags, meta }: InstancePatchJson): string | null {
+  if (now.createRevision !== seen.createRevision) return "the instance has registered again";
+  const valuesIn = (one: InstanceJson): readonly (readonly [field: string, value: unknown])[] => [
+    ...(["passing", "warning"] as const)
+      .filter((status) => weights?.[status] !== undefined)
+      .map((status) => ["its weight", one.weights[status]] as const),
+    ...(tags === undefined ? [] : [["its list of tags", one.tags] as const]),
+    ...Object.keys(meta ?? {}).map((name) => [`its metadata ${name}`, one.meta[name] ?? null] as const),
+  ];
+  const textsIn = (one: InstanceJson): readonly string[] =>
+    valuesIn(one).map(([field, value]) => `${field} is now ${JSON.stringify(value)}`);
+  const before = textsIn(seen);
+  return textsIn(now).find((text, at) => text !== before[at]) ?? null;
+}
+
 const weightField = (label: string, name: string, weight: number): VNode => (
   <label>
     {label}
@@ -74,6 +90,7 @@ export function EditInstance({
   readonly service: Name;
   readonly instance: InstanceJson;
 }): VNode {
+  const at = path`/services/${service}/${instance.instance}`;
   const fields = (
     <>
       <p>Only your changes are sent. Each lasts until the instance's program writes that field, or registers again.</p>
@@ -87,8 +104,11 @@ export function EditInstance({
     <Action
       label="Change"
       subject={instance.instance}
-      request={{ method: "PATCH", path: path`/services/${service}/${instance.instance}`, ...jsonBody({}) }}
+      request={{ method: "PATCH", path: at, ...jsonBody({}) }}
       form={{ fields, bodyOf: (field) => bodyOf(instance, field) }}
+      findChange={async (get, { body }) =>
+        changeOf(instance, await get(at), JSON.parse(body as string) as InstancePatchJson)
+      }
       done="The instance is changed"
     />
   );

@@ -45,7 +45,7 @@ export function Leases(): VNode {
 export function Lease({ name }: { readonly name: Name }): VNode {
   const lease = useJson<LeaseJson>(path`/leases/${name}?keys=true`);
   const keys = lease.data?.keys ?? [];
-  const list = usePages({ data: keys }, 500);
+  const list = usePages({ data: keys }, 500, ({ key }) => key);
   const isCut = keys.length >= listedKeys;
   const count = `${isCut ? "at least " : ""}${countText(keys.length)}`;
   const revoke = lease.data !== undefined && (
@@ -71,6 +71,7 @@ export function Lease({ name }: { readonly name: Name }): VNode {
           title={isCut ? `The first ${countText(keys.length)} keys` : "Keys"}
           list={list}
           empty={<Empty>No key is tied to this lease.</Empty>}
+          textOf={({ key }) => key}
           idOf={({ key, keyEncoding }) => `${keyEncoding} ${key}`}
           columns={[
             [

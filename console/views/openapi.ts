@@ -97,10 +97,11 @@ export function curlOf(document: Document, operation: Operation, { url, namespac
   const path = operation.path.replaceAll(/\{(\w+)\}/g, (_, name: string) => valueOf(name));
   const query = given.filter((one) => one.in === "query").map(({ name }) => `${name}=${valueOf(name)}`);
   const [type, { example } = {}] = Object.entries(requestBody?.content ?? {})[0] ?? [];
+  const data = typeof example === "string" ? example : (JSON.stringify(example) ?? "@file");
   const body =
     type === "application/json"
       ? `--json ${shellWord(JSON.stringify(example ?? {}))}`
-      : `--data-binary ${shellWord(typeof example === "string" ? example : "@file")}`;
+      : `${type?.includes("*") ? "" : `-H ${shellWord(`Content-Type: ${type}`)} `}--data-binary ${shellWord(data)}`;
   return [
     "curl",
     method !== "GET" && `-X ${method}`,

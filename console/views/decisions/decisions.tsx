@@ -16,7 +16,7 @@ import { send } from "../../state/api.ts";
 import { storageText } from "../../state/format.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useList, type Page } from "../../state/lists.ts";
-import { defaultIntervalMs, useJson, useResource, type Resource } from "../../state/resource.ts";
+import { defaultIntervalMs, graceMs, useJson, useResource, type Resource } from "../../state/resource.ts";
 import { Majority, useRegions } from "./majority.tsx";
 import { ChosenValue, Proposal } from "./proposal.tsx";
 
@@ -95,7 +95,13 @@ function useDecision(name: Name): Resource<DecisionJson> {
       chosen ?? (isOpen ? send({ method: "GET", path: `${own}?wait=${wait}` }, signal) : undefined),
     isOpen ? 1_000 : Infinity,
   );
-  return isOpen && (awaited.data ?? awaited.error) !== undefined ? { ...awaited, data: awaited.data } : first;
+  if (!isOpen) return first;
+  // The server holds each request for the time of the wait.
+  const freshUntil = (awaited.freshUntil ?? (first.at ?? 0) + graceMs) + wait * 1000;
+  return {
+    ...((awaited.data ?? awaited.error) === undefined ? first : { ...awaited, data: awaited.data }),
+    freshUntil,
+  };
 }
 
 export function Decision({ name }: { readonly name: Name }): VNode {

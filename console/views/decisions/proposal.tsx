@@ -1,18 +1,15 @@
 /** The form that proposes a value for a decision, and explains the result. */
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { SynodError } from "../../../src/client/error.ts";
 import type { DecisionJson } from "../../../src/client/json-types.ts";
 import { decodeValue } from "../../../src/client/keys/encoding.ts";
-import { announce } from "../../parts/announcer.tsx";
 import { Form, OuterSpaces } from "../../parts/controls.tsx";
 import { Icon } from "../../parts/icon.tsx";
 import { Code } from "../../parts/inline.tsx";
-import { Problem } from "../../parts/problem.tsx";
+import { FailureNotice, useWriter } from "../../parts/outcomes.tsx";
 import { previewOf } from "../../parts/value.tsx";
 import { useRules } from "../../state/access.ts";
 import { linkTo } from "../../state/address.ts";
-import { failureOf, write } from "../../state/api.ts";
 import { useDraft } from "../../state/drafts.ts";
 import { countText } from "../../state/format.ts";
 import { path, utf8In } from "../../state/names.ts";
@@ -39,37 +36,34 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
   const setId = (next: string): void => setTyped({ id: next, value, over: first.id });
   const setValue = (next: string): void => setTyped({ id, value: next, over: first.id });
   const [result, setResult] = useState<Result | null>(null);
-  const [error, setError] = useState<SynodError | null>(null);
-  const [isSending, setSending] = useState(false);
+  const { isSending, failure, submit } = useWriter();
   const output = useRef<HTMLDivElement>(null);
   // On a phone, the result is below the edge of the screen.
   useEffect(() => {
-    if (result !== null || error !== null) output.current?.scrollIntoView({ block: "nearest" });
-  }, [result, error]);
+    if (result !== null || failure !== null) output.current?.scrollIntoView({ block: "nearest" });
+  }, [result, failure]);
   const mayPropose = useRules("decisions", "write")?.length !== 0;
   const regions = useRegions();
 
-  /** If the user has left the view when the response arrives, the outcome is announced instead. */
   async function propose(): Promise<void> {
-    if (isSending) return;
-    setSending(true);
     setResult(null);
-    setError(null);
     const sentAt = performance.now();
-    try {
-      const decision = await write<DecisionJson>({ method: "PUT", path: path`/decisions/${id}`, body: value }, error);
-      const answered = { decision, proposed: value, tookMs: Math.ceil(performance.now() - sentAt) };
-      setResult(answered);
-      if (output.current === null) announce(`${id}: ${verdictOf(answered).headline}`);
-      // A second click would send a new proposal, and report that it has lost against the first.
-      setSentId(id);
-      setTyped(undefined);
-    } catch (thrown) {
-      const failure = failureOf(thrown);
-      if (output.current === null) announce(`The proposal for ${id} failed: ${failure.message}`);
-      setError(failure.status === 401 ? null : failure);
-    }
-    setSending(false);
+    const sent = await submit({
+      label: "Propose",
+      subject: id,
+      request: { method: "PUT", path: path`/decisions/${id}`, body: value },
+      done: (json) => verdictOf({ decision: json as DecisionJson, proposed: value }).headline,
+      adviceFor: ({ outcome }) => outcome === "unknown" && "Propose the same value again to learn whether it has won.",
+    });
+    if (sent === null || "failure" in sent) return;
+    setResult({
+      decision: sent.response as DecisionJson,
+      proposed: value,
+      tookMs: Math.ceil(performance.now() - sentAt),
+    });
+    // A second click would send a new proposal, and report that it has lost against the first.
+    setSentId(id);
+    setTyped(undefined);
   }
 
   if (!mayPropose) return <p class="form muted">Your API token lacks decisions:write, so you cannot propose.</p>;
@@ -99,8 +93,7 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
       <OuterSpaces of={id} />
       <OuterSpaces of={value} />
       <RegionSwitches />
-      {error !== null && <Problem error={error} isWrite />}
-      {error?.outcome === "unknown" && <p>Propose the same value again to learn whether it has won.</p>}
+      {failure !== null && !isSending && <FailureNotice of={failure} />}
       <div class="fields" aria-live="polite" ref={output}>
         {result === null ? (
           <p class="muted">
@@ -139,7 +132,7 @@ const verdicts = {
 } as const;
 
 /** `yours` holds only for the request that has won. After a reload, the winner's proposal is another request. */
-function verdictOf({ decision: { yours, value, encoding }, proposed }: Result) {
+function verdictOf({ decision: { yours, value, encoding }, proposed }: Pick<Result, "decision" | "proposed">) {
   if (yours) return verdicts.won;
   return utf8In(decodeValue(value, encoding)) === proposed ? verdicts.equal : verdicts.lost;
 }

@@ -1,14 +1,13 @@
 /** The switches that hang the regions of a local server, each beside the state that Synod has found out by itself. */
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
 import { SynodError } from "../../../src/client/error.ts";
 import type { StatusJson } from "../../../src/client/json-types.ts";
 import { Badge } from "../../parts/inline.tsx";
-import { Problem } from "../../parts/problem.tsx";
+import { FailureNotice, useWriter } from "../../parts/outcomes.tsx";
 import { address } from "../../state/address.ts";
-import { failureOf, send, write } from "../../state/api.ts";
+import { send } from "../../state/api.ts";
 import { path } from "../../state/names.ts";
-import { useJson, useResource } from "../../state/resource.ts";
+import { useIsStale, useJson, useResource } from "../../state/resource.ts";
 import { regionsOf } from "../overview/health.ts";
 
 interface Hangs {
@@ -19,7 +18,7 @@ interface Hangs {
 async function loadHangs(signal: AbortSignal, previous: Hangs | null | undefined): Promise<Hangs | null> {
   if (previous === null) return null;
   try {
-    return await send<Hangs>({ method: "GET", path: "/_local/regions", isGlobal: true }, signal);
+    return await send<Hangs>({ method: "GET", path: "/_local/regions", namespace: "default" }, signal);
   } catch (error) {
     if (SynodError.is(error) && [401, 403, 404].includes(error.status)) return null;
     throw error;
@@ -33,19 +32,20 @@ export function RegionSwitches(): VNode | null {
 
 function Switches({ regions }: Hangs): VNode {
   const status = useJson<StatusJson>("/status", 1_000);
-  const [error, setError] = useState<SynodError | null>(null);
-  const states = status.data === undefined || status.error !== undefined ? [] : regionsOf(status.data);
+  const { failure, submit } = useWriter();
+  const states = useIsStale(status) || status.data === undefined ? [] : regionsOf(status.data);
   const isNew = status.data?.set.epoch === null && status.data.acceptors.some(({ reachable }) => reachable);
   // The server initializes `default` before a hang.
   const needsFirstWrite = isNew && address.value.namespace !== "default";
 
-  async function turn(region: string, action: "hang" | "resume"): Promise<void> {
-    setError(null);
-    try {
-      await write({ method: "POST", path: path`/_local/regions/${region}/${action}`, isGlobal: true, isUnkeyed: true });
-    } catch (thrown) {
-      setError(failureOf(thrown));
-    }
+  function turn(region: string, hung: boolean): void {
+    const at = path`/_local/regions/${region}/${hung ? "resume" : "hang"}`;
+    void submit({
+      label: hung ? "Resume" : "Hang",
+      subject: region,
+      request: { method: "POST", path: at, namespace: "default", isUnkeyed: true },
+      done: hung ? "The region answers again" : "The region hangs",
+    });
   }
 
   return (
@@ -56,12 +56,7 @@ function Switches({ regions }: Hangs): VNode {
           const found = states.find(({ name }) => name === region);
           return (
             <li key={region}>
-              <button
-                type="button"
-                role="switch"
-                aria-checked={hung}
-                onClick={() => void turn(region, hung ? "resume" : "hang")}
-              >
+              <button type="button" role="switch" aria-checked={hung} onClick={() => turn(region, hung)}>
                 <span class="track" />
                 Hang {region}
               </button>
@@ -75,7 +70,7 @@ function Switches({ regions }: Hangs): VNode {
           ? "Propose a value before you hang a region: the first write of a namespace needs all regions."
           : "Hang a region, and propose under a new id. Synod is not told, and finds out by itself."}
       </p>
-      {error !== null && <Problem error={error} isWrite />}
+      {failure !== null && <FailureNotice of={failure} />}
     </fieldset>
   );
 }

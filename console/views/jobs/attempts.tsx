@@ -56,6 +56,12 @@ export function Attempts({ job }: { readonly job: JobJson | undefined }): VNode 
   if (rows.length + others.length === 0) return null;
   const newestWithStack = history.findLast(({ stack }) => stack !== undefined);
   const dropped = (history[0]?.attempt ?? 1) - 1;
+  // A retry of the job starts the numbers again.
+  const numberOf = (one: Row): VNode | string => {
+    if (one.isUncounted) return <Muted>Not counted</Muted>;
+    const isRetried = one.attempt === 1 && one !== history[0];
+    return `Attempt ${one.attempt}${isRetried ? ", after a retry" : ""}`;
+  };
   const errorOf = (one: Row): VNode => (
     <>
       {one.message !== undefined && <Clipped text={one.message} class="error" />}
@@ -75,10 +81,7 @@ export function Attempts({ job }: { readonly job: JobJson | undefined }): VNode 
           rows={rows}
           idOf={(one) => rows.indexOf(one)}
           columns={[
-            [
-              "Attempt",
-              ({ attempt, isUncounted }) => (isUncounted ? <Muted>Not counted</Muted> : `Attempt ${attempt}`),
-            ],
+            ["Attempt", numberOf],
             ["Error", errorOf, "wide"],
             ["State", stateOf],
             ["Started", startOf],

@@ -12,6 +12,7 @@ import { path, type Name } from "../../state/names.ts";
 import { useJson } from "../../state/resource.ts";
 import { Attempts } from "./attempts.tsx";
 import { cancellationText, restartText } from "./confirmations.ts";
+import { unlessStillIn } from "./expected-state.ts";
 import { WaitingNotice } from "./waiting.tsx";
 
 /** @param progress from 0 to 1. */
@@ -33,6 +34,7 @@ export function JobAction({ job }: { readonly job: Pick<JobJson, "id" | "state" 
         subject={id}
         kind="danger"
         request={request}
+        findChange={unlessStillIn(state, id)}
         question={`Cancel the job ${id}?`}
         done={(json) => cancellationText("job", (json as JobChangedJson).state)}
       />
@@ -44,6 +46,7 @@ export function JobAction({ job }: { readonly job: Pick<JobJson, "id" | "state" 
         label="Retry"
         subject={id}
         request={{ method: "POST", path: path`/jobs/${id}/retry` }}
+        findChange={unlessStillIn(state, id)}
         done={(json) => restartText(json as JobChangedJson, "will run again")}
       />
     );

@@ -24,6 +24,7 @@ function isFailing({ paused, last, lastSkipped }: Listed): boolean {
 }
 
 function stateOf(schedule: Listed): VNode {
+  if (schedule.lacksWorkflow) return <Badge tone="bad">workflow deleted</Badge>;
   if (isFailing(schedule)) return <Badge tone="bad">last start failed</Badge>;
   return schedule.paused ? <State state="paused" /> : <Badge tone="good">active</Badge>;
 }
@@ -50,14 +51,8 @@ function targetOf({ job, run }: Listed): VNode {
 const lastOf = ({ last }: Listed): VNode =>
   last === undefined ? <Muted>never</Muted> : <Time at={Date.parse(last.at)} />;
 
-/** In ms since 1970. The jitter delays each planned time by `offset`. */
-const nextStart = ({ nextAt, offset = 0 }: Pick<Listed, "nextAt" | "offset">): number | undefined =>
-  nextAt === undefined ? undefined : Date.parse(nextAt) + offset * 1000;
-
-function nextOf(schedule: Listed): VNode {
-  const at = nextStart(schedule);
-  return at === undefined ? <Muted>none</Muted> : <Time at={at} />;
-}
+const nextOf = ({ nextStartAt }: Listed): VNode =>
+  nextStartAt === undefined ? <Muted>none</Muted> : <Time at={Date.parse(nextStartAt)} />;
 
 const stacked = (...lines: readonly (VNode | string)[]): VNode => (
   <div class="stack">
@@ -76,8 +71,8 @@ export function Schedules(): VNode {
         list={list}
         empty={<Empty>This namespace has no schedules.</Empty>}
         idOf={({ schedule }) => schedule}
-        troubles={[isFailing, ({ paused }) => paused]}
-        textOf={({ schedule, job, run, cron, zone, last, ...rest }) =>
+        troubles={[({ lacksWorkflow }) => lacksWorkflow === true, isFailing, ({ paused }) => paused]}
+        textOf={({ schedule, job, run, cron, zone, last, nextStartAt }) =>
           [
             schedule,
             job?.queue,
@@ -85,7 +80,7 @@ export function Schedules(): VNode {
             cron,
             zone,
             last && timeForms(Date.parse(last.at)),
-            timeForms(nextStart(rest)),
+            nextStartAt && timeForms(Date.parse(nextStartAt)),
           ].join(" ")
         }
         columns={[
@@ -120,6 +115,13 @@ export function Schedule({ name }: { readonly name: Name }): VNode {
   );
   return (
     <View title={name} above={[["Schedules", linkTo("schedules")]]} source={schedule} tools={tools}>
+      {data?.lacksWorkflow && (
+        <p class="notice bad">
+          <Icon name="bad" />
+          This schedule starts nothing, because its workflow was deleted. Create the workflow again, or delete the
+          schedule.
+        </p>
+      )}
       {data?.warning !== undefined && (
         <p class="notice warn">
           <Icon name="warn" />
@@ -140,6 +142,7 @@ export function Schedule({ name }: { readonly name: Name }): VNode {
                 Started: countText(json.started),
                 Skipped: `${countText(json.skipped)}${json.lastSkipped === undefined ? "" : `, last: ${json.lastSkipped.reason}`}`,
                 "Last start": lastOf(json),
+                "Next start": nextOf(json),
                 Latest: json.last && (
                   <Code of={json.last.id} href={linkTo(json.job === undefined ? "runs" : "jobs", json.last.id)} />
                 ),
@@ -149,7 +152,14 @@ export function Schedule({ name }: { readonly name: Name }): VNode {
         </Loaded>
       </Panel>
       {data !== undefined && data.next.length > 0 && (
-        <Panel title="Planned times">
+        <Panel
+          title="Planned times"
+          tools={
+            data.offset !== undefined && (
+              <Muted>The jitter delays each start by {exactDurationText(Math.round(data.offset))}</Muted>
+            )
+          }
+        >
           <Table
             caption="Planned times"
             rows={data.next}

@@ -9,6 +9,7 @@ import { commandIn, relativeText, timeText } from "../../state/format.ts";
 import { path } from "../../state/names.ts";
 import { settings } from "../../state/settings.ts";
 import { restartText } from "./confirmations.ts";
+import { unlessStillIn } from "./expected-state.ts";
 
 interface Props {
   readonly of: WaitingJson | undefined;
@@ -62,6 +63,7 @@ export function WaitingNotice({ of, tools }: Props & { readonly tools?: Componen
             label="Try now"
             subject={job}
             request={{ method: "POST", path: path`/jobs/${job}/retry` }}
+            findChange={unlessStillIn("waiting", job)}
             done={(json) => restartText(json as JobChangedJson, "is ready")}
           />
         )}
@@ -70,6 +72,7 @@ export function WaitingNotice({ of, tools }: Props & { readonly tools?: Componen
             label="Run now"
             subject={job}
             request={{ method: "POST", path: path`/jobs/${job}/promote` }}
+            findChange={unlessStillIn("waiting", job)}
             question={`Run the job ${job} now?`}
             done={(json) => restartText(json as JobChangedJson, "starts as soon as it can")}
           />

@@ -6,16 +6,16 @@ import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { invalid, type SynodError } from "../../../src/client/error.ts";
 import { visibleLines } from "../../../src/support/text/visible.ts";
-import { announce } from "../../parts/announcer.tsx";
 import { Clipped } from "../../parts/clipped.tsx";
 import { Form } from "../../parts/controls.tsx";
+import { FailureNotice, useWriter } from "../../parts/outcomes.tsx";
 import { Empty } from "../../parts/panel.tsx";
 import { Problem } from "../../parts/problem.tsx";
 import { shownBytes, Value } from "../../parts/value.tsx";
-import { failureOf, mayRepeat, write } from "../../state/api.ts";
 import { useDraft } from "../../state/drafts.ts";
 import { bytesOfHex, bytesText, hexText, indented, plainText } from "../../state/format.ts";
 import type { Name } from "../../state/names.ts";
+import { mayRepeat } from "../../state/writes.ts";
 import { putRequest, readKey, type Stored } from "./entry.ts";
 
 /** The API's limit. A larger file is refused before it is read. */
@@ -33,14 +33,15 @@ function draftOf(bytes: Uint8Array): Draft {
   return { form: "text", text: text.replaceAll("\r", ""), lineEnd: text.includes("\r") ? "\r\n" : "\n" };
 }
 
-/** @throws {SynodError} */
-function bytesOf(draft: Draft): Uint8Array {
+/** @returns null if the digits are not hexadecimal pairs. */
+function bytesOf(draft: Draft): Uint8Array | null {
   if (draft.form === "large") return draft.bytes;
-  if (draft.form === "text") return new TextEncoder().encode(draft.text.replaceAll("\n", draft.lineEnd));
-  const bytes = bytesOfHex(draft.text);
-  if (bytes === null) throw invalid("the value must have two hexadecimal digits for each byte");
-  return bytes;
+  if (draft.form === "hex") return bytesOfHex(draft.text);
+  return new TextEncoder().encode(draft.text.replaceAll("\n", draft.lineEnd));
 }
+
+/** The key is no longer as the user has seen it. A key goes with its lease. */
+const conflictCodes: readonly string[] = ["precondition-failed", "lease-not-found"];
 
 const looksLikeJson = (draft: Draft): boolean => draft.form === "text" && /^\s*[{[]/.test(draft.text);
 
@@ -69,34 +70,29 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
   useLayoutEffect(() => {
     if (name.encoded !== (edit ?? first).name.encoded) setDraft(draft);
   }, [name.encoded]);
-  const [error, setError] = useState<SynodError | null>(null);
+  const { isSending, failure, submit } = useWriter();
+  const error = failure?.error;
+  const [mistake, setMistake] = useState<SynodError | null>(null);
   const [found, setFound] = useState<{ readonly key: string; readonly other: Stored | null } | null>(null);
-  const [isSending, setSending] = useState(false);
   const fields = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => fields.current?.querySelector<HTMLElement>("input, textarea")?.focus(), [found]);
   const conflict = found?.key === name.encoded ? found : null;
 
-  /** False if the user has left this view before the response arrived, perhaps for another namespace. */
-  const isShown = (): boolean => fields.current !== null;
-
   async function save(seen: Stored | null): Promise<void> {
-    if (isSending) return;
-    setSending(true);
-    try {
-      await write(putRequest(name, bytesOf(draft), seen), error);
+    const bytes = bytesOf(draft);
+    setMistake(bytes === null ? invalid("the value must have two hexadecimal digits for each byte") : null);
+    if (bytes === null) return;
+    const request = putRequest(name, bytes, seen);
+    const sent = await submit({ label: "Save", subject: name.text, request, done: "The value is saved" });
+    if (sent === null) return;
+    if (!("failure" in sent)) {
       setEdit(undefined);
-      announce(`${name.text}: The value is saved`);
-      if (isShown()) saved();
-    } catch (thrown) {
-      const failure = failureOf(thrown);
-      if (!isShown()) return announce(`Saving ${name.text} failed: ${failure.message}`);
-      setError(failure.status === 401 ? null : failure);
+      if (sent.isShown) saved();
+    } else if (sent.isShown && conflictCodes.includes(sent.failure.error.code)) {
       // If this read fails, the next save meets the same conflict.
-      const other =
-        failure.status === 412 ? await readKey(name, new AbortController().signal).catch(() => undefined) : undefined;
+      const other = await readKey(name, new AbortController().signal).catch(() => undefined);
       if (other !== undefined) setFound({ key: name.encoded, other });
     }
-    setSending(false);
   }
 
   async function load(input: HTMLInputElement): Promise<void> {
@@ -105,12 +101,12 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
     input.value = "";
     if (file === undefined) return;
     if (file.size > maxValueBytes) {
-      return setError(
+      return setMistake(
         invalid(`the file "${file.name}" is larger than the ${bytesText(maxValueBytes)} that a value may have`),
       );
     }
     setDraft(draftOf(new Uint8Array(await file.arrayBuffer())));
-    setError(null);
+    setMistake(null);
   }
 
   function discard(): void {
@@ -123,7 +119,8 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
     <Form class="form" submit={() => void save(over)}>
       <div ref={fields} class="fields">
         {children}
-        {error !== null && <Problem error={error} isWrite />}
+        {mistake !== null && <Problem error={mistake} isWrite />}
+        {failure !== null && <FailureNotice of={failure} />}
         <div class="sides">
           {draft.form === "large" ? (
             <p>
@@ -182,7 +179,7 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
             aria-disabled={isSending}
             onClick={() => void save(conflict.other)}
           >
-            {mayRepeat(error) ? "Retry" : "Save over it"}
+            {mayRepeat(error) ? "Retry" : conflict.other === null ? "Create it again" : "Save over it"}
           </button>
         )}
       </div>
@@ -200,6 +197,12 @@ interface OtherProps {
 const Other = ({ title, name, stored }: OtherProps): VNode => (
   <div class="other">
     <h3>{stored === null ? title : `${title}, at revision ${stored.modRevision}`}</h3>
-    {stored === null ? <Empty>The key was deleted.</Empty> : <Value bytes={stored.bytes} name={name.text} />}
+    {stored === null ? (
+      <Empty>
+        The key was deleted, or has expired. If you create it again, it is permanent: it has no ttl and no lease.
+      </Empty>
+    ) : (
+      <Value bytes={stored.bytes} name={name.text} />
+    )}
   </div>
 );

@@ -9,20 +9,30 @@ export interface Stored extends EntryJson {
 }
 
 /** Reads with a transaction, because `GET /kv/{key}` returns neither the version nor the create revision. */
-async function read(key: Name, keysOnly: boolean, signal: AbortSignal): Promise<EntryJson | undefined> {
+async function read(
+  key: Name,
+  options: { keysOnly: boolean; revision?: number },
+  signal: AbortSignal,
+): Promise<EntryJson | undefined> {
   // oxlint-disable-next-line unicorn/no-thenable -- the name of a transaction's branch
-  const body = jsonBody({ then: [{ get: { ...keyFields(key.bytes), keysOnly, limit: 1 } }] });
+  const body = jsonBody({ then: [{ get: { ...keyFields(key.bytes), ...options, limit: 1 } }] });
   const [result] = (await send<TxnResponseJson>({ method: "POST", path: "/txn", ...body, isRead: true }, signal))
     .results;
   return result !== undefined && "get" in result ? result.get.keys?.[0] : undefined;
 }
 
+const withBytes = (entry: EntryJson | undefined): Stored | null =>
+  entry === undefined ? null : { ...entry, bytes: decodeValue(entry.value ?? "", entry.encoding) };
+
 /** Fetches the value only if it has changed. @returns null if the key does not exist. */
 export async function readKey(key: Name, signal: AbortSignal, known?: Stored | null): Promise<Stored | null> {
-  if (known && (await read(key, true, signal))?.modRevision === known.modRevision) return known;
-  const entry = await read(key, false, signal);
-  return entry === undefined ? null : { ...entry, bytes: decodeValue(entry.value ?? "", entry.encoding) };
+  if (known && (await read(key, { keysOnly: true }, signal))?.modRevision === known.modRevision) return known;
+  return withBytes(await read(key, { keysOnly: false }, signal));
 }
+
+/** @returns null if the key did not exist at the revision. */
+export const readKeyAt = async (key: Name, revision: number, signal: AbortSignal): Promise<Stored | null> =>
+  withBytes(await read(key, { keysOnly: false, revision }, signal));
 
 /**
  * A put that succeeds only if the key is unchanged. It keeps the key's ttl or lease, which a put would otherwise remove.

@@ -17,7 +17,7 @@ import { useResource } from "../../state/resource.ts";
 import { authorColumn } from "./author.tsx";
 import { changesOf } from "./changes.ts";
 import { differenceOf } from "./difference.ts";
-import { putRequest, type Stored } from "./entry.ts";
+import { putRequest, readKeyAt, type Stored } from "./entry.ts";
 
 interface Version {
   readonly revision: number;
@@ -91,8 +91,8 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
   );
   const { versions: all = [], wanted = count } = history.data ?? {};
   const versions = all.slice(0, wanted);
-  const at = versions.findIndex(({ revision }) => String(revision) === parameter("at").text);
-  const [chosen, before] = at < 0 ? [] : [all[at], all[at + 1]];
+  const chosen = parameter("at").text;
+  const at = versions.findIndex(({ revision }) => String(revision) === chosen);
   const revisionCell = ({ revision, bytes }: Version): VNode => (
     <span class="named">
       <Code of={String(revision)} href={bytes === null ? undefined : linkWith({ at: revision })} />
@@ -112,16 +112,8 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
     );
   return (
     <>
-      {chosen?.bytes && (
-        <Panel
-          title={`Revision ${chosen.revision}`}
-          tools={<a href={linkWith({ at: null })}>Close</a>}
-          isOpened
-          key={chosen.revision}
-        >
-          <Difference before={before} after={chosen.bytes} />
-          <Value bytes={chosen.bytes} name={name.text} />
-        </Panel>
+      {/^\d+$/.test(chosen) && (
+        <Revision key={chosen} name={name} revision={Number(chosen)} before={at < 0 ? undefined : all[at + 1]} />
       )}
       <Panel title="History">
         <Loaded from={history}>
@@ -157,6 +149,31 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
         )}
       </Panel>
     </>
+  );
+}
+
+interface RevisionProps {
+  readonly name: Name;
+  readonly revision: number;
+  /** The version before it, if the history has loaded that. */
+  readonly before: Version | undefined;
+}
+
+/** Reads the value itself, because a link may name a revision that the history has not loaded. */
+function Revision({ name, revision, before }: RevisionProps): VNode {
+  const version = useResource("version", async (signal) => readKeyAt(name, revision, signal), Infinity);
+  return (
+    <Panel title={`Revision ${revision}`} tools={<a href={linkWith({ at: null })}>Close</a>} isOpened>
+      <Loaded from={version}>
+        {(stored) =>
+          stored === null ? (
+            <Empty>The key did not exist at this revision.</Empty>
+          ) : (
+            [<Difference before={before} after={stored.bytes} />, <Value bytes={stored.bytes} name={name.text} />]
+          )
+        }
+      </Loaded>
+    </Panel>
   );
 }
 

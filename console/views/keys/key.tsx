@@ -7,10 +7,11 @@ import { Copy, OuterSpaces } from "../../parts/controls.tsx";
 import { Code, Time } from "../../parts/inline.tsx";
 import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
 import { Value } from "../../parts/value.tsx";
-import { focusTitle, View } from "../../parts/view.tsx";
+import { View } from "../../parts/view.tsx";
 import { useRefusal } from "../../state/access.ts";
 import { go, linkTo } from "../../state/address.ts";
 import { useDraft } from "../../state/drafts.ts";
+import { focusTitle } from "../../state/focus.ts";
 import { bytesText } from "../../state/format.ts";
 import { nameInAddress, nameOf, type Name } from "../../state/names.ts";
 import { useResource } from "../../state/resource.ts";
@@ -66,7 +67,7 @@ export function Key({ name }: { readonly name: Name }): VNode {
     <View title={name} above={foldersAbove(name)} source={key} tools={tools}>
       <Panel
         title="Value"
-        tools={stored && editing === null && isCounter(stored.bytes) && <AddToCounter name={name} />}
+        tools={stored && editing === null && isCounter(stored.bytes) && <AddToCounter name={name} stored={stored} />}
       >
         <Loaded from={key}>
           {(entry) =>

@@ -175,7 +175,7 @@ export function Watch(): VNode {
         }
         idOf={({ id }) => id}
         textOf={({ key, preview, revision, receivedAt }) =>
-          key === null ? filter : `${key.text} ${preview ?? ""} ${revision} ${timeForms(receivedAt)}`
+          key === null ? filter : `${key.text} ${preview ?? "deleted"} ${revision} ${timeForms(receivedAt)}`
         }
         columns={[
           [

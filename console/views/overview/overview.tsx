@@ -14,13 +14,14 @@ import { parameter } from "../../state/address.ts";
 import { durationText, plural, storageText } from "../../state/format.ts";
 import { localState, noteMajority } from "../../state/local-state.ts";
 import { queryOf } from "../../state/names.ts";
-import { useJson } from "../../state/resource.ts";
+import { useIsStale, useJson } from "../../state/resource.ts";
 import { Proposal } from "../decisions/proposal.tsx";
 import { Attention } from "./attention.tsx";
 import { Clocks } from "./clocks.tsx";
 import { headlineOf, regionsOf, summaryOf, type Region } from "./health.ts";
 
 const unreadable = { tone: "bad", text: "The status of Synod cannot be read" } as const;
+const outdated = { tone: "warn", text: "The present state is unknown, because there is no recent answer" } as const;
 
 export function Overview(): VNode {
   const status = useJson<StatusJson>("/status", 2_000);
@@ -36,6 +37,9 @@ export function Overview(): VNode {
     hasFailed ? unreadable : regions,
     attention.error === undefined ? attention.data : undefined,
   );
+  const isStale = [useIsStale(source), useIsStale(attention)].includes(true);
+  // Known trouble stays in the headline.
+  const isOutdated = isStale && attention.error === undefined && ["good", "idle"].includes(headline.tone);
   useAnnounced(attention.data === undefined ? null : headline.text);
   useEffect(() => noteSource(attention.data), [attention.data]);
   // The welcome stays after the first proposal, because it shows the result.
@@ -47,7 +51,11 @@ export function Overview(): VNode {
     <View title="Overview" about={about} source={source}>
       {wasEmpty.current && <Welcome />}
       {attention.data !== undefined || headline.tone === "bad" ? (
-        <Attention headline={headline} regions={regions?.text} attention={attention.data} />
+        <Attention
+          headline={isOutdated ? outdated : headline}
+          regions={isOutdated ? undefined : regions?.text}
+          attention={attention.data}
+        />
       ) : (
         attention.error === undefined && <p class="empty loading">Loading…</p>
       )}

@@ -1,33 +1,17 @@
-/** The form for a new API token, and the dialog that shows a secret once. */
+/** The form for a new API token. */
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { isUnnamed, kinds, verbs, type Kind, type Verb } from "../../../src/tokens/rules.ts";
 import { invalid, type SynodError } from "../../../src/client/error.ts";
-import type { TokenJson } from "../../../src/client/json-types.ts";
-import { Copy, Dialog, Form, OuterSpaces } from "../../parts/controls.tsx";
+import { Form, OuterSpaces } from "../../parts/controls.tsx";
+import { Code } from "../../parts/inline.tsx";
+import { FailureNotice, useWriter } from "../../parts/outcomes.tsx";
 import { Panel } from "../../parts/panel.tsx";
 import { Problem } from "../../parts/problem.tsx";
-import { Block } from "../../parts/value.tsx";
 import { View } from "../../parts/view.tsx";
 import { address, go, linkTo } from "../../state/address.ts";
-import { failureOf, jsonBody, write } from "../../state/api.ts";
+import { jsonBody } from "../../state/api.ts";
 import { useDraft } from "../../state/drafts.ts";
-
-/** The response to creating or rotating a token. */
-export type WithSecret = TokenJson & { readonly secret: string };
-
-export const SecretDialog = ({ secret, close }: { readonly secret: string; readonly close: () => void }): VNode => (
-  <Dialog title="The secret" close={close}>
-    <p>Copy it now. Synod stores only its hash, and cannot show it again.</p>
-    <Block text={secret} />
-    <div class="buttons">
-      <Copy label="Copy" text={() => secret} />
-      <button class="primary" onClick={close}>
-        Done
-      </button>
-    </div>
-  </Dialog>
-);
 
 interface Draft {
   readonly ns: string;
@@ -47,34 +31,44 @@ const dayMs = 86_400_000;
 /** The manual and `synod token` end a prefix with `*`. */
 const prefixIn = (text: string): string => text.replace(/\*$/, "");
 
+/** A request whose response was lost has created a token, and nobody has its secret. */
+const adviceFor = (name: string, { code, outcome }: SynodError): VNode | false =>
+  (code === "token-exists" || outcome === "unknown") && (
+    <>
+      If {code === "token-exists" ? "your earlier" : "this"} request has created it, its secret is lost. To get a new
+      one, open <Code of={name} href={linkTo("tokens", name)} />, and click Rotate.
+    </>
+  );
+
 export function NewToken(): VNode {
   const first: Draft = { ns: address.value.namespace, on: "keys", prefix: "", may: ["read"] };
   const [typed = { name: "", days: "", drafts: [first] }, setTyped] = useDraft<Typed>();
   const { name, days, drafts } = typed;
   const setDrafts = (next: readonly Draft[]): void => setTyped({ ...typed, drafts: next });
-  const [error, setError] = useState<SynodError | null>(null);
-  const [created, setCreated] = useState<WithSecret | null>(null);
-  const [isSending, setSending] = useState(false);
+  const [mistake, setMistake] = useState<SynodError | null>(null);
+  const { isSending, failure, submit } = useWriter();
 
   async function create(): Promise<void> {
-    if (isSending) return;
     const empty = drafts.findIndex(({ may }) => may.length === 0);
-    if (empty >= 0) return setError(invalid(`rule ${empty + 1} allows nothing: tick at least one of its boxes`));
-    setSending(true);
+    setMistake(empty < 0 ? null : invalid(`rule ${empty + 1} allows nothing: tick at least one of its boxes`));
+    if (empty >= 0) return;
     const rules = drafts.map(({ prefix: text, ...rule }) => {
       const prefix = prefixIn(text);
       return prefix === "" || isUnnamed(rule.on) ? rule : { ...rule, prefix };
     });
     const expiry = days !== "" && { expires: Date.now() + Number(days) * dayMs };
     const body = jsonBody({ name, rules, ...expiry });
-    await write<WithSecret>({ method: "POST", path: "/tokens", ...body, isUnkeyed: true }).then(
-      (token) => {
-        setCreated(token);
-        setTyped(undefined);
-      },
-      (thrown: unknown) => setError(failureOf(thrown)),
-    );
-    setSending(false);
+    const sent = await submit({
+      label: "Create",
+      subject: name,
+      request: { method: "POST", path: "/tokens", ...body, isUnkeyed: true },
+      done: "The token is created",
+      returnsSecret: true,
+      adviceFor: (error) => adviceFor(name, error),
+    });
+    if (sent === null || "failure" in sent) return;
+    setTyped(undefined);
+    if (sent.isShown) go(linkTo("tokens", name));
   }
 
   return (
@@ -84,7 +78,6 @@ export function NewToken(): VNode {
       about="A token may do only what one of its rules allows"
       source={null}
     >
-      {created !== null && <SecretDialog secret={created.secret} close={() => go(linkTo("tokens", created.name))} />}
       <Panel title="Name and rules">
         <Form class="form" submit={() => void create()}>
           <div class="inputs">
@@ -120,7 +113,8 @@ export function NewToken(): VNode {
               )}
             </fieldset>
           ))}
-          {error !== null && created === null && <Problem error={error} isWrite />}
+          {mistake !== null && <Problem error={mistake} isWrite />}
+          {failure !== null && <FailureNotice of={failure} />}
           <div class="buttons">
             <button type="button" class="first" onClick={() => setDrafts([...drafts, first])}>
               Add a rule

@@ -81,7 +81,7 @@ it("leads from a critical instance to the output of its check, on a phone too", 
   await sees("1 item needs attention");
   expect(await sidewaysPixels(page)).toBe(0);
   expect(await page.locator(".attention code").innerText()).toMatch(/^synod services --health critical payments /);
-  await page.getByRole("link", { name: "Critical service: payments" }).click();
+  await page.getByRole("link", { name: "Unhealthy service: payments" }).click();
   await sees(/payments-1.*critical.*all connections are in use/s);
   await confirm("Start maintenance");
   await show("");

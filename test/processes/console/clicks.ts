@@ -21,8 +21,10 @@ test("the list of the buttons that write is complete", () => {
     (text.match(/"[^"]*"/g) ?? [text]).map((label) => `${file} ${label}`),
   );
   expect(labels.toSorted()).toEqual(actions?.map(({ file, label }) => `views/${file} "${label}"`).toSorted());
-  const writers = new Set(["parts/action.tsx", "state/api.ts", ...(forms ?? []).map(({ file }) => `views/${file}`)]);
-  expect(filesWith(/\bwrite(<\w+>)?\(/g).toSorted()).toEqual([...writers].toSorted());
+  const writers = new Set(["parts/outcomes.tsx", ...(forms ?? []).map(({ file }) => `views/${file}`)]);
+  expect(filesWith(/\buseWriter\(/g).toSorted()).toEqual([...writers].toSorted());
+  expect(new Set(filesWith(/\battempt\(/g))).toEqual(new Set(["parts/action.tsx", "parts/outcomes.tsx"]));
+  expect(filesWith(/\bwrite\(/g).toSorted()).toEqual(["parts/outcomes.tsx", "state/writes.ts"]);
   // These two only read with a `POST`.
   const posters = filesWith(/\bsend(<.*>)?\(\s*\{\s*method: (?!"GET")/g);
   expect(posters.toSorted()).toEqual(["state/access.ts", "views/keys/entry.ts"]);

@@ -36,7 +36,9 @@ it("confirms no cancellation of a job that still runs, or that has ended meanwhi
   await show(`jobs/${ending?.id}`);
   await button("Pause").click();
   await ask("POST", "/attempts", { attempts: [{ id: ending?.id, token: ending?.token, done: 1 }] });
-  await confirm("Cancel job");
+  await button("Cancel job").click();
+  await button("Cancel job", fixture.page.getByRole("dialog")).click();
+  await button("Cancel job anyway").click();
   await expect.poll(announced).toContain("Nothing was cancelled: the job is done");
 });
 

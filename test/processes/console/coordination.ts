@@ -104,7 +104,7 @@ it("counts instances by health, and starts and ends a maintenance", async () => 
   }
   const healthy = async (): Promise<number> => (await ask<LookupJson>("GET", "/services/web")).instances.length;
   await show("services");
-  expect(await rows.locator(".number").allInnerTexts()).toEqual(["1", "2", "3"]);
+  expect(await rows.locator(".number").allInnerTexts()).toEqual(["1", "2", "3", "0"]);
   await show("services/web");
   expect(await rows.count()).toBe(6);
   expect(await rows.first().innerText()).toContain("[2001:db8::1]:80");

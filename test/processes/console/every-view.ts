@@ -1,29 +1,7 @@
 /** What must hold in every view, with the data of the demo. */
 import { expect } from "vitest";
-import { fillDemo } from "../../../src/cli/demo/fill.ts";
-import type { JobPageJson, LeasePageJson, RunPageJson } from "../../../src/client/json-types.ts";
-import { createFixture, it, sidewaysPixels, undoAfterTest, violationsOf, type Fixture } from "./fixture.ts";
-
-/** These show no data of the server. */
-const forms = ["new-key", "new-token", "no-such-view"];
-
-async function demoViews({ synod, ask, namespace }: Fixture): Promise<readonly string[]> {
-  const demo = new AbortController();
-  undoAfterTest(() => demo.abort());
-  await fillDemo(synod, demo.signal);
-  await ask("POST", "/tokens", { name: namespace, rules: [{ ns: "*", on: "keys", prefix: "a/", may: ["read"] }] });
-  const [job] = (await ask<JobPageJson>("GET", "/queues/emails/jobs?state=dead")).jobs;
-  const [run] = (await ask<RunPageJson>("GET", "/workflows/fulfil-order/runs")).runs;
-  const [lease] = (await ask<LeasePageJson>("GET", "/leases")).leases;
-  const key = await synod.get("features/new-checkout");
-  return [
-    ...["", "keys", `keys/features%2Fnew-checkout?at=${key?.revision}`, "watch", "leases", `leases/${lease?.id}`],
-    ...["locks", "locks/deploy-production", "elections", "elections/scheduler", "decisions/order-1000%2Foutcome"],
-    ...["services", "services/payments", "queues", "queues/emails", `jobs/${job?.id}`, "jobs/emails:1-0"],
-    ...["workflows", "workflows/fulfil-order", `runs/${run?.id}`, "schedules", "schedules/nightly-report"],
-    ...["tokens", `tokens/${namespace}`, "limits", "decisions", "api", "api/listKeys", ...forms],
-  ];
-}
+import { demoViews, forms } from "./demo-views.ts";
+import { createFixture, it, sidewaysPixels, violationsOf } from "./fixture.ts";
 
 // One walk checks four properties, because loading the views takes most of its time.
 it("each view only reads, dates its data, obeys the policy, and is accessible", { timeout: 900_000 }, async () => {
@@ -37,7 +15,7 @@ it("each view only reads, dates its data, obeys the policy, and is accessible", 
   for (const view of views) {
     await show(view);
     expect.soft(await page.locator(".problem.bad").allInnerTexts(), view).toEqual([]);
-    if (view === "") await fixture.sees(/Dead jobs: emails.*Stalled queue: thumbnails.*Critical service: payments/s);
+    if (view === "") await fixture.sees(/Dead jobs: emails.*Stalled queue: thumbnails.*Unhealthy service: payments/s);
     if (view === "watch") await fixture.rows.first().waitFor();
     if (!forms.includes(view)) {
       const time = page.locator(".freshness time");

@@ -4,7 +4,7 @@ import { describe, expect } from "vitest";
 import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
 import { announcements, createFixture, guardedPrefix, it, undoAfterTest, useBrowser, type Fixture } from "./fixture.ts";
-import { doubleClick, loseNext, writesOf } from "./pointer.ts";
+import { doubleClick, holdNext, loseNext, writesOf } from "./pointer.ts";
 import { writingButtons, type WritingButton } from "./writing-buttons.ts";
 
 useBrowser();
@@ -77,6 +77,35 @@ describe.for(writingButtons)("$label in $file", (one) => {
     expect(retried).toBe(lost);
     expect(closed).not.toBe(lost);
   });
+
+  it.for(["leaving", "Cancel"])("keeps an unknown outcome if its response is lost after %s", async (exit) => {
+    const { fixture, subject, first, dialog, announced } = await prepared(one);
+    const { page, button, show } = fixture;
+    const { applied, end } = await holdNext(fixture);
+    await first.click();
+    await one.fill?.(fixture);
+    if (one.kind === "dialog") await button(one.label, dialog).click();
+    await applied;
+    // A direct button, a switch and the proposal have nothing to cancel.
+    const cancel = one.kind === "dialog" ? button("Close") : page.locator("form").getByText("Cancel", { exact: true });
+    if (exit === "leaving") await show("elections?ns=unused");
+    else if ((await cancel.count()) > 0) await cancel.click();
+    end("lost");
+
+    const unknown = page.locator(".problem", { hasText: "may or may not have been applied" });
+    await unknown.waitFor();
+    await show("watch?ns=other");
+    const notice = unknown.filter({ hasText: subject });
+    await notice.waitFor();
+    expect([await unknown.count(), await notice.innerText()]).toEqual([
+      1,
+      expect.not.stringMatching(/unused|other\b.*namespace/),
+    ]);
+    expect(await announced()).not.toMatch(/failed|was not applied/);
+    await button("Close", notice).click();
+    await unknown.waitFor({ state: "detached" });
+    expect(writesOf(fixture)).toHaveLength(1);
+  });
 });
 
 it("replaces a secret whose response was lost, and keeps the one in use", async () => {
@@ -99,7 +128,7 @@ it("replaces a secret whose response was lost, and keeps the one in use", async 
   await dialog.getByRole("combobox").selectOption("3600");
   await dialog.getByLabel("Replace the newer").check();
   await button("Rotate", dialog).click();
-  await button("Done").waitFor();
+  await button("I have saved it").waitFor();
   const self = await fetch(`${url}${guardedPrefix}/tokens/self`, { headers: { authorization: `Bearer ${secret}` } });
   expect(self.status).toBe(200);
 });

@@ -28,7 +28,7 @@ it("stays where the user has gone when a save ends late, and tells its outcome",
   const { synod, page, show, button } = fixture;
   await show("decisions");
   const announced = await announcements(fixture);
-  for (const outcome of ["The value is saved", "Saving a failed"]) {
+  for (const outcome of ["The value is saved", "a: Save was not applied"]) {
     await show("new-key/a");
     await page.locator("textarea").fill(outcome);
     const release = await holdRequests(fixture, "PUT");

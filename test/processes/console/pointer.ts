@@ -39,3 +39,20 @@ export async function loseNext({ page }: Fixture, what: "request" | "response"):
     return route.abort();
   });
 }
+
+/**
+ * Lets Synod apply the next write, and holds its response back.
+ * @returns `applied` resolves when Synod has responded. `end` loses the response, or delivers it.
+ */
+export async function holdNext({ page }: Fixture) {
+  const [applied, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<"lost" | "delivered">()];
+  let isHeld = false;
+  await page.route("**/*", async (route) => {
+    if (isHeld || !isWrite(route.request())) return route.fallback();
+    isHeld = true;
+    const response = await route.fetch();
+    applied.resolve();
+    return (await ended.promise) === "lost" ? route.abort() : route.fulfill({ response });
+  });
+  return { applied: applied.promise, end: ended.resolve };
+}

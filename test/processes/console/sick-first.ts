@@ -81,7 +81,7 @@ it("lists schedules that fail to start first, and then paused ones", async () =>
   await ask("PUT", "/schedules/c", { every: 1, run: { workflow: "gone" } });
   await ask("DELETE", "/workflows/gone");
   await expectOrder(fixture, "schedules", ["c", "b", "a"]);
-  expect(await rows.first().innerText()).toContain("last start failed");
+  expect(await rows.first().innerText()).toContain("workflow deleted");
 
   await ask("PUT", "/workflows/gone", workflow);
   await expectOrder(fixture, "schedules", ["b", "a", "c"]);

@@ -2,7 +2,7 @@
 import type { Page } from "playwright-core";
 import { expect } from "vitest";
 import { createFixture, it, rootToken, type Fixture } from "./fixture.ts";
-import { guardOrigin, signIn } from "./tokens.ts";
+import { guardOrigin, signIn } from "./signing-in.ts";
 
 export const named = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 const showsKey = async (page: Page): Promise<void> =>

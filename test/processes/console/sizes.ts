@@ -85,7 +85,7 @@ it("does not take the 10,000 listed keys of a lease for all of them", async () =
     await ask("POST", "/batch", { operations: puts });
   }
   await show("leases/7");
-  await sees("The first 10,000 keys 500 on this page");
+  await sees("The first 10,000 keys 10,000");
   await button("Revoke").click();
   expect(await page.getByRole("dialog").innerText()).toContain("(at least 10,000 at present)");
 });
@@ -103,7 +103,7 @@ it("has a row for each of 300 services that the heading counts", async () => {
   await show("services");
   expect(await page.locator("h2 .count").innerText()).toBe("300");
   expect(await rows.filter({ visible: true }).count()).toBe(300);
-  expect(await rows.last().locator(".number").allInnerTexts()).toEqual(["1", "0", "0"]);
+  expect(await rows.last().locator(".number").allInnerTexts()).toEqual(["1", "0", "0", "0"]);
 });
 
 it("keeps 16 long outputs of checks apart on a phone", async () => {

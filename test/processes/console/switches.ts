@@ -4,7 +4,7 @@ import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
 import { createFixture, it, rootToken, setHidden, sidewaysPixels, undoAfterTest, violationsOf } from "./fixture.ts";
 import { propose } from "./proposals.ts";
-import { signIn } from "./tokens.ts";
+import { signIn } from "./signing-in.ts";
 
 it("decides while one region hangs, fails while two hang, and catches up", { timeout: 600_000 }, async () => {
   const server = await startSingle({ dataDir: null, port: 0, ...localWorker });

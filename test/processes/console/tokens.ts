@@ -1,20 +1,7 @@
 /** API tokens, namespaces and path prefixes. */
 import { expect } from "vitest";
-import { createFixture, guardedPrefix, it, loaded, rootToken, violationsOf, type Fixture } from "./fixture.ts";
-
-export async function signIn({ page, button }: Fixture, token: string): Promise<void> {
-  await page.getByLabel("API token").fill(token);
-  await button("Sign in").click();
-}
-
-export async function tokenFor({ namespace, ask }: Fixture, rules: readonly object[]): Promise<string> {
-  const body = { name: namespace, rules: rules.map((rule) => ({ ns: namespace, ...rule })) };
-  return (await ask<{ secret: string }>("POST", "/tokens", body)).secret;
-}
-
-/** Makes Synod demand a token also without a prefix. */
-export const guardOrigin = async ({ context }: Fixture): Promise<void> =>
-  context.setExtraHTTPHeaders({ "x-guarded": "true" });
+import { createFixture, guardedPrefix, it, loaded, rootToken, violationsOf } from "./fixture.ts";
+import { guardOrigin, signIn, tokenFor } from "./signing-in.ts";
 
 it("asks for a token in the middle of an edit, and keeps the view, the text and then the token", async () => {
   const fixture = await createFixture();
@@ -25,17 +12,17 @@ it("asks for a token in the middle of an edit, and keeps the view, the text and 
   await signIn(fixture, await tokenFor(fixture, [{ on: "keys", may: ["read", "write"] }]));
   await button("Edit").click();
   await page.getByRole("textbox").fill("unsaved");
-  await ask("DELETE", `/tokens/${namespace}`);
+  const { secret } = await ask<{ secret: string }>("POST", `/tokens/${namespace}/rotate`, { overlap: 0 });
   await signIn(fixture, "wrong");
   await page.getByRole("alert").waitFor();
   expect(await violationsOf(page)).toEqual([]);
-  await signIn(fixture, ` ${rootToken} `);
+  await signIn(fixture, ` ${secret} `);
   expect(await page.getByRole("textbox", { name: "Value" }).inputValue()).toBe("unsaved");
   await button("Save").click();
   await button("Edit").waitFor();
   await page.reload();
   await sees("unsaved");
-  expect(await page.evaluate(() => JSON.stringify(localStorage))).not.toContain(rootToken);
+  expect(await page.evaluate(() => JSON.stringify(localStorage))).not.toContain(secret);
   await button("Sign out").click();
   await sees("Sign in");
   expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
@@ -74,7 +61,7 @@ it("reads a prefix as the manual writes it, keeps the form, and explains a rule 
   await sees("Rule 1 allows nothing: tick at least one");
   await page.getByLabel("read", { exact: true }).check();
   await button("Create").click();
-  await button("Done").waitFor();
+  await button("I have saved it").waitFor();
   expect(await ask("GET", `/tokens/${namespace}`)).toMatchObject({ rules: [{ prefix: "orders/", may: ["read"] }] });
 });
 
@@ -200,7 +187,7 @@ it("creates a token, shows its secret once, rotates it and revokes it", async ()
     ).status;
   const takeSecret = async (): Promise<string> => {
     const secret = await page.getByRole("dialog").locator("pre").innerText();
-    await button("Done").click();
+    await button("I have saved it").click();
     return secret;
   };
   await show("new-token");

@@ -9,7 +9,7 @@ export interface WritingButton {
   readonly label: string;
   /** Creates the data, and shows the page. @returns the name of the first button's row. */
   readonly prepare: (fixture: Fixture) => Promise<string>;
-  /** `direct` and `dialog` are an `Action`, without and with a question. `form` calls `write` itself. */
+  /** `direct` and `dialog` are an `Action`, without and with a question. `form` has `useWriter`. */
   readonly kind: "direct" | "dialog" | "form";
   /** Fills in the dialog. */
   readonly fill?: (fixture: Fixture) => Promise<unknown>;
@@ -112,8 +112,8 @@ async function filteredQueue(fixture: Fixture): Promise<string> {
 }
 
 export const writingButtons: readonly WritingButton[] = [
-  { file: "services.tsx", label: "End maintenance", kind: "direct", prepare: instances(true) },
-  { file: "services.tsx", label: "Start maintenance", kind: "dialog", prepare: instances(false) },
+  { file: "maintenance.tsx", label: "End maintenance", kind: "direct", prepare: instances(true) },
+  { file: "maintenance.tsx", label: "Start maintenance", kind: "dialog", prepare: instances(false) },
   {
     ...{ file: "edit-instance.tsx", label: "Change", kind: "dialog", prepare: instances(false) },
     fill: async (fixture) => fixture.page.getByLabel("Weight (0").fill("5"),
@@ -156,6 +156,16 @@ export const writingButtons: readonly WritingButton[] = [
     async prepare(fixture) {
       const name = await edit(fixture);
       await fixture.synod.put(name, "theirs");
+      await fixture.button("Save").click();
+      await fixture.sees("Stored now");
+      return name;
+    },
+  },
+  {
+    ...{ file: "keys/editor.tsx", label: "Create it again", kind: "form" },
+    async prepare(fixture) {
+      const name = await edit(fixture);
+      await fixture.synod.delete(name);
       await fixture.button("Save").click();
       await fixture.sees("Stored now");
       return name;

@@ -1,0 +1,76 @@
+/** Sends the console's writes, and finds out their outcomes. `parts/outcomes.tsx` puts these into words. */
+import { SynodError } from "../../src/client/error.ts";
+import { newIdentity } from "../../src/client/transport/identity.ts";
+import { refresh } from "./activity.ts";
+import { address } from "./address.ts";
+import { failureOf, send, type Request } from "./api.ts";
+import { noteWrite } from "./double-click.ts";
+
+/** Reads a path in the namespace of the write. */
+export type Get = <Json>(path: string) => Promise<Json>;
+
+export interface Write {
+  readonly request: Request;
+  /**
+   * For a route that takes no condition. It runs just before the request is sent.
+   * @returns how the stored state differs from what the user has seen, or null.
+   */
+  readonly findChange?: ((get: Get, request: Request) => Promise<string | null>) | undefined;
+  /** For a route that reports a failed condition in a successful response. @returns the reason, or null. */
+  readonly refusalIn?: ((response: unknown) => string | null) | undefined;
+}
+
+/** The request and the idempotency key of each failure that the user may retry. */
+const unsettled = new WeakMap<SynodError, { readonly identity: string; readonly key: string }>();
+
+/** Whether a form offers Retry after this failure of `write`. */
+export const mayRepeat = (error: SynodError | undefined): boolean => error !== undefined && unsettled.has(error);
+
+/** Whether `findChange` has stopped the write. The user may send it anyway. */
+export const foundChange = (error: SynodError | undefined): boolean => error?.details["foundChange"] === true;
+
+const refusal = (message: string, details = {}): SynodError =>
+  new SynodError("precondition-failed", message, { outcome: "not-applied", details });
+
+/** @throws {SynodError} with the outcome `not-applied`. */
+async function checkExpectation({ request, findChange }: Write, namespace: string): Promise<void> {
+  const get: Get = async (path) => send({ method: "GET", path, namespace });
+  const change = await findChange?.(get, request).catch((thrown: unknown) => {
+    throw failureOf(thrown).withOutcome("not-applied");
+  });
+  if (typeof change === "string") throw refusal(change, { foundChange: true });
+}
+
+/**
+ * Sends a write, and then loads the view again.
+ * @param shown the failure that the user sees, and retries. Only then is the idempotency key the same. Once the failure
+ * is closed, someone may have undone the write, and the old key would report a success without an effect.
+ * @throws {SynodError} whose `outcome` covers this attempt and the earlier ones with that key.
+ */
+export async function write(wanted: Write, shown?: SynodError): Promise<unknown> {
+  noteWrite();
+  const request = { namespace: address.value.namespace, ...wanted.request };
+  const identity = JSON.stringify({ ...request, body: String(request.body) });
+  const earlier = shown && unsettled.get(shown);
+  const isRetry = earlier?.identity === identity;
+  const key = isRetry ? earlier.key : newIdentity();
+  const wasUnknown = isRetry && shown?.outcome === "unknown";
+  try {
+    // After an unknown outcome, the change that a check finds may be the user's own.
+    if (!wasUnknown && !foundChange(shown)) await checkExpectation(wanted, request.namespace);
+    const keyed = { ...request, headers: { ...request.headers, "idempotency-key": key } };
+    const response = await send(request.isUnkeyed === true ? request : keyed);
+    const reason = wanted.refusalIn?.(response);
+    if (typeof reason === "string") throw refusal(reason);
+    return response;
+  } catch (thrown) {
+    const failure = failureOf(thrown);
+    // If an earlier attempt may have been applied, the outcome stays unknown. A failed condition is the exception: it is
+    // the stored result for this idempotency key, so it holds for all attempts.
+    const error = wasUnknown && failure.code !== "precondition-failed" ? failure.withOutcome("unknown") : failure;
+    if (error.retryable || error.outcome === "unknown") unsettled.set(error, { identity, key });
+    throw error;
+  } finally {
+    refresh();
+  }
+}

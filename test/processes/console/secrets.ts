@@ -1,0 +1,108 @@
+/** A new secret stays until the user has saved it, and a draft stays with its token. */
+import { expect } from "vitest";
+import { createFixture, it, rootToken, violationsOf, type Fixture } from "./fixture.ts";
+import { holdNext, loseNext } from "./pointer.ts";
+import { guardOrigin, signIn, tokenFor } from "./signing-in.ts";
+
+async function fillNewToken({ page, show, namespace }: Fixture): Promise<void> {
+  await show("new-token");
+  await page.getByLabel("Name", { exact: true }).fill(namespace);
+  await page.getByLabel("Expires after days").fill("7");
+}
+
+it("shows the secret of the user's own rotation over the sign-in form, whatever keys are pressed", async () => {
+  const fixture = await createFixture();
+  const { url, namespace, page, button, sees } = fixture;
+  const dialog = page.getByRole("dialog");
+  await guardOrigin(fixture);
+  await page.goto(`${url}/#/tokens/${namespace}?ns=${namespace}`);
+  await signIn(fixture, await tokenFor(fixture, [{ on: "tokens", may: ["read", "write"] }]));
+  await button("Rotate").click();
+  await dialog.getByRole("combobox").selectOption("0");
+  await button("Rotate", dialog).click();
+  await page.locator(".sign-in").waitFor();
+  for (let presses = 0; presses < 3; presses += 1) await page.keyboard.press("Escape");
+  await dialog.waitFor();
+  expect(await violationsOf(page)).toEqual([]);
+  const secret = await dialog.locator("pre").innerText();
+  await button("I have saved it").click();
+  await signIn(fixture, `Bearer ${secret}`);
+  await sees("Created by");
+});
+
+it("shows the secret of a token that is created after Cancel, and asks before a reload loses it", async () => {
+  const fixture = await createFixture();
+  const { namespace, page, button } = fixture;
+  await fillNewToken(fixture);
+  const { applied, end } = await holdNext(fixture);
+  await button("Create").click();
+  await applied;
+  await page.getByRole("link", { name: "Cancel" }).click();
+  await page.getByRole("heading", { name: "API tokens" }).waitFor();
+  end("delivered");
+  await page
+    .getByRole("dialog")
+    .filter({ hasText: new RegExp(`token ${namespace}.*synod_`, "s") })
+    .waitFor();
+
+  const asksFirst = async (): Promise<boolean> =>
+    page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
+  expect(await asksFirst()).toBe(true);
+  await button("I have saved it").click();
+  expect([await asksFirst(), new URL(page.url()).hash]).toEqual([false, "#/tokens"]);
+});
+
+it("keeps a secret through a sign-out in another tab, and then reloads", async () => {
+  const fixture = await createFixture();
+  const { url, context, page, button } = fixture;
+  await guardOrigin(fixture);
+  await page.goto(url);
+  await signIn(fixture, rootToken);
+  await button("Sign out").waitFor();
+  await fillNewToken(fixture);
+  await button("Create").click();
+  await button("I have saved it").waitFor();
+  const tab = await context.newPage();
+  await tab.goto(url);
+  await tab.getByRole("button", { name: "Sign out" }).click();
+  await page.locator(".sign-in").waitFor();
+  await Promise.all([page.waitForEvent("load"), button("I have saved it").click()]);
+});
+
+it("leads from a repeated Create to a secret that works", async () => {
+  const fixture = await createFixture();
+  const { namespace, page, button, sees } = fixture;
+  await fillNewToken(fixture);
+  await loseNext(fixture, "response");
+  await button("Create").click();
+  await sees("outcome: unknown");
+  await button("Create").click();
+  await sees("A token with this name exists");
+  expect(await page.getByRole("alert").innerText()).not.toMatch(/Nothing was changed|not-applied/);
+  await page.getByRole("alert").getByRole("link", { name: namespace }).click();
+  await button("Rotate").click();
+  await page.getByRole("combobox").selectOption("0");
+  await button("Rotate", page.getByRole("dialog")).click();
+  await button("I have saved it").waitFor();
+});
+
+it("shows no draft of a revoked token to the next one, and signs out on a forbidden page", async () => {
+  const fixture = await createFixture();
+  const { url, namespace, synod, page, button, sees, ask } = fixture;
+  await synod.put("a", "old");
+  await guardOrigin(fixture);
+  await page.goto(`${url}/#/keys/a?ns=${namespace}`);
+  await signIn(fixture, await tokenFor(fixture, [{ on: "keys", may: ["read", "write"] }]));
+  await button("Edit").click();
+  await page.getByRole("textbox").fill("private");
+  await page.goto(`${url}/#/services?ns=${namespace}`);
+  await sees("Not allowed");
+  await ask("DELETE", `/tokens/${namespace}`);
+  await signIn(fixture, "two words");
+  await sees("and no space");
+  await signIn(fixture, rootToken);
+  await sees("No service has an instance");
+  await page.goto(`${url}/#/keys/a?ns=${namespace}`);
+  await button("Edit").click();
+  expect(await page.getByRole("textbox").inputValue()).toBe("old");
+});
