@@ -43,7 +43,7 @@ it("[S11] a target that answers passes before any of 12 that hang has reached it
   const client = new Client(strict, "hanging");
   await register(client, "web", [...Array<string>(12).fill(silent.url), target.url]);
   await expect.poll(async () => client.statusesOf("web")).toContain("passing");
-  expect((await client.checksOf("web")).filter(({ output }) => output === "")).toHaveLength(12);
+  expect((await client.checksOf("web")).filter(({ output }) => output.startsWith("no result yet"))).toHaveLength(12);
 });
 
 it("[S7] a pause that outlasts the timeout of a run does not count against its target", async () => {

@@ -23,7 +23,7 @@ export const renewingRoutes: Readonly<Partial<Record<Subject, readonly string[]>
   locks: ["renewLock", "proclaim"],
   jobs: ["reportAttempts", "reportProgress"],
   services: [
-    ...["registerInstance", "changeInstances", "reportCheck"],
+    ...["registerInstance", "updateInstance", "changeInstances", "reportCheck"],
     ...["pass", "warn", "update"].map((verb) => `PUT /v1/agent/check/${verb}/`),
   ],
 };

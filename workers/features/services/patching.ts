@@ -10,12 +10,12 @@ import { decodeStored } from "../../../src/services/records.ts";
 import { isRejected } from "../../../src/services/validation.ts";
 import type { RequestContext } from "../../context.ts";
 import { invalid } from "../../http/bodies/fields.ts";
-import { isUnconfirmed, requirePermissions, unconfirmedRefusal } from "../../http/permissions/permit.ts";
+import { isUnconfirmed, may, requirePermissions, unconfirmedRefusal } from "../../http/permissions/permit.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { changeByReads, onlyResult, type Author, type Done } from "./changes.ts";
 import { allowedIn } from "./checkers.ts";
 import { isTakenOver, onlyIfOwn, ownedBy, takenOver, type Owner } from "./owners.ts";
-import { needsOfRegistering } from "./permissions.ts";
+import { needsOfRegistering, onService } from "./permissions.ts";
 import { prepare } from "./registering.ts";
 import { StoredKeys } from "./stored-keys.ts";
 import { renewUnchangedInstance } from "./unchanged.ts";
@@ -34,6 +34,7 @@ export async function patchInstance(context: RequestContext, request: PatchReque
   if (isUnconfirmed(context)) {
     if (request.owner === undefined) throw unconfirmedRefusal();
     const registration = await readAndMerge(context, request, new StoredKeys(context), false);
+    if (registration.patchOf?.hidesEquality === true) throw unconfirmedRefusal();
     return renewUnchangedInstance(context, registration, author);
   }
 
@@ -85,9 +86,9 @@ function merge(context: RequestContext, request: PatchRequest, stored: StoredKey
     throw invalid("the body", "the instance would expire between the renewals of its program: shorten the ttl there");
   }
   // The address selects the host whose `synod check` runs the stored checks.
-  if (record.address !== found.record.address) {
-    requirePermissions(context, needsOfRegistering(ref.service, record.checks));
-  }
+  if ("address" in patch) requirePermissions(context, needsOfRegistering(ref.service, record.checks));
+  const isOwner = owner !== undefined && owner.id === found.record.owner;
+  const hidesEquality = !isOwner && !may(context, onService("services:read", ref.service));
 
   const awaiting = record.checks.flatMap((check) => {
     const state = awaitingState(check, allowedIn(context.config), ref.node, record.address);
@@ -98,7 +99,12 @@ function merge(context: RequestContext, request: PatchRequest, stored: StoredKey
     record,
     initial: { ...request.initial, ...Object.fromEntries(awaiting) },
     indexed: false,
-    patchOf: { modRevision: entry.modRevision, storesExpiry: found.storesExpiry, keepsChecks: !("checks" in patch) },
+    patchOf: {
+      modRevision: entry.modRevision,
+      storesExpiry: found.storesExpiry,
+      keepsChecks: !("checks" in patch),
+      hidesEquality,
+    },
   };
   if (owner === undefined) return registration;
 

@@ -249,6 +249,20 @@ describe("[S36] a patch", () => {
     expect((await gateway.root.send(`GET ${path}`)).text).toContain("--address 127.0.0.2");
   });
 
+  it.each([
+    ["write", {}, false],
+    ["write", { "synod-registration": "b@127.0.0.1:1" }, false],
+    ["write", { "synod-registration": "a" }, true],
+    ["read write", {}, true],
+  ])("that changes nothing, with the rights %s and %j, keeps the revision: %s", async (may, headers, isKept) => {
+    const gateway = new Gateway();
+    await gateway.root.send(`PUT ${path}`, whole, as("a"));
+    const writer = gateway.token(rule("services", may, "web"));
+    const send = async () => writer.send(`PATCH ${path}`, { meta: { zone: "a" } }, headers);
+    const [first, second] = [await send(), await send()];
+    expect([second.status, second.text === first.text]).toEqual([200, isKept]);
+  });
+
   it("keeps an alias check on a service that the writer may not read, but adds none", async () => {
     const gateway = new Gateway();
     await gateway.root.must("PUT /services/db/d", { address: "127.0.0.1", port: 2, ttl: 60 });
