@@ -4,10 +4,10 @@ import { firefox, type Browser } from "playwright-core";
 import { expect } from "vitest";
 import { hasProgram } from "../../support/missing.ts";
 import { demoViews } from "./demo-views.ts";
-import { createFixture, it as inBrowser, sidewaysPixels, undoAfterTest, useBrowser, type Fixture } from "./fixture.ts";
+import { createFixture, it, sidewaysPixels, undoAfterTest, useBrowser, type Fixture } from "./fixture.ts";
 
 useBrowser();
-const it = inBrowser.skipIf(!hasProgram("firefox-esr"));
+const skip = !hasProgram("firefox-esr");
 
 /** Firefox uses no proxy for 127.0.0.1. All its other requests go to a port on which nothing listens. */
 const firefoxUserPrefs = {
@@ -25,7 +25,7 @@ async function firefoxFixture(): Promise<Fixture> {
   return createFixture({}, undefined, browser);
 }
 
-it("shows each view without an error, also at the width of a phone", { timeout: 900_000 }, async () => {
+it("shows each view without an error, also at the width of a phone", { skip, timeout: 900_000 }, async () => {
   const fixture = await firefoxFixture();
   const { page, show } = fixture;
   await page.setViewportSize({ width: 360, height: 740 });
@@ -39,7 +39,7 @@ it("shows each view without an error, also at the width of a phone", { timeout: 
   expect(await page.evaluate(() => navigator.userAgent)).toContain("Firefox");
 });
 
-it("proposes a value, edits a key, starts a maintenance, and keeps a secret through Escape", async () => {
+it("proposes a value, edits a key, starts a maintenance, and keeps a secret through Escape", { skip }, async () => {
   const { namespace, synod, page, show, button, confirm, sees, ask } = await firefoxFixture();
   await show("decisions");
   await page.getByRole("textbox", { name: "Id", exact: true }).fill("lunch");

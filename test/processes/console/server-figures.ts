@@ -48,7 +48,7 @@ it("shows one next start for a schedule with jitter, and says that its workflow 
 });
 
 it("follows a pushed queue from a refusing target to its done job", async () => {
-  const server = await startSingle({ dataDir: null, port: 0, checks: "private" });
+  const server = await startSingle({ dataDir: null, port: 0, checkPrivate: true });
   undoAfterTest(server.stop);
   const { page, show, sees, rows, ask } = await createFixture({}, server.url);
   let status = 503;
