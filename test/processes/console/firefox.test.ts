@@ -22,7 +22,9 @@ async function firefoxFixture(): Promise<Fixture> {
   const executablePath = execFileSync("sh", ["-c", "command -v firefox-esr"], { encoding: "utf8" }).trim();
   const browser: Browser = await firefox.launch({ channel: "moz-firefox", executablePath, firefoxUserPrefs });
   undoAfterTest(async () => browser.close());
-  return createFixture({}, undefined, browser);
+  // Firefox cannot emulate media features.
+  const media = { colorScheme: null, reducedMotion: null, forcedColors: null, contrast: null };
+  return createFixture(media, undefined, browser);
 }
 
 it("shows each view without an error, also at the width of a phone", { skip, timeout: 900_000 }, async () => {
