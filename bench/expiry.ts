@@ -11,6 +11,7 @@ const flags = {
   parts: `of ${parts.join(", ")} (both)`,
   keys: "the keys that expire at one instant (40,000)",
   kinds: `of ${keysOf(kinds).join(", ")}, for the second table (all)`,
+  scale: "multiplies the numbers of the second table (1). With 4, it has 400,000 keys",
   root: "another checkout, which the first table measures instead of this one",
 };
 
@@ -66,7 +67,7 @@ async function measure({ isQuick, rounds, choices, integer, text }: Run<keyof ty
   if (wanted.includes("midnight"))
     tables["midnight"] = await midnightTable(integer("keys", isQuick ? 2_000 : 40_000), rounds, text("root"));
   if (wanted.includes("scaling"))
-    tables["due-together"] = await scalingTable(choices("kinds", keysOf(kinds)) ?? keysOf(kinds), isQuick ? 0.02 : 1);
+    tables["due-together"] = await scalingTable(choices("kinds", keysOf(kinds)) ?? keysOf(kinds), isQuick ? 0.02 : integer("scale", 1));
   return { tables, programs };
 }
 

@@ -17,6 +17,7 @@ runMenu("bench", {
   clock: entry("bench/clock.ts", "the error and the bill of a page's clock, beside Cristian's method, in virtual time"),
   bursts: entry("bench/bursts.ts", "many writes at once: beside etcd, and over a slow line"),
   expiry: entry("bench/expiry.ts", "many keys, leases or instances that end together, beside etcd"),
+  features: entry("bench/features.ts", "features through the library, HTTP and the command, at two sizes"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   scorecard: entry("bench/scorecard.ts", "whether any case is worse than in the last release, in virtual time"),
   start: entry("bench/start.ts", "new isolates and the start of the command, optionally beside the last release"),

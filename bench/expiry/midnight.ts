@@ -34,7 +34,7 @@ const listsEndMs = 120_000;
 export const restMs = 3_000;
 
 /** The seconds from the first put to the instant: enough for the puts, and for the servers to come to rest. */
-const leadSeconds = (keys: number): number => Math.ceil(5 + keys / 3_000);
+const leadSeconds = (keys: number): number => Math.ceil(4 + keys / 3_300);
 
 /** Calls `put` for random keys, with some thousand calls under way. */
 export async function fill(keys: number, put: (key: string) => Promise<unknown>): Promise<void> {
@@ -90,7 +90,7 @@ export async function midnightOfEtcd(resources: Resources, keys: number): Promis
   const follower = system.gateways.find((url) => url !== leader) ?? "";
   const [owner, other] = [new Etcd3({ hosts: leader }), new Etcd3({ hosts: follower })];
   for (const client of [owner, other]) resources.add(() => client.close());
-  const TTL = 2 * leadSeconds(keys);
+  const TTL = leadSeconds(keys);
   const { ID } = await askEtcd<{ readonly ID: string }>(leader, "lease/grant", { TTL });
   const instant = Date.now() + 1_000 * TTL;
   await fill(keys, async (key) => owner.put(key).value("value").lease(ID).exec());

@@ -25,7 +25,7 @@ interface Load {
   readonly left: RegExp;
 }
 
-const ttl = 600;
+const ttl = 1_000;
 
 async function post(url: string, body: object): Promise<void> {
   const headers = { "content-type": "application/json" };
@@ -41,7 +41,7 @@ async function inTurns(count: number, atOnce: number, one: (at: number) => Promi
 
 export const kinds = {
   keys: {
-    count: 40_000,
+    count: 10_000,
     jumps: 1,
     async create(url, count) {
       await using synod = new Synod(url);
