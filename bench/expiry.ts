@@ -67,7 +67,10 @@ async function measure({ isQuick, rounds, choices, integer, text }: Run<keyof ty
   if (wanted.includes("midnight"))
     tables["midnight"] = await midnightTable(integer("keys", isQuick ? 2_000 : 40_000), rounds, text("root"));
   if (wanted.includes("scaling"))
-    tables["due-together"] = await scalingTable(choices("kinds", keysOf(kinds)) ?? keysOf(kinds), isQuick ? 0.02 : integer("scale", 1));
+    tables["due-together"] = await scalingTable(
+      choices("kinds", keysOf(kinds)) ?? keysOf(kinds),
+      isQuick ? 0.02 : integer("scale", 1),
+    );
   return { tables, programs };
 }
 
