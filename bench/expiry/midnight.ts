@@ -34,7 +34,7 @@ const listsEndMs = 120_000;
 export const restMs = 3_000;
 
 /** The seconds from the first put to the instant: enough for the puts, and for the servers to come to rest. */
-const leadSeconds = (keys: number): number => Math.ceil(5 + keys / 1_600);
+const leadSeconds = (keys: number): number => Math.ceil(5 + keys / 1_000);
 
 /** Calls `put` for random keys, with some thousand calls under way. */
 export async function fill(keys: number, put: (key: string) => Promise<unknown>): Promise<void> {

@@ -1,13 +1,15 @@
 /** Very many keys, leases, locks or instances fall due together in a simulated cluster with distant regions. */
-import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Synod } from "../../src/client/index.ts";
 import { decodeBatch } from "../../src/store/commands/batch-codec.ts";
+import { Ranges } from "../../src/store/engine/keys/ranges.ts";
 import type { Operation } from "../../src/store/shared/command.ts";
 import { userKey } from "../../src/store/shared/key-space.ts";
 import { prefixRange } from "../../src/store/shared/transaction.ts";
 import type { Store } from "../../src/store/store.ts";
 import { slot } from "../../src/support/brand.ts";
 import { utf8 } from "../../src/support/bytes.ts";
+import { limits } from "../../src/support/limits.ts";
 import type { RequestContext } from "../../workers/context.ts";
 import { changesIn } from "../../workers/replica-client/watching/read-until.ts";
 import { fromNow, readEvents } from "../../workers/replica-client/watching/watching.ts";
@@ -185,6 +187,24 @@ it("[E17] a read of a few expired keys does not wait for all others, and a crowd
   for (const list of lists) expect(await list()).toEqual([]);
   const named = night.ends().filter((one) => one.type === "expire-keys" && one.leases.length > 0);
   expect(named.length, "[E22] the commands of reads").toBeLessThan(8);
+});
+
+it("[E17] [L11] a list of the expiring keys neither searches them, nor writes all their rows in one event", async () => {
+  const night = await Night.begin();
+  const midnight = night.now + 20_000;
+  await night.putKeys("s/", 10_000, midnight);
+  const { keys, ranges } = night.deployment.cluster.replica("wnam").store["tables"];
+  const searches = vi.spyOn(ranges, "each");
+  const delayedBytes: number[] = [];
+  vi.spyOn(ranges, "scan").mockImplementation((...given) => {
+    delayedBytes.push(keys.delayedBytes);
+    return Ranges.prototype.scan.apply(ranges, given);
+  });
+  await night.passTo(midnight);
+  expect(await night.start("wnam", listed("s/"))()).toEqual([]);
+  expect(searches).not.toHaveBeenCalled();
+  // A delayed deletion of these keys counts as 135 bytes.
+  expect(delayedBytes[0]).toBeLessThan(135 * limits.store.deletionsPerEvent);
 });
 
 const ttl = 30;

@@ -73,6 +73,16 @@ const twins: readonly Omit<Twin, "area">[] = [
     expected: /\[E17\] the keys of a list/,
   },
   {
+    name: "skips-a-key-between-two-turns-of-a-list",
+    rule: "L11",
+    wrong: "A list among many deleted keys leaves out the key at which one of its turns ends.",
+    file: "src/store/engine/keys/sparse-keys.ts",
+    find: "{ from: next, exclusive: false, until }",
+    replace: "{ from: next, exclusive: true, until }",
+    check: "test/property/sparse-lists.test.ts",
+    expected: /\[L11\] a sparse list equals/,
+  },
+  {
     name: "ends-due-leases-at-every-replica",
     rule: "E22",
     wrong: "Each replica gives its commands other ids, so the log gets every end several times.",

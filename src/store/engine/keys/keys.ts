@@ -13,6 +13,7 @@ import { atRevision, clausesOf, columnOf, namesIn, sizesAtRevision, spanBindings
 import type { EntrySelection, KeySpan } from "./key-spans.ts";
 import { largeValueBytes, LargeValues } from "./large-values.ts";
 import { newestRowsOf } from "./newest-rows.ts";
+import { findSparseKeys, type SparseBounds, type SparseKeys } from "./sparse-keys.ts";
 import { WaitingRow, WriteBehind, type StorePosition } from "./write-behind.ts";
 import type { KeyRow, SizedRow, StoredRow, UnreadEntry } from "./row.ts";
 
@@ -298,6 +299,10 @@ export class Keys {
     this.#behind.writeSome();
   }
 
+  writeDelayedDeletions(count: number): boolean {
+    return this.#behind.writeDeletions(count);
+  }
+
   mayRest(now: StorePosition, most: number): boolean {
     return this.#behind.mayRest(now, most);
   }
@@ -358,6 +363,11 @@ export class Keys {
       const key = byteString(bytesIn(row, "key"));
       return { key, ...keyRow(row), value: selection.keysOnly ? noBytes : this.#valueOf(key, row) };
     });
+  }
+
+  findSparse(span: KeySpan, at: Revision, bounds: SparseBounds): SparseKeys {
+    this.flush(span);
+    return findSparseKeys(this.#sql, span, at, bounds);
   }
 
   /** The newest delayed row of each key of a span, in reverse order. Null if one of them is a deletion. */

@@ -18,6 +18,8 @@ export interface Listing {
   readonly limit: number;
   readonly maxBytes: number;
   readonly revision?: Revision;
+  /** The result of `sparseKeys` for this listing. The deleted keys are then not passed again. */
+  readonly among?: readonly ByteString[] | undefined;
 }
 
 export interface KeyPage {

@@ -109,6 +109,14 @@ export class Ranges {
     return { count: keys, next: next === range.end ? null : next };
   }
 
+  /** The first existing keys of a span with many deleted ones. Null if that takes more than `rangeKeys` keys. */
+  sparseKeys(span: KeySpan, at: Revision, wanted: number): readonly ByteString[] | null {
+    const { rangeKeys: atMost, sparseRows: rowsPerTurn } = limits.store;
+    const { found, examined } = this.#keys.findSparse(span, at, { wanted, atMost, rowsPerTurn });
+    this.#examined += examined;
+    return found;
+  }
+
   sizes(range: KeyRange, at: Revision, atMost: number): readonly SizedRow[] {
     const rows = this.#isEmpty(range) ? [] : this.#keys.sizes(asSpan(range, null), at, atMost);
     this.#examined += rows.length;

@@ -81,6 +81,7 @@ export class WriteBehind {
   #bounds: readonly [ByteString, ByteString] | null = null;
   #added = 0;
   #bytes = 0;
+  #deletions = 0;
   /** The size of the batches that a restart would read. */
   #characters = 0;
   /** The store's position after the restart, while restored rows may still be missing in the table. */
@@ -111,6 +112,7 @@ export class WriteBehind {
   add(row: WaitingRow): void {
     this.#bytes += sizeOf(row);
     this.#added += 1;
+    if (row.held === null) this.#deletions += 1;
     const { key } = row;
     const known = this.#rows.get(key);
     if (known !== undefined) {
@@ -221,7 +223,10 @@ export class WriteBehind {
       this.#rows.set(key, waiting.slice(room));
       keys.push(key);
     }
-    for (const row of rows) this.#bytes -= sizeOf(row);
+    for (const row of rows) {
+      this.#bytes -= sizeOf(row);
+      if (row.held === null) this.#deletions -= 1;
+    }
     if (this.#rows.size === 0) this.#bounds = null;
     if (rows.length > 0) this.#write(rows);
   }
@@ -236,6 +241,13 @@ export class WriteBehind {
     // Records that the restored rows are written. Otherwise a read-only namespace would rewrite them at each restart.
     this.#characters = Math.max(0, this.#characters - this.#restored.characters);
     this.#mark(this.#restored.upTo);
+  }
+
+  /** Writes this many rows, if more deletions than that are delayed. @returns false if it wrote none. */
+  writeDeletions(count: number): boolean {
+    if (this.#deletions <= count) return false;
+    this.#writeOf(this.#keysWithin(null), count);
+    return true;
   }
 
   /** Writes all rows. Rows up to this position will not be restored again. */

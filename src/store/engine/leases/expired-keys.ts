@@ -27,6 +27,8 @@ export const fewExpiredKeys = 1_000;
 const searchedKeys = 10_000;
 /** If the ranges of a read have more keys, up to this many expired keys are compared with them. No outcome depends on it. */
 const comparedForRead = 200_000;
+/** A read whose ranges have this share of the oldest expired keys does not search them. No outcome depends on it. */
+const largeShare = 1 / 4;
 
 /** @returns some leases that must end first, or none if nothing that is named has expired. Call it again after they end. */
 export function expiredAmong(
@@ -53,7 +55,12 @@ export function expiredAmong(
     for (const { key, lease } of oldest) if (ranges.some((range) => covers(range, key))) found.set(lease.id, lease);
     return [...found.values()];
   }
-  if (by === "read" && found.size > 0) return [...found.values()];
+  if (by === "read") {
+    if (found.size > 0) return [...found.values()];
+    // Such a read waits for all expired keys anyway. A search would write their delayed rows, and pass the deleted ones.
+    const covered = oldest.filter(({ key }) => ranges.some((range) => covers(range, key)));
+    if (covered.length >= largeShare * oldest.length) return oldest.map(({ lease }) => lease);
+  }
   let searched = 0;
   for (const range of ranges) {
     for (const { lease } of tables.ranges.each(range, at, true)) {

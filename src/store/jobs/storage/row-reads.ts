@@ -2,6 +2,7 @@
 import { revision, type ByteString, type Revision } from "../../../support/brand.ts";
 import { limits } from "../../../support/limits.ts";
 import { spanOf, type Listing } from "../../engine/keys/listing.ts";
+import { pageOf } from "../../engine/keys/sparse-keys.ts";
 import type { Keys, PageBounds, Rows } from "../../engine/keys/keys.ts";
 import type { Entry } from "../../shared/entry.ts";
 import { startOf, type EventQuery, type Events, type StoreEvent } from "../../engine/history/events.ts";
@@ -75,7 +76,7 @@ export function listedWithRows(rows: JobRows, keys: Keys, listing: Listing, at: 
   const { prefix, after, limit, maxBytes } = listing;
   if (rows.holds(prefix) && !isOfRunOrSchedule(prefix)) return rows.page(prefix, after, limit, maxBytes);
   const span = spanOf(prefix, after);
-  const page = keys.page(span, at, listing);
+  const page = listing.among === undefined ? keys.page(span, at, listing) : pageOf(keys, listing.among, at, listing);
   if (!rows.holds(prefix)) return page;
   const first = span.exclusive ? (`${span.from}\0` as ByteString) : span.from;
   return withRunRows(rows, page, { key: first, end: span.until }, at, listing);
