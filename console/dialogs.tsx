@@ -5,7 +5,7 @@ import { withTokenHint } from "../src/client/error.ts";
 import { Copy, Dialog, Form } from "./parts/controls.tsx";
 import { Icon } from "./parts/icon.tsx";
 import { Code } from "./parts/inline.tsx";
-import { Notices } from "./parts/outcomes.tsx";
+import { BriefNotices } from "./parts/outcomes.tsx";
 import { Block } from "./parts/value.tsx";
 import { shortcuts } from "./shortcuts.ts";
 import { useRules } from "./state/access.ts";
@@ -41,11 +41,11 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
   const reason = failure ?? refusal;
   return (
     <main class="sign-in">
-      <Notices />
       <Form class="panel form" submit={submit}>
         {brand}
         <h1>Sign in</h1>
         <p class="muted">{serverUrl} requires an API token.</p>
+        <BriefNotices />
         {reason !== "" && (
           <p class="notice bad" role="alert">
             <Icon name="bad" />

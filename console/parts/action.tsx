@@ -74,10 +74,12 @@ async function perform({ step, id, failure }: Prompt, body: Body = {}): Promise<
   progress.update({ sending: progress.value.sending.filter((other) => other !== id) });
 
   const isInView = from[0] === address.value && from[1] === session.value;
+  // A form that the user has closed has lost its fields, so it could not repeat the write.
+  const hasLostForm = step.form !== undefined && progress.value.prompts.every((one) => one.id !== id);
   if (!("failure" in result)) {
     close(id);
     if (isInView) step.after?.();
-  } else if (isInView) show({ step, id, failure: result.failure });
+  } else if (isInView && !hasLostForm) show({ step, id, failure: result.failure });
   else keepNotice(result.failure);
 }
 
@@ -140,7 +142,7 @@ function OpenDialog({ prompt, isSending }: { readonly prompt: Prompt; readonly i
           </button>
           {maySend && (
             <button class={`primary ${step.kind ?? ""}`} aria-disabled={isSending}>
-              {mayRepeat(error) ? "Retry" : foundChange(error) ? `${step.label} anyway` : step.label}
+              {foundChange(error) ? `${step.label} anyway` : mayRepeat(error) ? "Retry" : step.label}
             </button>
           )}
         </div>

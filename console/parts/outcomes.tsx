@@ -7,11 +7,13 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { SynodError } from "../../src/client/error.ts";
 import { address } from "../state/address.ts";
 import { failureOf } from "../state/api.ts";
-import { showSecret, type Secret } from "../state/secrets.ts";
+import { owner } from "../state/owner.ts";
+import { showSecretOf } from "../state/secrets.ts";
 import { session } from "../state/settings.ts";
 import { Shared, useShared } from "../state/shared.ts";
 import { write, type Write } from "../state/writes.ts";
 import { announce } from "./announcer.tsx";
+import { Icon } from "./icon.tsx";
 import { Code } from "./inline.tsx";
 import { Problem } from "./problem.tsx";
 
@@ -34,16 +36,18 @@ export interface Failure {
   /** The view in which the write began. */
   readonly link: string;
   readonly namespace: string;
+  readonly owner: string | null;
 }
 
 export type Result = { readonly response: unknown } | { readonly failure: Failure };
 
 /** Sends a write, and announces its success. The caller must show a failure, or pass it to `keepNotice`. */
 export async function attempt(intent: Intent, shown: Failure | null): Promise<Result> {
-  const origin = { intent, link: location.hash || "#/", namespace: address.value.namespace };
-  return write(intent, shown?.error).then(
+  const origin = { intent, link: location.hash || "#/", namespace: address.value.namespace, owner: owner.value.id };
+  const sent = write(intent, shown?.error);
+  if (intent.returnsSecret === true) void showSecretOf(sent);
+  return sent.then(
     (response) => {
-      if (intent.returnsSecret === true) showSecret(response as Secret);
       announce(`${intent.subject}: ${typeof intent.done === "string" ? intent.done : intent.done(response)}`);
       return { response };
     },
@@ -61,9 +65,17 @@ const verdictOf = ({ intent, error }: Failure): string => `${intent.label} ${ver
 
 const notices = new Shared<{ readonly failures: readonly Failure[] }>({ failures: [] });
 
+// A sign-out drops the notices too, so no question holds up its reload.
+owner.listen(() => notices.update({ failures: [] }));
+
+addEventListener("beforeunload", (event) => {
+  if (notices.value.failures.some(({ error }) => error.outcome === "unknown")) event.preventDefault();
+});
+
 export function keepNotice(failure: Failure): void {
+  if (failure.owner !== owner.value.id) return;
   notices.update({ failures: [...notices.value.failures, failure] });
-  announce(`${failure.intent.subject}: ${verdictOf(failure)}`);
+  if (session.value.refusal === null) announce(`${failure.intent.subject}: ${verdictOf(failure)}`);
 }
 
 /** For a failure that the user has seen, and that leaves the page although the user has not closed it. */
@@ -86,6 +98,20 @@ export const Subject = ({
     {!/^\/(tokens|_local)\b/.test(intent.request.path) && [" in the namespace ", <Code of={namespace} />]}
   </>
 );
+
+/** For the sign-in form, which anybody may see. It names nothing that the token has read. */
+export function BriefNotices(): VNode {
+  return (
+    <>
+      {useShared(notices).failures.map((failure) => (
+        <p class="notice warn">
+          <Icon name="warn" />
+          Your last {verdictOf(failure)}.
+        </p>
+      ))}
+    </>
+  );
+}
 
 export function Notices(): VNode {
   const { failures } = useShared(notices);
@@ -127,6 +153,10 @@ export function useWriter(): Writer {
 
   async function submit(intent: Intent): ReturnType<Writer["submit"]> {
     if (state.isSending) return null;
+    if (state.failure?.intent.subject !== intent.subject) {
+      keepIfUnknown(state.failure);
+      state.failure = null;
+    }
     state.isSending = true;
     render({});
     const result = await attempt(intent, state.failure);

@@ -7,19 +7,33 @@ export interface Secret {
   readonly secret: string;
 }
 
-export const secrets = new Shared<{ readonly unsaved: readonly Secret[] }>({ unsaved: [] });
-
-addEventListener("beforeunload", (event) => {
-  if (secrets.value.unsaved.length > 0) event.preventDefault();
+/** `awaited` counts the requests under way whose response will have a secret. */
+export const secrets = new Shared<{ readonly unsaved: readonly Secret[]; readonly awaited: number }>({
+  unsaved: [],
+  awaited: 0,
 });
 
-export const showSecret = (secret: Secret): void => secrets.update({ unsaved: [...secrets.value.unsaved, secret] });
+const isAtStake = (): boolean => secrets.value.unsaved.length + secrets.value.awaited > 0;
+
+addEventListener("beforeunload", (event) => {
+  if (isAtStake()) event.preventDefault();
+});
+
+/** Shows the secret of a response, wherever the user is by then. */
+export async function showSecretOf(response: Promise<unknown>): Promise<void> {
+  secrets.update({ awaited: secrets.value.awaited + 1 });
+  const added = await response.then(
+    (secret) => [secret as Secret],
+    () => [],
+  );
+  secrets.update({ unsaved: [...secrets.value.unsaved, ...added], awaited: secrets.value.awaited - 1 });
+}
 
 /** The user has saved the first secret. */
 export const dropSecret = (): void => secrets.update({ unsaved: secrets.value.unsaved.slice(1) });
 
 export function afterSecretsAreSaved(action: () => void): void {
-  const check = (): void => void (secrets.value.unsaved.length === 0 && action());
+  const check = (): void => void (isAtStake() || action());
   secrets.listen(check);
   check();
 }

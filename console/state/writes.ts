@@ -5,17 +5,23 @@ import { refresh } from "./activity.ts";
 import { address } from "./address.ts";
 import { failureOf, send, type Request } from "./api.ts";
 import { noteWrite } from "./double-click.ts";
+import { currentToken } from "./sign-in.ts";
 
-/** Reads a path in the namespace of the write. */
-export type Get = <Json>(path: string) => Promise<Json>;
+export interface Check {
+  /** Reads a path in the namespace of the write. */
+  readonly get: <Json>(path: string) => Promise<Json>;
+  readonly request: Request;
+  /** An earlier attempt may have been applied, so a change may be the user's own. */
+  readonly mayBeOwn: boolean;
+}
 
 export interface Write {
   readonly request: Request;
   /**
-   * For a route that takes no condition. It runs just before the request is sent.
+   * For a route that takes no condition. It runs just before the request is sent, unless the user has seen its result.
    * @returns how the stored state differs from what the user has seen, or null.
    */
-  readonly findChange?: ((get: Get, request: Request) => Promise<string | null>) | undefined;
+  readonly findChange?: ((check: Check) => Promise<string | null>) | undefined;
   /** For a route that reports a failed condition in a successful response. @returns the reason, or null. */
   readonly refusalIn?: ((response: unknown) => string | null) | undefined;
 }
@@ -29,13 +35,24 @@ export const mayRepeat = (error: SynodError | undefined): boolean => error !== u
 /** Whether `findChange` has stopped the write. The user may send it anyway. */
 export const foundChange = (error: SynodError | undefined): boolean => error?.details["foundChange"] === true;
 
+/** The user may go to another namespace, or sign in again, while the check runs. */
+interface Sender {
+  readonly namespace: string;
+  readonly token: string | undefined;
+}
+
 const refusal = (message: string, details = {}): SynodError =>
   new SynodError("precondition-failed", message, { outcome: "not-applied", details });
 
 /** @throws {SynodError} with the outcome `not-applied`. */
-async function checkExpectation({ request, findChange }: Write, namespace: string): Promise<void> {
-  const get: Get = async (path) => send({ method: "GET", path, namespace });
-  const change = await findChange?.(get, request).catch((thrown: unknown) => {
+async function checkExpectation(
+  findChange: Write["findChange"],
+  request: Request & Sender,
+  mayBeOwn: boolean,
+): Promise<void> {
+  const { namespace, token } = request;
+  const get: Check["get"] = async (path) => send({ method: "GET", path, namespace, token });
+  const change = await findChange?.({ get, request, mayBeOwn }).catch((thrown: unknown) => {
     throw failureOf(thrown).withOutcome("not-applied");
   });
   if (typeof change === "string") throw refusal(change, { foundChange: true });
@@ -49,15 +66,14 @@ async function checkExpectation({ request, findChange }: Write, namespace: strin
  */
 export async function write(wanted: Write, shown?: SynodError): Promise<unknown> {
   noteWrite();
-  const request = { namespace: address.value.namespace, ...wanted.request };
-  const identity = JSON.stringify({ ...request, body: String(request.body) });
+  const request = { namespace: address.value.namespace, token: currentToken() ?? undefined, ...wanted.request };
+  const identity = JSON.stringify({ ...request, token: null, body: String(request.body) });
   const earlier = shown && unsettled.get(shown);
   const isRetry = earlier?.identity === identity;
   const key = isRetry ? earlier.key : newIdentity();
   const wasUnknown = isRetry && shown?.outcome === "unknown";
   try {
-    // After an unknown outcome, the change that a check finds may be the user's own.
-    if (!wasUnknown && !foundChange(shown)) await checkExpectation(wanted, request.namespace);
+    if (!foundChange(shown)) await checkExpectation(wanted.findChange, request, wasUnknown);
     const keyed = { ...request, headers: { ...request.headers, "idempotency-key": key } };
     const response = await send(request.isUnkeyed === true ? request : keyed);
     const reason = wanted.refusalIn?.(response);
@@ -67,7 +83,8 @@ export async function write(wanted: Write, shown?: SynodError): Promise<unknown>
     const failure = failureOf(thrown);
     // If an earlier attempt may have been applied, the outcome stays unknown. A failed condition is the exception: it is
     // the stored result for this idempotency key, so it holds for all attempts.
-    const error = wasUnknown && failure.code !== "precondition-failed" ? failure.withOutcome("unknown") : failure;
+    const isSettled = failure.code === "precondition-failed" && !foundChange(failure);
+    const error = wasUnknown && !isSettled ? failure.withOutcome("unknown") : failure;
     if (error.retryable || error.outcome === "unknown") unsettled.set(error, { identity, key });
     throw error;
   } finally {

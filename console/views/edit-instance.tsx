@@ -106,8 +106,8 @@ export function EditInstance({
       subject={instance.instance}
       request={{ method: "PATCH", path: at, ...jsonBody({}) }}
       form={{ fields, bodyOf: (field) => bodyOf(instance, field) }}
-      findChange={async (get, { body }) =>
-        changeOf(instance, await get(at), JSON.parse(body as string) as InstancePatchJson)
+      findChange={async ({ get, request, mayBeOwn }) =>
+        mayBeOwn ? null : changeOf(instance, await get(at), JSON.parse(request.body as string) as InstancePatchJson)
       }
       done="The instance is changed"
     />

@@ -5,18 +5,21 @@ import { Action } from "../parts/action.tsx";
 import { jsonBody } from "../state/api.ts";
 import { capitalized } from "../state/format.ts";
 import { path, type Name } from "../state/names.ts";
-import type { Get } from "../state/writes.ts";
+import type { Check } from "../state/writes.ts";
 
 interface Props {
   readonly service: Name;
   readonly instance: InstanceJson;
-  /** The server's count of the service's healthy instances, if it is known. */
-  readonly healthy: number | undefined;
+  /** How many instances `healthyPath` has found. */
+  readonly healthy: number;
 }
 
 /** The reason of the instance's own maintenance, if it has one. That of its node cannot be ended here. */
 const reasonOf = ({ checks }: InstanceJson): string | undefined =>
   checks.find(({ id }) => id.startsWith("_service_maintenance"))?.output;
+
+/** The lookup that callers make. Two instances are enough to tell whether one is the last. */
+export const healthyPath = (service: Name): string => `${path`/services/${service}`}?limit=2`;
 
 const lastOne = "it is the last healthy instance, so lookups will find none";
 
@@ -25,13 +28,16 @@ export function Maintenance({ service, instance: seen, healthy }: Props): VNode 
   const at = path`/services/${service}/${instance}`;
   const isLast = healthy === 1 && seen.status !== "critical";
 
-  async function findChange(get: Get): Promise<string | null> {
+  /** Reports all changes at once, because the user is asked only once. */
+  async function findChange({ get, mayBeOwn }: Check): Promise<string | null> {
     const now = await get<InstanceJson>(at);
-    if (now.createRevision !== seen.createRevision) return "the instance has registered again";
-    if (reasonOf(now) !== reasonOf(seen)) return "someone else has changed its maintenance";
-    if (isLast || now.status === "critical") return null;
-    const { instances } = await get<LookupJson>(`${path`/services/${service}`}?limit=2`);
-    return instances.length === 1 ? lastOne : null;
+    const mayHaveBecomeLast = reasonOf(seen) === undefined && !isLast && now.status !== "critical";
+    const changes = [
+      now.createRevision !== seen.createRevision && "the instance has registered again",
+      !mayBeOwn && reasonOf(now) !== reasonOf(seen) && "someone else has changed its maintenance",
+      mayHaveBecomeLast && (await get<LookupJson>(healthyPath(service))).instances.length === 1 && lastOne,
+    ];
+    return changes.filter(Boolean).join(", and ") || null;
   }
 
   return reasonOf(seen) === undefined ? (

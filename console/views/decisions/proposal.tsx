@@ -29,7 +29,11 @@ export const ChosenValue = ({ of: { value, encoding } }: { readonly of: Decision
 
 /** @param first the texts with which the fields begin. */
 export function Proposal(first: { readonly id: string; readonly value?: string }): VNode {
-  const [typed, setTyped] = useDraft<{ readonly id: string; readonly value: string; readonly over: string }>();
+  const [typed, setTyped, dropSaved] = useDraft<{
+    readonly id: string;
+    readonly value: string;
+    readonly over: string;
+  }>();
   const [sentId, setSentId] = useState<string | null>(null);
   const blank = sentId === null ? { value: "", ...first } : { id: sentId, value: "" };
   const { id, value } = typed?.over === first.id ? typed : blank;
@@ -63,7 +67,7 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
     });
     // A second click would send a new proposal, and report that it has lost against the first.
     setSentId(id);
-    setTyped(undefined);
+    dropSaved();
   }
 
   if (!mayPropose) return <p class="form muted">Your API token lacks decisions:write, so you cannot propose.</p>;

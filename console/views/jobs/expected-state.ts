@@ -5,7 +5,8 @@ import type { Write } from "../../state/writes.ts";
 
 export const unlessStillIn =
   (seen: JobJson["state"], id: string): Write["findChange"] =>
-  async (get) => {
+  async ({ get, mayBeOwn }) => {
+    if (mayBeOwn) return null;
     const { state } = await get<JobJson>(path`/jobs/${id}`);
     return state === seen ? null : `the job was ${seen}, and is now ${state}`;
   };

@@ -51,8 +51,8 @@ function targetOf({ job, run }: Listed): VNode {
 const lastOf = ({ last }: Listed): VNode =>
   last === undefined ? <Muted>never</Muted> : <Time at={Date.parse(last.at)} />;
 
-const nextOf = ({ nextStartAt }: Listed): VNode =>
-  nextStartAt === undefined ? <Muted>none</Muted> : <Time at={Date.parse(nextStartAt)} />;
+const nextOf = ({ nextStartAt, lacksWorkflow }: Listed): VNode =>
+  nextStartAt === undefined || lacksWorkflow ? <Muted>none</Muted> : <Time at={Date.parse(nextStartAt)} />;
 
 const stacked = (...lines: readonly (VNode | string)[]): VNode => (
   <div class="stack">

@@ -63,7 +63,7 @@ interface Props {
 }
 
 export function Editor({ name, over, saved, cancel, children }: Props): VNode {
-  const [edit, setEdit] = useDraft<Edit>();
+  const [edit, setEdit, dropSaved] = useDraft<Edit>();
   const [first] = useState(() => ({ name, draft: draftOf(over?.bytes ?? new Uint8Array()) }));
   const { draft } = edit ?? first;
   const setDraft = (next: Draft): void => setEdit({ name, over, draft: next });
@@ -86,7 +86,7 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
     const sent = await submit({ label: "Save", subject: name.text, request, done: "The value is saved" });
     if (sent === null) return;
     if (!("failure" in sent)) {
-      setEdit(undefined);
+      dropSaved();
       if (sent.isShown) saved();
     } else if (sent.isShown && conflictCodes.includes(sent.failure.error.code)) {
       // If this read fails, the next save meets the same conflict.

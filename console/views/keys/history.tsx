@@ -112,8 +112,8 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
     );
   return (
     <>
-      {/^\d+$/.test(chosen) && (
-        <Revision key={chosen} name={name} revision={Number(chosen)} before={at < 0 ? undefined : all[at + 1]} />
+      {/^[1-9]\d*$/.test(chosen) && history.at !== undefined && (
+        <Revision key={chosen} name={name} revision={Number(chosen)} loaded={at < 0 ? [] : all.slice(at, at + 2)} />
       )}
       <Panel title="History">
         <Loaded from={history}>
@@ -155,21 +155,25 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
 interface RevisionProps {
   readonly name: Name;
   readonly revision: number;
-  /** The version before it, if the history has loaded that. */
-  readonly before: Version | undefined;
+  /** The version and the one before it, as far as the history has loaded them. */
+  readonly loaded: readonly Version[];
 }
 
-/** Reads the value itself, because a link may name a revision that the history has not loaded. */
-function Revision({ name, revision, before }: RevisionProps): VNode {
-  const version = useResource("version", async (signal) => readKeyAt(name, revision, signal), Infinity);
+/** A link may name a revision that the history has not loaded. A trimmed history has one that can no longer be read. */
+function Revision({ name, revision, loaded: [own, before] }: RevisionProps): VNode {
+  const version = useResource(
+    "version",
+    async (signal) => (own ?? (await readKeyAt(name, revision, signal)))?.bytes ?? null,
+    Infinity,
+  );
   return (
     <Panel title={`Revision ${revision}`} tools={<a href={linkWith({ at: null })}>Close</a>} isOpened>
       <Loaded from={version}>
-        {(stored) =>
-          stored === null ? (
+        {(bytes) =>
+          bytes === null ? (
             <Empty>The key did not exist at this revision.</Empty>
           ) : (
-            [<Difference before={before} after={stored.bytes} />, <Value bytes={stored.bytes} name={name.text} />]
+            [<Difference before={before} after={bytes} />, <Value bytes={bytes} name={name.text} />]
           )
         }
       </Loaded>

@@ -21,7 +21,7 @@ import { Clocks } from "./clocks.tsx";
 import { headlineOf, regionsOf, summaryOf, type Region } from "./health.ts";
 
 const unreadable = { tone: "bad", text: "The status of Synod cannot be read" } as const;
-const outdated = { tone: "warn", text: "The present state is unknown, because there is no recent answer" } as const;
+const outdated = { tone: "warn", text: "The present state is unknown, because this page has no recent data" } as const;
 
 export function Overview(): VNode {
   const status = useJson<StatusJson>("/status", 2_000);

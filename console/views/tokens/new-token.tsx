@@ -1,5 +1,5 @@
 /** The form for a new API token. */
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import { isUnnamed, kinds, verbs, type Kind, type Verb } from "../../../src/tokens/rules.ts";
 import { invalid, type SynodError } from "../../../src/client/error.ts";
@@ -31,18 +31,25 @@ const dayMs = 86_400_000;
 /** The manual and `synod token` end a prefix with `*`. */
 const prefixIn = (text: string): string => text.replace(/\*$/, "");
 
-/** A request whose response was lost has created a token, and nobody has its secret. */
-const adviceFor = (name: string, { code, outcome }: SynodError): VNode | false =>
-  (code === "token-exists" || outcome === "unknown") && (
-    <>
-      If {code === "token-exists" ? "your earlier" : "this"} request has created it, its secret is lost. To get a new
-      one, open <Code of={name} href={linkTo("tokens", name)} />, and click Rotate.
-    </>
+/** The names whose creation has had an unknown outcome. */
+const inDoubt = new Set<string>();
+
+function adviceFor(name: string, { code, outcome }: SynodError): ComponentChildren {
+  const exists = code === "token-exists";
+  if (exists && !inDoubt.has(name)) return "Nothing was changed. Choose another name.";
+  return (
+    (exists || outcome === "unknown") && (
+      <>
+        If {exists ? "your earlier" : "this"} request has created it, its secret is lost. To get a new one, open{" "}
+        <Code of={name} href={linkTo("tokens", name)} />, and click Rotate.
+      </>
+    )
   );
+}
 
 export function NewToken(): VNode {
   const first: Draft = { ns: address.value.namespace, on: "keys", prefix: "", may: ["read"] };
-  const [typed = { name: "", days: "", drafts: [first] }, setTyped] = useDraft<Typed>();
+  const [typed = { name: "", days: "", drafts: [first] }, setTyped, dropSaved] = useDraft<Typed>();
   const { name, days, drafts } = typed;
   const setDrafts = (next: readonly Draft[]): void => setTyped({ ...typed, drafts: next });
   const [mistake, setMistake] = useState<SynodError | null>(null);
@@ -66,8 +73,9 @@ export function NewToken(): VNode {
       returnsSecret: true,
       adviceFor: (error) => adviceFor(name, error),
     });
-    if (sent === null || "failure" in sent) return;
-    setTyped(undefined);
+    if (sent === null) return;
+    if ("failure" in sent) return void (sent.failure.error.outcome === "unknown" && inDoubt.add(name));
+    dropSaved();
     if (sent.isShown) go(linkTo("tokens", name));
   }
 

@@ -19,6 +19,16 @@ it("shows the revision of a link, also if the history has not loaded it, or the 
   await sees("The key did not exist at this revision");
 });
 
+it("opens a version that a trimmed history still lists", async () => {
+  const { synod, page, show, ask, rows } = await createFixture();
+  for (const key of ["a", "b", "c"]) await synod.put(key, "the old one");
+  await ask("POST", "/compaction", { revision: (await synod.get("c"))?.revision });
+  await synod.put("a", "new");
+  await show("keys/a");
+  await rows.last().getByRole("link").click();
+  await page.locator("pre", { hasText: "the old one" }).waitFor();
+});
+
 it("filters all instances of a service, from any page", async () => {
   const { page, show, button, sees, rows, ask } = await createFixture();
   const register = Array.from({ length: 250 }, (_, at) => ({
@@ -27,11 +37,12 @@ it("filters all instances of a service, from any page", async () => {
   for (const at of [0, 125]) await ask("POST", "/services", { register: register.slice(at, at + 125) });
   await show("services/web");
   await button("Next").click();
+  await sees("Page 2");
+  await page.getByRole("searchbox").fill("web-");
+  await sees(/web-1000.*Page 1/s);
   await page.getByRole("searchbox").fill("web-124");
   await sees("Instances 10 of 250");
   expect(await rows.count()).toBe(10);
-  await page.getByRole("searchbox").fill("web-");
-  await sees(/web-1000.*Page 1/s);
   await page.getByRole("searchbox").fill("nothing");
   await sees("No row matches");
 });

@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { addDead } from "./dead-jobs.ts";
 import { announcements, createFixture, it, type Fixture } from "./fixture.ts";
-import { writesOf } from "./pointer.ts";
+import { loseNext, writesOf } from "./pointer.ts";
 
 const web = { address: "127.0.0.1", port: 80, ttl: 3_600 };
 
@@ -94,13 +94,19 @@ it("warns before the maintenance of the last healthy instance, also if it has on
   const fixture = await createFixture();
   const { page, show, button, ask, rows, sees } = fixture;
   const [dialog, row] = [page.getByRole("dialog"), rows.filter({ hasText: "web-1" })];
-  for (const name of ["web-1", "web-2"]) await ask("PUT", `/services/web/${name}`, web);
+  await ask("PUT", "/services/web/web-1", web);
+  await ask("PUT", "/services/web/web-2", { ...web, checks: [{ kind: "plain", status: "warning" }] });
   await show("services/web");
   await button("Start maintenance", row).click();
   expect(await dialog.innerText()).not.toContain("last healthy");
-  await ask("PUT", "/services/web/web-2/maintenance", { reason: "repair" });
+  await loseNext(fixture, "request");
   await button("Start maintenance", dialog).click();
-  await asked(fixture, "It is the last healthy instance, so lookups will find none. Nothing was changed");
+  await asked(fixture, "outcome: unknown");
+  await ask("PUT", "/services/web/web-2/maintenance", { reason: "repair" });
+  await ask("DELETE", "/services/web/web-1");
+  await ask("PUT", "/services/web/web-1", web);
+  await button("Retry").click();
+  await asked(fixture, /registered again, and it is the last healthy instance.*may or may not.*anyway/s);
   await button("Close").click();
 
   await sees("In maintenance1");

@@ -76,3 +76,35 @@ it("sends a write to the namespace in which it began, although its check ends in
   await expect.poll(announced).toContain("The job is cancelled");
   expect(await ask("GET", `/jobs/${id}`)).toMatchObject({ state: "cancelled" });
 });
+
+it("turns the failure of a closed form into a notice, and keeps a draft that was begun after a slow save", async () => {
+  const fixture = await createFixture();
+  const { synod, page, show, button, sees, ask } = fixture;
+  await ask("PUT", "/services/web/web-1", { address: "127.0.0.1", port: 80, ttl: 3_600 });
+  await show("services/web");
+  const [announced, change] = [await announcements(fixture), await holdNext(fixture)];
+  await button("Change").click();
+  await page.getByLabel("Weight (0").fill("7");
+  await button("Change", page.getByRole("dialog")).click();
+  await change.applied;
+  await button("Close").click();
+  change.end("lost");
+  await sees("Change may or may not have been applied: web-1");
+  expect(await page.getByRole("dialog").count()).toBe(0);
+
+  await synod.put("a", "old");
+  await show("keys/a");
+  const save = await holdNext(fixture);
+  await button("Edit").click();
+  await page.locator("textarea").fill("first");
+  await button("Save").click();
+  await save.applied;
+  await button("Cancel").click();
+  await button("Edit").click();
+  await page.locator("textarea").fill("second");
+  save.end("delivered");
+  await expect.poll(announced).toContain("The value is saved");
+  await button("Refresh").click();
+  await sees("Version2");
+  expect(await page.locator("textarea").inputValue()).toBe("second");
+});

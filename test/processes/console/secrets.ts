@@ -1,12 +1,12 @@
 /** A new secret stays until the user has saved it, and a draft stays with its token. */
 import { expect } from "vitest";
-import { createFixture, it, rootToken, violationsOf, type Fixture } from "./fixture.ts";
+import { announcements, createFixture, it, rootToken, violationsOf, type Fixture } from "./fixture.ts";
 import { holdNext, loseNext } from "./pointer.ts";
 import { guardOrigin, signIn, tokenFor } from "./signing-in.ts";
 
-async function fillNewToken({ page, show, namespace }: Fixture): Promise<void> {
+async function fillNewToken({ page, show, namespace }: Fixture, suffix = ""): Promise<void> {
   await show("new-token");
-  await page.getByLabel("Name", { exact: true }).fill(namespace);
+  await page.getByLabel("Name", { exact: true }).fill(namespace + suffix);
   await page.getByLabel("Expires after days").fill("7");
 }
 
@@ -39,20 +39,28 @@ it("shows the secret of a token that is created after Cancel, and asks before a 
   await applied;
   await page.getByRole("link", { name: "Cancel" }).click();
   await page.getByRole("heading", { name: "API tokens" }).waitFor();
-  end("delivered");
-  await page
-    .getByRole("dialog")
-    .filter({ hasText: new RegExp(`token ${namespace}.*synod_`, "s") })
-    .waitFor();
-
   const asksFirst = async (): Promise<boolean> =>
     page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
   expect(await asksFirst()).toBe(true);
-  await button("I have saved it").click();
-  expect([await asksFirst(), new URL(page.url()).hash]).toEqual([false, "#/tokens"]);
+
+  await fillNewToken(fixture, "-second");
+  await button("Create").click();
+  await button("I have saved it").waitFor();
+  const announced = await announcements(fixture);
+  end("delivered");
+  await expect.poll(announced).toContain(`${namespace}: The token is created`);
+  for (const name of [`${namespace}-second`, namespace]) {
+    await page
+      .getByRole("dialog")
+      .filter({ hasText: new RegExp(`token ${name}\\..*synod_`, "s") })
+      .waitFor();
+    expect(await asksFirst()).toBe(true);
+    await button("I have saved it").click();
+  }
+  expect([await asksFirst(), new URL(page.url()).hash]).toEqual([false, `#/tokens/${namespace}-second`]);
 });
 
-it("keeps a secret through a sign-out in another tab, and then reloads", async () => {
+it("awaits and keeps a secret through a sign-out in another tab, and then reloads", async () => {
   const fixture = await createFixture();
   const { url, context, page, button } = fixture;
   await guardOrigin(fixture);
@@ -60,12 +68,14 @@ it("keeps a secret through a sign-out in another tab, and then reloads", async (
   await signIn(fixture, rootToken);
   await button("Sign out").waitFor();
   await fillNewToken(fixture);
+  const { applied, end } = await holdNext(fixture);
   await button("Create").click();
-  await button("I have saved it").waitFor();
+  await applied;
   const tab = await context.newPage();
   await tab.goto(url);
   await tab.getByRole("button", { name: "Sign out" }).click();
   await page.locator(".sign-in").waitFor();
+  end("delivered");
   await Promise.all([page.waitForEvent("load"), button("I have saved it").click()]);
 });
 
@@ -86,7 +96,20 @@ it("leads from a repeated Create to a secret that works", async () => {
   await button("I have saved it").waitFor();
 });
 
-it("shows no draft of a revoked token to the next one, and signs out on a forbidden page", async () => {
+it("advises another name for a taken one, and keeps the unknown outcome of the name before", async () => {
+  const fixture = await createFixture();
+  const { namespace, page, button, sees } = fixture;
+  await tokenFor(fixture, [{ on: "keys", may: ["read"] }]);
+  await fillNewToken(fixture, "-lost");
+  await loseNext(fixture, "response");
+  await button("Create").click();
+  await sees("outcome: unknown");
+  await page.getByLabel("Name", { exact: true }).fill(namespace);
+  await button("Create").click();
+  await sees(new RegExp(`may not have been applied: ${namespace}-lost.*Nothing was changed. Choose another name`, "s"));
+});
+
+it("shows no draft or notice of a revoked token to the next one, and signs out on a forbidden page", async () => {
   const fixture = await createFixture();
   const { url, namespace, synod, page, button, sees, ask } = fixture;
   await synod.put("a", "old");
@@ -95,13 +118,19 @@ it("shows no draft of a revoked token to the next one, and signs out on a forbid
   await signIn(fixture, await tokenFor(fixture, [{ on: "keys", may: ["read", "write"] }]));
   await button("Edit").click();
   await page.getByRole("textbox").fill("private");
+  await loseNext(fixture, "request");
+  await button("Save").click();
+  await sees("outcome: unknown");
   await page.goto(`${url}/#/services?ns=${namespace}`);
   await sees("Not allowed");
   await ask("DELETE", `/tokens/${namespace}`);
+  await sees("Your last Save may or may not have been applied.");
+  expect(await page.locator(".sign-in").innerText()).not.toContain(namespace);
   await signIn(fixture, "two words");
   await sees("and no space");
   await signIn(fixture, rootToken);
   await sees("No service has an instance");
+  expect(await page.getByRole("alert").count()).toBe(0);
   await page.goto(`${url}/#/keys/a?ns=${namespace}`);
   await button("Edit").click();
   expect(await page.getByRole("textbox").inputValue()).toBe("old");

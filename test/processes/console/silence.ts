@@ -69,6 +69,12 @@ it("stays green while it polls slowly or awaits a decision, and not after its po
   await page.reload();
   await show("");
   await sees("Nothing needs attention");
+  // The pace slows after a minute. The poll that is planned by then must still leave in time.
+  for (let ms = 0; ms < 80_000; ms += 1_000) {
+    await page.clock.runFor(1_000);
+    await page.evaluate(async () => (await fetch("status")).text());
+    expect(await page.locator(".freshness").innerText(), `after ${ms} ms`).toContain("Live");
+  }
   await page.clock.fastForward(16 * 60_000);
   await sees(/Stopped without input.*The present state is unknown/s);
   expect(await greenCount(page)).toBe(0);
