@@ -20,8 +20,6 @@ async function clientsOf(resources: Resources, url: string): Promise<Clients> {
   // The first write and the first decision create the namespace's objects.
   await Promise.all([synod.put("first", ""), synod.decide("first", "v")]);
   const env = { ...process.env, SYNOD_URL: url, SYNOD_NAMESPACE: namespace, SYNOD_TOKEN: undefined };
-  // The command remembers the directories of backups.
-  const home = { HOME: resources.directory, XDG_STATE_HOME: resources.directory, XDG_CONFIG_HOME: resources.directory };
 
   async function http(line: string, body?: object): Promise<string> {
     const [method = "", path = ""] = line.split(" ");
@@ -32,7 +30,7 @@ async function clientsOf(resources: Resources, url: string): Promise<Clients> {
     return text;
   }
   async function command(args: readonly string[]): Promise<string> {
-    const options = { env: { ...env, ...home }, maxBuffer: Infinity };
+    const options = { env, maxBuffer: Infinity };
     return (await promisify(execFile)(process.execPath, [commandFile, ...args], options)).stdout;
   }
   return { synod, http, command, url: `${url}/ns/${namespace}`, directory: resources.subdirectory("backup") };

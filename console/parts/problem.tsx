@@ -38,6 +38,7 @@ interface Props {
   readonly isWrite?: boolean;
   /** When the stale data below this error was loaded, in ms since 1970. */
   readonly at?: number | undefined;
+  /** Replaces the title, and the sentence about a write's outcome. */
   readonly title?: ComponentChildren;
   readonly advice?: ComponentChildren;
   readonly retry?: (() => void) | undefined;
@@ -55,7 +56,7 @@ export function Problem({ error, isWrite = false, at, title, advice, retry, clos
       <div>
         <strong>{title ?? titleOf(error, isWrite)}</strong>
         <p>
-          {messageOf(error)}. {hasOutcome && outcomes[outcome]}
+          {messageOf(error)}. {hasOutcome && title === undefined && outcomes[outcome]}
         </p>
         {Boolean(advice) && <p>{advice}</p>}
         {at !== undefined && (

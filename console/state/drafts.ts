@@ -35,5 +35,8 @@ export function useDraft<Draft>(): Drafting<Draft> {
     else drafts.set(id, draft);
     render(draft);
   };
-  return [current, set, () => void (drafts.get(id) === current && set(undefined))];
+  const dropSaved = (): void => {
+    if (drafts.get(id) === current) set(undefined);
+  };
+  return [current, set, dropSaved];
 }

@@ -33,7 +33,9 @@ export async function showSecretOf(response: Promise<unknown>): Promise<void> {
 export const dropSecret = (): void => secrets.update({ unsaved: secrets.value.unsaved.slice(1) });
 
 export function afterSecretsAreSaved(action: () => void): void {
-  const check = (): void => void (isAtStake() || action());
+  const check = (): void => {
+    if (!isAtStake()) action();
+  };
   secrets.listen(check);
   check();
 }

@@ -74,7 +74,10 @@ export function NewToken(): VNode {
       adviceFor: (error) => adviceFor(name, error),
     });
     if (sent === null) return;
-    if ("failure" in sent) return void (sent.failure.error.outcome === "unknown" && inDoubt.add(name));
+    if ("failure" in sent) {
+      if (sent.failure.error.outcome === "unknown") inDoubt.add(name);
+      return;
+    }
     dropSaved();
     if (sent.isShown) go(linkTo("tokens", name));
   }

@@ -4,6 +4,7 @@ import type { ByteString, Revision } from "../../../support/brand.ts";
 import { prefixEnd } from "../../../support/bytes.ts";
 import type { Entry } from "../../shared/entry.ts";
 import type { KeySpan } from "./key-spans.ts";
+import type { Keys, PageBounds, Rows } from "./keys.ts";
 
 export type Unreadable =
   /** The history before `compactedRevision` is deleted. That revision and later ones are readable. */
@@ -34,4 +35,18 @@ export function spanOf(prefix: ByteString, after?: ByteString): KeySpan {
   assert(prefix.length > 0, "a listing stays within one key space");
   const exclusive = after !== undefined && after >= prefix;
   return { from: exclusive ? after : prefix, exclusive, until: prefixEnd(prefix) };
+}
+
+/** The same as `keys.page`, for keys that `findSparseKeys` has found at this revision. */
+export function pageOf(keys: Keys, found: readonly ByteString[], at: Revision, bounds: PageBounds): Rows<Entry> {
+  const rows: Entry[] = [];
+  let bytes = 0;
+  for (const key of found.slice(0, bounds.limit)) {
+    const entry = keys.at(key, at);
+    assert(entry !== null, "a key disappeared within one turn");
+    bytes += key.length + entry.value.length;
+    if (rows.length > 0 && bytes > bounds.maxBytes) break;
+    rows.push(entry);
+  }
+  return { rows, more: rows.length < found.length };
 }

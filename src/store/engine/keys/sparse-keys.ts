@@ -3,13 +3,10 @@
  * index lookups for each key. Reading all rows in order is ten times as fast, unless keys have long histories. So both
  * take turns. No outcome depends on this file.
  */
-import { assert } from "../../../support/assert.ts";
 import type { ByteString, Revision } from "../../../support/brand.ts";
 import { byteString, bytesOf } from "../../../support/bytes.ts";
 import { bytesIn, numberIn, type Sql, type SqlRow } from "../../../support/storage/sql.ts";
 import { namesIn, sizesAtRevision, spanBindings, type KeySpan } from "./key-spans.ts";
-import type { Keys, PageBounds, Rows } from "./keys.ts";
-import type { Entry } from "../../shared/entry.ts";
 
 export interface SparseBounds {
   /** The existing keys that are wanted. */
@@ -89,18 +86,4 @@ function readByName(sql: Sql, span: KeySpan, at: Revision, count: number): Turn 
     keys: rows.length,
     rest: last === undefined ? null : { ...span, from: byteString(bytesIn(last, "name")), exclusive: true },
   };
-}
-
-/** The same as `keys.page`, for keys that `findSparseKeys` has found at this revision. */
-export function pageOf(keys: Keys, found: readonly ByteString[], at: Revision, bounds: PageBounds): Rows<Entry> {
-  const rows: Entry[] = [];
-  let bytes = 0;
-  for (const key of found.slice(0, bounds.limit)) {
-    const entry = keys.at(key, at);
-    assert(entry !== null, "a key disappeared within one turn");
-    bytes += key.length + entry.value.length;
-    if (rows.length > 0 && bytes > bounds.maxBytes) break;
-    rows.push(entry);
-  }
-  return { rows, more: rows.length < found.length };
 }

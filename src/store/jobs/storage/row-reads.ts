@@ -1,8 +1,7 @@
 /** Lets watches, lists and read-only transactions see the rows of `rows.ts` as if they were keys. */
 import { revision, type ByteString, type Revision } from "../../../support/brand.ts";
 import { limits } from "../../../support/limits.ts";
-import { spanOf, type Listing } from "../../engine/keys/listing.ts";
-import { pageOf } from "../../engine/keys/sparse-keys.ts";
+import { pageOf, spanOf, type Listing } from "../../engine/keys/listing.ts";
 import type { Keys, PageBounds, Rows } from "../../engine/keys/keys.ts";
 import type { Entry } from "../../shared/entry.ts";
 import { startOf, type EventQuery, type Events, type StoreEvent } from "../../engine/history/events.ts";
