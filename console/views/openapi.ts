@@ -98,11 +98,15 @@ export function curlOf(document: Document, operation: Operation, { url, namespac
   const query = given.filter((one) => one.in === "query").map(({ name }) => `${name}=${valueOf(name)}`);
   const [type, { example } = {}] = Object.entries(requestBody?.content ?? {})[0] ?? [];
   const data = typeof example === "string" ? example : (JSON.stringify(example) ?? "@file");
+  // No argument can hold a zero byte, so `printf` writes such a body. The response is then binary too.
+  const isBinary = data.includes("\0");
+  const octal = (character: string): string => `\\${character.charCodeAt(0).toString(8).padStart(3, "0")}`;
   const body =
     type === "application/json"
       ? `--json ${shellWord(JSON.stringify(example ?? {}))}`
-      : `${type?.includes("*") ? "" : `-H ${shellWord(`Content-Type: ${type}`)} `}--data-binary ${shellWord(data)}`;
+      : `-H 'Content-Type: ${type}' --data-binary ${isBinary ? "@- --output response" : shellWord(data)}`;
   return [
+    isBinary && `printf '${data.replaceAll(/[^a-z]/g, octal)}' |`,
     "curl",
     method !== "GET" && `-X ${method}`,
     needsToken && '-H "Authorization: Bearer $SYNOD_TOKEN"',

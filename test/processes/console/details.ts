@@ -1,4 +1,9 @@
 /** Links, filters, previews and the focus do what a user expects. */
+import { exec } from "node:child_process";
+import { mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
 import { expect } from "vitest";
 import { addDead, failAll } from "./dead-jobs.ts";
 import { createFixture, it } from "./fixture.ts";
@@ -45,6 +50,16 @@ it("filters all instances of a service, from any page", async () => {
   expect(await rows.count()).toBe(10);
   await page.getByRole("searchbox").fill("nothing");
   await sees("No row matches");
+});
+
+it("shows an example of a binary body that works in a shell", async () => {
+  const { page, show } = await createFixture();
+  await show("api");
+  await page.locator("tr", { hasText: "POST" }).getByRole("link", { name: "/dns-query" }).click();
+  const command = await page.locator("pre", { hasText: "curl" }).innerText();
+  using folder = mkdtempDisposableSync(join(tmpdir(), "synod-example-"));
+  const { stdout } = await promisify(exec)(`${command} -s -w '%{http_code}'`, { cwd: folder.path });
+  expect(stdout).toBe("200");
 });
 
 it("opens one folder for a double click", async () => {

@@ -67,6 +67,9 @@ async function firstEvent(response: Response): Promise<string> {
   return `${id === null ? "" : `id: ${id}\n`}event: ${event}\ndata: ${JSON.stringify(data)}\n\n`;
 }
 
+/** Each namespace draws the name of its history. */
+const withoutHistory = (event = ""): string => event.replace(/(?<="history":")[0-9a-f]{12}/, "");
+
 it.each(routes)("$method $path", async (route) => {
   const namespace = freshNamespace();
   const { after = [], response: shown } = route.example;
@@ -79,7 +82,8 @@ it.each(routes)("$method $path", async (route) => {
     expect(await response.json()).toEqual(
       like(shown, varyingIn[route.id] ?? (isShared(route) ? varyingShared : varying)),
     );
-  else if (response.headers.get("content-type") === "text/event-stream") expect(await firstEvent(response)).toBe(shown);
+  else if (response.headers.get("content-type") === "text/event-stream")
+    expect(withoutHistory(await firstEvent(response))).toBe(withoutHistory(shown));
   else if (route.id === "getMetrics")
     expect((await response.text()).replaceAll(nameOf(namespace), "default").slice(0, shown?.length)).toBe(shown);
   else if (shown !== undefined) expect(byteString(await response.bytes())).toBe(shown);

@@ -118,11 +118,6 @@ it("makes examples and fields of the real OpenAPI document", () => {
       .map((one) => curlOf(document, one, { url: "http://s", namespace, needsToken }));
   expect(curl("getKey", true)).toEqual([`curl -H "Authorization: Bearer $SYNOD_TOKEN" http://s/kv/greeting`]);
   expect(curl("grantLease", false)).toEqual([`curl -X POST --json '{"ttl":300,"id":"7"}' http://s/leases`]);
-  // Without its type, curl would send a body as a form.
-  const dns = operations.filter(({ method, path }) => method === "POST" && path === "/dns-query");
-  expect(dns.flatMap(({ operationId }) => curl(operationId, false))).toEqual([
-    "curl -X POST -H 'Content-Type: application/dns-message' --data-binary @file http://s/dns-query",
-  ]);
   for (const one of operations) {
     const [inShop] = curl(one.operationId, false, "shop");
     expect(inShop?.includes("http://s/ns/shop/"), one.operationId).toBe(!isGlobal(one.path));
