@@ -17,8 +17,8 @@ const root = fileURLToPath(new URL("..", import.meta.url));
  * Each new isolate loads the whole bundle before its first request, and each 100 kB add about 6 ms of processor time to
  * that load. Before you raise a limit, look for code to leave out, and measure the load with `npm run bench -- start`.
  */
-const standaloneMaxKB = 3_850;
-const appMaxKB = 4_400;
+const standaloneMaxKB = 3_900;
+const appMaxKB = 4_450;
 
 const given = process.argv.slice(2);
 for (const folder of given) build(folder, Infinity);

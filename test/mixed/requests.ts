@@ -38,6 +38,7 @@ export const newerValues: Readonly<Record<string, Requests>> = {
 /** By part: why no request sends it. An entry also covers the parts below its own. */
 export const notSent: Readonly<Record<string, string>> = {
   "write.expire": "only a replica ends an expired lease",
+  "write.expire-keys": "only a replica ends expired keys",
   "write.grace": "only a replica renews a lease after an outage",
   "write.revoke.atMost": "the replica adds it to the command for a lease with many keys",
   "write.restore.close": "it reaches only acceptors, as the first batch after a lost majority",

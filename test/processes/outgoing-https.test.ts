@@ -70,7 +70,7 @@ async function check(target: Issuer): Promise<CheckResult | undefined> {
   expect(registered.ok, await registered.text()).toBe(true);
   const result = await vi.waitFor(async () => {
     const instance = (await (await send("GET", path)).json()) as { checks: CheckResult[] };
-    expect(instance.checks[0]?.output).toBeTruthy();
+    expect(instance.checks[0]?.output).toMatch(/^(?!no result yet)./);
     return instance.checks[0];
   }, patient);
   await send("DELETE", path);

@@ -88,7 +88,9 @@ function lookupQuery(draw: Draws): string {
 }
 
 const native: Generators = {
-  listServices: (d) => [`GET /services${d.read({ ...d.page(), prefix: d.pick(["a", "b"]), counts: true })}`],
+  listServices: (d) => [
+    `GET /services${d.read({ ...d.page(), prefix: d.pick(["a", "b"]), counts: true, withoutMaintenance: true })}`,
+  ],
   changeInstances: (d) => [
     "POST /services",
     d.pick([

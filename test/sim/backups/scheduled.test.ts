@@ -141,7 +141,7 @@ it("[Y11] a lock on the bucket fails no run, and keeps only the backups that it 
 
   await tenants.must("PUT /ns/t00/kv/k", "changed");
   bucket.write = async () => Promise.reject(new Error("locked"));
-  expect((await tenants.run()).failed).toMatchObject([{ namespace: "t00" }]);
+  expect((await tenants.run()).failed).toContainEqual({ namespace: "t00", message: "locked" });
 });
 
 it("[Y11] the last backup of an idle namespace stays for the whole time after its deletion", async () => {

@@ -82,8 +82,9 @@ describe("synod restore", { timeout: 300_000 }, () => {
     const { http, fill, run, must, refused } = await withTwo();
     await must("backup b");
     for (const name of ["default", "shop"]) await fill(name, "new");
-    expect(await refused("restore b")).toMatch(/default, shop.*--namespace[^]*--all/);
-    for (const line of ["restore b --replace", "restore b --namespace copy --replace"])
+    // Both have data, so `--all` would be refused too.
+    expect(await refused("restore b")).toMatch(/default, shop.*--namespace/);
+    for (const line of ["restore b", "restore b --replace", "restore b --namespace copy --replace"])
       expect(await refused(line)).not.toContain("--all");
     const { text } = await run("restore b --all");
     expect(advisedIn(text)).toBe("restore b --namespace shop --replace");

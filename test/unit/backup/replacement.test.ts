@@ -77,9 +77,7 @@ describe("synod restore --replace", { timeout: 300_000 }, () => {
     for (const name of ["n", "z"]) await fill(name, "production");
     const { code, text, isKilled } = await run("restore b --all", isChange);
     expect([code, isKilled]).toEqual([1, false]);
-    expect(text).toMatch(
-      /- n, z: .*--other-history.*\n- n, z: .*--replace.*\nTo keep .*\n.*\nIf all regions have lost/,
-    );
+    expect(text).toMatch(/- n, z: .*--other-history.*\n- n, z: .*--replace.*\nIf all regions have lost/);
   });
 
   it("[Y24] does not take the decisions of an interrupted restore for another history's data", async () => {

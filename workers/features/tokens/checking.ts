@@ -76,9 +76,16 @@ export async function awaitCheck(
 
   // Case 2: fall back on the nearest replica or the cache. That replica may hang too, so a request that has a cached
   // record waits for it only briefly.
+  const nearestUntil = context.now() + limits.tokens.tokenWaitMs;
   const nearestRead = readNearest(readSecret, check);
   const nearest = await (cached === null ? nearestRead : within(context, limits.tokens.tokenWaitMs, nearestRead));
-  const fallback = afterTimeout(tokens.get(secret), { sentAt, waitMs, nearest }, context.now());
+  const fallbackNow = (): CachedRecord | null =>
+    afterTimeout(tokens.get(secret), { sentAt, waitMs, nearest }, context.now());
+
+  // That record could not even read. So if the replica has failed at once, a slow majority gets the rest of its time.
+  if (fallbackNow()?.outage?.isBlind === true && context.now() < nearestUntil)
+    await within(context, nearestUntil - context.now(), check).catch(() => null);
+  const fallback = fallbackNow();
   if (fallback !== null) {
     tokens.set(secret, fallback);
     return fallback;
