@@ -32,7 +32,12 @@ describe("a WebSocket at /watch", () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "before");
     const socket = new Socket(await upgrade(`${ns}/watch`));
-    expect(await socket.next()).toEqual({ type: "ready", revision: 2, next: "3", history: expect.any(String) });
+    expect(await socket.next()).toEqual({
+      type: "ready",
+      revision: 2,
+      next: "3",
+      history: expect.any(String) as unknown,
+    });
     await put(`${ns}/kv/a`, "after");
     expect(await socket.events()).toEqual({
       type: "events",
