@@ -13,7 +13,7 @@
  * This file never cancels a check, so a late answer still updates the cache. Upholds Z12, Z13, Z36 and Z38.
  */
 import { afterAnswer, afterStart, afterTimeout, isConfirmedSince } from "../../../src/tokens/check-results.ts";
-import type { CachedRecord, CheckKind } from "../../../src/tokens/checks.ts";
+import type { CachedRecord, CheckKind, Occasion } from "../../../src/tokens/checks.ts";
 import { formOf } from "../../../src/tokens/secrets.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -54,6 +54,7 @@ export async function awaitCheck(
   secret: string,
   kind: CheckKind,
   waitMs: number,
+  occasion: Occasion = "request",
 ): Promise<CachedRecord> {
   const tokens = tokenMemoryOf(context);
   const cached = tokens.get(secret);
@@ -82,8 +83,8 @@ export async function awaitCheck(
   const fallbackNow = (): CachedRecord | null =>
     afterTimeout(tokens.get(secret), { sentAt, waitMs, nearest }, context.now());
 
-  // That record could not even read. So if the replica has failed at once, a slow majority gets the rest of its time.
-  if (fallbackNow()?.outage?.isBlind === true && context.now() < nearestUntil)
+  // That record could only renew. So if the replica has failed at once, a slow majority gets the rest of its time.
+  if (occasion !== "renewal" && fallbackNow()?.outage?.isBlind === true && context.now() < nearestUntil)
     await within(context, nearestUntil - context.now(), check).catch(() => null);
   const fallback = fallbackNow();
   if (fallback !== null) {
