@@ -22,6 +22,8 @@ const patterns = {
   lease: /"(?:id|ID)":"(\d{19})"/g,
   session: /^\{"ID":"([0-9a-f-]{36})"\}/g,
   cursor: /"cursor":"([^"]+)"/g,
+  /** The service and the id of an instance that was written. */
+  instance: /^\{"service":"([^"]+","instance":"[^"]+)"/g,
   hostCheck: /"instance":("[^"]+","version":"\w+","id":"[^"]+")/g,
 } as const;
 

@@ -34,6 +34,11 @@ const registration = (draw: Draws): object => ({
   ),
 });
 
+/** Z26 lets a writer learn whether an instance listens at the address that it names. So this names no hidden one. */
+const owner = (draw: Draws): Record<string, string> => ({
+  "synod-registration": `own@192.0.2.${draw.pick([8, 7])}:80`,
+});
+
 const consulCheck = (draw: Draws): object => ({
   ...{ Name: "own", CheckID: check(draw) },
   ...draw.pick([{ TTL: "1h" }, { TTL: "1h" }, { AliasService: instance(draw), AliasNode: node(draw) }]),
@@ -106,12 +111,14 @@ const native: Generators = {
   registerInstance: (d) => {
     const path = pathOf(reference(d));
     if (d.chance(0.7)) return [`PUT ${path}`, registration(d)];
-    return [`PUT ${path}?ifOwn=true`, registration(d), { "synod-registration": `own@192.0.2.${d.pick([1, 7])}:80` }];
+    return [`PUT ${path}?ifOwn=true`, registration(d), owner(d)];
   },
   updateInstance: (d) => {
     const changes = d.pick([{ meta: { colour: d.guess() } }, { address: "192.0.2.7" }, { port: 81 }, registration(d)]);
-    const headers = d.chance(0.7) ? {} : { "synod-registration": `own@192.0.2.${d.pick([1, 7])}:80` };
-    return [`PATCH ${pathOf(reference(d))}`, changes, headers];
+    if (d.chance(0.6)) return [`PATCH ${pathOf(reference(d))}`, changes];
+    // Only a patch that names its process can renew, so it goes to an instance that exists.
+    const written = d.seen("instance", "a/i0", "services").replace('","instance":"', "/");
+    return [`PATCH /services/${written}`, changes, owner(d)];
   },
   deregisterInstance: (d) => [`DELETE ${pathOf(reference(d))}`],
   startMaintenance: (d) => [`PUT ${pathOf(reference(d))}/maintenance`, { reason: "green" }],
