@@ -1,5 +1,6 @@
 /** What `npm run bench -- features` times: each feature through the library, plain HTTP and the command. */
 import { randomUUID } from "node:crypto";
+import { join } from "node:path";
 import type { Synod } from "../../src/client/index.ts";
 import { pause } from "../../test/support/processes/gateway.ts";
 import { timed, times } from "../run.ts";
@@ -94,6 +95,15 @@ const cleaningUp =
     return ms;
   };
 
+/** Registers `size` instances of one service. Measures `patch`, which gets their paths. */
+const patching =
+  (patch: (clients: Clients, paths: readonly string[]) => Promise<unknown>): Measure =>
+  async (clients, size) => {
+    const paths = times(size, (at) => `/services/web/i-${at}`);
+    for (const path of paths) await clients.http(`PUT ${path}`, { address: "127.0.0.1", port: 1, ttl: 3_600 });
+    return timed(async () => patch(clients, paths));
+  };
+
 export const features: Readonly<Record<string, Feature>> = {
   handover: {
     title: "a lock passes on, for each of N waiters",
@@ -177,6 +187,37 @@ export const features: Readonly<Record<string, Feature>> = {
     http: cleaningUp(async ({ http }, id) => http(`DELETE /runs/${id}?clean-up=true`)),
     command: cleaningUp(async ({ command }, id) => command(["run", "cancel", id, "--clean-up"])),
   },
+  patch: {
+    title: "N instances change a field each. The command changes one",
+    size: 30,
+    async library({ synod }, size) {
+      const options = { address: "127.0.0.1", port: 1 };
+      const registrations = await all(size, async (at) => synod.register("web", { ...options, instance: `i-${at}` }));
+      return timed(async () => Promise.all(registrations.map(async (one) => one.update({ setMeta: { load: "1" } }))));
+    },
+    http: patching(async ({ http }, paths) =>
+      Promise.all(paths.map(async (path) => http(`PATCH ${path}`, { meta: { load: "1" } }))),
+    ),
+    command: patching(async ({ command }) => command(["instance", "set", "web", "i-0", "--weight", "5"])),
+  },
+  services: {
+    title: "the counts of a service with N instances",
+    size: 30,
+    http: patching(async ({ http }) => http("GET /services?counts=true&withoutMaintenance=true")),
+    command: patching(async ({ command }) => command(["services"])),
+  },
+  export: {
+    title: "an export of N keys, and its import",
+    size: 1_000,
+    async command({ synod, command, directory }, size) {
+      await putAll(synod, size);
+      const file = join(directory, "keys.jsonl");
+      return timed(async () => {
+        await command(["export", "k/", "--output", file]);
+        await command(["import", file, "--namespace", `n-${randomUUID()}`]);
+      });
+    },
+  },
   status: {
     title: "the status beside N decisions",
     size: 1_000,
@@ -192,6 +233,15 @@ export const features: Readonly<Record<string, Feature>> = {
     async command({ synod, command, directory }, size) {
       await Promise.all([putAll(synod, size), decideAll(synod, size)]);
       return timed(async () => command(["backup", directory, "--no-tokens"]));
+    },
+  },
+  restore: {
+    title: "a restore of N keys and N decisions",
+    size: 1_000,
+    async command({ synod, command, directory }, size) {
+      await Promise.all([putAll(synod, size), decideAll(synod, size)]);
+      await command(["backup", directory, "--no-tokens"]);
+      return timed(async () => command(["restore", directory, "--namespace", `n-${randomUUID()}`, "--no-tokens"]));
     },
   },
 };
