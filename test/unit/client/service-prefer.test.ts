@@ -152,13 +152,14 @@ describe.each(["Node", "a Worker"])("[S37] in %s", (platform) => {
     },
   );
 
-  it.each(faults)("no POST makes a trial of a zone that %s, while GETs can", async (fault) => {
+  it.each(faults)("no POST and no streamed PUT makes a trial of a zone that %s, while GETs can", async (fault) => {
     const { call, calls, fail } = fleet(inRegion("near"));
     fail(/a$/, fault);
     await calls(30, { zone: "a" });
     const results: Promise<string>[] = [];
+    const inits = [{ method: "POST" }, { method: "PUT", body: (async function* () {})() }, { method: "GET" }];
     for (let round = 0; round < 800; round += 1) {
-      results.push(call({ zone: "a" }, { method: round % 2 === 0 ? "POST" : "GET" }));
+      results.push(call({ zone: "a" }, inits[round % inits.length] ?? {}));
       await vi.advanceTimersByTimeAsync(100);
     }
     await vi.advanceTimersByTimeAsync(5_000);
