@@ -116,6 +116,7 @@ const gate = [
     "client",
     "clock",
     "console/console",
+    "doctor/local",
     "faults/decisions",
     "faults/hung-region",
     "faults/service-callers",

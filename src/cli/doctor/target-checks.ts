@@ -88,7 +88,7 @@ export async function checkHealthCheck(session: DoctorSession, { url, headers }:
   const instance = v.object({ checks: v.array(v.object({ status: v.string(), output: v.string() })) });
   const result = await session.poll(waitMs, async () => {
     const [check] = (await session.ask(instance, "GET", path)).checks;
-    return check === undefined || check.output === "" ? null : check;
+    return check === undefined || check.output.startsWith(checkPhrases.notRun) ? null : check;
   });
   const took = seconds(performance.now() - startedAt);
   if (result === null) {

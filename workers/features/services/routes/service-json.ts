@@ -1,4 +1,5 @@
 /** Encodes instances and checks for responses. Durations are in seconds, and empty fields are left out. Pure. */
+import { checkPhrases } from "../../../../src/support/text/phrases.ts";
 import { agentNode, sameNode } from "../../../../src/services/keys.ts";
 import type {
   CheckDefinition,
@@ -102,7 +103,7 @@ function ownCheckToJson(view: CheckView, { createRevision, modRevision }: Instan
   return { ...json, output: isActive(view.definition) ? notRun : notReported };
 }
 
-const notRun = "no result yet. If none comes within the check's interval, run `synod status --checkers`";
+const notRun = `${checkPhrases.notRun}. If none comes within the check's interval, run \`synod status --checkers\``;
 const notReported =
   "no report yet. The service must send its status, as with `service.report` or `synod instance report`";
 
