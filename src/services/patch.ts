@@ -23,7 +23,7 @@ export function patched(before: InstanceRecord, patch: InstancePatch): InstanceR
 
   const namesEnd = "ttlMs" in patch || "checks" in patch;
   if (namesEnd && after.ttlMs === null && after.checks.length === 0) {
-    return rejected("ttl is required if there are no checks: the time to live in seconds");
+    return rejected("an instance needs a ttl or a check. Got null or an empty list, which would leave it with neither");
   }
   if (usesTls(before) && !usesTls(after) && patch.meta?.["scheme"] === undefined) {
     return rejected(unnamedEndOfTls);

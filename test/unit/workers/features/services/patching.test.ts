@@ -83,7 +83,7 @@ describe("[S36] a patch", () => {
     [{ address: null }, "address"],
     [{ address: "a b" }, "address"],
     [{ tags: ["a", "a"] }, "twice"],
-    [{ ttl: null, checks: [] }, "ttl is required"],
+    [{ ttl: null, checks: [] }, "needs a ttl or a check"],
     [{ checks: [{ kind: "plain", id: "a b" }] }, "a check's id"],
   ])("%j is refused", async (body, reason) => {
     const { patch, stored } = await registered();
