@@ -1,4 +1,4 @@
-/** Runs the program of each of the manual's first four pages against a server that demands a token, as a deployment does. */
+/** Runs the programs of the manual's first four pages against a server that demands a token, as a deployment does. */
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -18,20 +18,28 @@ beforeAll(async () => {
 });
 afterAll(async () => server.stop());
 
-it.each(pages)("the one program of %s works with SYNOD_TOKEN, and is refused without it", async (page) => {
-  const programs = blocksOf(page).filter((block) => programName(block) !== undefined);
-  expect(programs).toHaveLength(1);
-  const [name = ""] = programs.map(programName);
+const programs = pages.flatMap((page) =>
+  blocksOf(page).flatMap((block) => {
+    const name = programName(block);
+    return name === undefined ? [] : [{ page, name, text: block.text }];
+  }),
+);
+
+it("each page has a program", () => {
+  expect([...new Set(programs.map(({ page }) => page))]).toEqual(pages);
+});
+
+it.each(programs)("$name of $page works with SYNOD_TOKEN, and is refused without it", async ({ page, name, text }) => {
   const shown = examplesOf(page).find(({ command }) => command === `node ${name}`)?.output ?? "";
   writeFileSync(join(directory, "package.json"), '{"type":"module"}');
-  writeFileSync(join(directory, name), programs.map(({ text }) => text.replace('"synod"', library)).join(""));
+  writeFileSync(join(directory, name), text.replace('"synod"', library));
   const runProgram = async (secret: string | undefined) => {
     const env = { SYNOD_TOKEN: secret, NO_PROXY: "*" };
     return startProgram([process.execPath, join(directory, name)], { url: server.url, env }).ended;
   };
 
   expect((await runProgram(undefined)).stderr).toContain("unauthorized");
-  const { code, stdout } = await runProgram(token);
-  expect(stdout).toMatch(patternOf(shown));
+  const { code, stdout, stderr } = await runProgram(token);
+  expect(stdout, stderr).toMatch(patternOf(shown));
   expect(code).toBe(0);
 });
