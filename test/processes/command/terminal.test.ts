@@ -79,7 +79,7 @@ itOnTerminal("status lists a new warning before old dead jobs", async () => {
 
   const checks = [{ kind: "plain", status: "critical" }];
   await send("/services", { register: [{ service: "web", instance: "a", address: "127.0.0.1", port: 9, checks }] });
-  await expect.poll(list).toContain("is critical\n    synod services --health critical web\n");
+  await expect.poll(list).toContain("so lookups find none\n    synod services --health critical web\n");
 });
 
 itOnTerminal("status ends with the list as text, unless JSON was asked for or a program reads it", async () => {
