@@ -16,6 +16,7 @@ import { answerFetches, Site, type Sent } from "./site.ts";
 const requestsPerRoute = 5;
 /** A renewal needs the id of something that exists, which a random request seldom has. */
 const furtherTries = 300;
+const lastRounds = 20;
 
 /** The routes that renew. Each must move an expiry at least once, and no other route may. */
 export const renewingRoutes: Readonly<Partial<Record<Subject, readonly string[]>>> = {
@@ -98,9 +99,13 @@ function* scheduleOf(subject: Subject, draw: Draws, renewedBy: ReadonlySet<strin
 
   for (let tries = 0; tries < furtherTries; tries += 1) {
     const open = routes.filter(([route]) => renewingRoutes[subject]?.includes(route) === true && !renewedBy.has(route));
-    if (open.length === 0) return;
+    if (open.length === 0) break;
     yield draw.pick(draw.chance(0.7) ? open : routes);
   }
+
+  // The things to renew now exist, so a request that does more than renew would take effect.
+  const renewing = routes.filter(([route]) => renewedBy.has(route));
+  for (let round = 0; round < lastRounds; round += 1) yield* renewing;
 }
 
 type Route = readonly [name: string, generate: Generators[string]];
