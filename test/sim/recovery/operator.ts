@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { backup } from "../../../src/cli/backup/backup.ts";
 import { recover } from "../../../src/cli/backup/recover.ts";
-import { restore } from "../../../src/cli/backup/restore.ts";
 import { invoke } from "../../../src/cli/command.ts";
 import { CommandError } from "../../../src/program/errors.ts";
 import type { Cluster } from "../cluster.ts";
@@ -14,7 +13,7 @@ import { Link, type LinkConditions } from "../library/link.ts";
 import { RandomStream } from "../../support/random-stream.ts";
 import { useSystemCalls } from "./system-calls.ts";
 
-const commands = { backup, recover, restore };
+const commands = { backup, recover };
 
 export type CommandLine = readonly [keyof typeof commands, ...string[]];
 

@@ -15,7 +15,6 @@ const kinds = [
   "loss-with-1-of-3-left",
   "loss-with-2-of-5-left",
   "recover-succeeded",
-  "restore-succeeded",
   ...totalLossKinds,
   ...Object.keys(killPoints).map((point) => `killed-before-${point}`),
 ];
