@@ -31,7 +31,10 @@ export function decisions(caller: Caller): Workload {
   const proposeMany = async (): Promise<void> => {
     const proposals = Array.from({ length: 10 }, (_, at) => ({ id: `group-${groups}-${at}`, value: `value-${at}` }));
     groups += 1;
-    const { json } = expectStatus(await caller.write("POST /decisions", { proposals }), "a group of proposals", 200);
+    const reply = await caller.write("POST /decisions", { proposals });
+    // A gateway of 0.1.0 lacks this route, and says so in these words.
+    if (reply.status === 404 && reply.text.includes("is no door")) return;
+    const { json } = expectStatus(reply, "a group of proposals", 200);
     for (const [at, result] of listIn(json, "results").entries()) {
       const { id = "", value } = proposals[at] ?? {};
       if (memberOf(result, "problem") !== null) continue;
