@@ -10,6 +10,7 @@ it("the phrases keep the words that stored data and other versions of Synod have
     "has no handler for the queue",
     "job-key-reused: ",
     "lease-expired: ",
+    "no result yet",
     "push: ",
     "replaced: ",
     "synod check",
