@@ -1,2 +1,2 @@
 /** Must equal the version in package.json. */
-export const version = "0.16.0";
+export const version = "0.17.0";
