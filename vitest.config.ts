@@ -1,8 +1,8 @@
 /**
- * The four kinds of tests. `unit` is plain Node and quick: the core and the tooling. `runtime` runs inside the platform's
- * own runtime, with its Durable Objects. `simulation` computes for long: models, random runs, whole clusters in virtual
- * time. `processes` starts real processes and kills them, and mostly waits. Files share their workers (`isolate`), which
- * take up to five seconds to start, so no file may leave anything behind. `scripts/test.ts` runs two kinds at a time.
+ * A project says how its tests run. Their folder and name say when: see `test/README.md`. `unit` is plain Node. `runtime`
+ * runs inside the platform's own runtime, with its Durable Objects. `sim` computes for long, in virtual time. `processes`
+ * starts real processes and kills them, and mostly waits. Files share their workers (`isolate`), which take up to five
+ * seconds to start, so no file may leave anything behind. No test is retried, because a rare hang is a fault.
  */
 import { cloudflareTest } from "@cloudflare/vitest-plugin";
 import { availableParallelism } from "node:os";
@@ -11,32 +11,12 @@ import { defineConfig } from "vitest/config";
 import { buildApiDocument } from "./src/launcher/api-document.ts";
 import { buildConsole } from "./src/launcher/console.ts";
 import { ephemeralTimeKey } from "./src/launcher/time-key.ts";
-import { includedIn, mixedFiles } from "./test/suites.ts";
 import { leaveDeveloperSettings } from "./test/support/developer-settings.ts";
 import { LongestFirst } from "./test/support/longest-first.ts";
 // This process starts the runtime of the project `runtime`, whose tests cannot see its output.
 import "./test/support/runtime-warnings/fail-process.ts";
 
-/** `test/suites.ts` explains the values. */
-const suite = process.env["SYNOD_TESTS"];
-const isLongSuite = ["long", "gate", "rest"].includes(suite ?? "");
-
-const tags = [
-  { name: "long", description: "Too slow for `npm test`.", ...(suite === "quick" && { skip: true }) },
-  { name: "repeat", description: "Repeats a check of the gate.", ...(suite === "gate" && { skip: true }) },
-];
-
-/** With these options, the long suite does not repeat the quick tests of the files that it shares with `npm test`. */
-const withoutRepeats = (setupFiles: readonly string[]) => ({
-  setupFiles: [...setupFiles, ...(isLongSuite ? ["test/support/only-long.ts"] : [])],
-  provide: { mixedFiles: mixedFiles() },
-});
-
-/**
- * A machine that other work holds up may let a long test with processes or objects run out of time: it gets a second try. A
- * wrong answer gets none.
- */
-const retry = suite === "quick" ? 0 : { count: 1, condition: /timed out/i };
+const tags = [{ name: "long" }, { name: "repeat" }];
 
 // Tests start hundreds of Node processes. With this cache only the first one strips the types of a module and compiles it.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.cache/compiled");
@@ -73,8 +53,7 @@ export default defineConfig({
         test: {
           ...native,
           name: "unit",
-          include: includedIn("unit", suite),
-          ...withoutRepeats(native.setupFiles),
+          include: ["test/unit/**/*.test.ts"],
           tags,
           testTimeout: 300_000,
           expect: { poll: { timeout: 120_000 } },
@@ -107,12 +86,11 @@ export default defineConfig({
           expect: { poll: { timeout: 120_000 } },
           testTimeout: 180_000,
           hookTimeout: 180_000,
-          retry,
-          include: includedIn("runtime", suite),
+          include: ["test/runtime/**/*.test.ts"],
           tags,
           // What checks look at must listen outside of the runtime.
           globalSetup: ["test/runtime/checked-server.ts"],
-          ...withoutRepeats(["test/runtime/worker-import.ts", "test/runtime/warm-up.ts", "test/runtime/clean-up.ts"]),
+          setupFiles: ["test/runtime/worker-import.ts", "test/runtime/warm-up.ts", "test/runtime/clean-up.ts"],
           // They wait more than they compute; left to itself vitest runs one file at a time on two cores. No other project is
           // in their group: a runtime is kept only for a file that follows at once.
           maxWorkers: 3,
@@ -123,14 +101,13 @@ export default defineConfig({
       {
         test: {
           ...native,
-          name: "simulation",
-          include: includedIn("simulation", suite),
+          name: "sim",
+          include: ["test/sim/**/*.test.ts"],
           tags,
           // How long they compute is the machine's business.
           testTimeout: 3_600_000,
           hookTimeout: 3_600_000,
           isolate: false,
-          // `npm test` has one simulation. After the unit tests, it would run alone and leave the other cores idle.
           sequence: { groupOrder: 1 },
         },
       },
@@ -138,15 +115,15 @@ export default defineConfig({
         test: {
           ...native,
           name: "processes",
-          include: includedIn("processes", suite),
-          ...withoutRepeats([...native.setupFiles, "test/support/runtime-warnings/fail-tests.ts"]),
+          // The folders in `package` that have tests also have their own packages, and their own Vitest.
+          include: ["test/{repo,e2e,releases,stress,interop}/**/*.test.ts", "test/package/*.test.ts"],
+          setupFiles: [...native.setupFiles, "test/support/runtime-warnings/fail-tests.ts"],
           tags,
-          globalSetup: ["test/processes/support/bundle-once.ts"],
+          globalSetup: ["test/support/bundle-once.ts"],
           // What is waited for comes at once on an idle machine, and some time on a busy one.
           expect: { poll: { timeout: 120_000 } },
           testTimeout: 180_000,
           hookTimeout: 180_000,
-          retry,
           maxWorkers: 4,
           isolate: false,
           sequence: { groupOrder: 3 },

@@ -8,8 +8,8 @@ cd "$(dirname "$0")/.."
 export CI=true
 
 # The Debian packages of the outside programs that tests use.
-gate_packages=(bind9-dnsutils chromium chrony curl etcd-client etcd-server fonts-dejavu-core jq ntpsec-ntpdate ntpsec-ntpdig
-  openssl python3-consul python3-etcd3 python3-etcd3gw ffmpeg haproxy knot-dnsutils nginx prometheus zsh)
+gate_packages=(bind9-dnsutils chromium chromium-headless-shell chrony curl etcd-client etcd-server fonts-dejavu-core jq
+  ntpsec-ntpdate ntpsec-ntpdig openssl python3-consul python3-etcd3 python3-etcd3gw ffmpeg haproxy knot-dnsutils nginx prometheus zsh)
 further_packages=(bubblewrap dnsmasq-base firefox-esr golang-etcd-server-dev golang-go iproute2 squid tini unbound wrk)
 
 # A developer's variables, such as a seed, must not change the tests.

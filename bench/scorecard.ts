@@ -8,8 +8,8 @@
  * remedy. Computing takes no virtual time, so a change of processor time does not show here.
  */
 import { CommandError, UsageError } from "../src/program/errors.ts";
-import { checkoutOf, MissingHistory } from "../test/released/checkout.ts";
-import { lastRelease } from "../test/released/versions.ts";
+import { checkoutOf, MissingHistory } from "../test/releases/recorded/checkout.ts";
+import { lastRelease } from "../test/releases/recorded/versions.ts";
 import { progress, runBenchmark, times, type Report, type Run } from "./run.ts";
 import { acceptedTrades } from "./scorecard/accepted.ts";
 import { compareScenario, type Comparison, type Measure } from "./scorecard/comparison.ts";

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { tarballPath } from "../src/cli/init/project.ts";
 import { Synod } from "../src/client/index.ts";
-import { releasesWithProject, unpackProject } from "../test/released/project.ts";
+import { releasesWithProject, unpackProject } from "../test/releases/recorded/project.ts";
 import { run, until, userEnvironment, whileServing } from "./package/new-project.ts";
 import { pack } from "./package/pack.ts";
 

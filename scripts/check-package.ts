@@ -1,6 +1,6 @@
 /**
  * `npm run suite -- package`: packs the package, prints its sizes, follows its links and pointers, and runs publint
- * and attw on the tarball. `test/processes/package.test.ts` enforces the limit of the tarball's size.
+ * and attw on the tarball. `test/package/package.slow.test.ts` enforces the limit of the tarball's size.
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -9,7 +9,7 @@ import { Synod } from "../src/client/index.ts";
 import { localWorker } from "../src/launcher/bundle.ts";
 import { startCluster } from "../src/launcher/cluster.ts";
 import { startSingle } from "../src/launcher/single.ts";
-import { startChromium } from "../test/processes/console/chromium.ts";
+import { startChromium } from "../test/e2e/console/chromium.ts";
 
 const folder = resolve(import.meta.dirname, "../docs/images");
 

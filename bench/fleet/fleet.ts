@@ -1,7 +1,7 @@
 /**
  * Simulated service instances that register, renew, stop renewing and resume. Gateways, replicas and acceptors run the
  * production code on SQLite, in virtual time. Lookups are compared with the true state of each instance. Used by `npm
- * run bench -- fleet` and `test/sim/bench/fleet.test.ts`.
+ * run bench -- fleet` and `test/sim/bench/fleet.slow.test.ts`.
  */
 import { agentNode, instanceName, serviceName } from "../../src/services/keys.ts";
 import type { InstanceRef, InstanceRecord, ServiceName } from "../../src/services/model.ts";

@@ -1,6 +1,6 @@
 /**
  * The scenarios of a fleet: renewals, the death of 50 % or 90 % of the instances, their return, and blocking queries.
- * Each returns counts and virtual times. Used by `npm run bench -- fleet` and `test/sim/bench/fleet.test.ts`.
+ * Each returns counts and virtual times. Used by `npm run bench -- fleet` and `test/sim/bench/fleet.slow.test.ts`.
  */
 import { guard, renewEveryMs, ttlMs, type Counts, type Fleet, type LookupResult } from "./fleet.ts";
 import { Waiters } from "./waiters.ts";

@@ -1,6 +1,6 @@
 /**
  * Clients that wait for changes of a service by long polls through the real gateway code, and count their wake-ups.
- * Used by `npm run bench -- fleet` and `test/sim/bench/fleet.test.ts`.
+ * Used by `npm run bench -- fleet` and `test/sim/bench/fleet.slow.test.ts`.
  */
 import type { ServiceName } from "../../src/services/model.ts";
 import { lookUp } from "../../workers/features/services/services.ts";

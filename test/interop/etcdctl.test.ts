@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { expectSessions, saveProgram } from "../processes/support/guide-sessions.ts";
+import { expectSessions, saveProgram } from "../e2e/support/guide-sessions.ts";
 import { startBridge } from "../support/etcd-bridge.ts";
 import { servedSynod } from "../support/served.ts";
 import { Etcdctl, local, supported, unsupported, type Setting } from "./etcd/etcdctl.ts";

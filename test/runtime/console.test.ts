@@ -1,4 +1,4 @@
-/** How the Worker serves the web console. `test/processes/console` tests the console itself. */
+/** How the Worker serves the web console. `test/e2e/console` tests the console itself. */
 import { createExecutionContext } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";

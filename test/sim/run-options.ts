@@ -23,7 +23,7 @@ export interface RunOptions {
   readonly jobs?: boolean;
   /** Replaces all other clients with programs that use the client library (`library/run.ts`). */
   readonly library?: boolean;
-  /** Like `library`, with workers that record when their handlers run (`test/handlers`). */
+  /** Like `library`, with workers that record when their handlers run (`test/support/handlers`). */
   readonly handlers?: boolean;
   /** Like `library`, with programs that take permits of rate limits. */
   readonly limits?: boolean;

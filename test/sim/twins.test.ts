@@ -3,8 +3,8 @@
  * wrong is not called caught. All of them run in `npm run twins`.
  */
 import { describe, expect, it } from "vitest";
-import { catalogue, harmless } from "../twins/catalogue/all.ts";
-import { judge } from "../twins/judge.ts";
+import { catalogue, harmless } from "./twins/catalogue/all.ts";
+import { judge } from "./twins/judge.ts";
 
 /** Longer than any machine takes. */
 const timeoutMs = 3_000_000;

@@ -1,4 +1,4 @@
-/** Gives a store the tables of an older format. `test/released` has such stores as the releases wrote them. */
+/** Gives a store the tables of an older format. `test/releases/recorded` has such stores as the releases wrote them. */
 import { hasTable, type Sql } from "../../src/support/storage/sql.ts";
 
 const format1Tables = ["kv", "batches", "changes", "leases", "lease_keys", "outcomes", "sessions", "store_meta"];

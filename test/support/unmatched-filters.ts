@@ -1,6 +1,6 @@
 /**
  * A reporter that fails a run whose command line asks for tests that do not exist. Vitest accepts a path without a file
- * if another path has one. It also passes if a name or a tag selects no test.
+ * if another path has one. It also passes if a name selects no test.
  */
 import { resolve } from "node:path";
 import { parseCLI, type Reporter, type TestModule } from "vitest/node";
@@ -16,11 +16,10 @@ export function unmatchedFilters(args: readonly string[], files: readonly TestFi
   const { filter: paths, options } = parseCLI(["vitest", ...args], { allowUnknownOptions: true });
   const faults = paths
     .filter((filter) => !files.some(({ path }) => matches(filter, path)))
-    .map((filter) => `No test file of this run matches "${filter}".`);
+    .map((filter) => `No test file of this run matches "${filter}". The flag --slow selects the files *.slow.test.ts.`);
 
-  const selectsTests = options.testNamePattern !== undefined || options.tagsFilter !== undefined;
-  if (selectsTests && !files.some(({ hasRunTests }) => hasRunTests))
-    faults.push("No test with that name or tag has run.");
+  if (options.testNamePattern !== undefined && !files.some(({ hasRunTests }) => hasRunTests))
+    faults.push("No test with that name has run.");
   return faults;
 }
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { makeScratch } from "../../machines/scratch.ts";
-import { blocksOf } from "../../processes/support/manual-page.ts";
+import { makeScratch } from "../../package/machines/scratch.ts";
+import { blocksOf } from "../../e2e/support/manual-page.ts";
 import { daemon, type Daemon } from "../services/programs.ts";
 
 const root = resolve(import.meta.dirname, "../../..");

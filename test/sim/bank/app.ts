@@ -7,7 +7,7 @@ import { defaultSettings } from "../../../src/store/jobs/storage/record.ts";
 import { outcomeHeader, toStatusReply } from "../../../src/wire/job-outcome.ts";
 import { deliver } from "../../../workers/features/jobs/push.ts";
 import { freshIdentity } from "../../../workers/http/identity.ts";
-import { blocksOf } from "../../processes/support/manual-page.ts";
+import { blocksOf } from "../../e2e/support/manual-page.ts";
 import { running } from "../library/client-process.ts";
 import { env, slowestMs, type Outside } from "./outside.ts";
 import type { Program, Town } from "./town.ts";

@@ -1,5 +1,10 @@
 /** Converts the transactions and range reads of the accounts to the input of the linearizability checker. */
-import type { KeyValueCall, KeyValueInput, KeyValueOutput, Step } from "../../linearizability/key-value-calls.ts";
+import type {
+  KeyValueCall,
+  KeyValueInput,
+  KeyValueOutput,
+  Step,
+} from "../../support/linearizability/key-value-calls.ts";
 import type { ClientReply } from "../../../src/replica/messages.ts";
 import type { Transaction, TxnOperation } from "../../../src/store/shared/transaction.ts";
 import type { RecordedRequest } from "../actors/driver.ts";

@@ -1,5 +1,5 @@
 /** The store's history in the form that the linearizability checker takes. */
-import type { KeyValueCall, KeyValueOutput } from "../../linearizability/key-value-calls.ts";
+import type { KeyValueCall, KeyValueOutput } from "../../support/linearizability/key-value-calls.ts";
 import type { ClientReply } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
 import type { Operation } from "../history.ts";

@@ -2,8 +2,8 @@
  * R1, L1, U1: the client history is linearizable. It is checked per key by values, and for the whole store with its
  * revisions. The account transactions are checked too. A search that exceeds its budget counts as a failure.
  */
-import { checkRegisters, checkStore } from "../../linearizability/key-value-model.ts";
-import type { Verdict } from "../../linearizability/history.ts";
+import { checkRegisters, checkStore } from "../../support/linearizability/key-value-model.ts";
+import type { Verdict } from "../../support/linearizability/history.ts";
 import { accountCalls } from "./account-calls.ts";
 import { callsOf } from "./calls.ts";
 import type { CheckerOf } from "./checker.ts";

@@ -32,7 +32,7 @@ export const withoutRow: Readonly<Record<string, readonly string[]>> = {
     "clock.before",
     "clock.after",
   ],
-  "asks any time server without a client, and `test/time` loses and delays its requests": [
+  "asks any time server without a client, and `test/sim/time` loses and delays its requests": [
     "time.SynodClock",
     "time.httpTimeSource",
   ],

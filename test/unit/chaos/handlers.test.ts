@@ -1,7 +1,7 @@
 /** Each check of the times of handlers fails for the evidence that breaks it, and for no other. */
 import { expect, it } from "vitest";
-import type { Handler, Observation, Stored } from "../../handlers/evidence.ts";
-import { judgeHandlers } from "../../handlers/judge.ts";
+import type { Handler, Observation, Stored } from "../../support/handlers/evidence.ts";
+import { judgeHandlers } from "../../support/handlers/judge.ts";
 
 function ran(id: string, token: number, at: number, until: number, more: Partial<Handler> = {}): Observation[] {
   const handler = { id, token, queue: id.split(":")[0] ?? "", ...more };

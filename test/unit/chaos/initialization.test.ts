@@ -1,6 +1,6 @@
 /** Which refusals with `founding-incomplete` the chaos test accepts. */
 import { expect, it } from "vitest";
-import { unexplainedRefusals } from "../../chaos/judge/initialization.ts";
+import { unexplainedRefusals } from "../../stress/chaos/judge/initialization.ts";
 
 it("accepts a refusal only if a region was empty during the request", () => {
   const isAccepted = (calledAt: number, returnedAt: number): boolean =>

@@ -1,6 +1,6 @@
 /** Each rule of the chaos run with jobs fails for the evidence that breaks it. */
 import { expect, it } from "vitest";
-import { judgeJobs, type Evidence } from "../../chaos/jobs/judge.ts";
+import { judgeJobs, type Evidence } from "../../stress/chaos/jobs/judge.ts";
 
 const id = "q:2-0";
 const job = { id, key: "a", state: "done", attempts: 2, result: { key: "a", token: 7 } };

@@ -1,4 +1,4 @@
-/** What `synod regions` decides by itself. `test/processes/regions.test.ts` runs it against a cluster. */
+/** What `synod regions` decides by itself. `test/e2e/regions.slow.test.ts` runs it against a cluster. */
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { invoke } from "../../../src/cli/command.ts";
 import { changeSet, regionsAfter, type Wanted } from "../../../src/cli/regions/change.ts";

@@ -1,4 +1,4 @@
-/** Bun's limit of open requests, imitated. `test/platforms/runtimes.test.ts` meets the real one. */
+/** Bun's limit of open requests, imitated. `test/package/platforms/runtimes.test.ts` meets the real one. */
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { batchOf, events, eventText, scripted, silent, useVirtualTime, within, written } from "./scripted-server.ts";
 import { spyOnWarnings } from "./warnings.ts";

@@ -1,4 +1,4 @@
-/** The library's side of Next.js's `fetch`. `test/platforms` runs the real Next.js. */
+/** The library's side of Next.js's `fetch`. `test/package/platforms` runs the real Next.js. */
 import { afterEach, expect, it, vi } from "vitest";
 import { Synod, type Fetch } from "../../../src/client/index.ts";
 import { written } from "./scripted-server.ts";

@@ -2,12 +2,12 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { version } from "../../../src/support/version.ts";
-import { breaks, changedResponses } from "../../released/breaks.ts";
-import { correctionsOf, idleCorrections } from "../../released/correct.ts";
-import { corrections } from "../../released/corrections.ts";
-import { readRecording } from "../../released/recording.ts";
-import { setsOf } from "../../released/stored-sets.ts";
-import { lastRelease, released } from "../../released/versions.ts";
+import { breaks, changedResponses } from "../../releases/recorded/breaks.ts";
+import { correctionsOf, idleCorrections } from "../../releases/recorded/correct.ts";
+import { corrections } from "../../releases/recorded/corrections.ts";
+import { readRecording } from "../../releases/recorded/recording.ts";
+import { setsOf } from "../../releases/recorded/stored-sets.ts";
+import { lastRelease, released } from "../../releases/recorded/versions.ts";
 
 /** The column "What you wrote" of the current version's tables of breaks. */
 function rowsOfChangelog(): readonly string[] {

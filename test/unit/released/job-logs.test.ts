@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { hasTable } from "../../../src/support/storage/sql.ts";
-import { readArchive, unpack } from "../../released/archive.ts";
+import { readArchive, unpack } from "../../releases/recorded/archive.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 import { done, Jobs } from "../../support/store/job-driver.ts";
 import { copyOf, keysIn } from "../store/jobs/stored.ts";

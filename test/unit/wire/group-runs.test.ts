@@ -1,4 +1,4 @@
-/** The short form of groups. `test/property/decision-groups.test.ts` shows that it loses nothing. */
+/** The short form of groups. `test/sim/property/decision-groups.test.ts` shows that it loses nothing. */
 import { expect, it } from "vitest";
 import { ballot } from "../../../src/paxos/ballot.ts";
 import { decisionAccept, decisionSubject } from "../../../src/paxos/messages.ts";

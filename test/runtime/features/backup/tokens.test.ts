@@ -1,4 +1,4 @@
-/** When the system namespace counts as empty. `test/processes/command/backup.test.ts` restores API tokens. */
+/** When the system namespace counts as empty. `test/e2e/command/backup.test.ts` restores API tokens. */
 import { expect, it } from "vitest";
 import { expectProblem, putJson, send } from "../../api.ts";
 import { createToken } from "../../tokens.ts";

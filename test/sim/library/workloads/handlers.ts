@@ -1,11 +1,11 @@
-/** Hosts the workers and clients of `test/handlers`, whose judge checks when handlers really run: `npm run sim -- --mode handlers`. */
+/** Hosts the workers and clients of `test/support/handlers`, whose judge checks when handlers really run: `npm run sim -- --mode handlers`. */
 import { limits } from "../../../../src/support/limits.ts";
-import type { Actor } from "../../../handlers/actor.ts";
-import { clients, fillPushQueue } from "../../../handlers/clients.ts";
-import type { Observation, Stored } from "../../../handlers/evidence.ts";
-import { countHappenings, judgeHandlers } from "../../../handlers/judge.ts";
-import { readStored, setUp, unfinished } from "../../../handlers/setup.ts";
-import { work } from "../../../handlers/worker.ts";
+import type { Actor } from "../../../support/handlers/actor.ts";
+import { clients, fillPushQueue } from "../../../support/handlers/clients.ts";
+import type { Observation, Stored } from "../../../support/handlers/evidence.ts";
+import { countHappenings, judgeHandlers } from "../../../support/handlers/judge.ts";
+import { readStored, setUp, unfinished } from "../../../support/handlers/setup.ts";
+import { work } from "../../../support/handlers/worker.ts";
 import { violated } from "../../violated.ts";
 import { longestDelayMs } from "../link.ts";
 import type { Program, Stage, Workload } from "../stage.ts";

@@ -1,4 +1,4 @@
-/** How the bridge pages through a store that changes. `test/processes/etcd-bridge.test.ts` compares orders and filters. */
+/** How the bridge pages through a store that changes. `test/e2e/etcd-bridge.slow.test.ts` compares orders and filters. */
 import { expect, it, vi } from "vitest";
 import type { Caller } from "../../../../src/bridges/etcd/calls.ts";
 import { decode, encode } from "../../../../src/bridges/etcd/codec.ts";

@@ -21,7 +21,7 @@ import { instant } from "../../../../src/support/brand.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
-import { readArchive, unpack } from "../../../released/archive.ts";
+import { readArchive, unpack } from "../../../releases/recorded/archive.ts";
 import { NodeSql } from "../../../support/node-sql.ts";
 import { checkOf, checks, refOf, recordOf, register } from "../../../support/store/service-examples.ts";
 import { Driver } from "../../../support/store/driver.ts";

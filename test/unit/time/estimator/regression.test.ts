@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../../src/support/random.ts";
 import { mostSamples, regress } from "../../../../src/time/estimator/regression.ts";
 import { looksRandom, runsIn } from "../../../../src/time/estimator/runs-test.ts";
-import { normal } from "../../../time/clocks.ts";
+import { normal } from "../../../sim/time/clocks.ts";
 
 describe("regression", () => {
   it("chrony's own test: random lines through 3 to 64 noisy points", () => {

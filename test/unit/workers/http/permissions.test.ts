@@ -1,6 +1,6 @@
 /**
  * Rules for the declared permissions. docs/reference/tokens.md is generated from all of them, and
- * `test/runtime/features/tokens/routes.test.ts` compares them with what is enforced.
+ * `test/runtime/features/tokens/routes.slow.test.ts` compares them with what is enforced.
  */
 import { expect, it } from "vitest";
 import { operationsOf, type ApiDocument } from "../../../../scripts/api/document.ts";

@@ -1,4 +1,4 @@
-/** Which refused calls restart an object. `test/processes/strict/faults.test.ts` has real objects. */
+/** Which refused calls restart an object. `test/e2e/strict/faults.slow.test.ts` has real objects. */
 import { expect, it } from "vitest";
 import { StuckChain } from "../../../../workers/objects/shared/stuck-chain.ts";
 

@@ -1,4 +1,4 @@
-/** Which replicas become suspects. `test/sim/gray/quiet-app.test.ts` tests the times and the takeovers. */
+/** Which replicas become suspects. `test/sim/gray/quiet-app.slow.test.ts` tests the times and the takeovers. */
 import { expect, it } from "vitest";
 import { replicaStatesOf } from "../../../../workers/replica-client/memory/replica-states.ts";
 import { avoid } from "../../../../workers/replica-client/stages/replica-order.ts";

@@ -1,4 +1,4 @@
-/** Which objects a gateway wakes. `test/sim/gray/quiet-app.test.ts` tests the times. */
+/** Which objects a gateway wakes. `test/sim/gray/quiet-app.slow.test.ts` tests the times. */
 import { expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { readRevision } from "../../../../workers/replica-client/reads.ts";

@@ -1,5 +1,5 @@
 /**
- * The store's part of watches: the events from a position on. `test/property/store.test.ts` compares them with a model.
+ * The store's part of watches: the events from a position on. `test/sim/property/store.test.ts` compares them with a model.
  */
 import { describe, expect, test } from "vitest";
 import type { EventBounds, EventPosition, EventQuery, Events } from "../../../../../src/store/engine/history/events.ts";

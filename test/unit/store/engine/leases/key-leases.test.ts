@@ -1,4 +1,4 @@
-/** Key leases in large numbers, and in snapshots and backups. `test/property/key-ttl.test.ts` has their model. */
+/** Key leases in large numbers, and in snapshots and backups. `test/sim/property/key-ttl.test.ts` has their model. */
 import { expect, test, vi } from "vitest";
 import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";

@@ -1,4 +1,4 @@
-/** Generates transactions and their parts over a few keys, so that they conflict. `test/property` tests the results. */
+/** Generates transactions and their parts over a few keys, so that they conflict. `test/sim/property` tests the results. */
 import * as fc from "fast-check";
 import { PartWriter, type ChangedKey } from "../../../../../src/store/engine/history/changes.ts";
 import type { Entry } from "../../../../../src/store/shared/entry.ts";

@@ -1,6 +1,6 @@
 /**
  * The effects of transactions on keys and leases, and their rejections. `transaction-limits.test.ts` covers the limits.
- * `test/property` checks all comparisons against a model.
+ * `test/sim/property` checks all comparisons against a model.
  */
 import { describe, expect, test } from "vitest";
 import type { Outcome, Refusal } from "../../../../../src/store/shared/command.ts";

@@ -1,7 +1,7 @@
-/** Values that a write, a failure or the reader of a service must not show. `test/property/leaks.test.ts` searches for more. */
+/** Values that a write, a failure or the reader of a service must not show. `test/sim/property/leaks.test.ts` searches for more. */
 import { describe, expect, it } from "vitest";
 import { base64, Gateway, rule } from "../../../../support/gateway/permissions.ts";
-import { Site } from "../../../../property/leaks/site.ts";
+import { Site } from "../../../../sim/property/leaks/site.ts";
 
 describe("a token that may write a key, but not read it", () => {
   const step = (Verb: string, more: object = {}) => ({ KV: { Verb, Key: "pin", ...more } });

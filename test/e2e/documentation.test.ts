@@ -1,0 +1,166 @@
+/**
+ * Runs the programs of `examples/javascript` and `examples/python` with lost answers, killed processes and broken
+ * connections.
+ */
+import { execFileSync, spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join, resolve } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { launch, type Launched } from "../releases/recorded/launch.ts";
+import { lossyProxy, type LossyProxy } from "./support/lossy-proxy.ts";
+
+const root = resolve(import.meta.dirname, "../..");
+const directory = mkdtempSync(join(tmpdir(), "synod-documentation-"));
+const path = `${dirname(process.execPath)}${delimiter}${process.env["PATH"] ?? ""}`;
+const children = new Set<ChildProcess>();
+const proxies = new Set<LossyProxy>();
+let synod: Launched | null = null;
+
+const environment = (url: string): NodeJS.ProcessEnv => ({ ...process.env, PATH: path, SYNOD_URL: url, NO_PROXY: "*" });
+/** Each test has a store of its own. */
+const namespace = (name: string): string => `${synod?.url ?? ""}/ns/${name}`;
+
+beforeAll(async () => {
+  const library = join(directory, "node_modules/synod");
+  mkdirSync(library, { recursive: true });
+  writeFileSync(join(library, "index.js"), `export * from ${JSON.stringify(join(root, "src/client/index.ts"))};`);
+  writeFileSync(join(library, "package.json"), '{"type":"module","exports":"./index.js"}');
+  writeFileSync(join(directory, "package.json"), '{"type":"module"}');
+  cpSync(join(root, "examples/python"), directory, { recursive: true });
+  cpSync(join(root, "examples/javascript"), directory, { recursive: true });
+  synod = await launch(root, join(directory, "data"));
+});
+
+afterAll(async () => {
+  for (const child of children) child.kill("SIGKILL");
+  for (const proxy of proxies) proxy.close();
+  await synod?.stop();
+  rmSync(directory, { recursive: true, force: true });
+});
+
+it("the example's worker does a job", async () => {
+  const worker = spawn(process.execPath, ["mailer.mjs"], { cwd: directory, env: environment(namespace("mailer")) });
+  children.add(worker);
+  const request = {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: '{"data":{"userId":"ada"}}',
+  };
+  await fetch(`${namespace("mailer")}/queues/mail/jobs`, request);
+  expect(String(await once(worker.stdout, "data"))).toBe("sent to ada\n");
+});
+
+it("the Python programs do not send urllib's User-Agent, which Cloudflare refuses", () => {
+  const program = "import synod; print(synod.HEADERS['User-Agent'])";
+  expect(execFileSync("python3", ["-c", program], { cwd: directory, encoding: "utf8" })).toBe("synod-example\n");
+});
+
+interface Running {
+  readonly process: ChildProcess;
+  readonly printed: () => string;
+  readonly ended: Promise<unknown>;
+}
+
+describe.concurrent.each([
+  { language: "JavaScript", command: process.execPath, ending: "mjs" },
+  { language: "Python", command: "python3", ending: "py" },
+])("the programs in $language", ({ command, ending }) => {
+  const pollOptions = { interval: 50 };
+
+  function run(program: string, url: string, ...words: string[]): Running {
+    const child = spawn(command, [`${program}.${ending}`, ...words], { cwd: directory, env: environment(url) });
+    children.add(child);
+    let printed = "";
+    child.stdout.on("data", (bytes: Buffer) => (printed += bytes.toString()));
+    // Python writes a line to standard error in several pieces.
+    const mark = (): string => (printed === "" || printed.endsWith("\n") ? "# " : "");
+    child.stderr.on("data", (bytes: Buffer) => (printed += `${mark()}${bytes.toString()}`));
+    return { process: child, printed: () => printed, ended: once(child, "close") };
+  }
+
+  /** A proxy to a separate store. It drops the first answer to each request with one of these methods. */
+  async function losing(store: string, methods: readonly string[]): Promise<LossyProxy> {
+    const received = new Set<string>();
+    const proxy = await lossyProxy(namespace(`${store}-${ending}`), (method, asked) => {
+      const first = !received.has(method + asked);
+      received.add(method + asked);
+      return first && methods.includes(method);
+    });
+    proxies.add(proxy);
+    return proxy;
+  }
+
+  it("let one copy lead, and the next one after it died", { tags: "long" }, async ({ expect }) => {
+    const { url } = await losing("leader", ["POST", "PUT"]);
+    const first = run("leader", url, "a");
+    await expect.poll(first.printed, pollOptions).toContain("a leads");
+    const second = run("leader", url, "b");
+    await expect
+      .poll(async () => (await fetch(`${url}/elections/reports`)).json(), pollOptions)
+      .toMatchObject({ value: "a" });
+    first.process.kill("SIGKILL");
+    await expect.poll(second.printed, pollOptions).toContain("b leads");
+  });
+
+  it("make each report once", { tags: "long" }, async ({ expect }) => {
+    const { url } = await losing("nightly", ["POST", "PUT", "DELETE"]);
+    const first = run("nightly", url, "2026-12-24");
+    await first.ended;
+    expect(first.printed()).toMatch(/^stored orders\n(#.*\n)*stored refunds$/m);
+    const stored = await fetch(`${url}/kv/reports/2026-12-24/orders`);
+    expect([stored.headers.get("etag"), await stored.text()]).toEqual(['"3"', "orders of 2026-12-24"]);
+    const second = run("nightly", url, "2026-12-24");
+    await second.ended;
+    expect(second.printed()).not.toContain("stored");
+  });
+
+  it("store nothing once the lock has passed on", { tags: "long" }, async ({ expect }) => {
+    const store = namespace(`passed-${ending}`);
+    const proxy = await lossyProxy(store, async (method) => {
+      if (method === "DELETE" || (await fetch(`${store}/kv/reports/2026-12-24/orders`)).status !== 200) return false;
+      const { holder } = (await (await fetch(`${store}/locks/nightly`)).json()) as { holder: { token: number } | null };
+      if (holder !== null) await fetch(`${store}/locks/nightly/${holder.token}`, { method: "DELETE" });
+      return false;
+    });
+    proxies.add(proxy);
+    const job = run("nightly", proxy.url, "2026-12-24");
+    await job.ended;
+    expect(job.printed()).toMatch(/^stored orders\n(did not store refunds|another machine works): .*lock-lost/m);
+    expect((await fetch(`${store}/kv/reports/2026-12-24/refunds`)).status).toBe(404);
+  });
+
+  it("find an instance that answers, and remove one that ends", { tags: "long" }, async ({ expect }) => {
+    const { url } = await losing("service", ["PUT", "DELETE"]);
+    const dead = { address: "127.0.0.1", port: 1, ttl: 600 };
+    const json = { "content-type": "application/json" };
+    const hello = namespace(`service-${ending}/services/hello`);
+    await fetch(`${hello}/dead`, { method: "PUT", headers: json, body: JSON.stringify(dead) });
+    const instances = async (): Promise<unknown[]> =>
+      ((await (await fetch(hello)).json()) as { instances: unknown[] }).instances;
+    const service = run("service", url);
+    await expect.poll(instances, pollOptions).toHaveLength(2);
+    const client = run("client", url);
+    await client.ended;
+    expect(client.printed()).toMatch(/does not answer\n*hello from \d+$/m);
+    service.process.kill("SIGTERM");
+    await service.ended;
+    expect(await instances()).toHaveLength(1);
+  });
+
+  it("print each configuration once, over a connection that breaks", { tags: "long" }, async ({ expect }) => {
+    const proxy = await losing("config", ["GET"]);
+    const config = `${namespace(`config-${ending}`)}/kv/config`;
+    const put = async (body: string): Promise<unknown> => fetch(config, { method: "PUT", body });
+    await put("blue");
+    const follower = run("config", proxy.url);
+    const values = (): readonly string[] => follower.printed().match(/^(blue|green|red)$/gm) ?? [];
+    await expect.poll(values, pollOptions).toEqual(["blue"]);
+    await put("green");
+    await expect.poll(values, pollOptions).toEqual(["blue", "green"]);
+    proxy.cut();
+    await put("red");
+    await expect.poll(values, pollOptions).toEqual(["blue", "green", "red"]);
+  });
+});

@@ -1,0 +1,103 @@
+/** Every state of small groups of decisions (`groups/model.ts`). */
+import { expect, test } from "vitest";
+import { decisionSubject, type Subject } from "../../../src/paxos/messages.ts";
+import { explore } from "./explorer.ts";
+import type { Cast } from "./groups/acceptors.ts";
+import { groups, type Setup } from "./groups/model.ts";
+
+const [x, y] = [decisionSubject("x"), decisionSubject("y")];
+const proposing = (...subjects: readonly Subject[]) => ({ purpose: "learn", subjects }) as const;
+const catchingUp = (...subjects: readonly Subject[]) => ({ purpose: "vote-again", subjects }) as const;
+const vote = (subject: Subject, round: number): Cast => ({ subject, round, value: `${subject} ${round}` });
+
+const split = ["a group splits in phase 2", "rivals win one decision each"];
+const learned = ["promises prove a choice", "refusals prove a choice"];
+const repeated = ["catching up finds nothing", "a value is chosen again"];
+
+type Pinned = Setup & { title: string; states: number; landmarks: readonly string[] };
+
+const models: readonly Pinned[] = [
+  {
+    title: "[P6, P7] rival groups agree while an acceptor cuts its replies",
+    proposers: [proposing(x, y), proposing(y, x)],
+    third: "cut",
+    states: 133_709,
+    landmarks: [...split, ...learned],
+  },
+  {
+    title: "[P6] rivals agree while an acceptor takes only single messages",
+    proposers: [proposing(x, y), { ...proposing(y), cutOffFrom: "a" }],
+    third: "single",
+    states: 92_593,
+    landmarks: split,
+  },
+  {
+    title: "[P10] a group catches up beside a group that proposes",
+    proposers: [proposing(x, y), catchingUp(x, y)],
+    third: "cut",
+    states: 153_633,
+    landmarks: repeated,
+  },
+  {
+    title: "[P10] catching up between two rivals changes no value",
+    proposers: [{ ...proposing(x), cutOffFrom: "c" }, catchingUp(x), { ...proposing(x), cutOffFrom: "a" }],
+    third: "group",
+    states: 85_798,
+    landmarks: [...repeated, ...learned],
+  },
+  {
+    title: "[P6, M8] a group runs while a new set inherits a chosen value and a lone vote",
+    proposers: [proposing(x, y)],
+    third: "group",
+    sealed: [[vote(x, 1), vote(y, 1)], [vote(x, 1)], []],
+    states: 67_131,
+    landmarks: ["a group splits in phase 2", "a value is chosen again"],
+  },
+  {
+    title: "[P7, M7] rivals agree while a new set inherits different votes",
+    proposers: [proposing(y), proposing(y)],
+    third: "group",
+    sealed: [[vote(y, 1)], [vote(y, 2)], []],
+    states: 64_796,
+    landmarks: learned,
+  },
+  {
+    title: "[P13] a group with early values meets a rival",
+    proposers: [
+      { ...proposing(x, y), cutOffFrom: "b" },
+      { ...proposing(y), cutOffFrom: "a" },
+    ],
+    third: "cut",
+    early: true,
+    states: 5_479,
+    landmarks: ["rivals win one decision each"],
+  },
+  {
+    title: "[P10, P13] a group catches up beside an early value",
+    proposers: [proposing(x), catchingUp(x)],
+    third: "group",
+    early: true,
+    states: 50_257,
+    landmarks: repeated,
+  },
+];
+
+const largeModels: readonly Pinned[] = [
+  {
+    title: "[P13] rival groups agree with early values",
+    proposers: [proposing(x, y), { ...proposing(y), cutOffFrom: "a" }],
+    third: "cut",
+    early: true,
+    states: 345_308,
+    landmarks: [...split, ...learned],
+  },
+];
+
+const chosenModels = process.env["SYNOD_MODEL"] === "large" ? [...models, ...largeModels] : models;
+
+test.each(chosenModels.map((model) => [model.title, model] as const))("%s", (_, model) => {
+  const { violation, reached, states } = explore(groups(model));
+  if (violation !== null) throw new Error(`${violation.invariant}: ${violation.detail}: ${violation.trace.join(", ")}`);
+  expect(model.landmarks.filter((landmark) => !reached.includes(landmark))).toEqual([]);
+  expect(states).toBe(model.states);
+});
