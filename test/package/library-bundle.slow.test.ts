@@ -24,7 +24,7 @@ const runNode = (program: string): string =>
 
 it("has readable names in stack traces and in printed objects", () => {
   const fetch = `async () => Response.json({ name: "a", token: 2, results: [{ status: 200, key: "a" }] })`;
-  const printed = runNode(`import { Synod } from "../e2e/index.js";
+  const printed = runNode(`import { Synod } from "./index.js";
     const synod = new Synod("http://synod.test", { fetch: ${fetch} });
     const error = await synod.get(1).catch((error) => error);
     for (const one of [synod, await synod.get("a"), await synod.lock("a"), error]) console.log(one);
@@ -36,7 +36,7 @@ it("has readable names in stack traces and in printed objects", () => {
 
 it("leaves the client out of a bundle that uses only errors, operations and JSON", async () => {
   const bundled = async (names: string): Promise<string> => {
-    const stdin = { contents: `export { ${names} } from "../e2e/index.js";`, resolveDir: directory };
+    const stdin = { contents: `export { ${names} } from "./index.js";`, resolveDir: directory };
     return (await build({ stdin, bundle: true, format: "esm", write: false })).outputFiles[0]?.text ?? "";
   };
   const [part, whole] = [await bundled("SynodError, op, json"), await bundled("Synod")];

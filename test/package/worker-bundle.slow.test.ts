@@ -21,7 +21,7 @@ it("has neither the library nor the plain OpenAPI document in a Worker without h
   const directory = mkdtempSync(join(tmpdir(), "synod-bundle-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   await bundleWorkerModule(join(directory, "worker.js"));
-  const stdin = { contents: 'export { Acceptor, default, Replica } from "../e2e/worker.js";', resolveDir: directory };
+  const stdin = { contents: 'export { Acceptor, default, Replica } from "./worker.js";', resolveDir: directory };
   const { outputFiles } = await build({ stdin, bundle: true, format: "esm", external: ["cloudflare:*"], write: false });
   const text = outputFiles[0]?.text ?? "";
   expect(["gateway", "var Synod = ", "x-events"].map((part) => text.includes(part))).toEqual([true, false, false]);

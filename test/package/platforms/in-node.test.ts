@@ -51,7 +51,7 @@ it("React Router 7 serves its page with cloudflareDevProxy, and builds", async (
       import { ServerRouter } from "react-router";
       export default (request, status, headers, context) =>
         new Response(renderToString(<ServerRouter context={context} url={request.url} />), { status, headers });`,
-    "app/home.jsx": `import { runRestart } from "../../library.js";
+    "app/home.jsx": `import { runRestart } from "../library.js";
       export const loader = async ({ context }) => runRestart(context.cloudflare.env.CONTROL_URL);
       export default function Home({ loaderData }) { return <p>{loaderData}</p>; }`,
   });
@@ -66,7 +66,7 @@ it("Astro 5 runs the library in its middleware: in its dev command, during its b
   const app = await createApp("astro", {
     "astro.config.js": `import cloudflare from "@astrojs/cloudflare";
       export default { output: "server", adapter: cloudflare({ imageService: "passthrough" }), devToolbar: { enabled: false } };`,
-    "src/middleware.js": `import { runRestart } from "../../library.js";
+    "src/middleware.js": `import { runRestart } from "../library.js";
       export async function onRequest({ locals }, next) {
         locals.result = await runRestart(locals.runtime?.env.CONTROL_URL ?? process.env.CONTROL_URL);
         return next();
