@@ -4,14 +4,17 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, expect, it } from "vitest";
+import { isHarmless } from "../support/runtime-warnings/harmless.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const directory = mkdtempSync(join(tmpdir(), "synod-warned-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 const worker = (body: string): string => `export * from ${JSON.stringify(join(root, "workers/gateway.ts"))};
+import synod from ${JSON.stringify(join(root, "workers/gateway.ts"))};
+import { Store } from ${JSON.stringify(join(root, "src/store/store.ts"))};
 let wake;
-export default { async fetch(request, env) { ${body}; return new Response(); } };`;
+export default { async fetch(request, env, ctx) { ${body}; return new Response(); } };`;
 
 /** Runs a script whose child starts a server, and discards the server's log. */
 async function run(name: string, body: string): Promise<{ readonly failed: boolean; readonly stderr: string }> {
@@ -57,4 +60,24 @@ it("fails for a warning about the Worker's code", async () => {
 it("fails for a line of workerd's own log", async () => {
   const { failed, stderr } = await run("own", `console.log("workerd/io/io-context.c++:1: warning: something new")`);
   expect([failed, stderr]).toEqual([true, expect.stringContaining("something new")]);
+});
+
+it("fails for a replica that restarts itself", async () => {
+  const { failed, stderr } = await run(
+    "restart",
+    `const { apply } = Store.prototype;
+    Store.prototype.apply = () => { Store.prototype.apply = apply; throw new Error("a broken invariant"); };
+    await synod.fetch(new Request("http://synod/kv/a", { method: "PUT", body: "1" }), env, ctx)`,
+  );
+  expect([failed, stderr]).toEqual([true, expect.stringMatching(/replica stops.*a broken invariant/)]);
+});
+
+it.each([
+  ["test/e2e/faults/stopped-replicas.test.ts", true],
+  ["C:\\synod.git\\test\\stopped-replicas.slow.test.ts", true],
+  ["test/e2e/strict/faults.test.ts", true],
+  ["test/e2e/doctor/faults.test.ts", false],
+  ["stopped-replicas/test/e2e/api.test.ts", false],
+])("takes a restart in %s for provoked: %s", (source, expected) => {
+  expect(isHarmless(JSON.stringify({ message: "replica stops" }), source)).toBe(expected);
 });

@@ -32,7 +32,7 @@ export class RuntimeWarnings {
     const found = new Set(lines.filter((line) => !isHarmless(line, source)));
     if (found.size === 0) return null;
     const advice = "Mend the cause, or give the reason why it is harmless in test/support/runtime-warnings/harmless.ts";
-    return `workerd has warned:\n${[...found].slice(0, 10).join("\n")}\n${advice}`;
+    return `workerd has warned, or an object has restarted itself:\n${[...found].slice(0, 10).join("\n")}\n${advice}`;
   }
 
   close(): void {
