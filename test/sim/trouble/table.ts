@@ -73,7 +73,7 @@ function gridOf({ entries }: Row): string {
 
 const introduction = `# The library in trouble
 
-\`npm run trouble\` writes this file, and \`npm test\` fails if it is stale. A fault begins just before the call. Unless its line says
+\`npm run trouble\` writes this file, and the gate fails if it is stale. A fault begins just before the call. Unless its line says
 otherwise, it does not end, and the client has had a response before. A round trip takes 0.05 s. All times are in seconds since the call began.
 
 | Fault | What happens to each request |
