@@ -11,6 +11,8 @@ const cases = [
   "group-in-runs",
   "group-sealed",
   "group-not-inherited",
+  "idle-write",
+  "acceptor-timer-lost",
   "inquiry-held",
   "held-inquiry-lost",
   "decision-wait-empty",

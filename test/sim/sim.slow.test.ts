@@ -52,6 +52,7 @@ const happened = [
   "alarm",
   "asked-leader",
   "heir-named",
+  "idle-write",
   // what was judged
   "ordered-write",
   "instance-checked",

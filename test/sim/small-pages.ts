@@ -12,11 +12,12 @@ const few = {
   pageKeys: 9,
   /** Events per watch request. Some transactions produce more. */
   watchEvents: 3,
-  /** Promises of decisions get rows early, and small groups have bundles whose rows wait. */
+  /** Promises of decisions get rows early, and small groups have bundles whose rows wait. An idle write has steps. */
   openPromiseCharacters: 300,
   openPromiseSteps: 20,
   leastBundledVotes: 2,
   waitingRows: 6,
+  idleRows: 2,
   /** Near a much larger quota, a store would keep its compacted batches (O5). */
   defaultQuotaBytes: 1e9,
 };

@@ -87,6 +87,8 @@ export class AcceptorObjects {
       now: () => this.now,
       usedBytes: () => this.usedBytes.get(region) ?? 0,
       transaction: (work) => work(),
+      // The object ends with the call, and so do its timers.
+      after: () => undefined,
     });
     const reply = executor.receive(bodyOf(decodeAcceptorRequest(encodeAcceptorRequest(sent))));
     return bodyOf(decodeAcceptorReply(encodeAcceptorReply(reply)));

@@ -74,6 +74,8 @@ class Stored {
       object: "object",
       random: seededRandom(1),
       now: () => 0,
+      usedBytes: () => 0,
+      after: () => undefined,
       transaction,
     });
   }

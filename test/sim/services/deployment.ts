@@ -78,7 +78,7 @@ export class Deployment {
     return {
       name,
       process,
-      acceptor: new AcceptorNode(world, name, 0, ignore),
+      acceptor: new AcceptorNode(world, name, { confirmMs: 0 }, ignore),
       replica: new ReplicaNode(world, name, { ...faultFree, regions }, wires, tuning, ignore),
       gateway: isolate(),
       checkers: [own, ...covered.map((standbyFor) => ({ ...own, standbyFor }))].map(

@@ -27,8 +27,7 @@ export interface PushPlatform extends Omit<HandlersPlatform, keyof Handlers> {
   readonly handlers?: Handlers | undefined;
   readonly store: NotePlatform["store"] & Pick<Store, "firstTimer" | "dueTimers" | "claimedJobs" | "provenSemantics">;
   readonly random: Random;
-  /** Absent if the replica shares its memory with no other. */
-  readonly memory?: MemoryShare;
+  readonly memory: MemoryShare;
   /** True if this replica no longer serves the namespace (SPEC M22). */
   hasLeft(): boolean;
   /** Sends a request to this replica, as a client would. It is handled after the current event. */

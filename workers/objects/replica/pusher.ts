@@ -125,7 +125,7 @@ export class Pusher {
 
   /** How many jobs the queue may claim now, or 0. */
   #claimSize(queue: string): number {
-    if (this.#platform.memory?.isExceeded("pushes") === true) return 0;
+    if (this.#platform.memory.isExceeded("pushes")) return 0;
 
     const claims = [...this.#openClaims];
     const deliveries = [...this.#runner.delivering];

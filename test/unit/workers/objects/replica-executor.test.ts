@@ -1,5 +1,7 @@
 /** A replica's executor with real acceptors and a disk that fails when the test says so. */
 import { expect, it } from "vitest";
+import { defaultPlacement } from "../../../../src/replica/consensus/leader-placement.ts";
+import { unshared } from "../../../../src/support/memory/memory-budget.ts";
 import { leaseId, requestId, revision } from "../../../../src/support/brand.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
@@ -88,8 +90,8 @@ class Deployment {
 
   #acceptor(object: string): AcceptorExecutor {
     const sql = new NodeSql();
-    const now = (): number => this.#now;
-    return new AcceptorExecutor({ sql, object, random: this.#random, now, transaction: (work) => work() });
+    const platform = { sql, object, random: this.#random, now: () => this.#now, usedBytes: () => 0 };
+    return new AcceptorExecutor({ ...platform, after: this.#after.bind(this), transaction: (work) => work() });
   }
 
   #askAcceptor(region: string, message: string): string | null {
@@ -110,7 +112,15 @@ class Deployment {
     return {
       sql: { all: (statement, ...bindings) => this.#execute(statement, bindings) },
       now: () => this.#now,
-      settings: () => ({ self, random: this.#random }),
+      settings: () => ({
+        self,
+        random: this.#random,
+        expiryGuard: null,
+        placement: defaultPlacement,
+        memory: unshared,
+        usedBytes: () => 0,
+      }),
+      allowed: () => ({ calls: Infinity, fetches: Infinity }),
       isHere: () => true,
       isTimerDue: () => false,
       transaction: (work) => work(),

@@ -95,6 +95,17 @@ export const acceptorStorage: readonly Twin[] = [
     expected: /D5 |O10 /,
   },
   {
+    name: "trusts-its-memory-after-a-failed-idle-write",
+    area,
+    rule: "D6",
+    wrong: "The rows of an idle write that was rolled back count as written, so their decisions get a second value.",
+    file: "workers/objects/acceptor/acceptor-executor.ts",
+    find: "this.#storage = new AcceptorStorage(this.#platform.sql);",
+    replace: "",
+    check: "test/sim/cost/bursts.test.ts",
+    expected: /D6 each decision keeps its value/,
+  },
+  {
     name: "counts-no-waiting-row",
     area,
     rule: "O10",

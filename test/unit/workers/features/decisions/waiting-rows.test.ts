@@ -70,6 +70,7 @@ it("[D6] an idle acceptor whose write is rolled back still has the votes", async
     object: objectName({ namespace: "n", region: "wnam" }),
     random: seededRandom(1),
     now: () => deployment.now,
+    usedBytes: () => 0,
     after: (_ms, then) => timers.push(then),
     transaction(work) {
       sql.all("BEGIN");

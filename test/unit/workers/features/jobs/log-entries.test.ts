@@ -4,6 +4,7 @@ import { expectedQueues } from "../../../../../src/replica/jobs/expected-jobs.ts
 import type { ClientReply, ClientRequest } from "../../../../../src/replica/messages.ts";
 import type { Event, StepEffects } from "../../../../../src/replica/step.ts";
 import type { JobCommand } from "../../../../../src/store/jobs/commands.ts";
+import { unshared } from "../../../../../src/support/memory/memory-budget.ts";
 import { requestId, slot } from "../../../../../src/support/brand.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { requestTimer } from "../../../../../workers/adapters/timers.ts";
@@ -22,6 +23,7 @@ class Leader extends ReplicaHarness {
     namespace: "n",
     region: "wnam",
     store: this.store,
+    memory: unshared,
     random: seededRandom(2),
     now: () => this.now,
     logNow: () => this.now,
