@@ -78,7 +78,7 @@ describe("over a raw socket", () => {
   });
 });
 
-describe("a cluster of processes", { tags: "long" }, () => {
+describe("a cluster of processes", () => {
   let cluster: Cluster;
   beforeAll(async () => {
     cluster = await startCluster({ dataDir: join(directory, "cluster") });

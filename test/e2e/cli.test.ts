@@ -95,7 +95,7 @@ describe("synod ntp", () => {
 });
 
 describe("synod receipts", () => {
-  it("collects a chain that is sound", { tags: "long" }, async () => {
+  it("collects a chain that is sound", async () => {
     const collected = await run(["receipts", "collect", "--from", synod.url]);
     expect([collected.code, collected.stderr]).toEqual([0, ""]);
     const chain = JSON.parse(collected.stdout) as Chain;
@@ -133,7 +133,7 @@ describe("synod receipts", () => {
     );
   });
 
-  it("shows a deployment's problem, and sends the token", { tags: "long" }, async () => {
+  it("shows a deployment's problem, and sends the token", async () => {
     const refused = await run(["receipts", "collect", "--from", synod.url, "--regions", "mars"]);
     expect(refused.code).toBe(1);
     expect(refused.stderr).toContain("answered 400 unknown-region");

@@ -147,41 +147,37 @@ describe("synod dns", () => {
     expect(seen).toEqual(["Bearer of-environment", "Bearer of-file"]);
   });
 
-  it(
-    "[S26] [S27] by default repeats its last answer while Synod stands still, but not once its token is revoked",
-    { tags: "long" },
-    async () => {
-      const rules = [{ ns: "default", on: "services", may: ["read"] }];
-      const headers = { "content-type": "application/json" };
-      const created = await fetch(`${synod.url}/tokens`, {
-        method: "POST",
-        headers,
-        body: JSON.stringify({ name: "dns", rules }),
-      });
-      const { id, secret } = (await created.json()) as { readonly id: string; readonly secret: string };
-      const keeping = await bridgeTo(["--from", synod.url], { SYNOD_TOKEN: secret });
-      const addresses = async (): Promise<number | undefined> =>
-        (await ask(keeping.port, "t1.web.service.synod")).answers?.length;
-      await until("an answer", async () => (await addresses()) === 15);
+  it("[S26] [S27] by default repeats its last answer while Synod stands still, but not once its token is revoked", async () => {
+    const rules = [{ ns: "default", on: "services", may: ["read"] }];
+    const headers = { "content-type": "application/json" };
+    const created = await fetch(`${synod.url}/tokens`, {
+      method: "POST",
+      headers,
+      body: JSON.stringify({ name: "dns", rules }),
+    });
+    const { id, secret } = (await created.json()) as { readonly id: string; readonly secret: string };
+    const keeping = await bridgeTo(["--from", synod.url], { SYNOD_TOKEN: secret });
+    const addresses = async (): Promise<number | undefined> =>
+      (await ask(keeping.port, "t1.web.service.synod")).answers?.length;
+    await until("an answer", async () => (await addresses()) === 15);
 
-      process.kill(synod.pid, "SIGSTOP");
-      try {
-        await until("the outage", async () => {
-          expect(await addresses()).toBe(15);
-          return keeping.said().includes("does not answer in time");
-        });
+    process.kill(synod.pid, "SIGSTOP");
+    try {
+      await until("the outage", async () => {
         expect(await addresses()).toBe(15);
-      } finally {
-        process.kill(synod.pid, "SIGCONT");
-      }
-      await until("the end of the outage", () => keeping.said().includes("the outage has ended"));
+        return keeping.said().includes("does not answer in time");
+      });
+      expect(await addresses()).toBe(15);
+    } finally {
+      process.kill(synod.pid, "SIGCONT");
+    }
+    await until("the end of the outage", () => keeping.said().includes("the outage has ended"));
 
-      expect((await fetch(`${synod.url}/tokens/${id}`, { method: "DELETE" })).ok).toBe(true);
-      await until("the refusal", async () => (await addresses()) === 0);
-      expect(keeping.said()).toContain("answers 401");
-      expect(await ended(keeping)).toBe(0);
-    },
-  );
+    expect((await fetch(`${synod.url}/tokens/${id}`, { method: "DELETE" })).ok).toBe(true);
+    await until("the refusal", async () => (await addresses()) === 0);
+    expect(keeping.said()).toContain("answers 401");
+    expect(await ended(keeping)).toBe(0);
+  });
 
   it.each([
     ["web.service.synod", true],

@@ -92,7 +92,7 @@ describe.concurrent.each([
     return proxy;
   }
 
-  it("let one copy lead, and the next one after it died", { tags: "long" }, async ({ expect }) => {
+  it("let one copy lead, and the next one after it died", async ({ expect }) => {
     const { url } = await losing("leader", ["POST", "PUT"]);
     const first = run("leader", url, "a");
     await expect.poll(first.printed, pollOptions).toContain("a leads");
@@ -104,7 +104,7 @@ describe.concurrent.each([
     await expect.poll(second.printed, pollOptions).toContain("b leads");
   });
 
-  it("make each report once", { tags: "long" }, async ({ expect }) => {
+  it("make each report once", async ({ expect }) => {
     const { url } = await losing("nightly", ["POST", "PUT", "DELETE"]);
     const first = run("nightly", url, "2026-12-24");
     await first.ended;
@@ -116,7 +116,7 @@ describe.concurrent.each([
     expect(second.printed()).not.toContain("stored");
   });
 
-  it("store nothing once the lock has passed on", { tags: "long" }, async ({ expect }) => {
+  it("store nothing once the lock has passed on", async ({ expect }) => {
     const store = namespace(`passed-${ending}`);
     const proxy = await lossyProxy(store, async (method) => {
       if (method === "DELETE" || (await fetch(`${store}/kv/reports/2026-12-24/orders`)).status !== 200) return false;
@@ -131,7 +131,7 @@ describe.concurrent.each([
     expect((await fetch(`${store}/kv/reports/2026-12-24/refunds`)).status).toBe(404);
   });
 
-  it("find an instance that answers, and remove one that ends", { tags: "long" }, async ({ expect }) => {
+  it("find an instance that answers, and remove one that ends", async ({ expect }) => {
     const { url } = await losing("service", ["PUT", "DELETE"]);
     const dead = { address: "127.0.0.1", port: 1, ttl: 600 };
     const json = { "content-type": "application/json" };
@@ -149,7 +149,7 @@ describe.concurrent.each([
     expect(await instances()).toHaveLength(1);
   });
 
-  it("print each configuration once, over a connection that breaks", { tags: "long" }, async ({ expect }) => {
+  it("print each configuration once, over a connection that breaks", async ({ expect }) => {
     const proxy = await losing("config", ["GET"]);
     const config = `${namespace(`config-${ending}`)}/kv/config`;
     const put = async (body: string): Promise<unknown> => fetch(config, { method: "PUT", body });

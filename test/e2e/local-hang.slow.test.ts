@@ -28,7 +28,7 @@ const list = async (url: string): Promise<unknown> => (await fetch(`${url}/_loca
 const propose = async (url: string, id: string): Promise<unknown> =>
   (await fetch(`${url}/decisions/${id}`, { method: "PUT", body: "blue" })).json();
 
-describe("[G51] a hang on a local server", { tags: "long" }, () => {
+describe("[G51] a hang on a local server", () => {
   it("leaves the other regions working, also before the first write", async () => {
     const { url } = await start();
     const synod = new Synod(url, { timeout: 120 });

@@ -72,21 +72,17 @@ it("the guide to HTTP shows the Python program as it is", () => {
   expect(shown.map(({ text }) => text)).toEqual([textOf("examples/python/propose.py")]);
 });
 
-it(
-  "[X1] one of ten Python processes learns that it has won, although each loses a response",
-  { tags: "long" },
-  async () => {
-    const racers = Array.from({ length: 10 }, async (_, at) => {
-      let requests = 0;
-      const proxy = await lossyProxy(example.url, () => (requests += 1) === 1);
-      onTestFinished(proxy.close);
-      return python(proxy.url, "propose.py", "race", `driver-${at}`);
-    });
-    const printed = await Promise.all(racers);
-    const winner = printed.findIndex((line) => line.startsWith("won"));
-    expect(printed).toEqual(printed.map((_, at) => `${at === winner ? "won" : "lost to"}: driver-${winner}\n`));
-  },
-);
+it("[X1] one of ten Python processes learns that it has won, although each loses a response", async () => {
+  const racers = Array.from({ length: 10 }, async (_, at) => {
+    let requests = 0;
+    const proxy = await lossyProxy(example.url, () => (requests += 1) === 1);
+    onTestFinished(proxy.close);
+    return python(proxy.url, "propose.py", "race", `driver-${at}`);
+  });
+  const printed = await Promise.all(racers);
+  const winner = printed.findIndex((line) => line.startsWith("won"));
+  expect(printed).toEqual(printed.map((_, at) => `${at === winner ? "won" : "lost to"}: driver-${winner}\n`));
+});
 
 it.each([
   ["/decisions", { proposals: [{ id: "many", value: "v" }] }],
@@ -102,7 +98,7 @@ it("Python measures an offset within its error, because both clocks are this mac
   expect(offset).toBeLessThanOrEqual(error);
 });
 
-it("300 requests for the time succeed", { tags: "long" }, async () => {
+it("300 requests for the time succeed", async () => {
   for (let sent = 0; sent < 300; sent += 1)
     expect(await (await fetch(`${example.url}/time`)).json()).toHaveProperty("t2");
 });

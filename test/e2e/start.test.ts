@@ -87,39 +87,35 @@ describe("npm start", () => {
     expect(second.stderr()).toBe("");
   });
 
-  it(
-    "lets no browser answer a decision by itself, whose data may have been deleted since",
-    { tags: "long" },
-    async () => {
-      const first = await up();
-      const path = `${first.url}/decisions/colour`;
-      await fetch(path, { method: "PUT", body: "blue" });
-      const kept = await fetch(path);
-      // A browser may cache the answer, but must revalidate it.
-      expect(kept.headers.get("cache-control")).toBe("no-cache");
-      const asked = { headers: { "if-none-match": kept.headers.get("etag") ?? "" } };
-      expect((await fetch(path, asked)).status).toBe(304);
-      first.process.kill("SIGINT");
-      await first.exit;
-      rmSync(data, { recursive: true });
+  it("lets no browser answer a decision by itself, whose data may have been deleted since", async () => {
+    const first = await up();
+    const path = `${first.url}/decisions/colour`;
+    await fetch(path, { method: "PUT", body: "blue" });
+    const kept = await fetch(path);
+    // A browser may cache the answer, but must revalidate it.
+    expect(kept.headers.get("cache-control")).toBe("no-cache");
+    const asked = { headers: { "if-none-match": kept.headers.get("etag") ?? "" } };
+    expect((await fetch(path, asked)).status).toBe(304);
+    first.process.kill("SIGINT");
+    await first.exit;
+    rmSync(data, { recursive: true });
 
-      const second = await up();
-      expect((await fetch(`${second.url}/decisions/colour`, asked)).status).toBe(404);
-      await fetch(`${second.url}/decisions/colour`, { method: "PUT", body: "red" });
-      expect(await (await fetch(`${second.url}/decisions/colour`, asked)).json()).toMatchObject({ value: "red" });
-      second.process.kill("SIGINT");
-      expect(await second.exit).toBe(0);
-    },
-  );
+    const second = await up();
+    expect((await fetch(`${second.url}/decisions/colour`, asked)).status).toBe(404);
+    await fetch(`${second.url}/decisions/colour`, { method: "PUT", body: "red" });
+    expect(await (await fetch(`${second.url}/decisions/colour`, asked)).json()).toMatchObject({ value: "red" });
+    second.process.kill("SIGINT");
+    expect(await second.exit).toBe(0);
+  });
 
-  it("takes its runtime with it when it is killed", { tags: "long" }, async () => {
+  it("takes its runtime with it when it is killed", async () => {
     const synod = await up();
     expect(processesNaming(directory).length).toBeGreaterThan(1);
     synod.process.kill("SIGKILL");
     await expect.poll(() => processesNaming(directory)).toEqual([]);
   });
 
-  it("says so when the runtime ends by itself", { tags: "long" }, async () => {
+  it("says so when the runtime ends by itself", async () => {
     const synod = await up();
     const runtime = processesNaming(directory).find(({ command }) => command.includes("workerd serve"));
     process.kill(runtime?.pid ?? 0, "SIGKILL");
@@ -127,7 +123,7 @@ describe("npm start", () => {
     expect(synod.stderr()).toContain("ended by SIGKILL unexpectedly");
   });
 
-  it("does not go on without the lock on its data", { tags: "long" }, async () => {
+  it("does not go on without the lock on its data", async () => {
     const synod = await up();
     const keeper = processesNaming(directory).find(({ command }) => command.includes("keeper.ts"));
     process.kill(keeper?.pid ?? 0, "SIGKILL");
@@ -135,14 +131,14 @@ describe("npm start", () => {
     expect(processesNaming(directory)).toEqual([]);
   });
 
-  it("refuses a second Synod on the same data", { tags: "long" }, async () => {
+  it("refuses a second Synod on the same data", async () => {
     await up();
     const second = launch("start", "--port", "0", "--data", data);
     expect(await second.exit).toBe(1);
     expect(second.stderr()).toBe(`synod: another Synod is running on ${data}. For a second one, add --data DIR\n`);
   });
 
-  it("refuses existing data with other regions, and leaves the data untouched", { tags: "long" }, async () => {
+  it("refuses existing data with other regions, and leaves the data untouched", async () => {
     const first = await up();
     await fetch(`${first.url}/kv/greeting`, { method: "PUT", body: "hello" });
     first.process.kill("SIGINT");
@@ -183,7 +179,7 @@ describe("npm start", () => {
     expect(synod.stderr()).toBe("synod: /proc/synod cannot be created: no such file or directory\n");
   });
 
-  it("says in one line what cannot be written on a full disk", { tags: "long" }, async ({ skip }) => {
+  it("says in one line what cannot be written on a full disk", async ({ skip }) => {
     skip(!existsSync("/dev/full"));
     const first = await up();
     first.process.kill("SIGINT");
@@ -197,7 +193,7 @@ describe("npm start", () => {
     );
   });
 
-  it("refuses a port that is taken", { tags: "long" }, async () => {
+  it("refuses a port that is taken", async () => {
     const server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;
@@ -218,7 +214,7 @@ describe("npm start", () => {
     [["--data"], "--data"],
     [["--colour", "red"], "Unknown option '--colour'"],
     [["stray"], "Unexpected argument 'stray'"],
-  ])("refuses %j before anything is made", { tags: "long" }, async (flags, complaint) => {
+  ])("refuses %j before anything is made", async (flags, complaint) => {
     const synod = launch("start", ...(flags.includes("--data") ? [] : ["--data", data]), ...flags);
     expect(await synod.exit).toBe(2);
     expect(synod.stderr()).toContain(complaint);

@@ -1,52 +1,29 @@
 /** `synod/testing` and `synod/testing/worker`, from the built package. */
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createServer as createHttpsServer } from "node:https";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
-import { promisify } from "node:util";
+import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { buildPackage } from "../../scripts/package/build.ts";
 import { Synod, type RunningJob } from "../../src/client/index.ts";
 import { gatewayEntry } from "../../src/launcher/bundle.ts";
 import { startSingle } from "../../src/launcher/single.ts";
 import type { startSynod, TestSynod } from "../../src/testing/types.d.ts";
 import { certificateAuthority } from "../support/certificates.ts";
 import { served } from "../support/served.ts";
+import { inNode, inOutage, useBuiltPackage } from "./support/test-kit.ts";
 
-const root = resolve(import.meta.dirname, "../..");
-const project = mkdtempSync(join(tmpdir(), "synod-testing-"));
-const dist = join(project, "node_modules/synod/dist");
+const { project, dist, node } = useBuiltPackage();
 const authority = certificateAuthority(project);
 const day = 86_400;
-const guide = readFileSync(join(root, "docs/guides/testing.md"), "utf8");
-const blocks = [...guide.matchAll(/^```js\n(.*?)^```/gms)].map(([, code = ""]) => code);
-const [inNode = "", inWorker = ""] = blocks;
-const inOutage = blocks.find((code) => code.startsWith("// outage.test.mjs")) ?? "";
-
-async function node(...args: readonly string[]): Promise<string> {
-  const env = { ...process.env, NO_COLOR: "1" };
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { cwd: project, env });
-  return stdout + stderr;
-}
 
 function spyOnWarnings(): () => string {
   const warn = vi.spyOn(console, "warn").mockReturnValue();
   onTestFinished(() => warn.mockRestore());
   return () => warn.mock.calls.join("\n");
 }
-
-beforeAll(async () => {
-  await buildPackage(dist);
-  cpSync(join(root, "package.json"), join(dist, "../package.json"));
-  for (const name of ["workerd", "vitest", "hono", "@cloudflare"])
-    symlinkSync(join(root, "node_modules", name), join(project, "node_modules", name));
-  writeFileSync(join(project, "package.json"), '{ "type": "module" }');
-});
-afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 describe("startSynod", () => {
   let test: TestSynod;
@@ -286,7 +263,7 @@ describe("startSynod", () => {
     expect(warnings()).not.toContain("clock");
   });
 
-  it("ends a wait for a decision if its time is skipped, and no longer wait", { tags: "long" }, async () => {
+  it("ends a wait for a decision if its time is skipped, and no longer wait", async () => {
     await synod.decide("other", "value");
     await test.advance(day);
     const [short, long] = [3600, 7200].map(async (wait) => synod.decision("winner", { wait }));
@@ -296,14 +273,14 @@ describe("startSynod", () => {
     expect((await long)?.text()).toBe("ada");
   });
 
-  it("ends a wait for a decision in a client that does not see the call of advance", { tags: "long" }, async () => {
+  it("ends a wait for a decision in a client that does not see the call of advance", async () => {
     const outside = new Synod(test.url.replace("127.0.0.1", "localhost"), { timeout: 120 });
     const waiting = outside.decision("winner", { wait: 3600 });
     // Only the skips after the request's arrival count.
     await expect.poll(async () => Promise.race([waiting, test.advance(3600)])).toBeNull();
   });
 
-  it("skips time while a region hangs, and ends the hang at a reset", { tags: "long" }, async () => {
+  it("skips time while a region hangs, and ends the hang at a reset", async () => {
     await test.hang("wnam");
     work("mail", () => undefined);
     const { id } = await synod.enqueue("mail", {}, { delay: 600 });
@@ -315,7 +292,7 @@ describe("startSynod", () => {
     expect((await synod.decide("winner", "ada")).yours).toBe(true);
   });
 
-  it("awaits a first claim that is late while a region hangs", { tags: "long" }, async () => {
+  it("awaits a first claim that is late while a region hangs", async () => {
     await test.hang("wnam");
     const { id } = await synod.enqueue("mail", {});
     const advancing = test.advance(0);
@@ -327,7 +304,7 @@ describe("startSynod", () => {
     expect((await synod.job(id)).state).toBe("done");
   });
 
-  it("has no majority while two regions hang, and does the due work afterwards", { tags: "long" }, async () => {
+  it("has no majority while two regions hang, and does the due work afterwards", async () => {
     work("mail", () => undefined);
     const { id } = await synod.enqueue("mail", {}, { delay: 600 });
     await Promise.all([test.hang("wnam"), test.hang("enam")]);
@@ -398,72 +375,9 @@ it("passes the guide's test in Node", async () => {
   expect(await node("auction.mjs")).toMatch(/pass 1\b/);
 });
 
-it("passes the guide's test of an outage", { tags: "long" }, async () => {
+it("passes the guide's test of an outage", async () => {
   writeFileSync(join(project, "outage.mjs"), inOutage);
   expect(await node("outage.mjs")).toMatch(/pass 1\b/);
-});
-
-// The step `starter` of the gate runs the starter's tests in a Worker too.
-it("passes the tests of the starter and of the guide in a Worker", { tags: "repeat", timeout: 600_000 }, async () => {
-  for (const name of ["src", "test", "vitest.config.ts", "wrangler.jsonc"])
-    cpSync(join(root, "examples/worker", name), join(project, name), { recursive: true });
-  const ofDate = `it("refuses a fake Date, and then moves new Date()", async () => {
-    const { vi } = await import("vitest");
-    vi.setSystemTime(0);
-    await expect(advance(1)).rejects.toThrow("vi.useRealTimers()");
-    vi.useRealTimers();
-    const before = Date.now();
-    await advance(${day});
-    expect(new Date() - new Date(before)).toBeGreaterThan(${day * 500});
-  });`;
-  const ofRegistration = `it("ends a registration at a reset", async () => {
-    const { Synod } = await import("synod");
-    const { local } = await import("synod/worker");
-    const { env, exports, waitUntil } = await import("cloudflare:workers");
-    const client = new Synod(local(env, { exports, waitUntil }), { timeout: 120 });
-    const registration = await client.register("bank", { instance: "a", address: "127.0.0.1", port: 9, ttl: 3600 });
-    await client.get("absent").then(reset);
-    await expect.poll(() => registration.state, { timeout: 60_000 }).toBe("lost");
-    expect(await client.service("bank").instances()).toEqual([]);
-  });`;
-  const ofHook = `import { describe } from "vitest";
-  describe("reset as a hook", () => {
-    beforeEach(reset);
-    it.extend({ user: "ada" })("works beside fixtures", ({ user }) => expect(user).toBe("ada"));
-  });`;
-  const ofHang = `import { hang, resume } from "synod/testing/worker";
-  it("hangs regions", async () => {
-    const acceptors = async (id) => {
-      const init = { method: "PUT", body: "x", headers: { authorization: "Bearer token-of-the-tests" } };
-      return (await (await app.fetch("https://app.test/synod/decisions/" + id, init)).json()).acceptors;
-    };
-    await hang("wnam");
-    expect(await acceptors("a")).toEqual(["enam", "weur"]);
-    await resume("wnam");
-    await hang("enam");
-    expect(await acceptors("b")).toEqual(["weur", "wnam"]);
-    const waiting = synod.decision("c", { wait: 3600 });
-    await advance(3600);
-    expect(await waiting).toBeNull();
-  });`;
-  writeFileSync(join(project, "test/guide.test.js"), inWorker + ofHang + ofDate + ofRegistration + ofHook);
-  const printed = await node("node_modules/vitest/vitest.mjs", "run");
-  expect(printed).toContain("2 passed (2)");
-  expect(printed).not.toMatch(/exception|error/i);
-});
-
-it("says that a hang in a Worker needs the class Clock", { tags: "repeat", timeout: 600_000 }, async () => {
-  const app = mkdtempSync(join(project, "app-"));
-  onTestFinished(() => rmSync(app, { recursive: true }));
-  for (const name of ["src", "vitest.config.ts"])
-    cpSync(join(root, "examples/worker", name), join(app, name), { recursive: true });
-  const config = readFileSync(join(root, "examples/worker/wrangler.jsonc"), "utf8");
-  writeFileSync(join(app, "wrangler.jsonc"), config.replace('"Clock", ', ""));
-  const test = `import { expect, it } from "vitest";
-  import { hang } from "synod/testing/worker";
-  it("is refused", () => expect(hang("wnam")).rejects.toThrow("hang: export the class Clock"));`;
-  writeFileSync(join(app, "hang.test.js"), test);
-  expect(await node("node_modules/vitest/vitest.mjs", "run", "--root", app)).toContain("1 passed (1)");
 });
 
 it.each([
@@ -498,7 +412,7 @@ it.each([
   ]);
 });
 
-it("the package's synod start hangs a region", { tags: "long" }, async () => {
+it("the package's synod start hangs a region", async () => {
   const child = spawn(process.execPath, [join(dist, "synod.js"), "start", "--port", "0", "--json"], { cwd: project });
   onTestFinished(async () => {
     child.kill();

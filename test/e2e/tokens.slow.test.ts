@@ -119,7 +119,7 @@ describe.concurrent("a server with SYNOD_TOKEN", () => {
     expect(await synod("token revoke blind")).toMatchObject({ code: 0, stderr: "" });
   });
 
-  it("[Z11] rotate --overlap 0 ends when the old secret is refused", { tags: "repeat" }, async ({ expect }) => {
+  it("[Z11] rotate --overlap 0 ends when the old secret is refused", async ({ expect }) => {
     const old = await createToken(server.url, "exposed", { rules: [{ ns: "exposed", on: "keys", may: ["read"] }] });
     const status = async (): Promise<number> => (await ask(`${server.url}/ns/exposed/kv`, old)).status;
     expect(await status()).toBe(200);

@@ -86,7 +86,7 @@ it("[Z17] both jobs for GitHub Actions write the key, but only from the trusted 
   }
 });
 
-it("the job with curl survives one 502 of the issuer", { tags: "long" }, async () => {
+it("the job with curl survives one 502 of the issuer", async () => {
   const unsteady = await Issuer.start();
   onTestFinished(unsteady.stop);
   await createTrust(blockWith("token create deploy").replace("deploy", "unsteady").replace("456789", "7"), unsteady);

@@ -92,7 +92,7 @@ itOnTerminal("status ends with the list as text, unless JSON was asked for or a 
   expect((await onTerminal("status --namespace other", rootToken)).text).toMatch(/\n\nNothing needs attention.\n$/);
 });
 
-itOnTerminal("status advises no command for a silent region", { tags: "long" }, async () => {
+itOnTerminal("status advises no command for a silent region", async () => {
   const { url, stop } = await startSingle({ dataDir: null, port: 0, ...localWorker });
   onTestFinished(stop);
   await fetch(`${url}/_local/regions/wnam/hang`, { method: "POST" });

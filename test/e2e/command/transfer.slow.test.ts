@@ -207,25 +207,21 @@ it("[E19] a key keeps its time of expiry, and an expired key is left out", async
   expect(await consul("timed-copy", "session")).toContain('"Flags":5');
 });
 
-it(
-  "[E20] a record that expires during the import takes the value that it overwrites with it",
-  { tags: "long" },
-  async () => {
-    const [between, client] = [await proxy(), clientIn("late")];
-    await client.put("session", "old");
-    // On a slow machine, the record can expire before the import reads it. It then gets more time.
-    for (let [lifeMs, isPlanned] = [2_000, false]; !isPlanned; lifeMs *= 2) {
-      const expires = Date.now() + lifeMs;
-      between.faultOf = ({ path }) => (path.endsWith("/batch") && Date.now() <= expires + 100 ? "refuse" : undefined);
-      const input = JSON.stringify({ key: "session", value: "new", expires });
-      const args = ["import", "--namespace", "late", "--existing", "overwrite", "--timeout", "120"];
-      const { code, stdout } = await run(args, { input, url: between.url });
-      expect(code).toBe(0);
-      isPlanned = stdout.includes("1 overwritten");
-    }
-    expect(await client.get("session")).toBeNull();
-  },
-);
+it("[E20] a record that expires during the import takes the value that it overwrites with it", async () => {
+  const [between, client] = [await proxy(), clientIn("late")];
+  await client.put("session", "old");
+  // On a slow machine, the record can expire before the import reads it. It then gets more time.
+  for (let [lifeMs, isPlanned] = [2_000, false]; !isPlanned; lifeMs *= 2) {
+    const expires = Date.now() + lifeMs;
+    between.faultOf = ({ path }) => (path.endsWith("/batch") && Date.now() <= expires + 100 ? "refuse" : undefined);
+    const input = JSON.stringify({ key: "session", value: "new", expires });
+    const args = ["import", "--namespace", "late", "--existing", "overwrite", "--timeout", "120"];
+    const { code, stdout } = await run(args, { input, url: between.url });
+    expect(code).toBe(0);
+    isPlanned = stdout.includes("1 overwritten");
+  }
+  expect(await client.get("session")).toBeNull();
+});
 
 it("[E20] kv put and kv add take an instant, and name what is wrong with one", async () => {
   const kv = async (...words: string[]) => run(["kv", ...words, "--namespace", "instants"]);

@@ -65,7 +65,7 @@ describe("synod kv", () => {
     await client().delete("tries");
   });
 
-  it("deletes a prefix in parts if it is too large for one write", { tags: "long" }, async () => {
+  it("deletes a prefix in parts if it is too large for one write", async () => {
     const synod = new Synod(url(), { namespace: "parts" });
     onTestFinished(async () => synod.close());
     for (let page = 0; page < 10; page += 1)

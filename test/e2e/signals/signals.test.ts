@@ -4,118 +4,22 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished, type TestContext } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { EtcdCalls } from "../../support/etcd-calls.ts";
-import { useSites, type Running, type Site } from "./site.ts";
+import {
+  bridgeFlags,
+  expectQuiet,
+  expire,
+  faults,
+  matching,
+  outputOf,
+  setBack,
+  signalsOf,
+  withFault,
+} from "./faults.ts";
+import { useSites, type Running } from "./site.ts";
 
 const startSite = useSites();
-
-interface Fault {
-  readonly name: string;
-  readonly needsDisk?: true;
-  readonly cause: (site: Site) => unknown;
-  readonly repair: (site: Site) => unknown;
-  /** What the error of a write says. */
-  readonly error: RegExp;
-  /** What `/monitor`, `/status`, `synod status` and `synod doctor` say. */
-  readonly warning: RegExp;
-  readonly stopsReads?: true;
-}
-
-const changeRegions = (action: "hang" | "resume") => async (site: Site) => {
-  for (const region of ["enam", "weur"]) await site.must(`POST /_local/regions/${region}/${action}`);
-};
-
-const setBack: Fault = {
-  name: "a clock that is set back",
-  cause: async (site) => site.moveClock(-3_600),
-  repair: async (site) => site.moveClock(3_600),
-  error: /the clocks were set back .* writes fail for another 3\d{3} s/,
-  warning: /the clocks were set back .* writes fail for another 3\d{3} s/,
-};
-
-const faults: readonly Fault[] = [
-  {
-    name: "a lost majority",
-    cause: changeRegions("hang"),
-    repair: changeRegions("resume"),
-    error: /no majority of acceptors/i,
-    warning: /no majority of the acceptors/,
-    stopsReads: true,
-  },
-  setBack,
-  {
-    name: "a full disk",
-    needsDisk: true,
-    cause: (site) => site.disks?.fill("data"),
-    async repair(site) {
-      site.disks?.free("data");
-      await expect.poll(async () => (await write(site)).status).toBe(200);
-      // The warning stays for a minute after the last failed write.
-      await site.moveClock(61);
-    },
-    error: /its disk or its database is full/,
-    warning: /its disk or its database is full/,
-  },
-  {
-    name: "a full quota",
-    async cause(site) {
-      await site.must("PUT /kv/large", "x".repeat(1_000_000));
-      await site.must("PUT /quota", { bytes: 1_000_000 });
-    },
-    repair: async (site) => site.must("PUT /quota", { bytes: 100_000_000 }),
-    error: /quota-exceeded/,
-    warning: /writes that add data are refused/,
-  },
-];
-
-/** The value needs new pages on the disk. */
-const write = async (site: Site): ReturnType<Site["ask"]> => site.ask("PUT /kv/a", "x".repeat(100_000));
-
-async function outputOf(running: Running): Promise<string> {
-  await running.ended;
-  return running.said();
-}
-
-async function signalsOf(site: Site) {
-  const [monitor, status, metrics, command] = await Promise.all([
-    site.ask("GET /monitor"),
-    site.ask("GET /status"),
-    site.ask("GET /metrics"),
-    outputOf(site.start(["status", "--json"])),
-  ]);
-  return {
-    monitor: `${monitor.status} ${(JSON.parse(monitor.text) as { reasons: string[] }).reasons.join("; ")}`,
-    warnings: (JSON.parse(status.text) as { warnings: string[] }).warnings.join("; "),
-    needsOperator: /^synod_needs_operator\S* (\d)/m.exec(metrics.text)?.[1],
-    command,
-  };
-}
-
-const matching = (pattern: RegExp): string => expect.stringMatching(pattern) as string;
-
-async function expectQuiet(site: Site): Promise<void> {
-  await expect.poll(async () => (await write(site)).status).toBe(200);
-  const quiet = { monitor: "200 ", warnings: "", needsOperator: "0", command: matching(/"warnings": ?\[\]/) };
-  await expect.poll(async () => signalsOf(site)).toEqual(quiet);
-  await expect.poll(async () => (await site.ask("GET /health")).status).toBe(200);
-}
-
-/** @param during runs while the fault lasts, after a write has failed. */
-async function withFault(fault: Fault, { skip }: TestContext, during: (site: Site) => Promise<void>): Promise<Site> {
-  const site = await startSite(fault.needsDisk && skip);
-  // The token initializes the system namespace, as in a deployment.
-  await site.createToken("any");
-  await site.must("PUT /kv/a", "1");
-
-  await fault.cause(site);
-  await expect.poll(async () => (await write(site)).text).toMatch(fault.error);
-  await during(site);
-
-  await fault.repair(site);
-  await expectQuiet(site);
-  return site;
-}
 
 it("[G58] a healthy server raises no signal, also after a step of its clock that stops no write", async () => {
   const site = await startSite();
@@ -128,7 +32,7 @@ it("[G58] a healthy server raises no signal, also after a step of its clock that
 });
 
 it.for(faults)("[G58] $name is named by the error and by each signal, until it ends", async (fault, context) => {
-  await withFault(fault, context, async (site) => {
+  await withFault(startSite, fault, context, async (site) => {
     const { warning, stopsReads } = fault;
     const monitor = matching(new RegExp(`^503 .*${warning.source}`));
     await expect
@@ -136,16 +40,6 @@ it.for(faults)("[G58] $name is named by the error and by each signal, until it e
       .toEqual({ monitor, warnings: matching(warning), needsOperator: "1", command: matching(warning) });
     if (stopsReads) expect((await site.ask("GET /health")).status).toBe(503);
   });
-});
-
-// Each check of the doctor waits for its timeout during an outage, so the gate leaves this out.
-it.for(faults)("[G58] synod doctor names $name, until it ends", { tags: "repeat" }, async (fault, context) => {
-  const site = await withFault(fault, context, async (faulty) => {
-    expect(await outputOf(faulty.start(["doctor", "--timeout", "10"]))).toMatch(fault.warning);
-  });
-  const doctor = site.start(["doctor", "--timeout", "300"]);
-  expect(await doctor.ended, doctor.said()).toBe(0);
-  expect(doctor.said()).not.toMatch(fault.warning);
 });
 
 it("[T8] writes work again after the announced wait, and an idle namespace works throughout", async () => {
@@ -187,8 +81,6 @@ it("[T8] /monitor also names a clock that stops only the writes of API tokens", 
 });
 
 describe("an API token that ends", () => {
-  const expire = async (site: Site): Promise<void> => site.moveClock(3_601);
-  const bridgeFlags = (site: Site): readonly string[] => ["--listen", "127.0.0.1:0", "--from", site.url];
   const linesWith = (text: string, { said }: Running): number => said().split(text).length - 1;
 
   it("[G58] [I26] is named by the error, the probes and the log of synod etcd, until it is valid again", async () => {
@@ -220,20 +112,5 @@ describe("an API token that ends", () => {
     await expect
       .poll(() => [linesWith("refuses", bridge), linesWith("accepts the API token again", bridge)])
       .toEqual([1, 1]);
-  });
-
-  it("[G57] is named by the other commands that keep running", { tags: "repeat" }, async () => {
-    const site = await startSite();
-    const token = await site.createToken("commands");
-    const check = site.start(["check", "--node", "host"], token);
-    const lock = site.start(["lock", "a", "--ttl", "10", "--", "sh", "-c", "echo held; exec sleep 1000"], token);
-    await expect.poll(() => check.said() + lock.said()).toMatch(/no checks yet[^]*held/);
-
-    await expire(site);
-    const ntp = site.start(["ntp", ...bridgeFlags(site), "--regions", "wnam,enam,weur"], token);
-    await expect.poll(ntp.said).toContain("answers 401: the API token is");
-    await expect.poll(check.said).toMatch(/the token .*\(set SYNOD_TOKEN\)/);
-    expect(await outputOf(lock)).toMatch(/the lock a is lost/);
-    expect(lock.said()).not.toContain("option `token`");
   });
 });
