@@ -82,6 +82,9 @@ export async function runHolding<Kind extends HeldEntry>(
     if (held?.signal.aborted === true && error === held.signal.reason) return lostCode;
     if (held !== undefined || !(error instanceof CommandError) || error instanceof UsageError) throw error;
     const { message, cause } = error as Error;
+    // A token that ends during the wait leaves the outcome unknown. The command has not run, so only the token matters.
+    if (SynodError.is(cause, "unauthorized") || SynodError.is(cause, "forbidden"))
+      throw new UsageError(message, { cause });
     log(`synod: ${message}`);
     return SynodError.is(cause, "lock-held") || SynodError.is(cause, "not-elected") ? notAcquiredCode : lostCode;
   } finally {

@@ -82,10 +82,8 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
     const text = `${withVariableHint(causeOf(error))} (${code}${doubt})${adviceOn(error)}`;
     // These errors get exit code 2, because a script would read exit code 1 as "the key does not exist".
     const isWrong =
-      ["invalid-argument", "unauthorized", "forbidden", "not-synod", "not-found", "method-not-allowed"].includes(
-        code,
-      ) ||
-      (code === "namespace-deleted" && outcome !== "unknown") ||
+      ["invalid-argument", "not-synod", "not-found", "method-not-allowed"].includes(code) ||
+      (["unauthorized", "forbidden", "namespace-deleted"].includes(code) && outcome !== "unknown") ||
       status === 400;
     if (isWrong) throw new UsageError(text, { cause: error });
     const isAway =

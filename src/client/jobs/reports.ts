@@ -72,14 +72,17 @@ export class Reports {
     this.#isSending = false;
   }
 
-  async #sendBatch(batch: readonly Waiting[]): Promise<void> {
+  /** @param wasInDoubt whether an earlier request with these reports may have been applied. A refusal then proves nothing (G7). */
+  async #sendBatch(batch: readonly Waiting[], wasInDoubt = false): Promise<void> {
     try {
       (await this.#send(batch)).forEach((one, at) => batch[at]?.resolve(one));
-    } catch (error) {
+    } catch (thrown) {
+      const error = wasInDoubt && SynodError.is(thrown) ? thrown.withOutcome("unknown") : thrown;
       const half = batch.length >> 1;
       if (half === 0 || !isRefusal(error)) return batch.forEach(({ reject }) => reject(error));
-      await this.#sendBatch(batch.slice(0, half));
-      await this.#sendBatch(batch.slice(half));
+      const isInDoubt = error.outcome === "unknown";
+      await this.#sendBatch(batch.slice(0, half), isInDoubt);
+      await this.#sendBatch(batch.slice(half), isInDoubt);
     }
   }
 }

@@ -1,9 +1,10 @@
 /**
  * Sends independent operations in one request. The request succeeds even if single operations fail. To retry those
  * operations, the whole batch is sent again. Each operation keeps its first final result, whatever a later attempt
- * says.
+ * says. A write's refusal is final only if Synod has stored it, because another attempt may apply the write (SPEC G7).
  */
 import { SynodError } from "../error.ts";
+import { mayBeUnstored } from "../errors/refusals.ts";
 import type { BatchResultJson, BatchResultsJson } from "../json-types.ts";
 import type { Fence, ReceivedResponse, Request, Transport } from "../transport/transport.ts";
 import { queryOf, type TimedReadOptions } from "../transport/reads.ts";
@@ -45,13 +46,16 @@ export async function sendBatch(
   const isWrite = operations.some((one) => one.isWrite);
   const repeatable = isWrite ? (once ? "once" : "never") : "reads";
   let results: readonly unknown[] = [];
-  const accept = ({ json, status, headers }: ReceivedResponse): void => {
+  /** True for the error of a write that another attempt may apply. */
+  const isUnsettled = (result: unknown, at: number): result is SynodError =>
+    SynodError.is(result) && operations[at]?.isWrite === true && (result.retryable || mayBeUnstored(result));
+  const isFinal = (at: number): boolean => at < results.length && !isOpen(results[at]) && !isUnsettled(results[at], at);
+
+  const accept = ({ json, status, headers }: ReceivedResponse, isAnotherInDoubt: boolean): void => {
     options.onHeaders?.(headers);
     const received = (json as BatchResultsJson).results;
     if (received.length !== operations.length) throw transport.foreign({ status });
-    results = operations.map((one, at) =>
-      at < results.length && !isOpen(results[at]) ? results[at] : one.resultOf(received[at] as BatchResultJson),
-    );
+    results = operations.map((one, at) => (isFinal(at) ? results[at] : one.resultOf(received[at] as BatchResultJson)));
     for (const one of received) transport.recognise(revisionIn(one));
     // Without an idempotency key, a repetition would apply the other operations twice.
     if (repeatable === "never" && operations.length > 1) return;
@@ -59,6 +63,10 @@ export async function sendBatch(
     const unknown = results.find(isUnknown);
     if (open !== undefined) throw unknown === undefined ? open : open.withOutcome("unknown");
     if (unknown !== undefined) throw unknown;
+
+    // The request must fail, so that the transport reports the doubt, and uses up the key before the next write (G6).
+    const unsettled = isAnotherInDoubt ? results.find(isUnsettled) : undefined;
+    if (unsettled !== undefined) throw unsettled;
   };
   try {
     await transport.send({
@@ -81,7 +89,7 @@ export async function sendBatch(
     const failure = error.code === "closed" ? error : undefined;
     // An attempt before or after the last response may have applied the writes that have no final result.
     return results.map((result, at) =>
-      isOpen(result) && operations[at]?.isWrite === true ? (failure ?? result).withOutcome(error.outcome) : result,
+      isUnsettled(result, at) ? (failure ?? result).withOutcome(error.outcome) : result,
     );
   } finally {
     // Called last, because `onError` may abort the lock's signal, which may also be the signal of this call.

@@ -8,7 +8,7 @@
  * probe gets its result. Otherwise Synod stores `out-of-order` under the key, and that refusal is final.
  */
 import { backOff } from "./attempts.ts";
-import { SynodError } from "../error.ts";
+import { problem, SynodError } from "../error.ts";
 import { Lifetime, pause } from "../lifetime/limited.ts";
 import { jsonBody, type Probe, type Request } from "./request.ts";
 import { isInWorker } from "./runtime.ts";
@@ -21,6 +21,9 @@ const key = "-";
  */
 const sharedMs = 15_000;
 const operation = { delete: { key, if: { modRevision: never } } };
+
+/** The API token may write nothing at the moment. Its permissions can return before a late copy arrives. */
+const isDenial = (status: number): boolean => status === 401 || status === 403;
 
 /** An operation of a batch that changes nothing and only uses up the id of its position, as JSON. */
 export const emptyOperation = JSON.stringify(operation);
@@ -42,7 +45,11 @@ export function emptyWrite(idempotencyKey: string, operations?: number): Request
     ...jsonBody(body, { "idempotency-key": idempotencyKey }),
     repeatable: "same-effect",
     accept: ({ json }) => {
-      const { results } = json as { readonly results: readonly { readonly status?: number }[] };
+      const { results } = json as {
+        readonly results: readonly { readonly status?: number; readonly problem?: object }[];
+      };
+      const denied = results.find(({ status = 200 }) => isDenial(status));
+      if (denied !== undefined) throw problem({ ...denied.problem });
       if (results.some(({ status = 200 }) => status > 422)) {
         throw new SynodError("no-quorum", "the outcome of an earlier write is still open", { retryable: true });
       }
@@ -104,11 +111,11 @@ export class AbandonedWrites {
     try {
       await this.#send(emptyWrite(idempotencyKey, operations));
     } catch (error) {
-      // 422 means that the abandoned write has used the key. Most other refusals are ignored too, because they would
-      // otherwise block all further writes.
+      // 422 means that the abandoned write has used the key. After an outage or a denial the key is still unused, so the
+      // next write must fail. Any other refusal is ignored, because it would block all further writes for ever.
       if (!SynodError.is(error)) throw error;
-      const { status } = error;
-      if (status < 400 || status === 401 || status > 422) throw error;
+      const { status, retryable } = error;
+      if (retryable || isDenial(status) || status < 400 || status > 422) throw error;
       if (status === 422 && probe !== undefined) await this.#probe(idempotencyKey, probe);
     }
     this.#writes.delete(idempotencyKey);

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { runHolding } from "../../../src/cli/locks/holding.ts";
+import { SynodError } from "../../../src/client/error.ts";
+import { UsageError } from "../../../src/program/errors.ts";
 import { isRunning } from "../../support/running.ts";
 
 /** @param script gets the file for a process id as `$0`. */
@@ -83,4 +85,13 @@ it("warns if the release does not find the lock", async () => {
 it("ends the command if the watchdog's deadline has passed, although the lock is still held", async () => {
   const { ended, logged } = hold("exec sleep 1000", { ttl: "1" }, { deadline: Date.now() - 1000 });
   expect([await ended, logged()]).toEqual([125, expect.stringContaining("stopped for too long")]);
+});
+
+it("reports a token that ends during the wait as a wrong token, although the outcome is unknown", async () => {
+  const error = new SynodError("unauthorized", "the token was revoked", { status: 401, outcome: "unknown" });
+  const ended = runHolding(
+    { values: { url: "http://127.0.0.1:1" }, switches: new Set(), words: [], program: ["true"] },
+    { acquire: async () => Promise.reject(error), variables: () => ({}) },
+  );
+  await expect(ended).rejects.toBeInstanceOf(UsageError);
 });
