@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -12,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"strconv"
+	"syscall"
 	"time"
 )
 
@@ -22,6 +24,22 @@ var synod = os.Getenv("SYNOD_URL")
 var client = &http.Client{
 	Timeout:       15 * time.Second,
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}
+
+// A refusal is a response with an error status. Synod's JSON fills the exported fields.
+type refusal struct {
+	status        int
+	text          string
+	Code, Outcome string
+	Retryable     bool
+}
+
+func (r *refusal) Error() string { return r.text }
+
+// mayBeUnstored is true if Synod may not have stored the refusal under the key. It then says nothing about other attempts.
+func (r *refusal) mayBeUnstored() bool {
+	return r.status == 401 || r.status == 403 || r.status == 413 || r.status == 429 || r.status >= 500 ||
+		r.Code == "namespace-deleted"
 }
 
 // sendOnce decodes a successful response into result. After an error, it says whether a retry may succeed.
@@ -44,25 +62,45 @@ func sendOnce(method, path, key string, body []byte, result any) (retry bool, er
 	if response.StatusCode < 300 {
 		return false, json.Unmarshal(text, result)
 	}
-	problem := struct{ Retryable bool }{response.StatusCode >= 500 || response.StatusCode == 429}
-	_ = json.Unmarshal(text, &problem) // a proxy's error is not JSON, so its status decides
+	problem := &refusal{
+		status:    response.StatusCode,
+		text:      fmt.Sprintf("%s %s%s", response.Status, response.Header.Get("Location"), text),
+		Retryable: response.StatusCode >= 500 || response.StatusCode == 429,
+	}
+	_ = json.Unmarshal(text, problem) // a proxy's error is not JSON, so its status decides
 	// With 502, 504 or 52x, Cloudflare asks for minutes, although the next request may succeed.
 	mustWait := problem.Retryable && (response.StatusCode < 500 || response.StatusCode == 503)
 	if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil && mustWait {
 		time.Sleep(time.Duration(seconds) * time.Second)
 	}
-	return problem.Retryable, fmt.Errorf("%s %s%s", response.Status, response.Header.Get("Location"), text)
+	return problem.Retryable, problem
 }
 
+var errUnknown = errors.New("the write may have taken effect, or may still")
+
 // send makes up to 20 attempts with one idempotency key, so that a write takes effect at most once.
+// If a write has failed and its outcome is unknown, errors.Is(err, errUnknown) is true.
 func send(method, path string, body []byte, result any) error {
 	key := make([]byte, 16)
 	if _, err := rand.Read(key); err != nil {
 		return err
 	}
+	isInDoubt := false // whether an attempt may have taken effect
 	for attempt := 1; ; attempt++ {
 		retry, err := sendOnce(method, path, fmt.Sprintf("%x", key), body, result)
+		if err == nil {
+			return nil
+		}
+		var refused *refusal
+		if errors.As(err, &refused) && refused.Outcome == "not-applied" {
+			isInDoubt = isInDoubt && (refused.Retryable || refused.mayBeUnstored())
+		} else if !errors.Is(err, syscall.ECONNREFUSED) {
+			isInDoubt = method != "GET"
+		}
 		if !retry || attempt == 20 {
+			if isInDoubt {
+				return fmt.Errorf("%w. The last attempt got %v", errUnknown, err)
+			}
 			return err
 		}
 		log.Println(method, path, err)

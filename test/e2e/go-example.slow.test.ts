@@ -102,6 +102,27 @@ describe.skipIf(!hasProgram("go", "golang-go") || !hasProgram("python3"))("the G
     expect(Number(repeated?.at) - Number(refused?.at)).toBeGreaterThan(1000);
   });
 
+  it("[G7] reports a doubt if a refusal that Synod may not have stored follows an attempt in doubt", async () => {
+    // The decision's id lists the statuses of the attempts. 0 is a broken connection.
+    const attempts = new Map<string, number>();
+    const server = await served(
+      createServer(({ url: path = "", socket }, response) => {
+        const attempt = (attempts.get(path) ?? 0) + 1;
+        attempts.set(path, attempt);
+        const status = Number(path.split("-")[attempt]);
+        if (status === 0) socket.destroy();
+        else response.writeHead(status).end(JSON.stringify({ retryable: status === 503, outcome: "not-applied" }));
+      }),
+    );
+    onTestFinished(server.stop);
+    const hasDoubt = async (statuses: string): Promise<boolean> =>
+      (await go(server.url, [`id-${statuses}`, "value", "api"]).catch(String)).includes("may have taken effect");
+    const inDoubt = ["0-401", "0-403", "0-413", "0-507", "0-503-403"];
+    const settled = ["0-409", "0-422", "503-403", "403"];
+    const found = await Promise.all([...inDoubt, ...settled].map(hasDoubt));
+    expect(found).toEqual([...inDoubt.map(() => true), ...settled.map(() => false)]);
+  });
+
   it("ends with the cause if its token is wrong", async () => {
     await expect(go(synod.url, ["id", "value", "api"], "wrong")).rejects.toThrow('"code":"unauthorized"');
   });

@@ -79,6 +79,29 @@ describe.skipIf(!hasProgram("python3")).concurrent("send", () => {
     expect({ attempts: keys.length, keys: new Set(keys).size }).toEqual({ attempts: 4, keys: 1 });
   });
 
+  it("[G7] raises if a refusal that Synod may not have stored follows an attempt in doubt", async () => {
+    // The path lists the statuses of the attempts. 0 is a broken connection.
+    const attempts = new Map<unknown, number>();
+    const url = await serve(({ url: path = "", headers, socket }, response) => {
+      const attempt = (attempts.get(headers["idempotency-key"]) ?? 0) + 1;
+      attempts.set(headers["idempotency-key"], attempt);
+      const status = Number(path.split("/")[attempt]);
+      const problem = JSON.stringify({ retryable: status === 503, outcome: "not-applied" });
+      if (status === 0) socket.destroy();
+      else response.writeHead(status).end(status === 502 ? "Bad Gateway" : problem);
+    });
+    const inDoubt = ["PUT /0/401", "PUT /0/403", "PUT /0/413", "PUT /0/507", "PUT /502/403", "PUT /0/503/403"];
+    const settled = ["PUT /0/409", "PUT /0/412", "PUT /503/403", "PUT /403", "GET /0/403"];
+    const printed = await python(
+      url,
+      ...virtualTime,
+      `for call in ${JSON.stringify([...inDoubt, ...settled])}:`,
+      "    try: print(send(*call.split())[0])",
+      "    except SynodError as error: print('may have taken effect' in str(error))",
+    );
+    expect(printed.trim().split("\n")).toEqual([...inDoubt.map(() => "True"), ...settled.map((one) => one.slice(-3))]);
+  });
+
   it("does not take a proxy's page with the status 200 for a success", async () => {
     const url = await serve((_request, response) => {
       response.writeHead(200, { "content-type": "text/html; charset=utf-8" }).end("<h1>Maintenance</h1>");
