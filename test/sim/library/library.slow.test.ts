@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 import { exercise, runSeed } from "../exercise.ts";
 import { linkFaults } from "./link.ts";
+import { storedCodes, unstoredCodes } from "./workloads/refusals.ts";
 
 /** What must have happened at least once in all runs together. */
 const happened = [
@@ -53,7 +54,10 @@ it("[G6] [G7] [G12] [G13] hold for concurrent calls that share requests", async 
   expect(missing).toEqual([]);
 });
 
+const lostBefore = [...unstoredCodes, ...storedCodes].map((code) => `lost-before-${code}`);
+
 it.each([
+  ["[G6] [G7] hold if a refusal follows a lost attempt", 48, [...lostBefore, "doubled-write-excused"]],
   ["[V6] [V7] hold for counters", 28, ["add-applied", "add-refused", "transfer-applied", "transfer-refused"]],
   ["[G7] [G12] hold for decisions", 88, ["proposals-shared", "proposal-won", "proposal-lost", "decision-awaited"]],
   ["[G20] [G21] hold for once", 68, ["result-computed", "result-shared", "work-failed", "once-failed"]],

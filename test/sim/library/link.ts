@@ -3,7 +3,7 @@
  * the gateway of a random region. A fault hits one request, or all requests for some seconds.
  */
 import { utf8 } from "../../../src/support/bytes.ts";
-import { Problem, problemDocument } from "../../../workers/http/responses/problems.ts";
+import { Problem, problemDocument, type ProblemCode } from "../../../workers/http/responses/problems.ts";
 import type { Cluster } from "../cluster.ts";
 import { responseTo } from "../../support/gateway/http.ts";
 import { Steps } from "../interruptions.ts";
@@ -49,6 +49,15 @@ export interface LinkConditions {
   readonly doubled: string[];
 }
 
+/** A fault that a workload chooses for one write. */
+export type Scripted =
+  /** The connection breaks, and a proxy delivers the request all the same. */
+  | { readonly type: "lost"; readonly arrivesAfterMs: number }
+  /** The request is not delivered. */
+  | { readonly type: "refused"; readonly response: WholeResponse }
+  /** A proxy makes two copies. The first is refused, and the second is delivered. */
+  | { readonly type: "doubled"; readonly response: WholeResponse; readonly arrivesAfterMs: number };
+
 interface Sent {
   readonly url: string;
   readonly init: RequestInit;
@@ -66,9 +75,20 @@ interface Receiver {
 
 const ignore = (): void => undefined;
 
+/** Runs `then` when a response arrives, and drops the response. */
+const instead = (then: () => void): Receiver => ({
+  whole: then,
+  open: then,
+  reset: then,
+  write: ignore,
+  close: ignore,
+});
+
 export class Link {
   /** Called with the body of each request. */
   onRequest: (body: string) => void = ignore;
+  /** Asked about each request with an idempotency key. After null, the request is left to the random faults. */
+  script: ((idempotencyKey: string, body: string) => Scripted | null) | null = null;
   readonly #cluster: Cluster;
   readonly #process: ClientProcess;
   readonly #conditions: LinkConditions;
@@ -88,8 +108,15 @@ export class Link {
     const init = withFixedStacks(given);
     init.signal?.throwIfAborted();
     const exchange = new Exchange(this.#process, init.signal);
-    const fault = this.#drawFault();
     const body = typeof init.body === "string" ? init.body : "";
+    const idempotencyKey = this.script && new Headers(init.headers).get("idempotency-key");
+    const scripted = idempotencyKey ? this.script?.(idempotencyKey, body) : null;
+    if (scripted) {
+      this.#follow(scripted, { url, init }, body, exchange);
+      return exchange.response;
+    }
+
+    const fault = this.#drawFault();
     this.#cluster.world.count(fault ?? "request", `${this.#process.name} ${init.method ?? "GET"} ${url} ${body}`);
     try {
       this.onRequest(body);
@@ -106,6 +133,16 @@ export class Link {
   failFor(fault: LinkFault, ms: number): void {
     this.#lasting = { fault, until: this.#cluster.world.now + ms };
     this.#process.troubles.addOutage(ms);
+  }
+
+  #follow(scripted: Scripted, sent: Sent, body: string, exchange: Exchange): void {
+    const { world } = this.#cluster;
+    world.count(`scripted-${scripted.type}`, `${this.#process.name} ${sent.url} ${body}`);
+    if (scripted.type === "doubled") this.#conditions.doubled.push(body);
+    if (scripted.type !== "refused")
+      world.after(scripted.arrivesAfterMs, () => this.#serve(sent, null, instead(ignore), false));
+    if (scripted.type === "lost") exchange.fail(this.#latencyMs, "ECONNRESET");
+    else exchange.respond(2 * this.#latencyMs, ...scripted.response);
   }
 
   #drawFault(): LinkFault | null {
@@ -138,13 +175,6 @@ export class Link {
     };
     const forward = (afterMs: number, receiver: Receiver, signal: AbortSignal | null = hangUp.signal): void =>
       world.after(afterMs, () => this.#serve(sent, signal, receiver, fault === "request-interrupted"));
-    const instead = (then: () => void): Receiver => ({
-      whole: then,
-      open: then,
-      reset: then,
-      write: ignore,
-      close: ignore,
-    });
     const client = this.#receiver(exchange, ms);
     switch (fault) {
       case "request-lost":
@@ -253,9 +283,14 @@ function truncate(client: Receiver, head: Head, text: string): void {
   client.reset();
 }
 
-function overloaded(method: string): WholeResponse {
-  const document = problemDocument(new Problem("overloaded", "too many requests wait for their turn"), method);
-  const headers = new Headers({ "content-type": "application/problem+json", "retry-after": "1" });
+const overloaded = (method: string): WholeResponse =>
+  problemResponse("overloaded", "too many requests wait for their turn", method);
+
+/** The gateway's refusal of a whole request. */
+export function problemResponse(code: ProblemCode, detail: string, method: string): WholeResponse {
+  const document = problemDocument(new Problem(code, detail), method);
+  const headers = new Headers({ "content-type": "application/problem+json" });
+  if (document.retryable) headers.set("retry-after", "1");
   return [{ status: document.status, headers }, JSON.stringify(document)];
 }
 

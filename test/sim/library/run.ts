@@ -29,6 +29,7 @@ import { leases } from "./workloads/leases.ts";
 import { elections, locks } from "./workloads/locks.ts";
 import { once } from "./workloads/once.ts";
 import { rateLimits } from "./workloads/rate-limits.ts";
+import { refusals } from "./workloads/refusals.ts";
 import { registrations } from "./workloads/registrations.ts";
 import { sharing } from "./workloads/sharing.ts";
 import { watches } from "./workloads/watches.ts";
@@ -45,7 +46,12 @@ const workloads: readonly ((stage: Stage) => Workload)[] = [
 ];
 
 /** The workloads of the seeds that leave these remainders when divided by 100. */
-const rareWorkloads: Readonly<Record<number, (stage: Stage) => Workload>> = { 28: counters, 68: once, 88: decisions };
+const rareWorkloads: Readonly<Record<number, (stage: Stage) => Workload>> = {
+  28: counters,
+  48: refusals,
+  68: once,
+  88: decisions,
+};
 
 export const allWorkloads = [...workloads, ...Object.values(rareWorkloads), sharing];
 

@@ -11,6 +11,23 @@ interface Report {
   readonly text: string;
   /** How many writes had begun by then. */
   readonly begun: number;
+  /** See `isExcused`. */
+  readonly wasExcused: boolean;
+}
+
+/**
+ * The one exception of G6 and G7. A proxy has doubled the request, so the client knows nothing of the second copy. The
+ * first copy got a refusal that Synod may not have stored, so the second can still take effect.
+ * @param text a part of the request's body.
+ * @param doubled the bodies of the requests that a proxy has repeated.
+ */
+export function isExcused(result: unknown, text: string, doubled: readonly string[]): boolean {
+  if (!SynodError.is(result) || result.outcome !== "not-applied") return false;
+  // The checker has its own list, so that a mistake in the library's list excuses nothing. A call also ends as
+  // `deadline` and `not-applied` if its time is over between attempts that got 429 or 503.
+  const mayBeUnstored =
+    [401, 403, 413, 429].includes(result.status) || result.status >= 500 || result.code === "deadline";
+  return mayBeUnstored && doubled.some((body) => body.includes(text));
 }
 
 export class Writes {
@@ -34,8 +51,7 @@ export class Writes {
   outcomeOf(result: unknown, text: string): Outcome {
     if (!(result instanceof Error)) return "applied";
     if (!SynodError.is(result)) return "unknown";
-    const isHidden = result.retryable && this.#doubled.some((body) => body.includes(text));
-    return isHidden ? "unknown" : (result.outcome ?? "unknown");
+    return isExcused(result, text, this.#doubled) ? "unknown" : (result.outcome ?? "unknown");
   }
 
   /** A call begins. */
@@ -47,7 +63,9 @@ export class Writes {
   report(mark: string, result: unknown, outcome = this.outcomeOf(result, mark)): void {
     const text = SynodError.is(result) ? `${result.code}, ${outcome}` : outcome;
     this.#world.count(`write-${result instanceof Error ? outcome : "succeeded"}`, `${mark} ${text}`);
-    this.#reports.set(mark, { outcome, revision: this.#truth.revision, text, begun: this.#begun.length });
+    // Only `outcomeOf` turns the library's `not-applied` into `unknown`.
+    const wasExcused = outcome === "unknown" && SynodError.is(result) && result.outcome === "not-applied";
+    this.#reports.set(mark, { outcome, revision: this.#truth.revision, text, begun: this.#begun.length, wasExcused });
   }
 
   addEffect(mark: string, revision: number): void {
@@ -62,19 +80,22 @@ export class Writes {
   check(): void {
     for (const [mark, revisions] of this.#effects)
       if (revisions.length > 1) violated("G6", `${mark} took effect more than once: at ${revisions.join(", ")}`);
-    for (const [mark, { outcome, revision, text }] of this.#reports) {
+    for (const [mark, { outcome, revision, text, wasExcused }] of this.#reports) {
       const [at] = this.effectsOf(mark);
       if (outcome === "not-applied" && at !== undefined)
         violated("G7", `${mark} was reported as ${text}, and took effect at revision ${at}`);
       if (outcome === "applied" && (at === undefined || at > revision))
         violated("G7", `${mark} was reported as ${text}, but had not taken effect`);
-      if (outcome === "unknown") this.#world.count(at === undefined ? "unknown-without-effect" : "unknown-with-effect");
+      if (wasExcused && at !== undefined) this.#world.count("doubled-write-excused", `${mark} ${text}`);
+      else if (outcome === "unknown")
+        this.#world.count(at === undefined ? "unknown-without-effect" : "unknown-with-effect");
     }
     for (const { process, mark } of this.#begun) this.#checkOrder(process, mark);
   }
 
   /** No write takes effect after one that its process began when the first had ended, whatever its outcome. */
   #checkOrder(process: string, mark: string): void {
+    if (this.#reports.get(mark)?.wasExcused === true) return;
     const [at = 0] = this.effectsOf(mark);
     const later = this.#begun.slice(this.#reports.get(mark)?.begun ?? Infinity);
     const undone = later.find((one) => one.process === process && this.effectsOf(one.mark).some((other) => other < at));
