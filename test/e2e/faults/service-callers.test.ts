@@ -14,15 +14,24 @@ import { urlOf } from "../../support/processes/gateway.ts";
 /** The timeout of each attempt at an instance, in seconds. On a busy machine, a healthy one can need more than 1 s. */
 const timeout = 2;
 const tickMs = 40;
+/**
+ * A caller begins only this many calls before its first response. They all wait for the first lookup, and then connect
+ * at once. The instances run in this process too, so after a slow lookup hundreds of calls would make healthy ones late.
+ */
+const firstCalls = 5;
 let cluster: Cluster;
 const undo: (() => void)[] = [];
 
-/** The time that the machine has cost: late ticks of this process, and lookups that Synod has answered. */
+/** The time that the machine has cost: late ticks of this process, and lookups that Synod has answered or must answer. */
 let machineMs = 0;
 
 const timedFetch: Fetch = async (url, init) => {
   const began = performance.now();
-  const response = await fetch(url, init);
+  const response = await fetch(url, init).catch((error: unknown) => {
+    // This lookup needs no majority. The library abandons it after 6 s, and sends it again.
+    if (url.endsWith("consistency=local")) machineMs += performance.now() - began;
+    throw error;
+  });
   if (response.ok) machineMs += performance.now() - began;
   return response;
 };
@@ -89,7 +98,10 @@ function startCaller(service: string, options: ServiceOptions = {}) {
     await sleep(2 * tickMs);
     if (tookMs - (machineMs - machineBefore) > timeout * 1000 + 1000) faults.push(`a call took ${tookMs} ms`);
   };
-  const calling = setInterval(() => calls.push(call().catch((error) => void faults.push(String(error)))), tickMs);
+  const calling = setInterval(() => {
+    if (responders.length === 0 && calls.length >= firstCalls) return;
+    calls.push(call().catch((error) => void faults.push(String(error))));
+  }, tickMs);
   undo.push(() => clearInterval(calling));
   const until = async (holds: () => boolean): Promise<void> => {
     while (!holds() && faults.length === 0) await sleep(tickMs);
