@@ -15,6 +15,9 @@ export interface Served {
 
 /** Starts the server on a free port. */
 export async function served(server: Server): Promise<Served> {
+  // Node closes an idle connection after 6 s, and workerd reuses one for 5 s. If this process is held up for the second
+  // between, it closes a connection that has an unread request. The Worker's `fetch` then fails, and is not repeated.
+  server.keepAliveTimeout = 0;
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   return {
