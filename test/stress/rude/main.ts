@@ -2,7 +2,8 @@
  * `npm run suite -- rude`: sends clients that leave at bad moments, or stop reading, to every route of a real Synod.
  *
  *   --seed N         default: SYNOD_SEED, or 1
- *   --minutes M      how long the run lasts, for all sites together. Default: two rounds at each site
+ *   --minutes M      about how long the run lasts, for all sites together. Such a run has at least 13 rounds at each
+ *                    site, and checks memory. Default: two rounds at each site
  *   --site NAME      only `single`, `cluster` or `app`
  *   --only PATTERN   only the routes that match, such as "GET /watch"
  *   --checkout DIR   run another checkout, with its own workerd

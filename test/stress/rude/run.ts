@@ -1,7 +1,7 @@
 /** Plays rounds of scenes at one site, and checks the site after each round. */
-import { limits } from "../../../src/support/limits.ts";
 import { numberOf } from "../requests/driver.ts";
 import type { Sender } from "../requests/encoding.ts";
+import { compareHalves } from "./growth.ts";
 import { checkDuties, checkObjects, eventually } from "./health.ts";
 import { liveHeap, type Heap } from "./heap.ts";
 import { play, type Scene } from "./scene.ts";
@@ -15,7 +15,7 @@ export interface Plan {
   readonly targets: readonly Target[];
   /** Shifts the turns of the routes, so that the short runs of the three sites together reach all of them. */
   readonly shift: number;
-  /** Further rounds begin until this time has passed. There are at least two. */
+  /** About how long a long run lasts. With 0, the run has two rounds, which are too few to show a leak. */
   readonly seconds: number;
   /** The paths that Synod has called at the driver's listener. */
   readonly calls: ReadonlySet<string>;
@@ -30,11 +30,8 @@ const quietStages = 6;
 /** How many scenes with several clients run at once, in one further namespace. */
 const crowds = 3;
 
-/**
- * The growth of a heap that is no leak, however long the run. Handles vary with the objects that have started. Bytes
- * grow while caches fill, up to their budget, which leaves out the small ones.
- */
-const slack: Heap = { handles: 4000, bytes: 1.5 * limits.memory.isolateBufferBytes };
+/** A route that neither waits nor streams has its turn once in this many rounds. */
+const turnRounds = 6;
 
 /** The scenes of one route and transport. The more parameters a route that waits has, the more scenes it gets. */
 function actsOf({ seed, targets, shift }: Plan, round: number): readonly (readonly Scene[])[] {
@@ -47,9 +44,10 @@ function actsOf({ seed, targets, shift }: Plan, round: number): readonly (readon
         isCrowd,
         seed: numberOf(seed, round, route.name, transport, at),
       });
-      // Each other route has its turn in every sixth round.
       if (!waitsOrStreams(route.name))
-        return (index + round + 2 * shift) % 6 === 0 ? [sceneAt(0, numberOf(seed, round, index) % 10 === 0)] : [];
+        return (index + round + 2 * shift) % turnRounds === 0
+          ? [sceneAt(0, numberOf(seed, round, index) % 10 === 0)]
+          : [];
       // Each flag of a stream selects other code, which runs for as long as the stream.
       const flags = streams ? parameters.filter(({ schema }) => schema.type === "boolean").length : 0;
       const length = 1 + parameters.length / 4 + 5 * flags;
@@ -92,9 +90,37 @@ function summaryOf(statuses: readonly number[]): string {
   return `${statuses.length} clients (${counts.toSorted().join(", ")})`;
 }
 
-/** @throws {Error} if the site has stopped working, or its memory has grown. */
+/**
+ * Plays two halves with the same number of rounds, in each of which every route has its turn.
+ * @param playNext plays one round, and returns the number of its clients.
+ * @throws {Error} if the live heap keeps growing.
+ */
+async function playHalves(site: Site, plan: Plan, playNext: () => Promise<number>): Promise<void> {
+  const measure = async (): Promise<readonly Heap[]> => Promise.all(site.inspectors.map(liveHeap));
+  const middleAt = performance.now() + (plan.seconds * 1000) / 2;
+  let [rounds, clients] = [0, 0];
+
+  const starts = await measure();
+  for (; rounds < turnRounds || performance.now() < middleAt; rounds += 1) clients += await playNext();
+  const middles = await measure();
+  for (let round = 0; round < rounds; round += 1) clients += await playNext();
+  plan.report(`each half had ${rounds} rounds, and both had ${clients} clients`);
+
+  // A wait or a timer may outlast its client by a minute.
+  await eventually(90, async () => {
+    // An idle object would be evicted, and its leak with it.
+    await checkObjects(site, []);
+    const growths = (await measure()).flatMap((end, at) => {
+      const found = compareHalves({ start: starts[at] ?? end, middle: middles[at] ?? end, end });
+      return found.map(({ isLeak, text }) => ({ isLeak, text: `the live heap of process ${at + 1}: ${text}` }));
+    });
+    for (const { text } of growths) plan.report(text);
+    return growths.find(({ isLeak }) => isLeak)?.text ?? null;
+  });
+}
+
+/** @throws {Error} if the site has stopped working, or its memory keeps growing. */
 export async function run(site: Site, root: Sender, plan: Plan): Promise<void> {
-  const endsAt = performance.now() + plan.seconds * 1000;
   const url = site.gateways[0]?.url ?? "";
   const crowded = await openStage(url, root);
   await storeLargeValues(crowded.callAt(url));
@@ -104,32 +130,21 @@ export async function run(site: Site, root: Sender, plan: Plan): Promise<void> {
     Array.from({ length: quietStages }, async (_, at) => openStage(url, { ...root, namespace: `quiet-${at}` })),
   );
 
-  const playAndCheck = async (round: number): Promise<number> => {
+  let round = 0;
+  const playNext = async (): Promise<number> => {
+    round += 1;
     const statuses = await playRound(site, crowded, quiet, actsOf(plan, round));
     plan.report(`round ${round}: ${summaryOf(statuses)}`);
     await checkObjects(site, [crowded, ...quiet]);
     return statuses.length;
   };
 
-  // The first round fills the caches, and starts all objects.
-  await playAndCheck(1);
-  const before = await Promise.all(site.inspectors.map(liveHeap));
-  let clients = 0;
-  for (let round = 2; round === 2 || performance.now() < endsAt; round += 1) clients += await playAndCheck(round);
-
-  const heapFault = async (): Promise<string | null> => {
-    // An idle object would be evicted, and its leak with it.
-    await checkObjects(site, []);
-    const after = await Promise.all(site.inspectors.map(liveHeap));
-    const growths = after.map(({ handles, bytes }, at) => ({
-      handles: handles - (before[at]?.handles ?? 0),
-      bytes: bytes - (before[at]?.bytes ?? 0),
-    }));
-    const told = growths.map(({ handles, bytes }) => `${handles} handles and ${(bytes / 1e6).toFixed(1)} MB`);
-    const change = `with ${clients} clients, the live heap has grown by ${told.join("; ")}`;
-    plan.report(change);
-    return growths.some(({ handles, bytes }) => handles > slack.handles || bytes > slack.bytes) ? change : null;
-  };
-  // A wait or a timer may outlast its client by a minute.
-  await Promise.all([checkDuties(url, crowded, plan.calls), eventually(90, heapFault)]);
+  // The first round starts most objects.
+  await playNext();
+  if (plan.seconds > 0) await playHalves(site, plan, playNext);
+  else {
+    await playNext();
+    plan.report("memory is not checked: that needs a long run (--minutes)");
+  }
+  await checkDuties(url, crowded, plan.calls);
 }
